@@ -6,10 +6,11 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../src/api/meta/object.ts';
 import { builtInRules } from '../../src/lint/lint-objects.ts';
-import { isHook } from '../../src/lint/plan/application.ts';
 import { isConditional } from '../../src/lint/plan/deletions.ts';
+import { prunesAutomatically } from '../../src/lint/plan/effect/argo-cd.ts';
 import { fieldOf } from '../../src/lint/plan/effect/fields.ts';
 import { destroys } from '../../src/lint/plan/effect/outcome.ts';
+import type { Finding } from '../../src/lint/plan/finding.ts';
 import { identityOf } from '../../src/lint/plan/object-names.ts';
 import { judgeApplications } from '../../src/lint/plan/repository/judge-applications.ts';
 import { createRepository, startArgoCd } from './real-argo-cd.ts';
@@ -18,6 +19,11 @@ import { commits } from './repositories.ts';
 const COUNT = Number(process.env['ARGO_CD_COMMITS'] ?? 0);
 const folder = join(tmpdir(), `ordinal-argo-cd-${process.pid}`);
 const COMMITS = commits(Math.max(COUNT, 1), `file://${folder}/git`);
+const BY_HAND = new Set(
+  COMMITS.filter(({ features }) => features.isPrunedByHand).flatMap(({ halfway }) =>
+    halfway.map(({ name }) => name),
+  ),
+);
 const COMPARED = /^(PersistentVolumeClaim|StatefulSet|Namespace)$/;
 
 describe.runIf(COUNT > 0)('the real Argo CD', () => {
@@ -37,7 +43,10 @@ describe.runIf(COUNT > 0)('the real Argo CD', () => {
       ]),
     );
     before = await argo.settle(first);
-    await argo.settle(commit(COMMITS.flatMap(({ halfway }) => halfway)));
+    const second = commit(COMMITS.flatMap(({ halfway }) => halfway));
+    for (const object of await argo.settle(second))
+      if (BY_HAND.has(nameOf(object)) && !prunesAutomatically(object)) await argo.prune(object);
+    await argo.settle(second);
     after = await argo.settle(commit(COMMITS.flatMap(({ current }) => current)));
   }, 3_000_000);
 
@@ -67,20 +76,21 @@ describe.runIf(COUNT > 0)('the real Argo CD', () => {
     expect(own.length, context).toBeGreaterThanOrEqual(5);
 
     const predicted = changes.flatMap((change) =>
-      [...change.effect.outcomes].flatMap(([identity, outcome]) =>
-        COMPARED.test(outcome.object.kind) && destroys(outcome) && !isConditional(outcome, change)
-          ? identity
-          : [],
-      ),
+      [...change.effect.outcomes.values()]
+        .filter((outcome) => COMPARED.test(outcome.object.kind) && destroys(outcome))
+        .filter((outcome) => features.isPrunedByHand || !isConditional(outcome, change))
+        .map(({ object }) => identityOf(object)),
     );
     expect(predicted.sort(), context).toEqual(lost.map(identityOf).sort());
 
+    // A warning is enough if a person starts the deletion, or for a hook that no pod uses.
+    const counts = ({ severity, message }: Finding) =>
+      severity === 'error' ||
+      message.includes('is a hook') ||
+      (features.isPrunedByHand && /once somebody|may delete/.test(message));
     const textOf = (wanted: string) =>
       findings
-        .filter(
-          ({ rule, severity, object }) =>
-            rule === wanted && (severity === 'error' || isHook(object)),
-        )
+        .filter((finding) => finding.rule === wanted && counts(finding))
         .map(({ object, message }) => `${nameOf(object)} ${message}`)
         .join('\n');
     const claims = lost.filter(({ kind }) => kind === 'PersistentVolumeClaim');

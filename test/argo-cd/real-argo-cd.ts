@@ -61,13 +61,22 @@ export async function startArgoCd(folder: string) {
     );
     await kubectl('create', '--validate=false', '-f', join(folder, 'new.json'));
   };
-  const refresh = (application: KubernetesObject) =>
+  const patch = (application: KubernetesObject, body: object) =>
     plane.client.transport.request({
       method: 'PATCH',
       path: `/apis/argoproj.io/v1alpha1/namespaces/default/applications/${nameOf(application)}`,
       contentType: 'application/merge-patch+json',
-      body: { metadata: { annotations: { [REFRESH]: 'normal' } } },
+      body,
     });
+  const refresh = (application: KubernetesObject) =>
+    patch(application, { metadata: { annotations: { [REFRESH]: 'normal' } } });
+  /** What `argocd app sync --prune` does, if the Application has something to prune. */
+  const prune = async (application: KubernetesObject) => {
+    if (!listAt(application, 'status.resources').some((one) => fieldOf(one, 'requiresPruning')))
+      return;
+    const syncOptions = fieldOf(application, 'spec.syncPolicy.syncOptions');
+    await patch(application, { operation: { sync: { prune: true, syncOptions } } });
+  };
   /** Makes Argo CD read the revision, and returns the objects once it has done all that it will. */
   const settle = async (revision: string) => {
     let objects: KubernetesObject[] = [];
@@ -85,7 +94,7 @@ export async function startArgoCd(folder: string) {
     await vi.waitFor(async () => expect(await poll()).toEqual([]), SETTLING);
     return objects;
   };
-  return { create, settle, stop };
+  return { create, prune, settle, stop };
 }
 
 const isBehind = (object: KubernetesObject, revision: string) =>

@@ -39,7 +39,9 @@ const mostly = <T>(usual: fc.Arbitrary<T>, rare: fc.Arbitrary<T>) =>
 const FINALIZER = 'resources-finalizer.argocd.argoproj.io';
 
 const features = fc.record({
-  change: fc.constantFrom('prune', 'remove', 'rename', 'move', 'claim', 'set', 'harmless'),
+  change: fc.constantFrom('prune', 'remove', 'rename', 'rename', 'move', 'stay', 'stay'),
+  /** Whose immutable field changes. */
+  immutable: fc.constantFrom('none', 'none', 'claim', 'set'),
   claims: fc.tuple(marks, marks, mostly(marks, hooks)),
   set: marks,
   whenDeleted: fc.constantFrom('Retain', 'Delete'),
@@ -48,18 +50,22 @@ const features = fc.record({
     fc.constant(undefined),
     fc.constantFrom({}, options('Prune=false'), options('Delete=false')),
   ),
-  prunes: mostly(fc.constant(true), fc.constant(false)),
-  rootPrunes: mostly(fc.constant(true), fc.constant(false)),
+  prunes: fc.constantFrom(true, true, false),
+  rootPrunes: fc.constantFrom(true, true, false),
+  /** Somebody syncs with pruning where Argo CD does not prune by itself. */
+  isPrunedByHand: fc.boolean(),
   finalizers: fc.constantFrom<string[]>([], [FINALIZER], [`${FINALIZER}/background`]),
   syncOptions: fc.subarray(
     [
       'Prune=false',
       'Delete=false',
       'Force=true',
+      'Replace=true',
+      'PruneLast=true',
       'ServerSideApply=true',
       'ApplyOutOfSyncOnly=true',
     ],
-    { maxLength: 1 },
+    { maxLength: 2 },
   ),
   /** The syncPolicy of the ApplicationSet. Absent: the root has the Applications. */
   generator: fc.constantFrom(
@@ -80,7 +86,7 @@ function objectsOf(namespace: string, given: Features, isChanged: boolean): Kube
     metadata: { name, annotations, ...(kind !== 'Namespace' && { namespace }) },
     ...rest,
   });
-  const changes = (what: string) => isChanged && given.change === what;
+  const changes = (what: string) => isChanged && given.immutable === what;
   const claim = (storageClassName: string) => ({
     storageClassName,
     accessModes: ['ReadWriteOnce'],

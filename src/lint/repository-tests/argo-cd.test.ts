@@ -85,6 +85,18 @@ test('an Application is deleted only if its parent prunes it', () => {
   expect(removing(argo('root', [settings]), { ...child, declaration })).toEqual([]);
 });
 
+test('a deletion that waits for a person does not hide what the new Application does', () => {
+  const root = argo('root', [settings], { syncPolicy: { automated: {} } });
+  const renaming = (old: typeof data, next = old) =>
+    verdicts(family(root, withFinalizer(argo('db', [old]))), family(root, argo('store', [next])));
+  expect(renaming(data)).toEqual(MAYBE);
+  expect(renaming(annotated(data, { [OPTIONS]: 'Force=true,Replace=true' }))).toEqual(DELETED);
+  expect(renaming(data, claim('data', { accessModes: ['ReadWriteMany'] }))).toEqual([
+    'error upgrade-rejected persistentvolumeclaim/data',
+    ...MAYBE,
+  ]);
+});
+
 test('a renamed parent deletes an unchanged Application of another cluster', () => {
   const child = { ...withFinalizer(argo('db', [data])), cluster: 'edge', isContext: true };
   const named = (name: string) => family(withFinalizer(argo(name, [])), child);
@@ -100,6 +112,14 @@ test('Force and Replace delete a PVC in each sync, and Force alone if an update 
   expect(change('Force=true,Replace=true')).toEqual(DELETED);
   expect(change('Force=true')).toEqual([]);
   expect(change('Force=true', { accessModes: ['ReadWriteMany'] })).toEqual(DELETED);
+});
+
+test('with ApplyOutOfSyncOnly, an unchanged PVC is replaced only by an Application that takes it over', () => {
+  const spec = { syncPolicy: { syncOptions: ['ApplyOutOfSyncOnly=true'] } };
+  const forced = annotated(data, { [OPTIONS]: 'Force=true,Replace=true' });
+  const next = (name: string) => [argo(name, [forced, settings], spec)];
+  expect(verdicts([argo('db', [forced], spec)], next('db'))).toEqual([]);
+  expect(verdicts([argo('db', [forced], spec)], next('store'))).toEqual(DELETED);
 });
 
 test("a PVC that is an install hook of Helm is deleted in each of Argo CD's syncs", () => {

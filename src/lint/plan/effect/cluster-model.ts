@@ -40,6 +40,11 @@ export class ClusterModel {
     return this.refusals.length > 0 && !this.#options.passesRefusals;
   }
 
+  /** A cluster with the same objects, to which nothing has happened yet. */
+  copy(): ClusterModel {
+    return new ClusterModel(this.#objects.values(), this.#options);
+  }
+
   find(object: KubernetesObject): KubernetesObject | undefined {
     return this.#objects.get(identityOf(object));
   }

@@ -48,10 +48,13 @@ export function repositoryDeployer(pairs: readonly Pair[], removals: Removals): 
     },
     upgrade(cluster, from, to) {
       // The deletions come first, which is the worst order that the tools may choose.
-      const all = pairs.flatMap((pair) => removals.of(pair));
-      for (const removal of all.toSorted((left, right) => rankOf(left) - rankOf(right))) {
-        remove(cluster, removal);
-      }
+      const all = pairs
+        .flatMap((pair) => removals.of(pair))
+        .toSorted((left, right) => rankOf(left) - rankOf(right));
+      for (const removal of all) if (removal.condition === undefined) remove(cluster, removal);
+      // Those with a condition may never come, so they must not hide what the syncs do.
+      const possible = cluster.copy();
+      for (const removal of all) if (removal.condition !== undefined) remove(possible, removal);
       for (const pair of pairs) {
         const { old, next } = pair;
         if (!next) continue;
@@ -62,6 +65,7 @@ export function repositoryDeployer(pairs: readonly Pair[], removals: Removals): 
           if (uninstalled.length > 0) install(cluster, next);
         }
       }
+      addDeletions(cluster, possible, to.application);
       return to;
     },
     // The way back is another commit, which is judged when it is made.
@@ -69,10 +73,17 @@ export function repositoryDeployer(pairs: readonly Pair[], removals: Removals): 
   };
 }
 
-/** An object is explained by its own deletion rather than its Namespace's, and by a certain one. */
-const rankOf = ({ object, condition }: Removal) =>
-  (condition === undefined ? 0 : 2) +
+/** An object is explained by its own deletion rather than by that of its Namespace. */
+const rankOf = ({ object }: Removal) =>
   Number(/^(Namespace|CustomResourceDefinition)$/.test(object.kind));
+
+/** Deletes what `other` has lost, and then creates again what an application still has. */
+function addDeletions(cluster: ClusterModel, other: ClusterModel, wanted: Application): void {
+  if (other.outcomes.size === 0) return;
+  const staying = [...wanted.objects.values()].flatMap((one) => cluster.find(one) ?? []);
+  for (const { object, cause } of other.outcomes.values()) if (cause) cluster.delete(object, cause);
+  for (const object of staying) if (!cluster.find(object)) cluster.apply(object);
+}
 
 function helmOf({ chart, name, deployer, declaration }: RenderedApplication, action: string) {
   const isSet = (setting: string) => fieldOf(declaration, `spec.${action}.${setting}`) === true;
@@ -88,16 +99,22 @@ function helmOf({ chart, name, deployer, declaration }: RenderedApplication, act
 /** `present` has the manifests of the objects that other applications have left. */
 function install(cluster: ClusterModel, next: RenderedApplication, present = NOTHING): void {
   const application = applicationOf(next.objects);
-  if (engineOf(next) !== 'helm') sync(cluster, next, present);
+  if (engineOf(next) !== 'helm') sync(cluster, next, { from: present, own: NOTHING });
   else helmOf(next, 'install').install(cluster, { application, crds: next.chart?.crds ?? [] });
 }
 
-function sync(cluster: ClusterModel, next: RenderedApplication, from: Application): void {
+/** `from` has the manifests that were applied before, and `own` those of this application. */
+function sync(
+  cluster: ClusterModel,
+  next: RenderedApplication,
+  { from, own }: Record<'from' | 'own', Application>,
+): void {
   const { declaration, deployer } = next;
   const to = applicationOf(next.objects);
   if (deployer === 'argocd') {
+    // An object of another Application differs in its tracking annotation.
     const isOutOfSync = (one: KubernetesObject) =>
-      !jsonEqual(one, from.objects.get(identityOf(one)));
+      !jsonEqual(one, own.objects.get(identityOf(one)));
     argoSync(cluster, { from, to, application: declaration, isOutOfSync });
   } else if (deployer === 'flux') {
     for (const [identity, wanted] of to.objects) {
@@ -128,7 +145,8 @@ function upgradeFails(
     helmOf(next, 'upgrade').upgrade(cluster, from, to);
   } else if (old === next || !jsonEqual(old.objects, next.objects)) {
     // With the same objects nothing is out of sync, so no hook runs and nothing is replaced.
-    sync(cluster, next, applicationOf(old.objects));
+    const own = applicationOf(old.objects);
+    sync(cluster, next, { from: own, own });
   }
   return cluster.refusals.slice(refusals).some(({ is }) => is === 'immutable');
 }
