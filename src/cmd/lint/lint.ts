@@ -37,7 +37,8 @@ export async function lint(command: Command): Promise<number> {
   const signal = untilInterrupted();
   let folder: ReturnType<typeof tiedFolder> | undefined;
   try {
-    if (command.getOptionValue('since') === undefined) refuseArguments(command.args);
+    if (command.getOptionValue('since') === undefined)
+      refuseArguments(command.args, 'in a repository, paths follow --since REVISION');
     const options = applyOptionsFile(command, checkCommand(), await fileAtRoot(command, signal));
     if (options) warn(`using the options in ${options.file}`);
     const flags = command.opts<LintFlags>();

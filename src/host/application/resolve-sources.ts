@@ -71,11 +71,11 @@ interface ResolveOptions extends ToolsWithFolder {
 }
 
 /** The commands take no arguments, but people expect the path to be one. */
-export function refuseArguments([path]: readonly string[]): void {
+export function refuseArguments([path]: readonly string[], hint?: string): void {
   if (path === undefined) return;
   const word = shellWord(path);
   const flag = isChartFolder(path) ? '--chart' : '-f';
-  throw inputError(`unexpected argument ${word}; did you mean ${flag} ${word}?`);
+  throw inputError(`unexpected argument ${word}; did you mean ${flag} ${word}?`, hint);
 }
 
 export async function resolveSources(

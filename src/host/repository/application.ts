@@ -16,6 +16,8 @@ export interface Output {
   readonly objects: Objects;
   /** Values without a placeholder. Those with one are found by it. */
   readonly unknown?: readonly UnknownValue[] | undefined;
+  /** The names of the variables that are set for it. */
+  readonly variables?: readonly string[] | undefined;
 }
 
 /** Helm itself installs it, so its upgrade is rendered with the previous version installed. */
@@ -45,6 +47,8 @@ export interface Application {
   readonly branches?: readonly string[] | undefined;
   /** The URLs that are taken for this repository, as `repositoryName` gives them. */
   readonly repositories?: readonly string[] | undefined;
+  /** The Flux source that it names, if the repository does not have that. */
+  readonly missingSource?: string | undefined;
   /** The folders that it manages. What is in them and is no input is switched off. */
   readonly folders?: readonly string[] | undefined;
   /** Its objects may declare applications, although none of its inputs shows that. */

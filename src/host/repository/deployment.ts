@@ -53,7 +53,17 @@ export function addNode(application: Application, position: Position, deployment
   });
   const destination = application.destination ?? parent?.destination ?? '';
   const isBranch = mayBeBranch(application, deployment.revision);
-  const node: Node = { application, key, root, parent, destination, isAssumed, isBranch, render };
+  const node: Node = {
+    application,
+    key,
+    root,
+    parent,
+    twin,
+    destination,
+    isAssumed,
+    isBranch,
+    render,
+  };
   root.nodes.set(key, node);
   for (const file of [...application.inputs, ...(application.reads ?? [])]) {
     cached(deployment.readers, deployment.revision.tree.realPath(file) ?? file, () => []).push(

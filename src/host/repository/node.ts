@@ -22,6 +22,8 @@ export interface Node {
   readonly key: string;
   readonly root: Root;
   readonly parent: Node | undefined;
+  /** An earlier one in its root whose declaration is the same object, with other content. */
+  readonly twin: Node | undefined;
   /** The cluster that gets its objects, as seen from the root. */
   readonly destination: string;
   /** Its parent cannot be rendered, so its declaration was taken from the file as it is. */

@@ -6,13 +6,14 @@ import type { RenderedApplication } from '../../lint/plan/repository/rendered-ap
 import { renderCharts } from '../application/lint-sources.ts';
 import { isRelease, type Output, type Release } from './application.ts';
 import { asFailure } from './deployment.ts';
+import { at, jsonText } from './fields.ts';
 import { hasFailed } from './node.ts';
 import { sidesOf, type Pair } from './pair-applications.ts';
 import type { Revision } from './revision.ts';
 
 export type Rendered = Pick<
   RenderedApplication,
-  'objects' | 'repeated' | 'chart' | 'unknown' | 'failure' | 'gap'
+  'objects' | 'repeated' | 'chart' | 'unknown' | 'variables' | 'failure' | 'gap'
 >;
 
 type Result = Output | Release | OrdinalError | undefined;
@@ -42,11 +43,21 @@ export async function renderPair(pair: Pair, revision: Revision, { isJudged = tr
   const again = hasSecret
     ? await pair.current?.application.renderAgain?.({ isRepeat: true })
     : undefined;
-  const gap = repositoryGap(pair, revision) ?? branchGap(pair);
+  const gap = sourceGap(pair) ?? repositoryGap(pair, revision) ?? branchGap(pair);
   return {
     previous: before,
     current: after && { ...after, ...(again && { repeated: again.objects }), gap },
   };
+}
+
+/** A source that was missing before comes from elsewhere, but a new name may be a mistake. */
+function sourceGap({ previous, current }: Pair): string | undefined {
+  const { missingSource, declaration } = current?.application ?? {};
+  const [before, after] = [previous?.application.declaration, declaration].map((one) =>
+    jsonText(at(one, 'spec', 'sourceRef')),
+  );
+  if (!previous || missingSource === undefined || before === after) return undefined;
+  return `it now follows ${missingSource}, which is not in the repository`;
 }
 
 /** That the same path exists here does not show what another repository has in it. */

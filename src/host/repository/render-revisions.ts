@@ -9,6 +9,7 @@ import { inParallel } from './deployment.ts';
 import { ancestorsOf, nodesOf, type Node } from './node.ts';
 import { sidesOf, type Deployments, type Pair } from './pair-applications.ts';
 import { filesOf, placeOf } from './places.ts';
+import { relatedNodes } from './related-applications.ts';
 import { failed, renderPair, type Rendered } from './render-pair.ts';
 import { unknownIn } from './unknown-values.ts';
 
@@ -34,22 +35,26 @@ export async function renderRevisions(
 ): Promise<Revisions> {
   const { revision } = deployments.current;
   const pairOf = new Map(choice.pairs.flatMap((pair) => sidesOf(pair).map((node) => [node, pair])));
-  const parents = choice.chosen.flatMap(sidesOf).flatMap(ancestorsOf);
-  const all = [
-    ...new Set([
-      ...choice.chosen,
-      ...choice.context,
-      ...parents.flatMap((one) => pairOf.get(one) ?? []),
-    ]),
-  ];
   const chosen = new Set(choice.chosen);
-  const results: Results = new Map(
-    await inParallel(
-      all,
-      async (pair) =>
-        [pair, await renderPair(pair, revision, { isJudged: chosen.has(pair) })] as const,
-    ),
-  );
+  const results: Results = new Map();
+  const render = async (pairs: readonly (Pair | undefined)[]) => {
+    const open = [...new Set(pairs)].flatMap((pair) => (pair && !results.has(pair) ? pair : []));
+    const each = async (pair: Pair) =>
+      [pair, await renderPair(pair, revision, { isJudged: chosen.has(pair) })] as const;
+    for (const [pair, result] of await inParallel(open, each)) results.set(pair, result);
+  };
+  const nodes = choice.chosen.flatMap(sidesOf);
+  const around = [...nodes.flatMap(ancestorsOf), ...nodes.flatMap(({ twin }) => twin ?? [])];
+  await render([...choice.chosen, ...choice.context, ...around.map((one) => pairOf.get(one))]);
+  if (deployments.previous) {
+    const changed = choice.chosen.map((pair) => ({
+      previous: results.get(pair)?.previous?.objects ?? [],
+      current: results.get(pair)?.current?.objects ?? [],
+    }));
+    const others = choice.pairs.flatMap((pair) => (results.has(pair) ? [] : (pair.current ?? [])));
+    const related = [...relatedNodes(changed, others, deployments.current)];
+    await render(related.map((one) => pairOf.get(one)));
+  }
   for (const [pair, result] of results) {
     const isGuess = sidesOf(pair).every(({ root }) => root.isGuess);
     if (isGuess && Object.values(result).every((one) => !one || one.failure)) results.delete(pair);
@@ -78,6 +83,7 @@ export async function renderRevisions(
           declaration,
           generator,
           parent: node.parent && pairOf.get(node.parent)?.id,
+          twin: node.twin && pairOf.get(node.twin)?.id,
           place: placeOf(node, own),
           unknown: [...(rendered.unknown ?? []), ...marked],
           files: () => filesOf(node, own),

@@ -75,6 +75,19 @@ test.for([
   );
 });
 
+test('an ApplicationSet deletes an Application that something else now declares', () => {
+  const [media, tools] = ['media', 'tools'].map((name) =>
+    object('argoproj.io/v1alpha1 ApplicationSet', name),
+  );
+  const generatedBy = (generator?: typeof media) => [
+    { ...argo('root', [media!, tools!]), isContext: true },
+    { ...argo('db', [data]), generator, parent: 'Application/root' },
+  ];
+  expect(verdicts(generatedBy(media), generatedBy(media))).toEqual([]);
+  expect(verdicts(generatedBy(media), generatedBy(tools))).toEqual(DELETED);
+  expect(verdicts(generatedBy(media), generatedBy())).toEqual(DELETED);
+});
+
 test('an Application is deleted only if its parent prunes it', () => {
   const child = withFinalizer(argo('db', [data]));
   const removing = (root: ReturnType<typeof argo>, one = child) =>

@@ -13,6 +13,7 @@ const data = claim('data');
 const shared = claim('data', { accessModes: ['ReadWriteMany'] });
 const kept = annotated(data, { 'helm.sh/resource-policy': 'keep' });
 const DELETED = ['error pvc-deleted persistentvolumeclaim/data'];
+const MAYBE = ['warning pvc-deleted persistentvolumeclaim/data'];
 const REJECTED = ['error upgrade-rejected persistentvolumeclaim/data'];
 
 test.for([
@@ -21,8 +22,8 @@ test.for([
   [{ annotations: { 'argocd.argoproj.io/sync-options': 'Prune=false' } }, DELETED],
   [{ annotations: { [`${GROUP}/prune`]: 'disabled' } }, []],
   [{ labels: { [`${GROUP}/prune`]: 'Disabled' } }, []],
-  [{ annotations: { [`${GROUP}/reconcile`]: 'disabled' } }, []],
-  [{ annotations: { [`${GROUP}/ssa`]: 'Ignore' } }, []],
+  [{ annotations: { [`${GROUP}/reconcile`]: 'disabled' } }, MAYBE],
+  [{ annotations: { [`${GROUP}/ssa`]: 'Ignore' } }, MAYBE],
   [{ annotations: { [`${GROUP}/ssa`]: 'IfNotPresent' } }, DELETED],
 ] as const)('a PVC with %o leaves a Kustomization, or loses it', ([marks, expected]) => {
   const old = kustomization('db', [{ ...data, metadata: { ...data.metadata, ...marks } }]);
@@ -40,6 +41,24 @@ test.for([
   const named = (name: string) =>
     family(kustomization('root', []), kustomization(name, [data], spec));
   expect(verdicts(named('db'), named('store'))).toEqual(expected);
+});
+
+test('a mark against deletion that Flux does not apply is an error', () => {
+  const marking = (marks: Record<string, string>, spec = {}) =>
+    verdicts(
+      [kustomization('db', [annotated(data, marks)], spec)],
+      [kustomization('db', [annotated(data, { ...marks, [`${GROUP}/prune`]: 'disabled' })], spec)],
+    );
+  expect(marking({})).toEqual([]);
+  expect(marking({ [`${GROUP}/ssa`]: 'IfNotPresent' })).toEqual(REJECTED);
+  expect(marking({}, { suspend: true })).toEqual(REJECTED);
+  const below = (spec: object) => {
+    const version = (one: typeof data, values: object) =>
+      family(kustomization('apps', [], spec), helmRelease('db', [one], { values }));
+    return verdicts(version(data, {}), version(kept, { keep: true }));
+  };
+  expect(below({})).toEqual([]);
+  expect(below({ suspend: true })).toEqual(REJECTED);
 });
 
 test('a renamed Kustomization uninstalls a HelmRelease that itself stays the same', () => {

@@ -7,7 +7,7 @@ import {
   verdicts,
 } from '../applications.fixture.ts';
 import { lintApplications } from '../lint-applications.ts';
-import { claim, object, set } from '../manifests.fixture.ts';
+import { claim, object, secret, secretAs, set } from '../manifests.fixture.ts';
 
 test.for([
   ['argocd', undefined, 'https://b', ['error']],
@@ -66,4 +66,27 @@ test('a broken base comes with the next step', () => {
   const previous = [{ ...argo('db', []), failure: 'db does not exist' }];
   const { applications } = lintApplications({ previous, current: [argo('db', [])] });
   expect(applications?.[0]?.reason).toContain('--since');
+});
+
+test('a Secret that moves and changes needs its old value, and no mark', () => {
+  const db = set('db', { container: { image: 'postgres:17', ...secretAs('POSTGRES_PASSWORD') } });
+  const [finding] = newFindings(
+    [kustomization('db', [db, secret('old')])],
+    [
+      kustomization('db', [db]),
+      { ...kustomization('secrets', [secret('new')]), repeated: [secret('new')] },
+    ],
+  );
+  expect(finding?.fix).toMatch(/^Keep the present value/);
+});
+
+test('an accepted finding may name its application without the namespace', () => {
+  const previous = [{ ...argo('db', [claim('data')]), name: 'argocd/db' }];
+  const current = [{ ...argo('db', []), name: 'argocd/db' }];
+  const open = (application: string) =>
+    lintApplications(
+      { previous, current },
+      { accepted: [{ rule: 'pvc-deleted', application, reason: 'It is a cache.' }] },
+    ).findings.length;
+  expect([open('db'), open('other')]).toEqual([0, 1]);
 });

@@ -67,3 +67,16 @@ test('other rules do not repeat the finding', () => {
   expect(linesOf('data-left-behind')({ previous, current: [web()] })).toBe('');
   expect(linesOf('data-left-behind')({ previous, current: [] })).toMatch(/^warning/);
 });
+
+test('a custom resource that is kept leaves its data behind when another takes its place', () => {
+  const cluster = (name: string, spec = {}) =>
+    annotated(object('postgresql.cnpg.io/v1 Cluster', name, { spec }), {
+      'helm.sh/resource-policy': 'keep',
+    });
+  const after = (...current: ReturnType<typeof object>[]) =>
+    linesOf('data-left-behind')({ previous: [cluster('db')], current: [...current, web()] });
+  expect(after()).toBe('');
+  expect(after(cluster('db'), cluster('new'))).toBe('');
+  expect(after(cluster('new'))).toMatch(/^error: .*starts empty/);
+  expect(after(cluster('new', { bootstrap: { recovery: {} } }))).toMatch(/^warning/);
+});

@@ -130,3 +130,14 @@ test('an operator that is told to convert or prepare the data makes it a warning
   const previous = [resource('percona', '7.0.14', { upgradeOptions: { setFCV: true } })];
   expect(found({ previous, current: [resource('percona', '8.0.4')] })).toMatch(/^warning/);
 });
+
+test('a custom resource that no longer names its version leaves it to the operator', () => {
+  const cluster = (spec: object) => [object('postgresql.cnpg.io/v1 Cluster', 'db', { spec })];
+  const after = (spec: object) =>
+    linesOf('major-version')({
+      previous: cluster({ imageName: 'postgresql:16.4' }),
+      current: cluster(spec),
+    });
+  expect(after({})).toMatch(/^warning: .*no longer names its version/);
+  expect(after({ imageCatalogRef: { name: 'all', major: 16 } })).toBe('');
+});

@@ -78,3 +78,11 @@ test('a hook that becomes an object of the release is handed over and kept', () 
   const overwriting = annotated(claim('db'), { 'helm.sh/resource-policy': '' });
   expect(found({ previous, current: [overwriting] })).toMatch(/^error: [^;]*$/);
 });
+
+test('a PVC may be given the name of the volume that it has, but not another one', () => {
+  const named = (volumeName?: string) => [claim('data', volumeName ? { volumeName } : {})];
+  const after = (from: string | undefined, to: string) =>
+    linesOf('upgrade-rejected')({ previous: named(from), current: named(to) });
+  expect(after(undefined, 'first')).toMatch(/^warning: .*If it is bound to another one/);
+  expect(after('first', 'second')).toMatch(/^error/);
+});

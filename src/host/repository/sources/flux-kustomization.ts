@@ -1,11 +1,13 @@
 // A Kustomization of Flux: a folder, the changes that its spec makes to it, and its variables.
 import { posix } from 'node:path';
 import type { Json, KubernetesObject } from '../../../api/meta/object.ts';
+import { inputError } from '../../application/application-source.ts';
 import { withNamespaces } from '../../application/render-source.ts';
 import { declared, type Application, type DeclaredSource, type Scope } from '../application.ts';
 import { at, listAt, mappingAt, once, textAt, textsAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
 import { isIgnored } from '../globs.ts';
+import { isManifestName } from '../manifest-index.ts';
 import {
   edited,
   kustomizationFileIn,
@@ -37,28 +39,37 @@ function applicationOf(declaration: KubernetesObject, scope: Scope): Application
   const given = referenceOf(spec['sourceRef'], declaration);
   const { reference, path } = originOf(given, rootedPath(textAt(spec, 'path')), scope);
   const source = sourcePlace(reference, path, scope);
-  const read = (tree: FileTree) => {
-    const ignore = textAt(scope.known(reference), 'spec', 'ignore');
-    return withSpec(kustomizationAt(tree, path, ignore), spec);
-  };
+  const ignore = textAt(scope.known(reference), 'spec', 'ignore');
+  const read = (tree: FileTree) => withSpec(kustomizationAt(tree, path, ignore), spec);
   const inputs = source.isHere ? inputsOf(path, read, scope) : [];
+  const leftOut = once(() =>
+    (reference.kind === 'GitRepository' ? inputs : []).find(
+      (file) =>
+        isManifestName(file) && scope.tree.isFile(file) && isLeftOut(file, scope.tree, ignore),
+    ),
+  );
   const substitution = once(() => substitutionOf(declaration, scope));
   const build = async (mode: RenderMode = {}) => {
+    if (leftOut() !== undefined)
+      throw inputError(`${leftOut()} is left out of its source by .sourceignore or spec.ignore`);
     const objects = await buildKustomization(read(await source.tree()), { ...scope, ...mode });
     return withNamespaces(objects, 'default');
   };
   const complete = once(build);
-  const finished = async (built: readonly KubernetesObject[]) => ({
-    objects: withCommonMetadata((await substitution()).apply(built), spec),
-  });
+  const finished = async (built: readonly KubernetesObject[]) => {
+    const variables = await substitution();
+    const objects = withCommonMetadata(variables.apply(built), spec);
+    return { objects, variables: variables.names };
+  };
   return {
     ...declared(declaration, 'flux'),
     destination: kubeConfigOf(spec),
     inputs,
     branches: source.branches,
     repositories: source.repositories,
+    missingSource: source.missing,
     folders: source.isHere ? [path] : [],
-    settings: async () => [source.identity, (await substitution()).usedBy(inputs)],
+    settings: async () => [source.identity, leftOut(), (await substitution()).usedBy(inputs)],
     build: complete,
     render: async () => await finished(await complete()),
     renderAgain: async (mode) => await finished(await build(mode)),

@@ -63,6 +63,8 @@ export interface SourcePlace {
   readonly identity: unknown;
   readonly branches?: readonly string[];
   readonly repositories?: readonly string[];
+  /** For sentences. It is taken for this repository, but no file has it. */
+  readonly missing?: string | undefined;
   tree(): Promise<FileTree>;
 }
 
@@ -100,5 +102,6 @@ export function sourcePlace(reference: Reference, path: string, scope: Scope): S
   const branches = isHere ? [branchOf(place)] : [];
   const repositories = isHere && isGit && url !== undefined ? [repositoryName(url)] : [];
   const identity = isHere ? [branches, repositories] : place;
-  return { isHere, branches, repositories, identity, tree: () => scope.treeOf(place) };
+  const missing = source || isInstalled ? undefined : `the ${reference.kind} ${reference.name}`;
+  return { isHere, branches, repositories, missing, identity, tree: () => scope.treeOf(place) };
 }

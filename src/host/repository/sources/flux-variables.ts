@@ -9,6 +9,7 @@ import { referenceOf } from './flux-source.ts';
 type Objects = readonly KubernetesObject[];
 
 interface Substitution {
+  readonly names: readonly string[];
   /** The values that matter to these files. A change of any other does not affect them. */
   usedBy(files: readonly string[]): unknown;
   apply(objects: Objects): Objects;
@@ -57,6 +58,7 @@ export async function substitutionOf(
   };
   const isActive = values.size > 0 || hasExternal;
   return {
+    names: [...values.keys()],
     usedBy(files) {
       if (!isActive || files.length === 0) return [...values];
       const texts = [jsonText(declaration), ...files.map((file) => scope.index.textOf(file))];

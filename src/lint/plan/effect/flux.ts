@@ -22,8 +22,20 @@ const isIgnored = (object: KubernetesObject, group: string) =>
 /** The same marks count when the object is pruned, and when its Kustomization is deleted. */
 export function fluxFate(object: KubernetesObject, declaration?: KubernetesObject): Fate {
   const group = markGroupOf(declaration);
-  return hasMark(object, `${group}/prune`, 'disabled') || isIgnored(object, group) ? KEPT : DELETED;
+  if (hasMark(object, `${group}/prune`, 'disabled')) return KEPT;
+  // Flux reads the marks in the cluster, and does not apply a manifest that it is told to ignore.
+  const condition = 'if Flux created it, and the mark to ignore it was not also set in the cluster';
+  return isIgnored(object, group) ? { is: 'deleted', condition } : DELETED;
 }
+
+/** Whether Flux leaves the object in the cluster as it is, whatever else this manifest says. */
+export function isNeverUpdated(manifest: KubernetesObject, declaration?: KubernetesObject) {
+  const group = markGroupOf(declaration);
+  return isIgnored(manifest, group) || hasMark(manifest, `${group}/ssa`, 'ifnotpresent');
+}
+
+export const isSuspended = (declaration: KubernetesObject | undefined) =>
+  fieldOf(declaration, 'spec.suspend') === true;
 
 export const fluxPrunes = (declaration: KubernetesObject | undefined) =>
   declaration?.kind === 'ResourceSet' || fieldOf(declaration, 'spec.prune') === true;
@@ -31,7 +43,7 @@ export const fluxPrunes = (declaration: KubernetesObject | undefined) =>
 /** Whether its objects are deleted with a Kustomization, a ResourceSet or a HelmRelease. */
 export function deletesInventory(declaration: KubernetesObject): boolean {
   if (declaration.kind === 'ResourceSet') return !isIgnored(declaration, markGroupOf(declaration));
-  if (fieldOf(declaration, 'spec.suspend') === true) return false;
+  if (isSuspended(declaration)) return false;
   if (declaration.kind === 'HelmRelease') return true;
   const policy = fieldOf(declaration, 'spec.deletionPolicy') ?? 'MirrorPrune';
   return policy === 'MirrorPrune' ? fluxPrunes(declaration) : policy !== 'Orphan';
@@ -43,10 +55,7 @@ export function fluxMethod(
   declaration?: KubernetesObject,
 ): Method {
   const group = markGroupOf(declaration);
-  const isSkipped =
-    [wanted, stored].some((one) => isIgnored(one, group)) ||
-    hasMark(wanted, `${group}/ssa`, 'ifnotpresent');
-  if (isSkipped) return SKIP;
+  if (isNeverUpdated(wanted, declaration) || isIgnored(stored, group)) return SKIP;
   if ([wanted, stored].some((one) => hasMark(one, `${group}/force`, 'enabled'))) {
     return { is: 'force', by: FLUX, setting: `the mark ${group}/force` };
   }

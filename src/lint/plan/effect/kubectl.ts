@@ -25,8 +25,9 @@ export const kubectlDeployer: Deployer = {
 };
 
 export function fateUnderAnyTool(object: KubernetesObject): Fate {
-  if (isHook(object) || fluxFate(object).is === 'kept') return KEPT;
-  const fate = argoFateOnPrune(object);
+  const [ofFlux, fate] = [fluxFate(object), argoFateOnPrune(object)];
+  if (isHook(object) || ofFlux.is === 'kept') return KEPT;
+  if (fate.is === 'deleted' && ofFlux.condition) return ofFlux;
   // Charts have this annotation whoever deploys them.
   const condition =
     'unless that tool is Helm, the only one that heeds helm.sh/resource-policy then';

@@ -21,6 +21,9 @@ const CONTEXT: RuleContext = {
 /** Stands for the address that the cluster has given to a Service. */
 export const ALLOCATED_IP = '192.0.2.1';
 
+/** Stands for the name of the volume to which the cluster has bound a PVC. */
+const BOUND_VOLUME = 'the-bound-volume';
+
 export interface Versions {
   /** The manifest that was applied before. Its fields are removed if `wanted` lacks them. */
   readonly original: KubernetesObject;
@@ -57,7 +60,7 @@ export function storedObject(manifest: KubernetesObject, rules: KindRules): Kube
   Object.assign(object.metadata, { uid: 'stored', resourceVersion: '1' });
   if (object.kind === 'PersistentVolumeClaim') {
     const claim = object as PersistentVolumeClaim;
-    claim.spec = { ...claim.spec, volumeName: claim.spec?.volumeName ?? 'bound' };
+    claim.spec = { ...claim.spec, volumeName: claim.spec?.volumeName ?? BOUND_VOLUME };
     claim.status = { phase: 'Bound', capacity: claim.spec.resources?.requests ?? {} };
   }
   return object;
@@ -85,6 +88,11 @@ const isLive = ({ metadata }: KubernetesObject) => metadata.uid !== undefined;
 export const changesOnlyFreeFields = ({ wanted, stored }: Versions) =>
   !isLive(stored) && jsonEqual(withoutFreeFields(stored), withoutFreeFields(wanted));
 
+const volumeOf = (object: KubernetesObject) => (object as PersistentVolumeClaim).spec ?? {};
+
+export const namesBoundVolume = (stored: KubernetesObject, wanted: KubernetesObject) =>
+  volumeOf(stored).volumeName === BOUND_VOLUME && Boolean(volumeOf(wanted).volumeName);
+
 /** Undefined if the rules of the kind are not known. */
 export function updateOf(versions: Versions, rulesOf: RulesOf): Update | undefined {
   const rules = rulesOf(versions.wanted);
@@ -92,6 +100,8 @@ export function updateOf(versions: Versions, rulesOf: RulesOf): Update | undefin
   if (!rules || versions.wanted.kind === 'CustomResourceDefinition') return undefined;
   const stored = isLive(versions.stored) ? versions.stored : storedObject(versions.stored, rules);
   const updated = mergedObject({ ...versions, stored });
+  // The manifest may name the volume that the PVC has. A rule warns that this is not known.
+  if (namesBoundVolume(stored, updated)) volumeOf(updated).volumeName = BOUND_VOLUME;
   rules.applyDefaults(updated, CONTEXT);
   rules.prepareForUpdate(updated, stored, CONTEXT);
   return { stored, updated, rules };

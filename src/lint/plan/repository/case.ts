@@ -74,7 +74,10 @@ export function caseOf(finding: Finding, surroundings: Surroundings): Case | und
   const { change, ownerOf, removed } = surroundings;
   if (isOfDeployer(finding.object)) return undefined;
   const outcome = ABOUT_DELETION.has(finding.rule) && change.effect.outcomeOf(finding.object);
-  const deletion = outcome && destroys(outcome) ? originOf(outcome, change) : undefined;
+  // Keeping a Secret that is created anew does not keep its values.
+  const isChanged = finding.rule === 'secret-regenerated' && outcome && outcome.action !== 'delete';
+  const deletion =
+    outcome && destroys(outcome) && !isChanged ? originOf(outcome, change) : undefined;
   const cause = deletion?.cause;
   const removal =
     deletion && cause?.is === 'removed' ? removed.get(identityOf(deletion.object)) : undefined;

@@ -4,7 +4,7 @@ import { fieldOf } from '../effect/fields.ts';
 import { listText } from '../object-names.ts';
 import type { Pair } from './pairs.ts';
 import type { RenderedApplication, ValuesSource } from './rendered-application.ts';
-import { objectsWithData, type SettingCheck } from './setting-check.ts';
+import { objectsWithData, type SettingCheck } from './settings/setting-check.ts';
 import { titleOf } from './tools.ts';
 
 type Sources = readonly ValuesSource[];

@@ -1,4 +1,5 @@
 // Judges the applications of a repository, those of each cluster together.
+import { nameOf } from '../../../api/meta/object.ts';
 import { isAbout } from '../acceptance.ts';
 import { applicationOf } from '../application.ts';
 import { changeOf } from '../change.ts';
@@ -10,18 +11,15 @@ import { identityOf } from '../object-names.ts';
 import type { Renders, RulesOf } from '../renders.ts';
 import { withoutSecrets } from '../without-secrets.ts';
 import { caseOf, isOfDeployer, ownerFinder, type Case } from './case.ts';
-import { unreadValues } from './changed-values.ts';
 import { weighed } from './doubts.ts';
 import { editsOf, type Edit } from './edits.ts';
-import { movedCluster } from './moved-cluster.ts';
 import { deletedWithApplication } from './own-rules.ts';
 import { groupsOf, isJudged, pairsOf, upgradedObjects, type Pair } from './pairs.ts';
 import { causeOf, declarationPlace } from './places.ts';
-import { pruningSwitchedOn } from './pruning-switched-on.ts';
 import { Removals } from './removals.ts';
 import type { Place, RenderedApplication, Revisions } from './rendered-application.ts';
 import { repositoryDeployer } from './repository-deployer.ts';
-import { undeployedChart } from './undeployed-chart.ts';
+import { checkSettings } from './settings/check-settings.ts';
 
 export interface RepositoryFinding extends Finding {
   readonly application: RenderedApplication;
@@ -35,9 +33,11 @@ interface Options {
   readonly accepted: readonly Acceptance[];
 }
 
-/** A name without its cluster stands for the application in all clusters. */
-export const isNamed = ({ name }: RenderedApplication, given: string) =>
-  name === given || name.startsWith(`${given} (`);
+/** A name without its cluster, or without its namespace, stands for the application in all. */
+export function isNamed({ name, declaration }: RenderedApplication, given: string): boolean {
+  const isOfDeclaration = declaration !== undefined && nameOf(declaration) === given;
+  return name === given || name.startsWith(`${given} (`) || isOfDeclaration;
+}
 
 export function judgeApplications(revisions: Revisions, { rulesOf, accepted }: Options) {
   const pairs = pairsOf(revisions);
@@ -146,17 +146,10 @@ function reported(finding: Finding, pair: Pair, accepted: readonly Acceptance[])
   };
 }
 
-/** What follows from the settings of the applications, and does not show in their objects. */
 function ofSettings(pairs: readonly Pair[], accepted: readonly Acceptance[]): RepositoryFinding[] {
-  const judged = pairs.filter(isJudged);
-  const checks = [movedCluster(judged), undeployedChart, unreadValues, pruningSwitchedOn];
-  return judged.flatMap((pair) =>
-    checks
-      .flatMap((check) => check(pair) ?? [])
-      .map(({ how, place = declarationPlace(pair.application), ...rest }) => ({
-        ...reported({ ...rest, steps: [] }, pair, accepted),
-        place,
-        edits: [{ how, place }],
-      })),
-  );
+  return checkSettings(pairs).map(({ pair, how, place: given, ...rest }) => {
+    const found = given ?? declarationPlace(pair.application);
+    const place = found && { file: found.file, line: found.line };
+    return { ...reported({ ...rest, steps: [] }, pair, accepted), place, edits: [{ how, place }] };
+  });
 }

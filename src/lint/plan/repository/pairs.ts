@@ -14,6 +14,8 @@ export interface Pair {
   readonly old: RenderedApplication | undefined;
   /** Absent: the application is removed. */
   readonly next: RenderedApplication | undefined;
+  /** The application that declares it. */
+  parent?: Pair | undefined;
   /** The change affects it, or there is no base. */
   readonly isChanged: boolean;
   /** Why it is not examined. Then it counts as unchanged, so that nothing seems to be removed. */
@@ -32,7 +34,7 @@ export function pairsOf({ previous, current }: Revisions): Pair[] {
     new Map(list.map((one) => [one.id, withoutUnreadableFields(one)]));
   const news = byId(current);
   const olds = previous ? byId(previous) : news;
-  return [...new Map([...olds, ...news])].map(([id, application]): Pair => {
+  const pairs = [...new Map([...olds, ...news])].map(([id, application]): Pair => {
     const [old, next] = [olds.get(id), news.get(id)];
     const isChanged = [old, next].some((one) => one && one.isContext !== true);
     const failureOf = (one?: RenderedApplication, other?: RenderedApplication) =>
@@ -50,6 +52,9 @@ export function pairsOf({ previous, current }: Revisions): Pair[] {
     const earlier = known && { ...known, parent: (old ?? known).parent };
     return { application, old: earlier, next: known, isChanged, ...(failure && { failure }) };
   });
+  const pairOf = new Map(pairs.map((pair) => [pair.application.id, pair]));
+  for (const pair of pairs) pair.parent = pairOf.get(pair.application.parent ?? '');
+  return pairs;
 }
 
 const inBase = (failure: string) =>

@@ -82,8 +82,11 @@ export function declarationPlace(application: RenderedApplication): Place | unde
   );
 }
 
+/** The version in a tag such as 17.1-bookworm is also a word, because it may be set by itself. */
 const wordsOf = (text: string) =>
-  text.split(/[^\w.+-]+/).flatMap((word) => [word, word.replace(/^-/, '')]);
+  text
+    .split(/[^\w.+-]+/)
+    .flatMap((word) => [word, word.replace(/^-/, ''), word.replace(/(?<=^[\d.]+)-.*/, '')]);
 
 function leavesOf(value: unknown): string[] {
   if (Array.isArray(value)) return value.flatMap(leavesOf);
@@ -127,8 +130,8 @@ function cluesOf(found: Case): [added: string[], removed: string[]] {
 }
 
 /** The changed line that has the value behind a finding. */
-export function lineWithValue(found: Case): ChangedLine | undefined {
-  const { pair, finding, deletion } = found;
+export function lineWithValue(found: Case, pair = found.pair): ChangedLine | undefined {
+  const { finding, deletion } = found;
   const document = documentOf(deletion?.object ?? finding.object, pair.next);
   const isInside = ({ file, line }: Place) =>
     document?.file === file && line >= document.lines[0] && line <= document.lines[1];
@@ -147,17 +150,26 @@ export function rootOf(removal: Removal): Removal {
   return through?.reason.is === 'ended' ? rootOf(through) : removal;
 }
 
+/** A generator stays as it is when a folder goes. Then the place is `own`, that of the object. */
+function endingPlace({ application, parent }: Pair, own: Place | undefined): Place | undefined {
+  const declared = declarationPlace(application);
+  if (!application.generator) return declared;
+  const changes = parent ? changesOf(parent) : [];
+  return changes.find(({ file }) => file === declared?.file) ?? own ?? declared;
+}
+
 /** Where the change causes the finding, or else where its object is written. */
 export function causeOf(found: Case): Place | undefined {
   const { pair, finding, removal } = found;
-  const ended = removal?.reason.is === 'ended' ? rootOf(removal).pair.application : undefined;
+  const ended = removal?.reason.is === 'ended' ? rootOf(removal).pair : undefined;
   const own = documentOf(finding.object, pair.application);
+  // A variable or a patch of the parent may be the cause.
+  const ofParent = () => pair.parent && lineWithValue(found, pair.parent);
   const place = ended
-    ? // A generator stays as it is when a folder goes.
-      ((ended.generator && own) ?? declarationPlace(ended))
+    ? endingPlace(ended, own)
     : finding.isUnchanged || pair.old === pair.next || !pair.old
       ? own
-      : (lineWithValue(found) ?? changesOf(pair)[0] ?? own);
+      : (lineWithValue(found) ?? ofParent() ?? changesOf(pair)[0] ?? own);
   const { file, line } = place ?? declarationPlace(pair.application) ?? {};
   return file === undefined || line === undefined ? undefined : { file, line };
 }

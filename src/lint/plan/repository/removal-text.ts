@@ -1,4 +1,5 @@
 // Explains why a tool deletes an object of a repository.
+import { nameOf } from '../../../api/meta/object.ts';
 import { nounOf } from '../deletions.ts';
 import { prunesAutomatically } from '../effect/argo-cd.ts';
 import { fluxPrunes } from '../effect/flux.ts';
@@ -39,7 +40,7 @@ function endingText({ pair, reason }: Removal): string {
     return `the change takes ${title} from ${titleOf(through.pair.application)}, which deletes it`;
   }
   return old?.generator && !through
-    ? `the ${old.generator.kind} no longer generates ${title}, and deletes it`
+    ? `the ${old.generator.kind} ${nameOf(old.generator)} no longer generates ${title}, and deletes it`
     : `the change removes ${title}`;
 }
 

@@ -122,8 +122,11 @@ export class Removals {
     // Its destination may have changed, and with that its `id`.
     const alike = (object: KubernetesObject) =>
       this.#declared.get(identityOf(object))?.find((one) => one.parent === old.parent);
-    if (next || alike(declaration)) return undefined;
-    if (!generator) return ended;
+    const successor = next ?? alike(declaration);
+    if (!generator) return successor ? undefined : ended;
+    // A generator deletes what it owns, even if something else now declares that.
+    if (successor?.generator && identityOf(successor.generator) === identityOf(generator))
+      return undefined;
     // A generator that its parent leaves behind goes on as it was.
     if (parent && written && !has(upgradedObjects(parent), written)) return undefined;
     const stays = written !== undefined || alike(generator) !== undefined;

@@ -81,6 +81,8 @@ export interface RenderedApplication {
   readonly generator?: KubernetesObject | undefined;
   /** The `id` of the application among whose objects the declaration or its generator is. */
   readonly parent?: string | undefined;
+  /** The `id` of another application whose declaration is the same object of the cluster. */
+  readonly twin?: string | undefined;
   /** Where the declaration or its generator is written, or else the main file. */
   readonly place?: Place | undefined;
   /** With their namespaces. They include the declarations of other applications. */
@@ -90,6 +92,8 @@ export interface RenderedApplication {
   /** Of a HelmRelease, a release of a helmfile, or a chart. */
   readonly chart?: RenderedChart | undefined;
   readonly unknown?: readonly UnknownValue[] | undefined;
+  /** The names of the variables that the repository sets for a Kustomization. */
+  readonly variables?: readonly string[] | undefined;
   /** The files of the repository that went into the render. They are read only for findings. */
   readonly files?: (() => readonly SourceFile[]) | undefined;
   /** Why it could not be rendered. Then it has no objects. */

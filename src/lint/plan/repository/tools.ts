@@ -54,7 +54,8 @@ export function fateOnPrune(
         !declarations.some((one) => fieldOf(one, 'spec.syncPolicy.automated.allowEmpty') === true);
       const isManual = isSpared || !declarations.some(prunesAutomatically);
       const fate = fates.find(({ is }) => is === 'deleted') ?? KEPT;
-      return onCondition(fate, isManual && 'once somebody syncs with pruning');
+      const why = isSpared ? ', because the Application becomes empty and lacks allowEmpty' : '';
+      return onCondition(fate, isManual && `once somebody syncs with pruning${why}`);
     }
     case 'flux':
       return declarations.some(fluxPrunes) ? fluxFate(object, old.declaration) : KEPT;

@@ -15,6 +15,7 @@ import { reassignment } from '../reassignment.ts';
 import { mountPathsOf, replacementOf, successionsOf } from '../successors.ts';
 import type { Disk, Workload } from '../workload.ts';
 import { leftOnNodes } from './left-on-nodes.ts';
+import { leftWithOperator } from './left-with-operator.ts';
 
 interface Case {
   readonly old: Workload;
@@ -24,7 +25,11 @@ interface Case {
   readonly change: Change;
 }
 
-export const dataLeftBehind: Rule = (change) => [...leftOnClaims(change), ...leftOnNodes(change)];
+export const dataLeftBehind: Rule = (change) => [
+  ...leftOnClaims(change),
+  ...leftOnNodes(change),
+  ...leftWithOperator(change),
+];
 
 const leftOnClaims: Rule = (change) =>
   successionsOf(change).flatMap(({ old, next, isGuess }) =>
@@ -110,17 +115,16 @@ function replaced(found: Case, replacement: Disk): Problem {
   ]);
   const isPrepared =
     claim?.spec?.volumeName ?? claim?.spec?.dataSource ?? claim?.spec?.dataSourceRef;
-  if ((!replacement.template && (!claim || isPrepared)) || isInCluster(next, replacement, change)) {
-    const message = `Its pods will use ${to} instead of ${from}${whose}, and the manifests do not show what is in it.`;
-    return {
-      severity: 'warning',
-      object,
-      message,
-      steps: [{ how: `Make sure that ${to} has the data.` }],
-    };
-  }
   const where = ({ namespace }: Workload) =>
     old.namespace === next.namespace || namespace === '' ? '' : ` in the namespace ${namespace}`;
+  if ((!replacement.template && (!claim || isPrepared)) || isInCluster(next, replacement, change)) {
+    const message = `Its pods will use the PVC ${to}${where(next)} instead of ${from}${whose}${where(old)}, and the manifests do not show what is in it.`;
+    const steps = [{ how: `Make sure that the PVC ${to}${where(next)} has the data.` }];
+    // The application that provides the PVC stays in the old namespace.
+    const isMissing =
+      !claim && old.namespace !== next.namespace && objectNear(change.after, old, [KIND, to]);
+    return { severity: isMissing ? 'error' : 'warning', object, message, steps };
+  }
   const message = `Its pods will start on the new, empty PVC ${to}${where(next)}. The data is in ${from}${whose}${where(old)}.`;
   if (old.namespace !== next.namespace || isStillUsed(old, disk, change)) {
     const how = 'Keep the present names, or copy the data with ordinal backup and ordinal restore.';

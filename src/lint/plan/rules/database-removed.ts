@@ -1,5 +1,5 @@
 // Finds databases that leave the application: workloads that others use, and custom resources.
-import { nameOf, namespaceOf, type KubernetesObject } from '../../../api/meta/object.ts';
+import { nameOf, type KubernetesObject } from '../../../api/meta/object.ts';
 import { databaseOf } from '../../../catalog/plan/catalog.ts';
 import {
   deletesClaims,
@@ -14,6 +14,7 @@ import type { Problem, Step } from '../finding.ts';
 import { identityOf, labelOf, listText } from '../object-names.ts';
 import { successionsOf } from '../successors.ts';
 import { containersOn, type Workload } from '../workload.ts';
+import { successorOf } from './left-with-operator.ts';
 
 type Clients = ReadonlyMap<string, readonly Workload[]>;
 
@@ -90,12 +91,7 @@ function removedResource(
       ending.endsWith('-') ? word.startsWith(`${name}${ending}`) : word === `${name}${ending}`,
     );
   const users = [...clients].flatMap(([word, workloads]) => (isItsName(word) ? workloads : []));
-  const successor = [...change.after.objects.values()].find(
-    (one) =>
-      one.kind === object.kind &&
-      namespaceOf(one) === namespaceOf(object) &&
-      !change.before.objects.has(identityOf(one)),
-  );
+  const successor = successorOf(object, change);
   const losesClaims =
     operator && deletesClaims(operator, change.live.get(identityOf(object)) ?? object);
   const fate = operator

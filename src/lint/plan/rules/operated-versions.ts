@@ -1,5 +1,5 @@
 // The part of major-version that is about custom resources, where the operator has a say.
-import { holds, operatedVersionOf } from '../../../catalog/plan/operated-store.ts';
+import { fieldsAt, holds, operatedVersionOf } from '../../../catalog/plan/operated-store.ts';
 import { REJECTS } from '../../../catalog/plan/operator.ts';
 import {
   adviceFor,
@@ -18,6 +18,8 @@ function problemOf(pair: OperatedChange, change: Change): Problem | undefined {
   const { database, operator, old, next } = pair;
   const { versions } = database;
   const [from, to] = [operatedVersionOf(old, pair), operatedVersionOf(next, pair)];
+  if (versions && from && leavesVersionOpen(pair))
+    return unpinned(pair, versionTexts(versions, from, from)[0]);
   const verdict = versions && from && to && judgeVersions(versions, from, to);
   if (!versions || !from || !to || !verdict) return undefined;
   const [fromText, toText] = versionTexts(versions, from, to);
@@ -48,6 +50,16 @@ function problemOf(pair: OperatedChange, change: Change): Problem | undefined {
     message: `${what}, which ${verdict.effect}.${help ?? alone}`,
   };
 }
+
+const leavesVersionOpen = ({ operator, next }: OperatedChange) =>
+  operator?.version?.every((path) => fieldsAt(next, path).size === 0) === true;
+
+const unpinned = ({ database, operator, next }: OperatedChange, version: string): Problem => ({
+  severity: 'warning',
+  object: next,
+  message: `The resource no longer names its version, so ${operator?.name} chooses one. That may not be ${database.name} ${version}, which has written the data.`,
+  steps: [{ how: 'Keep the version in the manifest.' }],
+});
 
 function operatedAdvice({ database, operator }: OperatedChange, verdict: Verdict): string {
   if (verdict.kind === 'downgrade' || !operator?.upgradeKind)

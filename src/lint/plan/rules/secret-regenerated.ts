@@ -17,6 +17,9 @@ import { referencesOf } from '../references.ts';
 const OWN_VALUE =
   "Put the present value into the chart's values, or into a Secret that the chart does not generate.";
 
+const KEEP_VALUE =
+  'Keep the present value. To change it on purpose, change it in the database too, and accept this finding.';
+
 export const secretRegenerated: Rule = (change) => [
   ...changingCredentials(change).flatMap((credentials) => {
     const changing = credentials.filter(
@@ -76,9 +79,8 @@ function pinning(changing: readonly ChangingCredential[], { renders }: Change) {
     const where =
       renders.release === undefined ? 'Put the present value into the new manifest.' : OWN_VALUE;
     const how = `${where} This saves it, in base64:`;
-    return {
-      steps: [{ how, commands: save('yaml', `${nameOf(secret)}-secret.yaml`), asEdit: OWN_VALUE }],
-    };
+    const asEdit = changing.some(({ isGenerated }) => isGenerated) ? OWN_VALUE : KEEP_VALUE;
+    return { steps: [{ how, commands: save('yaml', `${nameOf(secret)}-secret.yaml`), asEdit }] };
   }
   const valuesFile = `${nameOf(secret)}-values.yaml`;
   const how = `Pin the present value in ${valuesFile}. Keep that file secret, and pass it to every upgrade:`;

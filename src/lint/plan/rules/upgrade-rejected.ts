@@ -10,6 +10,7 @@ import { deleteCommand, kubectlNear, stopCommands, stopEither } from '../command
 import { refusedByDeployer, unrenderedUpgrade } from '../deployer-refusals.ts';
 import {
   changesOnlyFreeFields,
+  namesBoundVolume,
   rejectionOf,
   updateOf,
   type Rejection,
@@ -33,7 +34,12 @@ export const upgradeRejected: Rule = (change) => {
     const versions = refused.has(identity) ? undefined : outcome?.versions;
     const update = versions && !changesOnlyFreeFields(versions) && updateOf(versions, rulesOf);
     if (!update) return [];
-    return leftoverStrategy(wanted, update, change) ?? namedClass(wanted, update, change) ?? [];
+    return (
+      leftoverStrategy(wanted, update, change) ??
+      namedClass(wanted, update, change) ??
+      namedVolume(wanted, update) ??
+      []
+    );
   });
   const refusals = effect.refusals.map((refusal) =>
     refusal.is === 'immutable'
@@ -100,6 +106,18 @@ function namedClass(object: KubernetesObject, { stored }: Update, { live }: Chan
     object,
     message: `The PVC had the cluster's default storage class, and now names "${classOf(object)}". If these differ, Kubernetes rejects the upgrade.`,
     steps: [{ how: 'Name the storage class that the PVC has:', commands, asEdit }],
+  } satisfies Problem;
+}
+
+function namedVolume(object: PersistentVolumeClaim, { stored }: Update) {
+  if (!namesBoundVolume(stored, object)) return undefined;
+  const commands = [kubectlNear(object, 'get', labelOf(object))];
+  const asEdit = 'Name the volume that the PVC has in the cluster.';
+  return {
+    severity: 'warning',
+    object,
+    message: `The PVC now names the volume "${object.spec?.volumeName}". If it is bound to another one, Kubernetes rejects the upgrade, because spec.volumeName is immutable.`,
+    steps: [{ how: 'Name the volume that the PVC has:', commands, asEdit }],
   } satisfies Problem;
 }
 

@@ -1,16 +1,12 @@
 // Finds edits of a chart that Flux does not deploy, because the chart's version stays the same.
-import { jsonEqual } from '../../../api/meta/json-equal.ts';
-import type { KubernetesObject } from '../../../api/meta/object.ts';
-import { applicationOf } from '../application.ts';
-import { helmKeepsOnUninstall } from '../effect/helm.ts';
-import { identityOf, labelOf, listText } from '../object-names.ts';
-import { linesOf } from './changed-lines.ts';
-import { changesKnownValues } from './changed-values.ts';
-import type { Pair } from './pairs.ts';
-import { changesOf, filesOf } from './places.ts';
-import type { RenderedApplication } from './rendered-application.ts';
-import { objectsWithData, type SettingCheck } from './setting-check.ts';
-import { titleOf } from './tools.ts';
+import { jsonEqual } from '../../../../api/meta/json-equal.ts';
+import { linesOf } from '../changed-lines.ts';
+import { changesKnownValues } from '../changed-values.ts';
+import type { Pair } from '../pairs.ts';
+import { changesOf, filesOf } from '../places.ts';
+import { titleOf } from '../tools.ts';
+import { newlyKept, unprotectedText } from './newly-kept.ts';
+import type { SettingCheck } from './setting-check.ts';
 
 export const undeployedChart: SettingCheck = (pair) => {
   const { old, next } = pair;
@@ -23,10 +19,7 @@ export const undeployedChart: SettingCheck = (pair) => {
     writesMark(pair, to.file) ||
     (!changesKnownValues(pair) && jsonEqual(old.declaration, next.declaration));
   const marked = isOfChart ? newlyKept(old, next) : [];
-  const danger =
-    marked.length > 0
-      ? ` The setting that keeps the data of ${listText(marked.map(labelOf))} does not reach the cluster, so a later removal would still delete it.`
-      : '';
+  const danger = marked.length > 0 ? ` ${unprotectedText(marked)}` : '';
   const text = filesOf(next).find(({ path }) => path === to.file)?.text ?? '';
   const index = linesOf(text).findIndex((line) => line.startsWith('version:'));
   return {
@@ -46,17 +39,3 @@ const writesMark = (pair: Pair, chartFile: string) =>
       file.startsWith(chartFile.replace(/Chart\.yaml$/, '')) &&
       /resource-?policy|whenDeleted/i.test(text),
   );
-
-function newlyKept(old: RenderedApplication, next: RenderedApplication): KubernetesObject[] {
-  const [before, after] = [applicationOf(old.objects), applicationOf(next.objects)];
-  const namespaces = old.objects.filter(({ kind }) => kind === 'Namespace');
-  return [...objectsWithData(old), ...namespaces].filter((object) => {
-    const identity = identityOf(object);
-    const successor = after.objects.get(identity);
-    if (!successor) return false;
-    const workload = before.workloads.get(identity);
-    if (workload && !workload.deletesClaims) return false;
-    if (workload && !after.workloads.get(identity)?.deletesClaims) return true;
-    return !helmKeepsOnUninstall(object) && helmKeepsOnUninstall(successor);
-  });
-}

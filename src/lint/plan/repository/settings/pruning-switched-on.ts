@@ -1,9 +1,9 @@
 // Argo CD still tracks what an Application did not prune. Flux forgets it, and never deletes it.
-import type { KubernetesObject } from '../../../api/meta/object.ts';
-import { argoFateOnPrune, prunesAutomatically } from '../effect/argo-cd.ts';
-import { changesOf } from './places.ts';
+import type { KubernetesObject } from '../../../../api/meta/object.ts';
+import { argoFateOnPrune, prunesAutomatically } from '../../effect/argo-cd.ts';
+import { changesOf } from '../places.ts';
 import type { SettingCheck } from './setting-check.ts';
-import { titleOf } from './tools.ts';
+import { titleOf } from '../tools.ts';
 
 const UNMARKED = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: {} };
 
@@ -24,6 +24,6 @@ export const pruningSwitchedOn: SettingCheck = (pair) => {
     object: next.declaration,
     message: `The change switches automatic pruning on for ${titleOf(next)}. Argo CD will now delete the objects that were removed from it earlier and are still in the cluster, including PVCs.`,
     how: 'Before you merge this change, look in Argo CD for resources that require pruning. Put those that you still need back into the repository.',
-    place: line && { file: line.file, line: line.line },
+    place: line,
   };
 };

@@ -1,11 +1,11 @@
 // A check of how an application is deployed, which its rendered objects do not show.
-import type { KubernetesObject } from '../../../api/meta/object.ts';
-import { operatedStoreOf } from '../../../catalog/plan/operated-store.ts';
-import { applicationOf, objectsOfKind } from '../application.ts';
-import type { Finding } from '../finding.ts';
-import type { Edit } from './edits.ts';
-import type { Pair } from './pairs.ts';
-import type { RenderedApplication } from './rendered-application.ts';
+import type { KubernetesObject } from '../../../../api/meta/object.ts';
+import { operatedStoreOf } from '../../../../catalog/plan/operated-store.ts';
+import { applicationOf, objectsOfKind } from '../../application.ts';
+import type { Finding } from '../../finding.ts';
+import type { Edit } from '../edits.ts';
+import type { Pair } from '../pairs.ts';
+import type { RenderedApplication } from '../rendered-application.ts';
 
 /** Without a `place`, the finding is reported at the declaration. */
 export type SettingCheck = (

@@ -1,11 +1,11 @@
 // Finds applications with data that go to another cluster.
-import { labelOf, listText } from '../object-names.ts';
-import type { Pair } from './pairs.ts';
-import { changesOf } from './places.ts';
-import type { RenderedApplication } from './rendered-application.ts';
+import { labelOf, listText } from '../../object-names.ts';
+import type { Pair } from '../pairs.ts';
+import { changesOf } from '../places.ts';
+import type { RenderedApplication } from '../rendered-application.ts';
 import { objectsWithData, type SettingCheck } from './setting-check.ts';
-import { titleOf } from './tools.ts';
-import { standsIn } from './unknown-values.ts';
+import { titleOf } from '../tools.ts';
+import { standsIn } from '../unknown-values.ts';
 
 export function movedCluster(pairs: readonly Pair[]): SettingCheck {
   // Where the cluster is a part of the `id`, the application seems to be removed and added.
@@ -29,7 +29,7 @@ export function movedCluster(pairs: readonly Pair[]): SettingCheck {
       object,
       message: `The destination of ${titleOf(next)} changes from ${clusterText(old)} to ${clusterText(next)}. ${isCertain ? 'So' : 'Unless both are the same cluster,'} ${outcome}.`,
       how: 'Keep the destination, or copy the data with ordinal backup and ordinal restore. If the data is already there, accept this finding.',
-      place: line && { file: line.file, line: line.line },
+      place: line,
     };
   };
 }

@@ -1,0 +1,109 @@
+import { expect, test } from 'vitest';
+import { fluxFolder, pvc, repositoryWorkshop } from './repositories.fixture.ts';
+
+const inShop = (name: string, spec = {}) =>
+  fluxFolder(name, `./${name}`, { targetNamespace: 'shop', ...spec });
+const object = (kind: string, name: string, rest = {}) => ({
+  apiVersion: 'v1',
+  kind,
+  metadata: { name },
+  ...rest,
+});
+const database = (image = 'postgres:17') => `
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: db }
+spec:
+  strategy: { type: Recreate }
+  selector: { matchLabels: { app: db } }
+  template:
+    metadata: { labels: { app: db } }
+    spec:
+      containers:
+        - name: db
+          image: '${image}'
+          env:
+            - name: POSTGRES_PASSWORD
+              valueFrom:
+                secretKeyRef:
+                  key: password
+                  name: auth
+          volumeMounts: [{ name: data, mountPath: /var/lib/postgresql/data }]
+      volumes: [{ name: data, persistentVolumeClaim: { claimName: data } }]
+`;
+const password = (text: string) => ({
+  'secrets/auth.yaml': object('Secret', 'auth', { stringData: { password: text } }),
+});
+const FILES = {
+  'cluster/root.yaml': fluxFolder('flux-system', './cluster'),
+  'cluster/db.yaml': inShop('db'),
+  'cluster/others.yaml': [inShop('secrets'), inShop('storage')],
+  'db/db.yaml': database(),
+  'storage/data.yaml': pvc('data'),
+  'secrets/other.yaml': object('ConfigMap', 'other'),
+  ...password('old'),
+};
+
+test('a database is judged with the Secret and the PVC of other applications', async (context) => {
+  const { edit, lint } = repositoryWorkshop(context, FILES);
+  edit(password('new'));
+  expect(await lint()).toMatchObject({
+    errors: ['secret-regenerated shop/auth'],
+    examined: ['flux-system/secrets'],
+  });
+  edit({ 'secrets/auth.yaml': null });
+  expect((await lint()).errors).toEqual(['secret-regenerated shop/auth']);
+  edit({ ...FILES, 'cluster/db.yaml': inShop('db', { targetNamespace: 'store' }) });
+  expect((await lint()).errors).toEqual(['data-left-behind store/db']);
+});
+
+test('a copied declaration that keeps its name prunes the data of the original', async (context) => {
+  const { edit, lint } = repositoryWorkshop(context, FILES);
+  const copy = (name: string) => ({
+    'cluster/team.yaml': fluxFolder('team', './team'),
+    'team/copy.yaml': inShop(name, { path: './copy' }),
+    'copy/other.yaml': object('ConfigMap', 'copy'),
+  });
+  edit(copy('storage'));
+  expect((await lint()).errors).toEqual(['pvc-deleted flux-system/storage']);
+  edit(copy('secrets'));
+  expect(await lint()).toMatchObject({
+    errors: [],
+    warnings: ['upgrade-rejected flux-system/secrets'],
+  });
+});
+
+test('an application whose source does not have it is not examined', async (context) => {
+  const listed = { 'db/kustomization.yaml': 'resources: [db.yaml]' };
+  const { edit, lint } = repositoryWorkshop(context, { ...FILES, ...listed });
+  edit({ '.sourceignore': '/db/' });
+  expect((await lint()).reasons).toEqual([expect.stringContaining('.sourceignore')]);
+  const sourceRef = { kind: 'GitRepository', name: 'typo' };
+  edit({ '.sourceignore': null, 'cluster/db.yaml': inShop('db', { sourceRef }) });
+  expect((await lint()).reasons).toEqual([expect.stringContaining('the GitRepository typo')]);
+});
+
+test('a variable that is still used is no longer set', async (context) => {
+  const setting = (substitute: object) => ({
+    'cluster/db.yaml': inShop('db', { postBuild: { substitute } }),
+  });
+  const files = { ...FILES, ...setting({ TAG: '17', SPARE: 'a' }) };
+  const { edit, lint } = repositoryWorkshop(context, {
+    ...files,
+    'db/db.yaml': database('postgres:${TAG}-bookworm'),
+  });
+  edit(setting({ TAG: '17' }));
+  expect((await lint()).warnings).toEqual([]);
+  edit(setting({ VERSION: '17' }));
+  expect((await lint()).warnings).toContain('value-ignored flux-system/db');
+});
+
+test('a root that declares itself does not learn that its folder has moved', async (context) => {
+  const { edit, git, lint } = repositoryWorkshop(context, FILES);
+  git('mv', 'cluster', 'home');
+  edit({ 'home/root.yaml': fluxFolder('flux-system', './home') });
+  expect(await lint()).toMatchObject({
+    errors: [],
+    warnings: ['upgrade-rejected flux-system/flux-system'],
+  });
+});

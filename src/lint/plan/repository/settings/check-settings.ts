@@ -1,0 +1,27 @@
+// What follows from the settings of the applications, and does not show in their objects.
+import { unreadValues } from '../changed-values.ts';
+import { isJudged, type Pair } from '../pairs.ts';
+import { declaredTwice } from './declared-twice.ts';
+import { movedCluster } from './moved-cluster.ts';
+import { movedRoot } from './moved-root.ts';
+import { pruningSwitchedOn } from './pruning-switched-on.ts';
+import { unappliedMarks } from './unapplied-marks.ts';
+import { undeployedChart } from './undeployed-chart.ts';
+import { unsetVariables } from './unset-variables.ts';
+
+export function checkSettings(pairs: readonly Pair[]) {
+  const judged = pairs.filter(isJudged);
+  const checks = [
+    movedCluster(judged),
+    declaredTwice(pairs),
+    movedRoot,
+    undeployedChart,
+    unappliedMarks,
+    unreadValues,
+    unsetVariables,
+    pruningSwitchedOn,
+  ];
+  return judged.flatMap((pair) =>
+    checks.flatMap((check) => check(pair) ?? []).map((problem) => ({ pair, ...problem })),
+  );
+}
