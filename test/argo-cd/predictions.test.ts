@@ -1,5 +1,6 @@
 // Compares what `ordinal lint` predicts with what the real Argo CD does to an API server.
 // It runs with ARGO_CD_COMMITS=NUMBER, in a network namespace that has only loopback.
+import { randomUUID } from 'node:crypto';
 import { mkdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,7 +8,6 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../src/api/meta/object.ts';
 import { builtInRules } from '../../src/lint/lint-objects.ts';
 import { isConditional } from '../../src/lint/plan/deletions.ts';
-import { prunesAutomatically } from '../../src/lint/plan/effect/argo-cd.ts';
 import { fieldOf } from '../../src/lint/plan/effect/fields.ts';
 import { destroys } from '../../src/lint/plan/effect/outcome.ts';
 import type { Finding } from '../../src/lint/plan/finding.ts';
@@ -17,7 +17,7 @@ import { createRepository, startArgoCd } from './real-argo-cd.ts';
 import { commits } from './repositories.ts';
 
 const COUNT = Number(process.env['ARGO_CD_COMMITS'] ?? 0);
-const folder = join(tmpdir(), `ordinal-argo-cd-${process.pid}`);
+const folder = join(tmpdir(), `ordinal-argo-cd-${randomUUID()}`);
 const COMMITS = commits(Math.max(COUNT, 1), `file://${folder}/git`);
 const BY_HAND = new Set(
   COMMITS.filter(({ features }) => features.isPrunedByHand).flatMap(({ halfway }) =>
@@ -45,7 +45,7 @@ describe.runIf(COUNT > 0)('the real Argo CD', () => {
     before = await argo.settle(first);
     const second = commit(COMMITS.flatMap(({ halfway }) => halfway));
     for (const object of await argo.settle(second))
-      if (BY_HAND.has(nameOf(object)) && !prunesAutomatically(object)) await argo.prune(object);
+      if (BY_HAND.has(nameOf(object))) await argo.prune(object);
     await argo.settle(second);
     after = await argo.settle(commit(COMMITS.flatMap(({ current }) => current)));
   }, 3_000_000);

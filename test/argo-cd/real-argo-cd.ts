@@ -61,22 +61,7 @@ export async function startArgoCd(folder: string) {
     );
     await kubectl('create', '--validate=false', '-f', join(folder, 'new.json'));
   };
-  const patch = (application: KubernetesObject, body: object) =>
-    plane.client.transport.request({
-      method: 'PATCH',
-      path: `/apis/argoproj.io/v1alpha1/namespaces/default/applications/${nameOf(application)}`,
-      contentType: 'application/merge-patch+json',
-      body,
-    });
-  const refresh = (application: KubernetesObject) =>
-    patch(application, { metadata: { annotations: { [REFRESH]: 'normal' } } });
-  /** What `argocd app sync --prune` does, if the Application has something to prune. */
-  const prune = async (application: KubernetesObject) => {
-    if (!listAt(application, 'status.resources').some((one) => fieldOf(one, 'requiresPruning')))
-      return;
-    const syncOptions = fieldOf(application, 'spec.syncPolicy.syncOptions');
-    await patch(application, { operation: { sync: { prune: true, syncOptions } } });
-  };
+  const { refresh, prune } = requestsTo(plane);
   /** Makes Argo CD read the revision, and returns the objects once it has done all that it will. */
   const settle = async (revision: string) => {
     let objects: KubernetesObject[] = [];
@@ -95,6 +80,27 @@ export async function startArgoCd(folder: string) {
     return objects;
   };
   return { create, prune, settle, stop };
+}
+
+function requestsTo({ client }: Awaited<ReturnType<typeof startControlPlane>>) {
+  const patch = (application: KubernetesObject, body: object) =>
+    client.transport.request({
+      method: 'PATCH',
+      path: `/apis/argoproj.io/v1alpha1/namespaces/default/applications/${nameOf(application)}`,
+      contentType: 'application/merge-patch+json',
+      body,
+    });
+  return {
+    refresh: (application: KubernetesObject) =>
+      patch(application, { metadata: { annotations: { [REFRESH]: 'normal' } } }),
+    /** What `argocd app sync --prune` does, if the Application has something to prune. */
+    prune: async (application: KubernetesObject) => {
+      if (!listAt(application, 'status.resources').some((one) => fieldOf(one, 'requiresPruning')))
+        return;
+      const syncOptions = fieldOf(application, 'spec.syncPolicy.syncOptions');
+      await patch(application, { operation: { sync: { prune: true, syncOptions } } });
+    },
+  };
 }
 
 const isBehind = (object: KubernetesObject, revision: string) =>

@@ -39,7 +39,17 @@ const mostly = <T>(usual: fc.Arbitrary<T>, rare: fc.Arbitrary<T>) =>
 const FINALIZER = 'resources-finalizer.argocd.argoproj.io';
 
 const features = fc.record({
-  change: fc.constantFrom('prune', 'remove', 'rename', 'rename', 'move', 'stay', 'stay'),
+  change: fc.constantFrom(
+    'prune',
+    'empty',
+    'remove',
+    'rename',
+    'rename',
+    'regroup',
+    'move',
+    'stay',
+    'stay',
+  ),
   /** Whose immutable field changes. */
   immutable: fc.constantFrom('none', 'none', 'claim', 'set'),
   claims: fc.tuple(marks, marks, mostly(marks, hooks)),
@@ -115,6 +125,8 @@ function objectsOf(namespace: string, given: Features, isChanged: boolean): Kube
 function revisionOf(
   { namespace, repoURL, given }: { namespace: string; repoURL: string; given: Features },
   contents: Record<string, KubernetesObject[]>,
+  /** The ApplicationSet that generates an Application. */
+  setOf: (name: string) => string = () => namespace,
 ): Revision {
   const declare = (
     name: string,
@@ -133,25 +145,29 @@ function revisionOf(
   });
   const named = (name: string) => ({ id: name, name, deployer: 'argocd' as const });
   const { metadata, spec } = declare('{{name}}', given.prunes, given);
-  const elements = Object.keys(contents).map((name) => ({ name: `${namespace}-${name}` }));
-  const generator = given.generator && {
-    apiVersion: 'argoproj.io/v1alpha1',
-    kind: 'ApplicationSet',
-    metadata: { name: namespace, namespace: 'default' },
-    spec: {
-      generators: [{ list: { elements } }],
-      template: { metadata, spec },
-      syncPolicy: given.generator,
-    },
-  };
+  const names = Object.keys(contents);
+  const generators = [...new Set(given.generator ? names.map(setOf) : [])].map((set) => {
+    const own = names.filter((name) => setOf(name) === set);
+    const elements = own.map((name) => ({ name: `${namespace}-${name}` }));
+    return {
+      apiVersion: 'argoproj.io/v1alpha1',
+      kind: 'ApplicationSet',
+      metadata: { name: set, namespace: 'default' },
+      spec: {
+        generators: [{ list: { elements } }],
+        template: { metadata, spec },
+        syncPolicy: given.generator,
+      },
+    };
+  });
   const children = Object.entries(contents).map(([name, objects]) => ({
     ...named(`${namespace}-${name}`),
     declaration: declare(`${namespace}-${name}`, given.prunes, given),
-    generator,
+    generator: generators.find((one) => one.metadata.name === setOf(name)),
     parent: namespace,
     objects,
   }));
-  const objects = generator ? [generator] : children.map(({ declaration }) => declaration);
+  const objects = given.generator ? generators : children.map(({ declaration }) => declaration);
   return [
     { ...named(namespace), declaration: declare(namespace, given.rootPrunes, {}), objects },
     ...children,
@@ -175,6 +191,7 @@ export function commits(count: number, repoURL: string): Commit[] {
       const [rest, moved] = [next.toSpliced(1, 1), next.slice(1, 2)];
       const steps: Record<string, Record<string, KubernetesObject[]>[]> = {
         prune: [{ db: next.slice(0, 1), other }],
+        empty: [{ db: [], other }],
         remove: [{ other }],
         rename: [{ other }, { store: next, other }],
         move: [
@@ -183,14 +200,17 @@ export function commits(count: number, repoURL: string): Commit[] {
         ],
       };
       const [halfway = { db: next, other }, current = halfway] = steps[given.change] ?? [];
-      const revision = (contents: typeof current) =>
-        revisionOf({ namespace, repoURL, given }, contents);
+      const base = { namespace, repoURL, given };
+      // A set that deletes no Application would keep the other one from ever generating it.
+      const isRegrouped = given.change === 'regroup' && !given.generator?.applicationsSync;
+      const setOf = (name: string) =>
+        isRegrouped && name === 'db' ? `new-${namespace}` : namespace;
       return {
         namespace,
         features: given,
-        previous: revision({ db: old, other }),
-        halfway: revision(halfway),
-        current: revision(current),
+        previous: revisionOf(base, { db: old, other }),
+        halfway: revisionOf(base, halfway, setOf),
+        current: revisionOf(base, current, setOf),
       };
     });
 }

@@ -24,8 +24,6 @@ export interface RepositoryDeployer extends Deployer {
   readonly removed: ReadonlyMap<string, Removal>;
 }
 
-const NOTHING = applicationOf([]);
-
 export function repositoryDeployer(pairs: readonly Pair[], removals: Removals): RepositoryDeployer {
   const removed = new Map<string, Removal>();
   const remove = (cluster: ClusterModel, removal: Removal) => {
@@ -58,7 +56,11 @@ export function repositoryDeployer(pairs: readonly Pair[], removals: Removals): 
       for (const pair of pairs) {
         const { old, next } = pair;
         if (!next) continue;
-        if (!old || removals.isReinstalled(pair)) install(cluster, next, from.application);
+        if (!old || removals.isReinstalled(pair))
+          install(cluster, next, {
+            from: from.application,
+            own: applicationOf(old?.objects ?? []),
+          });
         else if (isJudged(pair) && upgradeFails(cluster, pair, old, next)) {
           const uninstalled = remediationOf(pair, next);
           for (const removal of uninstalled) remove(cluster, removal);
@@ -96,19 +98,18 @@ function helmOf({ chart, name, deployer, declaration }: RenderedApplication, act
   });
 }
 
-/** `present` has the manifests of the objects that other applications have left. */
-function install(cluster: ClusterModel, next: RenderedApplication, present = NOTHING): void {
+/** The manifests that were applied before: by any application, and under the name of this one. */
+type Applied = Record<'from' | 'own', Application>;
+
+const NOTHING: Applied = { from: applicationOf([]), own: applicationOf([]) };
+
+function install(cluster: ClusterModel, next: RenderedApplication, applied = NOTHING): void {
   const application = applicationOf(next.objects);
-  if (engineOf(next) !== 'helm') sync(cluster, next, { from: present, own: NOTHING });
+  if (engineOf(next) !== 'helm') sync(cluster, next, applied);
   else helmOf(next, 'install').install(cluster, { application, crds: next.chart?.crds ?? [] });
 }
 
-/** `from` has the manifests that were applied before, and `own` those of this application. */
-function sync(
-  cluster: ClusterModel,
-  next: RenderedApplication,
-  { from, own }: Record<'from' | 'own', Application>,
-): void {
+function sync(cluster: ClusterModel, next: RenderedApplication, { from, own }: Applied): void {
   const { declaration, deployer } = next;
   const to = applicationOf(next.objects);
   if (deployer === 'argocd') {
