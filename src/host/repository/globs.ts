@@ -2,26 +2,38 @@
 import { RE2JS } from 're2js';
 import { cached } from './fields.ts';
 
-const TOKEN = /\*\*\/|\*\*|\*|\?|\[[!^]?[^\]]+\]|\{[^{}]*\}|\\?./gs;
+const TOKEN = /\*\*\/|\*\*|\*|\?|\[[!^]?[^\]]+\]|\\?./gs;
 const COMPILED = new Map<string, RE2JS | undefined>();
 
-function expressionOf(pattern: string, character: string): string {
-  return pattern.replaceAll(TOKEN, (token) => {
-    if (token === '**/') return '(?:.*/)?';
+interface Dialect {
+  /** A slash is a character like any other, so `**` is the same as `*`. */
+  readonly crossesFolders?: boolean;
+  /** `{a,b}` means one of them. */
+  readonly hasAlternatives?: boolean;
+}
+
+function expressionOf(pattern: string, { crossesFolders, hasAlternatives = true }: Dialect) {
+  const character = crossesFolders ? '.' : '[^/]';
+  const lastBrace = hasAlternatives ? pattern.lastIndexOf('}') : -1;
+  let depth = 0;
+  return pattern.replaceAll(TOKEN, (token, index: number) => {
+    if (token === '**/') return crossesFolders ? '.*/' : '(?:.*/)?';
     if (token === '**') return '.*';
     if (token === '*') return `${character}*`;
     if (token === '?') return character;
     if (/^\[.+\]$/s.test(token)) return token.replace('[!', '[^');
-    if (!/^\{.*\}$/s.test(token)) return RE2JS.quote(token.at(-1) ?? '');
-    const alternatives = token.slice(1, -1).split(',');
-    return `(?:${alternatives.map((one) => expressionOf(one, character)).join('|')})`;
+    const opens = token === '{' && index < lastBrace;
+    const closes = token === '}' && depth > 0;
+    depth += Number(opens) - Number(closes);
+    if (opens || closes) return opens ? '(?:' : ')';
+    return token === ',' && depth > 0 ? '|' : RE2JS.quote(token.at(-1) ?? '');
   });
 }
 
 /** RE2 takes linear time, whatever pattern a pull request has. A malformed one matches nothing. */
-export function matchesGlob(path: string, pattern: string, { crossesFolders = false } = {}) {
+export function matchesGlob(path: string, pattern: string, dialect: Dialect = {}) {
   if (!path.startsWith(/^[^*?[{\\]*/.exec(pattern)?.[0] ?? '')) return false;
-  const expression = expressionOf(pattern, crossesFolders ? '.' : '[^/]');
+  const expression = expressionOf(pattern, dialect);
   const compiled = cached(COMPILED, expression, () => {
     try {
       return RE2JS.compile(expression);

@@ -19,6 +19,8 @@ export interface AssembledChart {
   /** In Chart.yaml. */
   readonly name: string | undefined;
   readonly hasSchemas: boolean;
+  /** Of its files. */
+  readonly paths: readonly string[];
   /** Reads a file of the chart. */
   readonly text: (path: string) => string | undefined;
 }
@@ -76,7 +78,7 @@ export async function assembleChart(
     const parent = shared(workspace, `folder ${digestOfFiles(copy)}`, () =>
       writeFolder(copy, workspace),
     );
-    return { folder: join(parent, folder), name, hasSchemas, text };
+    return { folder: join(parent, folder), name, hasSchemas, paths: [...files.keys()], text };
   };
   if ('tree' in place) return await assemble();
   return await shared(workspace, `chart ${jsonText(place)} ${checksValues}`, assemble);

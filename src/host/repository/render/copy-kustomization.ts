@@ -45,6 +45,21 @@ const FILES_MAX = 20_000;
 const DEPTH_MAX = 40;
 const JOINED_MIN = 50;
 
+/** Since 5.8, kustomize leaves the namespace of an object with this annotation to its chart. */
+export const HELM_GENERATED = 'internal.config.kubernetes.io/helm-generated';
+const OF_CHART = jsonText({
+  resources: ['output'],
+  transformers: [
+    jsonText({
+      apiVersion: 'builtin',
+      kind: 'AnnotationsTransformer',
+      metadata: { name: 'chart' },
+      annotations: { [HELM_GENERATED]: 'true' },
+      fieldSpecs: [{ path: 'metadata/annotations', create: true }],
+    }),
+  ],
+});
+
 export async function copyKustomization(kustomization: Kustomization, step: Step): Promise<void> {
   const { copy, prefix, parents } = step;
   const { tree, folder } = kustomization;
@@ -85,11 +100,13 @@ export async function copyKustomization(kustomization: Kustomization, step: Step
     const usable = found.flatMap((one) => usablePlugin(one, { kustomization, replace, step }));
     content[field] = usable.map((one) => addText(`the ${field} of ${folder}`, () => jsonText(one)));
   }
-  const namespace = inner.parents.map((one) => textAt(one.content, 'namespace')).find(Boolean);
+  const namespace = inner.parents.map((one) => textAt(one.content, 'namespace')).findLast(Boolean);
   const charts = mappingsAt(own, 'helmCharts').map((entry) =>
-    addText(`the chart ${textAt(entry, 'name')}`, () =>
-      inflateChart(entry, { ...kustomization, namespace }, step.revision),
-    ),
+    add(`the chart ${textAt(entry, 'name')}`, async (path) => {
+      const text = await inflateChart(entry, { ...kustomization, namespace }, step.revision);
+      copy.files.set(`${path}/output`, text);
+      copy.files.set(`${path}/kustomization.yaml`, OF_CHART);
+    }),
   );
   // kustomize refuses a kustomization without any field.
   const resources = [...textsAt(content, 'resources'), ...charts];

@@ -6,10 +6,13 @@ import { helmProblem, runHelm } from '../../application/run-helm.ts';
 import { digestOf, jsonText } from '../fields.ts';
 import { shared, writeFolder, type Workspace } from '../workspace.ts';
 
-/** The functions that Argo CD and the Flux Operator add. */
-const FUNCTIONS = `
-{{- define "normalize" }}{{ regexReplaceAll "[^a-z0-9.-]" (lower .) "-" | trunc 253 | trimAll "-." }}{{ end }}
-{{- define "slugify" }}{{ regexReplaceAll "[^a-z0-9]+" (lower .) "-" | trunc 63 | trimAll "-" }}{{ end }}`;
+/** Functions that Helm lacks, by their names. Each is a template that gets the last argument. */
+export type Functions = Readonly<Record<string, string>>;
+
+/** Of the Flux Operator. */
+const FLUX_FUNCTIONS: Functions = {
+  slugify: '{{ regexReplaceAll "[^a-z0-9]+" (lower .) "-" | trunc 63 | trimAll "-" }}',
+};
 
 const LITERAL = /"(?:\\.|[^"\\])*"|`[^`]*`|'(?:\\.|[^'\\])*'|\/\*(?:(?!\*\/).)*\*\//s.source;
 /** A literal or a comment may have `}}` in it. */
@@ -25,9 +28,13 @@ export const mapCode = (action: string, change: (code: string) => string) =>
     .map((part, index) => (index % 2 === 0 ? change(part) : part))
     .join('');
 
-const withFunctions = (template: string) =>
+const withFunctions = (template: string, functions: Functions) =>
   mapActions(template, (action) =>
-    mapCode(action, (code) => code.replaceAll(/(?<![\w.$])(normalize|slugify)\b/g, 'include "$1"')),
+    mapCode(action, (code) =>
+      code.replaceAll(/(?<![\w.$])\w+/g, (name) =>
+        Object.hasOwn(functions, name) ? `include "${name}"` : name,
+      ),
+    ),
   );
 
 /** For each of the `contexts`, the results of all templates. */
@@ -35,16 +42,20 @@ export function evaluateTemplates(
   templates: readonly string[],
   contexts: readonly JsonObject[],
   workspace: Workspace,
+  functions = FLUX_FUNCTIONS,
 ): Promise<string[][]> {
   const values = jsonText({ contexts });
   const calls = templates.map((_, index) => `(include "t${index}" .)`).join(' ');
+  const definitions = Object.entries(functions).map(
+    ([name, body]) => `{{ define "${name}" }}${body}{{ end }}`,
+  );
   const files = new Map([
     ['Chart.yaml', jsonText({ apiVersion: 'v2', name: 'template', version: '1.0.0' })],
     ['values.yaml', values],
-    ['templates/_functions', FUNCTIONS],
+    ['templates/_functions', definitions.join('\n')],
     ...templates.map((text, index): [string, string] => [
       `templates/_${index}`,
-      `{{ define "t${index}" }}${withFunctions(text)}{{ end }}`,
+      `{{ define "t${index}" }}${withFunctions(text, functions)}{{ end }}`,
     ]),
     [
       'templates/results.yaml',

@@ -17,7 +17,7 @@ import {
   writeFolder,
   type Workspace,
 } from '../workspace.ts';
-import { copyKustomization, type KustomizationCopy } from './copy-kustomization.ts';
+import { copyKustomization, HELM_GENERATED, type KustomizationCopy } from './copy-kustomization.ts';
 import type { Kustomization } from './kustomization-file.ts';
 
 /** A thousand objects take a few seconds. */
@@ -30,8 +30,17 @@ export async function buildKustomization(
   const { workspace } = revision;
   const { text, key } = await buildText(kustomization, revision, []);
   return shared(workspace, `objects ${key}`, () =>
-    objectsIn(text, kustomization.folder).map((one) => decrypted(one, workspace)),
+    objectsIn(text, kustomization.folder).map((one) => decrypted(unmarked(one), workspace)),
   );
+}
+
+/** Only a kustomize that knows the annotation removes it. */
+function unmarked(object: KubernetesObject): KubernetesObject {
+  const { annotations: all, ...metadata } = object.metadata;
+  const { [HELM_GENERATED]: mark, ...annotations } = all ?? {};
+  if (mark === undefined) return object;
+  const hasOthers = Object.keys(annotations).length > 0;
+  return { ...object, metadata: { ...metadata, ...(hasOthers && { annotations }) } };
 }
 
 /** Applies the fields of a kustomization to objects that are in no file. */

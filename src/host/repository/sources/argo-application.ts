@@ -1,19 +1,25 @@
 // An Application of Argo CD, with one source or several.
-import { nameOf, type JsonObject, type KubernetesObject } from '../../../api/meta/object.ts';
+import { nameOf, type KubernetesObject } from '../../../api/meta/object.ts';
 import { identityOf } from '../../../lint/plan/object-names.ts';
 import { inputError } from '../../application/application-source.ts';
 import { withNamespaces } from '../../application/render-source.ts';
 import { declared, type Application, type DeclaredSource, type Scope } from '../application.ts';
-import { at, mappingAt, mappingsAt, merged, textAt } from '../fields.ts';
+import { at, mappingAt, mappingsAt, textAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
 import { repositoryName } from '../git/remote-tree.ts';
-import { readMapping } from '../render/assemble-chart.ts';
 import { kustomizationFileIn } from '../render/kustomization-file.ts';
 import { branchOf, type RenderMode } from '../revision.ts';
 import { argoDirectory } from './argo-directory.ts';
 import { argoHelm } from './argo-helm.ts';
 import { argoKustomize } from './argo-kustomize.ts';
+import { checkAnnotations } from './argo-manifests.ts';
 import { placeOf, type ArgoSource, type SourceTool } from './argo-source.ts';
+import {
+  namedTool,
+  overrideFiles,
+  withoutEmptyOptions,
+  withOverrides,
+} from './argo-tool-options.ts';
 
 export const argoApplication: DeclaredSource = {
   group: 'argoproj.io',
@@ -30,7 +36,7 @@ export function argoApplicationOf(declaration: KubernetesObject, scope: Scope): 
   const spec = mappingAt(declaration, 'spec');
   const single = at(spec, 'source') ?? at(spec, 'sourceHydrator', 'drySource');
   const several = mappingsAt(spec, 'sources');
-  const all = several.length > 0 ? several : [mappingAt(single)];
+  const all = several.length > 0 ? several : [withoutEmptyOptions(mappingAt(single))];
   const namespace = textAt(spec, 'destination', 'namespace') ?? 'default';
   const cluster = textAt(spec, 'destination', 'name') ?? textAt(spec, 'destination', 'server');
   // A source with only a `ref` provides values for the others.
@@ -46,6 +52,7 @@ export function argoApplicationOf(declaration: KubernetesObject, scope: Scope): 
       outputs.push(await renderSource({ ...source, scope: { ...scope, ...mode } }));
     }
     const objects = withNamespaces(outputs.flat(), namespace);
+    for (const object of objects) checkAnnotations(object);
     // Of objects with the same name, the last counts.
     const distinct = new Map(
       objects.map((one, index) => [nameOf(one) ? identityOf(one) : index, one]),
@@ -66,35 +73,18 @@ export function argoApplicationOf(declaration: KubernetesObject, scope: Scope): 
   };
 }
 
-/** Argo CD Image Updater writes these. */
-const overrideFiles = ({ fields, application }: ArgoSource) =>
-  ['.argocd-source.yaml', `.argocd-source-${nameOf(application)}.yaml`].map((name) =>
-    pathFrom(placeOf(fields).path, name),
-  );
-
-function withOverrides(source: ArgoSource, tree: FileTree): ArgoSource {
-  const files = overrideFiles(source).filter((file) => tree.isFile(file));
-  const overrides = files.map((file) => {
-    const { helm, kustomize, directory } = readMapping(file, tree.text(file));
-    return {
-      ...(helm && { helm }),
-      ...(kustomize && { kustomize }),
-      ...(directory && { directory }),
-    };
-  });
-  return { ...source, fields: merged(source.fields, ...(overrides as JsonObject[])) };
-}
-
 const isPackaged = ({ fields }: ArgoSource) =>
   textAt(fields, 'chart') !== undefined || textAt(fields, 'repoURL')?.startsWith('oci://') === true;
 
-function toolOf({ fields }: ArgoSource, tree: FileTree): SourceTool {
-  const { path } = placeOf(fields);
+function toolOf(source: ArgoSource, tree: FileTree): SourceTool {
+  const { path } = placeOf(source.fields);
   if (!tree.isFolder(path)) throw tree.missing(path);
-  if (fields['kustomize']) return argoKustomize;
-  if (fields['directory']) return argoDirectory;
-  if (fields['helm'] ?? tree.isFile(pathFrom(path, 'Chart.yaml'))) return argoHelm;
-  return kustomizationFileIn(tree, path) ? argoKustomize : argoDirectory;
+  const named = namedTool(source);
+  if (named === 'kustomize') return argoKustomize;
+  if (named === 'directory') return argoDirectory;
+  if (named === 'helm') return argoHelm;
+  if (kustomizationFileIn(tree, path)) return argoKustomize;
+  return tree.isFile(pathFrom(path, 'Chart.yaml')) ? argoHelm : argoDirectory;
 }
 
 function planOf(source: ArgoSource): ReturnType<SourceTool['plan']> {
@@ -105,7 +95,7 @@ function planOf(source: ArgoSource): ReturnType<SourceTool['plan']> {
   try {
     const complete = withOverrides(source, scope.tree);
     const planned = toolOf(complete, scope.tree).plan(complete, scope.tree);
-    const ofPlugin = fields['plugin'] ? scope.tree.filesUnder(place.path) : [];
+    const ofPlugin = complete.fields['plugin'] ? scope.tree.filesUnder(place.path) : [];
     return { ...planned, inputs: [...own, ...planned.inputs, ...ofPlugin] };
   } catch {
     // The render fails for the same reason.
@@ -115,16 +105,23 @@ function planOf(source: ArgoSource): ReturnType<SourceTool['plan']> {
 
 async function renderSource(source: ArgoSource) {
   const { fields, scope } = source;
+  checkPlugin(source);
   if (isPackaged(source)) return await argoHelm.render(source, undefined);
-  const plugin = fields['plugin'] && (textAt(fields, 'plugin', 'name') ?? '');
-  if (typeof plugin === 'string' && !isKustomizePlugin(plugin, scope)) {
-    throw inputError(
-      `it needs the plugin ${plugin || 'that Argo CD discovers'}, which only Argo CD can run`,
-    );
-  }
+  const path = textAt(fields, 'path');
+  if (path === undefined) throw inputError('its source has neither a path nor a chart');
+  if (path.startsWith('/')) throw inputError(`its path ${path} is absolute, which Argo CD refuses`);
   const tree = await scope.treeOf(placeOf(fields));
   const complete = withOverrides(source, tree);
+  checkPlugin(complete);
   return await toolOf(complete, tree).render(complete, tree);
+}
+
+function checkPlugin(source: ArgoSource): void {
+  const plugin = textAt(source.fields, 'plugin', 'name') ?? '';
+  if (namedTool(source) !== 'plugin' || isKustomizePlugin(plugin, source.scope)) return;
+  throw inputError(
+    `it needs the plugin ${plugin || 'that Argo CD discovers'}, which only Argo CD can run`,
+  );
 }
 
 /** Many repositories define a plugin only to give kustomize the option `--enable-helm`. */

@@ -2,10 +2,11 @@
 import { posix } from 'node:path';
 import { inputError } from '../../application/application-source.ts';
 import { at, textAt } from '../fields.ts';
-import type { FileTree } from '../git/file-tree.ts';
+import { pathFrom, type FileTree } from '../git/file-tree.ts';
 import { matchesGlob } from '../globs.ts';
-import { isManifestName, objectsIn } from '../manifest-index.ts';
+import { isManifestName } from '../manifest-index.ts';
 import { decrypted } from '../unknown-values.ts';
+import { manifestsInFile } from './argo-manifests.ts';
 import { placeOf, type ArgoSource, type SourceTool } from './argo-source.ts';
 
 export const argoDirectory: SourceTool = {
@@ -13,10 +14,7 @@ export const argoDirectory: SourceTool = {
   render(source, tree) {
     const objects = filesOf(source, tree).flatMap((file) => {
       if (file.endsWith('.jsonnet')) throw inputError(`${file} is Jsonnet, which is not rendered`);
-      const text = tree.text(file);
-      const isSkipped =
-        !text.includes('apiVersion') || text.includes('+argocd:skip-file-rendering');
-      return isSkipped ? [] : objectsIn(text, file);
+      return manifestsInFile(tree.text(file), file);
     });
     const { workspace } = source.scope;
     return Promise.resolve(objects.map((one) => decrypted(one, workspace)));
@@ -26,9 +24,15 @@ export const argoDirectory: SourceTool = {
 function filesOf({ fields }: ArgoSource, tree: FileTree): string[] {
   const { path } = placeOf(fields);
   const isRecursive = at(fields, 'directory', 'recurse') === true;
-  const files = isRecursive
-    ? tree.filesUnder(path)
-    : tree.list(path).filter((one) => !tree.isFolder(one));
+  // Argo CD follows links to files, but not those to folders.
+  const filesIn = (folder: string): string[] =>
+    tree.list(folder).flatMap((one) => {
+      if (!tree.isFolder(one)) return [one];
+      const isLink = tree.entries.has(
+        pathFrom(tree.realPath(folder) ?? folder, posix.basename(one)),
+      );
+      return isRecursive && !isLink ? filesIn(one) : [];
+    });
   const matches = (file: string, field: string) => {
     const pattern = textAt(fields, 'directory', field);
     const inner = posix.relative(`/${path}`, `/${file}`);
@@ -36,7 +40,7 @@ function filesOf({ fields }: ArgoSource, tree: FileTree): string[] {
       ? undefined
       : matchesGlob(inner, pattern, { crossesFolders: true });
   };
-  return files
+  return filesIn(path)
     .filter((file) => isManifestName(file) || file.endsWith('.jsonnet'))
     .filter((file) => matches(file, 'exclude') !== true && matches(file, 'include') !== false);
 }
