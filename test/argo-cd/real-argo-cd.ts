@@ -85,7 +85,7 @@ export async function startArgoCd(folder: string) {
     await vi.waitFor(async () => expect(await poll()).toEqual([]), SETTLING);
     return objects;
   };
-  return { create, settle, stop };
+  return { create, settle, stop, kubectl };
 }
 
 const isBehind = (object: KubernetesObject, revision: string) =>
