@@ -79,7 +79,7 @@ export async function startArgoCd(folder: string) {
     await vi.waitFor(async () => expect(await poll()).toEqual([]), SETTLING);
     return objects;
   };
-  return { create, prune, settle, stop };
+  return { create, kubectl, prune, settle, stop };
 }
 
 function requestsTo({ client }: Awaited<ReturnType<typeof startControlPlane>>) {
@@ -101,6 +101,9 @@ function requestsTo({ client }: Awaited<ReturnType<typeof startControlPlane>>) {
       await patch(application, { operation: { sync: { prune: true, syncOptions } } });
     },
   };
+=======
+  return { create, settle, stop, kubectl };
+>>>>>>> render
 }
 
 const isBehind = (object: KubernetesObject, revision: string) =>
