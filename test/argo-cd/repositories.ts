@@ -160,9 +160,13 @@ function revisionOf(
       },
     };
   });
+  // An ApplicationSet adds the finalizer if its template has none.
+  const isAdded =
+    given.finalizers.length === 0 && given.generator?.preserveResourcesOnDeletion !== true;
+  const settings = given.generator && isAdded ? { ...given, finalizers: [FINALIZER] } : given;
   const children = Object.entries(contents).map(([name, objects]) => ({
     ...named(`${namespace}-${name}`),
-    declaration: declare(`${namespace}-${name}`, given.prunes, given),
+    declaration: declare(`${namespace}-${name}`, given.prunes, settings),
     generator: generators.find((one) => one.metadata.name === setOf(name)),
     parent: namespace,
     objects,

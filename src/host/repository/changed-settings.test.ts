@@ -90,6 +90,25 @@ test('a release goes to another cluster with its Kustomization', async (context)
   expect((await lint()).errors).toEqual(['data-left-behind shop/db']);
 });
 
+test('a generator that switches to another branch is not examined', async (context) => {
+  const { metadata, spec } = argo('{{path}}', { source: { repoURL: OWN_URL, path: '{{path}}' } });
+  const on = (revision: string) => ({
+    'argo/set.yaml': {
+      apiVersion: 'argoproj.io/v1alpha1',
+      kind: 'ApplicationSet',
+      metadata: { name: 'all' },
+      spec: {
+        generators: [{ git: { repoURL: OWN_URL, revision, directories: [{ path: 'db' }] } }],
+        template: { metadata, spec },
+      },
+    },
+  });
+  const files = { ...on('main'), 'db/pvc.yaml': pvc('db') };
+  const { edit, lint } = repositoryWorkshop(context, files, []);
+  edit(on('dev'));
+  expect((await lint()).reasons).toEqual([expect.stringContaining('the branch dev')]);
+});
+
 test('a switch to a repository that is no remote is not examined', async (context) => {
   const from = (repoURL: string) => ({
     'argo/db.yaml': argo('db', { source: { repoURL, path: 'db' } }),

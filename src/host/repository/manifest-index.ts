@@ -29,7 +29,9 @@ export function documentsIn(text: string, file: string): Json[] {
 }
 
 /** Documents that are no objects are left out, as Argo CD does. */
-export const objectsIn = (text: string, file: string) => documentsIn(text, file).flatMap(flatten);
+export const objectsAmong = (documents: readonly Json[]) => documents.flatMap(flatten);
+
+export const objectsIn = (text: string, file: string) => objectsAmong(documentsIn(text, file));
 
 function flatten(value: Json): KubernetesObject[] {
   const kind = textAt(value, 'kind');

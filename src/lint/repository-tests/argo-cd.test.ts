@@ -63,11 +63,10 @@ test('the Application that takes a PVC over cannot change what is immutable', ()
 
 test.for([
   [{}, DELETED],
-  [{ preserveResourcesOnDeletion: true }, []],
   [{ applicationsSync: 'create-update' }, []],
 ] as const)('a folder is renamed under an ApplicationSet with %o', ([syncPolicy, expected]) => {
   const generator = object('argoproj.io/v1alpha1 ApplicationSet', 'apps', { spec: { syncPolicy } });
-  const generated = (name: string) => ({ ...argo(name, [data]), generator });
+  const generated = (name: string) => ({ ...withFinalizer(argo(name, [data])), generator });
   expect(verdicts([generated('db')], [generated('store')])).toEqual(expected);
   const root = { ...argo('root', []), isContext: true };
   expect(verdicts(family(root, generated('db')), family(root, generated('store')))).toEqual(
@@ -81,7 +80,7 @@ test('an ApplicationSet deletes an Application that something else now declares'
   );
   const generatedBy = (generator?: typeof media) => [
     { ...argo('root', [media!, tools!]), isContext: true },
-    { ...argo('db', [data]), generator, parent: 'Application/root' },
+    { ...withFinalizer(argo('db', [data])), generator, parent: 'Application/root' },
   ];
   expect(verdicts(generatedBy(media), generatedBy(media))).toEqual([]);
   expect(verdicts(generatedBy(media), generatedBy(tools))).toEqual(DELETED);

@@ -32,6 +32,7 @@ async function applications(set: KubernetesObject, scope: Scope): Promise<Applic
     isGoTemplate: spec['goTemplate'] === true,
     fill: fillerOf(spec, scope.workspace, () => gaps.size === 0),
     gaps,
+    branches: new Set(),
   };
   for (const generator of mappingsAt(spec, 'generators')) {
     const generated = await generate(generator, context);
@@ -48,7 +49,9 @@ async function applications(set: KubernetesObject, scope: Scope): Promise<Applic
       const declaration = generatedApplication(one, set);
       const application = argoApplicationOf(declaration, scope);
       const inputs = [...application.inputs, ...(generated[index]?.files ?? [])];
-      found.push({ ...application, declaration, inputs, generator: set });
+      const branches = [...(application.branches ?? []), ...context.branches];
+      const settings = () => Promise.resolve(branches);
+      found.push({ ...application, declaration, inputs, branches, settings, generator: set });
     }
   }
   // It has no declaration, so it is named only when a changed file belongs to no application.

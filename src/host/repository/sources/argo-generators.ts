@@ -7,6 +7,7 @@ import { at, jsonText, listAt, mappingAt, mappingsAt, merged, textAt, textsAt } 
 import { isWithin, pathFrom, type FileTree } from '../git/file-tree.ts';
 import { matchesGlob } from '../globs.ts';
 import { documentsIn } from '../manifest-index.ts';
+import { branchOf } from '../revision.ts';
 import { dataOf } from '../unknown-values.ts';
 import type { Fill } from './argo-templates.ts';
 
@@ -23,6 +24,8 @@ export interface GeneratorContext {
   readonly isGoTemplate: boolean;
   /** Collects the reasons why Argo CD may generate other applications than these. */
   readonly gaps: Set<string>;
+  /** Collects the branches of this repository that the generators follow. */
+  readonly branches: Set<string>;
   /** In the second generator of a matrix, the parameters of the first. */
   readonly outer?: JsonObject;
 }
@@ -155,11 +158,9 @@ async function git(fields: JsonObject, context: GeneratorContext) {
   };
   const fixed = (patterns(false)[0] ?? '').replace(/(^|\/)[^/]*[*?[{].*$/, '');
   const path = selected(scope.tree)[0] ?? (fixed || '.');
-  const tree = await scope.treeOf({
-    url: textAt(fields, 'repoURL'),
-    revision: textAt(fields, 'revision'),
-    path,
-  });
+  const place = { url: textAt(fields, 'repoURL'), revision: textAt(fields, 'revision'), path };
+  if (scope.isHere(place)) context.branches.add(branchOf(place));
+  const tree = await scope.treeOf(place);
   const prefix = textAt(fields, 'pathParamPrefix');
   return selected(tree).flatMap((found): Generated[] => {
     const own = pathParameters(

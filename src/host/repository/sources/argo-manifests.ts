@@ -7,16 +7,17 @@ import {
 } from '../../../api/meta/object.ts';
 import { inputError } from '../../application/application-source.ts';
 import { mappingAt, textAt } from '../fields.ts';
-import { documentsIn, objectsIn } from '../manifest-index.ts';
+import { documentsIn, objectsAmong } from '../manifest-index.ts';
 
 const hasKind = (document: Json) =>
   isJsonObject(document) && textAt(document, 'kind') !== undefined;
 
 export function manifestsIn(text: string, origin: string): KubernetesObject[] {
-  if (documentsIn(text, origin).some((one) => one !== null && !hasKind(one))) {
+  const documents = documentsIn(text, origin);
+  if (documents.some((one) => one !== null && !hasKind(one))) {
     throw inputError(`${origin} has a document without a kind, which Argo CD refuses`);
   }
-  return objectsIn(text, origin);
+  return objectsAmong(documents);
 }
 
 /** The objects in a file of a folder. A YAML file is ignored unless it looks like a manifest. */

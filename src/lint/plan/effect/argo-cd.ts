@@ -50,14 +50,11 @@ export function argoFateOnDeletion(object: KubernetesObject, application?: Kuber
   return option === 'confirm' ? CONFIRMED : DELETED;
 }
 
-/** Whether its objects are deleted with an Application. An ApplicationSet adds the finalizer. */
-export function hasResourcesFinalizer(application?: KubernetesObject, set?: KubernetesObject) {
-  const finalizers = textsAt(application, 'metadata.finalizers');
-  if (finalizers.length > 0 || !set) {
-    return finalizers.some((one) => one.split('/')[0] === RESOURCES_FINALIZER);
-  }
-  return fieldOf(set, 'spec.syncPolicy.preserveResourcesOnDeletion') !== true;
-}
+/** Whether its objects are deleted with an Application. */
+export const hasResourcesFinalizer = (application: KubernetesObject | undefined) =>
+  textsAt(application, 'metadata.finalizers').some(
+    (one) => one.split('/')[0] === RESOURCES_FINALIZER,
+  );
 
 /** Whether an ApplicationSet deletes the Applications that it no longer generates. */
 export const deletesApplications = (set: KubernetesObject) =>

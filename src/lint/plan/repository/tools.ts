@@ -68,12 +68,10 @@ export function fateOnPrune(
 
 /** When the application is deleted or uninstalled. */
 export function fateOnDeletion(object: KubernetesObject, application: RenderedApplication): Fate {
-  const { declaration, generator } = application;
+  const { declaration } = application;
   switch (engineOf(application)) {
     case 'argocd':
-      return hasResourcesFinalizer(declaration, generator)
-        ? argoFateOnDeletion(object, declaration)
-        : KEPT;
+      return hasResourcesFinalizer(declaration) ? argoFateOnDeletion(object, declaration) : KEPT;
     case 'flux':
       return declaration && deletesInventory(declaration) ? fluxFate(object, declaration) : KEPT;
     case 'helm':
