@@ -94,7 +94,7 @@ install_mongodb() {
 }
 
 install_argo_cd() {
-  conda_program argocd argocd-cli
+  conda_program argocd argocd-cli && conda_program kustomize kustomize
 }
 
 install_galera() {

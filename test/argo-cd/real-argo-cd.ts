@@ -101,9 +101,6 @@ function requestsTo({ client }: Awaited<ReturnType<typeof startControlPlane>>) {
       await patch(application, { operation: { sync: { prune: true, syncOptions } } });
     },
   };
-=======
-  return { create, settle, stop, kubectl };
->>>>>>> render
 }
 
 const isBehind = (object: KubernetesObject, revision: string) =>
