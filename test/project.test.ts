@@ -17,6 +17,7 @@ const libraries = [
   'fzstd',
   'node-sqlite3-wasm',
   're2js',
+  'semver',
   'undici',
   'ws',
   'yaml',

@@ -24,6 +24,8 @@ export interface Output {
 export interface Release extends Pick<RenderedChart, 'versioned' | 'valuesSources'> {
   readonly source: ChartSource;
   readonly chartName: string | undefined;
+  /** Of a chart with both. Unless it `isPulled` by the digest, the version stands in for that. */
+  readonly pin?: { version: string; digest: string; isPulled: boolean } | undefined;
   readonly unknown?: readonly UnknownValue[] | undefined;
   readonly postRender?: ((objects: Objects) => Promise<Objects>) | undefined;
 }
@@ -83,6 +85,7 @@ export interface Scope extends Revision {
 
 /** Applications that an object of the cluster declares. */
 export interface DeclaredSource {
+  readonly deployer: DeployerName;
   readonly group: string;
   readonly kind: string;
   /** For a declaration in a file that names none. */

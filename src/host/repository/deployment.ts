@@ -79,12 +79,12 @@ export async function applicationsOf(
   deployment: Deployment,
 ): Promise<Application[]> {
   const source = sourceOf(declaration);
+  if (!source) return [];
   try {
     if (ancestorsOf(position).length > DEPTH_MAX) throw inputError('it is nested too deeply');
-    return (await source?.applications(declaration, scopeOf(position, deployment))) ?? [];
+    return await source.applications(declaration, scopeOf(position, deployment));
   } catch (error) {
-    const deployer = source?.group === 'argoproj.io' ? 'argocd' : 'flux';
-    const fields = { ...declared(declaration, deployer), mayDeclare: true };
+    const fields = { ...declared(declaration, source.deployer), mayDeclare: true };
     return [unreadable(fields, asFailure(error, deployment.revision))];
   }
 }

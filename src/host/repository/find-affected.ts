@@ -13,6 +13,7 @@ import {
   type Deployments,
   type Pair,
 } from './pair-applications.ts';
+import { startsOf } from './related-applications.ts';
 import { chartInputs } from './render/assemble-chart.ts';
 import { sourcesIn } from './sources/declarations.ts';
 
@@ -132,7 +133,9 @@ function changedObjects(pair: Pair): string[] {
   );
   return [...before.keys(), ...after.keys()]
     .filter((key) => before.get(key) !== after.get(key))
-    .map((key: string) => posix.basename(key));
+    .flatMap((key: string) =>
+      key.startsWith('Secret/') ? startsOf(posix.basename(key)) : posix.basename(key),
+    );
 }
 
 /** The names by which a declaration could refer to a changed file, its objects or its chart. */
@@ -160,11 +163,10 @@ function changedNames(deployments: Deployments, changed: readonly string[]): str
 function mayRefer(node: Node | undefined, names: ReadonlySet<string>, { revision }: Deployment) {
   if (!node || names.size === 0) return false;
   const { inputs, declaration } = node.application;
-  const files = inputs.filter((file) => sourcesIn(file, revision).length > 0);
-  if (files.length === 0) return false;
+  if (!inputs.some((file) => sourcesIn(file, revision).length > 0)) return false;
   const texts = [
     jsonText(at(declaration, 'spec')),
-    ...files.map((file) => revision.index.textOf(file)),
+    ...inputs.map((file) => revision.index.textOf(file)),
   ];
   // A patch or a variable may put the name together.
   const isIndirect = texts.some((text) =>

@@ -96,7 +96,7 @@ function unparsed(file: string, revision: Revision): Application[] {
     objectsIn(revision.tree.text(file), file);
     return [];
   } catch (error) {
-    const deployer = revision.index.textOf(file).includes('argoproj.io/') ? 'argocd' : 'flux';
+    const deployer = sourcesIn(file, revision)[0]?.deployer ?? 'kubectl';
     const fields = { key: `file ${file}`, name: file, deployer, inputs: [file] } as const;
     return [unreadable(fields, asFailure(error, revision))];
   }

@@ -69,5 +69,7 @@ function referredPaths({ application: { declaration } }: Node, { index }: Revisi
 
 export const filesOf = (node: Node, revision: Revision): SourceFile[] =>
   [...new Set([...pathsOf(node, revision), ...referredPaths(node, revision)])]
-    .filter((path) => /\.(ya?ml|json|tpl|gotmpl|env)$/.test(path) && revision.tree.isFile(path))
+    .filter(
+      (path) => /\.(ya?ml|json|tpl|gotmpl|env|lock)$/.test(path) && revision.tree.isFile(path),
+    )
     .map((path) => ({ path, text: revision.index.textOf(path) }));

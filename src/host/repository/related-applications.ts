@@ -13,21 +13,38 @@ export type Versions = Record<'previous' | 'current', readonly KubernetesObject[
 const SECRET_REFERENCE =
   /secret\w{0,20}"?: *(?:\{?\s*(?:"?(?:key|optional)"?:[^,\n]{0,80},?\s*){0,2}"?name"?: *)?(?:&\w+ +)?["']?([\w.-]+)/gi;
 
-export function relatedNodes(
+/** Those of the `candidates` that name one of the Secrets, or whose own name is a part of it. */
+export async function usersOfSecrets(
   changed: readonly Versions[],
   candidates: readonly Node[],
-  { revision: { index }, readers }: Deployment,
-): Set<Node> {
+  { revision: { index } }: Deployment,
+): Promise<Node[]> {
   const secrets = new Set(changed.flatMap(changedSecrets));
-  const usesSecret = ({ application: { declaration, inputs } }: Node) =>
-    [jsonText(declaration), ...inputs.map((file) => index.textOf(file))].some((text) =>
-      [...text.matchAll(SECRET_REFERENCE)].some(([, name = '']) => secrets.has(name)),
+  if (secrets.size === 0) return [];
+  const starts = new Set([...secrets].flatMap(startsOf));
+  const isUser = async ({ application }: Node) => {
+    const { declaration, inputs, settings, isRelease } = application;
+    const mayBeChart = isRelease === true || application.deployer === 'argocd';
+    if (mayBeChart && starts.has(application.name.split('/').at(-1) ?? '')) return true;
+    // The settings of a release have its values, wherever they come from.
+    const values = isRelease ? await settings?.().catch(() => undefined) : undefined;
+    return [jsonText([declaration, values]), ...inputs.map((file) => index.textOf(file))].some(
+      (text) => [...text.matchAll(SECRET_REFERENCE)].some(([, name = '']) => secrets.has(name)),
     );
+  };
+  const verdicts = await Promise.all(candidates.map(isUser));
+  return candidates.filter((_, position) => verdicts[position]);
+}
+
+/** A chart names its Secrets after the release: `db-auth` may be that of `db-auth` or of `db`. */
+export const startsOf = (name: string) =>
+  name.split('-').map((_, index, parts) => parts.slice(0, index + 1).join('-'));
+
+export function providersOfClaims(changed: readonly Versions[], deployment: Deployment): Node[] {
   const claims = new Set(changed.flatMap(exchangedClaims));
-  const providers = (claims.size > 0 ? index.objectsOfKind('PersistentVolumeClaim') : [])
+  return (claims.size > 0 ? deployment.revision.index.objectsOfKind('PersistentVolumeClaim') : [])
     .filter(([, one]) => claims.has(nameOf(one)))
-    .flatMap(([file]) => readers.get(file) ?? []);
-  return new Set([...providers, ...(secrets.size > 0 ? candidates.filter(usesSecret) : [])]);
+    .flatMap(([file]) => deployment.readers.get(file) ?? []);
 }
 
 function changedSecrets({ previous, current }: Versions): string[] {

@@ -6,7 +6,7 @@ import type { RenderedApplication } from '../../lint/plan/repository/rendered-ap
 import { renderCharts } from '../application/lint-sources.ts';
 import { isRelease, type Output, type Release } from './application.ts';
 import { asFailure } from './deployment.ts';
-import { at, jsonText } from './fields.ts';
+import { gapOf } from './gaps.ts';
 import { hasFailed } from './node.ts';
 import { sidesOf, type Pair } from './pair-applications.ts';
 import type { Revision } from './revision.ts';
@@ -37,44 +37,17 @@ export async function renderPair(pair: Pair, revision: Revision, { isJudged = tr
   const upgrade = isUpgrade
     ? await renderUpgrade(old, next, revision).catch(() => undefined)
     : undefined;
-  if (upgrade) return upgrade;
+  const gap = gapOf(pair, revision);
+  if (upgrade) return { ...upgrade, current: { ...upgrade.current, gap } };
   const [before, after] = await Promise.all([alone(previous, revision), alone(current, revision)]);
   const hasSecret = isJudged && after?.objects.some(({ kind }) => kind === 'Secret');
   const again = hasSecret
     ? await pair.current?.application.renderAgain?.({ isRepeat: true })
     : undefined;
-  const gap = sourceGap(pair) ?? repositoryGap(pair, revision) ?? branchGap(pair);
   return {
     previous: before,
     current: after && { ...after, ...(again && { repeated: again.objects }), gap },
   };
-}
-
-/** A source that was missing before comes from elsewhere, but a new name may be a mistake. */
-function sourceGap({ previous, current }: Pair): string | undefined {
-  const { missingSource, declaration } = current?.application ?? {};
-  const [before, after] = [previous?.application.declaration, declaration].map((one) =>
-    jsonText(at(one, 'spec', 'sourceRef')),
-  );
-  if (!previous || missingSource === undefined || before === after) return undefined;
-  return `it now follows ${missingSource}, which is not in the repository`;
-}
-
-/** That the same path exists here does not show what another repository has in it. */
-function repositoryGap({ previous, current }: Pair, { remotes }: Revision): string | undefined {
-  const [before = [], after = []] = [previous, current].map(
-    (node) => node?.application.repositories,
-  );
-  const other = after.find((name) => !before.includes(name) && !remotes.includes(name));
-  if (before.length === 0 || other === undefined) return undefined;
-  return `it now follows ${other}, which is no remote of this clone, and the repositories were not compared`;
-}
-
-function branchGap({ previous, current }: Pair): string | undefined {
-  const [before = [], after = []] = [previous, current].map((node) => node?.application.branches);
-  const other = before.length > 0 ? after.find((branch) => !before.includes(branch)) : undefined;
-  if (other === undefined) return undefined;
-  return `it now follows ${other ? `the branch ${other}` : 'the default branch'}, and the branches were not compared`;
 }
 
 /** A chart that cannot be downloaded does not hide the manifests beside it. */

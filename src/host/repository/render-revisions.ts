@@ -6,11 +6,13 @@ import type {
   Revisions,
 } from '../../lint/plan/repository/rendered-application.ts';
 import { inParallel } from './deployment.ts';
+import { isWithin } from './git/file-tree.ts';
 import { ancestorsOf, nodesOf, type Node } from './node.ts';
 import { sidesOf, type Deployments, type Pair } from './pair-applications.ts';
 import { filesOf, placeOf } from './places.ts';
-import { relatedNodes } from './related-applications.ts';
+import { providersOfClaims, usersOfSecrets } from './related-applications.ts';
 import { failed, renderPair, type Rendered } from './render-pair.ts';
+import type { Revision } from './revision.ts';
 import { unknownIn } from './unknown-values.ts';
 
 export interface Choice {
@@ -52,8 +54,12 @@ export async function renderRevisions(
       current: results.get(pair)?.current?.objects ?? [],
     }));
     const others = choice.pairs.flatMap((pair) => (results.has(pair) ? [] : (pair.current ?? [])));
-    const related = [...relatedNodes(changed, others, deployments.current)];
-    await render(related.map((one) => pairOf.get(one)));
+    const users = await usersOfSecrets(changed, others, deployments.current);
+    const providers = providersOfClaims(changed, deployments.current);
+    await render([...users, ...providers].map((one) => pairOf.get(one)));
+    // Without its users, the change of a Secret is not examined.
+    for (const pair of users.flatMap((one) => pairOf.get(one) ?? []))
+      if (results.get(pair)?.current?.failure !== undefined) chosen.add(pair);
   }
   for (const [pair, result] of results) {
     const isGuess = sidesOf(pair).every(({ root }) => root.isGuess);
@@ -84,6 +90,7 @@ export async function renderRevisions(
           generator,
           parent: node.parent && pairOf.get(node.parent)?.id,
           twin: node.twin && pairOf.get(node.twin)?.id,
+          leftBehind: side === 'current' ? leftBehind(pair, revision) : undefined,
           place: placeOf(node, own),
           unknown: [...(rendered.unknown ?? []), ...marked],
           files: () => filesOf(node, own),
@@ -92,6 +99,15 @@ export async function renderRevisions(
       ];
     });
   return { previous: deployments.previous && list('previous'), current: list('current') };
+}
+
+/** A manifest that is still in a folder from which a root has moved away. */
+function leftBehind({ previous, current }: Pair, { tree, index }: Revision): string | undefined {
+  const [from = [], to = []] = [previous, current].map((node) => node?.application.folders);
+  return (previous?.parent ? [] : from)
+    .filter((folder) => !to.includes(folder) && tree.isFolder(folder))
+    .flatMap((folder) => tree.filesUnder(folder))
+    .find((file) => index.kindsIn(file).length > 0 && !to.some((one) => isWithin(file, one)));
 }
 
 /** An application is not removed if its file or its generator merely cannot be read any more. */

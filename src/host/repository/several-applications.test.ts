@@ -1,5 +1,11 @@
 import { expect, test } from 'vitest';
-import { fluxFolder, pvc, repositoryWorkshop } from './repositories.fixture.ts';
+import {
+  chartAt,
+  fluxFolder,
+  helmRelease,
+  pvc,
+  repositoryWorkshop,
+} from './repositories.fixture.ts';
 
 const inShop = (name: string, spec = {}) =>
   fluxFolder(name, `./${name}`, { targetNamespace: 'shop', ...spec });
@@ -31,8 +37,8 @@ spec:
           volumeMounts: [{ name: data, mountPath: /var/lib/postgresql/data }]
       volumes: [{ name: data, persistentVolumeClaim: { claimName: data } }]
 `;
-const password = (text: string) => ({
-  'secrets/auth.yaml': object('Secret', 'auth', { stringData: { password: text } }),
+const password = (text: string, name = 'auth') => ({
+  'secrets/auth.yaml': object('Secret', name, { stringData: { password: text } }),
 });
 const FILES = {
   'cluster/root.yaml': fluxFolder('flux-system', './cluster'),
@@ -55,6 +61,23 @@ test('a database is judged with the Secret and the PVC of other applications', a
   expect((await lint()).errors).toEqual(['secret-regenerated shop/auth']);
   edit({ ...FILES, 'cluster/db.yaml': inShop('db', { targetNamespace: 'store' }) });
   expect((await lint()).errors).toEqual(['data-left-behind store/db']);
+});
+
+test('a release is judged with a Secret that its chart names after it', async (context) => {
+  const files = {
+    ...FILES,
+    'db/db.yaml': helmRelease('db'),
+    ...chartAt('chart'),
+    'chart/templates/db.yaml': database().replace('name: auth', 'name: {{ .Release.Name }}-auth'),
+    ...password('old', 'db-auth'),
+  };
+  const { commit, edit, lint } = repositoryWorkshop(context, files, ['helm', 'kustomize']);
+  edit(password('new', 'db-auth'));
+  expect((await lint()).errors).toEqual(['secret-regenerated shop/db-auth']);
+  edit({ 'chart/templates/broken.yaml': '{{ fail "broken" }}', ...password('old', 'db-auth') });
+  commit();
+  edit(password('new', 'db-auth'));
+  expect((await lint()).reasons).toEqual([expect.stringContaining('broken')]);
 });
 
 test('a copied declaration that keeps its name prunes the data of the original', async (context) => {
@@ -106,4 +129,6 @@ test('a root that declares itself does not learn that its folder has moved', asy
     errors: [],
     warnings: ['upgrade-rejected flux-system/flux-system'],
   });
+  edit({ 'cluster/forgotten.yaml': object('ConfigMap', 'forgotten') });
+  expect((await lint()).errors).toEqual(['pvc-deleted flux-system/flux-system']);
 });

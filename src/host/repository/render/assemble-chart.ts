@@ -1,7 +1,7 @@
 // Puts a chart and its dependencies into a folder of its own, from which Helm can render it without
 // a request and without reading anything else.
 import { join, posix } from 'node:path';
-import { isJsonObject, type JsonObject } from '../../../api/meta/object.ts';
+import type { JsonObject } from '../../../api/meta/object.ts';
 import { errorMessage } from '../../../base/errors.ts';
 import { inputError } from '../../application/application-source.ts';
 import { inArchive } from '../../application/chart-files.ts';
@@ -10,6 +10,7 @@ import { valuesFile } from '../../application/values-files.ts';
 import { jsonText, mappingsAt, textAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
 import { digestOfFiles, shared, writeFolder, type Workspace } from '../workspace.ts';
+import { lockedVersion } from './chart-lock.ts';
 import { downloadChart, type RemoteChart } from './download.ts';
 
 export type ChartPlace = RemoteChart | { readonly tree: FileTree; readonly path: string };
@@ -58,14 +59,20 @@ export function chartInputs(tree: FileTree, path: string, parents: string[] = []
   ];
 }
 
-/** A placeholder for an unknown value would fail the schema, so `checksValues` turns that off. */
+interface Options {
+  /** A placeholder for an unknown value would fail the schema, so this can turn that off. */
+  readonly checksValues?: boolean;
+  /** The tool runs `helm dependency build` even if `charts/` has all dependencies. */
+  readonly rebuilds?: boolean;
+}
+
 export async function assembleChart(
   place: ChartPlace,
   workspace: Workspace,
-  { checksValues = true } = {},
+  { checksValues = true, rebuilds = false }: Options = {},
 ): Promise<AssembledChart> {
   const assemble = async () => {
-    const files = await filesOf(place, workspace, 0);
+    const files = await filesOf(place, workspace, { depth: 0, rebuilds });
     const text = (path: string) => files.get(path)?.toString();
     const name = textAt(readMapping('Chart.yaml', text('Chart.yaml') ?? ''), 'name');
     // Errors name a chart by its folder.
@@ -107,7 +114,11 @@ function isClosed(schema: Buffer): boolean {
   return !isOpen;
 }
 
-async function filesOf(place: ChartPlace, workspace: Workspace, depth: number) {
+async function filesOf(
+  place: ChartPlace,
+  workspace: Workspace,
+  { depth, rebuilds }: { depth: number; rebuilds: boolean },
+) {
   if (!('tree' in place)) return unpacked(await downloadChart(place, workspace), place.name, depth);
   const { tree, path } = place;
   if (tree.isFile(path)) return unpacked(tree.read(path), path, depth);
@@ -118,11 +129,11 @@ async function filesOf(place: ChartPlace, workspace: Workspace, depth: number) {
     .filesUnder(path)
     .map((file) => [posix.relative(`/${path}`, `/${file}`), tree.read(file)] as const);
   const files = withSubcharts(new Map(own), depth);
-  for (const dependency of missingDependencies(files, path)) {
+  for (const dependency of missingDependencies(files, path, rebuilds)) {
     const local = /^file:\/\/(.*)/.exec(dependency.repository)?.[1];
     const inner = local === undefined ? dependency : { tree, path: pathFrom(path, local) };
     const folder = `${dependency.name}-${dependency.version}`.replaceAll(/[^\w-]/g, '-');
-    for (const [file, content] of await filesOf(inner, workspace, depth + 1)) {
+    for (const [file, content] of await filesOf(inner, workspace, { depth: depth + 1, rebuilds })) {
       files.set(`charts/${folder}/${file}`, content);
     }
   }
@@ -130,25 +141,25 @@ async function filesOf(place: ChartPlace, workspace: Workspace, depth: number) {
 }
 
 /** With the versions of the lock file, as long as that belongs to the same requirements. */
-function missingDependencies(files: ChartFiles, path: string): RemoteChart[] {
+function missingDependencies(files: ChartFiles, path: string, rebuilds: boolean): RemoteChart[] {
   const mapping = (file: string) =>
     readMapping(`${path}/${file}`, files.get(file)?.toString() ?? '');
   const listed = (...names: string[]) =>
-    names.flatMap((name) => mappingsAt(mapping(name), 'dependencies')).filter(isJsonObject);
+    names.flatMap((name) => mappingsAt(mapping(name), 'dependencies'));
   const present = [...files.keys()]
     .filter((one) => /^charts\/[^/]+\/Chart\.yaml$/.test(one))
     .map(mapping);
+  const wanted = listed('Chart.yaml', 'requirements.yaml');
+  // Helm renders what is in charts/, whatever its version.
+  const isPresent = ({ name }: JsonObject) => present.some((one) => one['name'] === name);
+  if (!rebuilds && wanted.every(isPresent)) return [];
   const locked = listed('Chart.lock', 'requirements.lock');
-  return listed('Chart.yaml', 'requirements.yaml').flatMap((dependency) => {
-    const [name = '', repository, wanted = '*'] = ['name', 'repository', 'version'].map((field) =>
+  return wanted.flatMap((dependency) => {
+    const [name = '', repository, range = '*'] = ['name', 'repository', 'version'].map((field) =>
       textAt(dependency, field),
     );
-    const isRange = !/^v?\d+\.\d+\.\d+\S*$/.test(wanted);
-    const fits = (one: JsonObject) =>
-      one['name'] === name &&
-      (isRange || textAt(one, 'version')?.replace(/^v/, '') === wanted.replace(/^v/, ''));
-    if (repository === undefined || present.some(fits)) return [];
-    return { name, repository, version: textAt(locked.find(fits), 'version') ?? wanted };
+    if (repository === undefined || lockedVersion(present, name, range) !== undefined) return [];
+    return { name, repository, version: lockedVersion(locked, name, range) ?? range };
   });
 }
 

@@ -15,6 +15,7 @@ import { generate, nameOfGenerator, type GeneratorContext } from './argo-generat
 import { fillerOf } from './argo-templates.ts';
 
 export const argoApplicationSet: DeclaredSource = {
+  deployer: 'argocd',
   group: 'argoproj.io',
   kind: 'ApplicationSet',
   namespace: 'argocd',

@@ -22,6 +22,7 @@ import {
 } from './argo-tool-options.ts';
 
 export const argoApplication: DeclaredSource = {
+  deployer: 'argocd',
   group: 'argoproj.io',
   kind: 'Application',
   namespace: 'argocd',

@@ -2,7 +2,7 @@
 import type { Json, KubernetesObject } from '../../../api/meta/object.ts';
 import type { VersionedChart } from '../../../lint/plan/repository/rendered-application.ts';
 import { inputError } from '../../application/application-source.ts';
-import type { Scope } from '../application.ts';
+import type { Release, Scope } from '../application.ts';
 import { at, digestOf, jsonText, textAt, textsAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
 import {
@@ -13,6 +13,7 @@ import {
 } from '../render/assemble-chart.ts';
 import type { RemoteChart } from '../render/download.ts';
 import { rootedPath } from '../revision.ts';
+import { locateInRegistry } from './flux-registry.ts';
 import { notFound, referenceOf, sourcePlace } from './flux-source.ts';
 
 interface FluxChart {
@@ -21,6 +22,7 @@ interface FluxChart {
   readonly locate: () => Promise<{
     readonly place: ChartPlace;
     readonly versioned?: VersionedChart | undefined;
+    readonly pin?: Release['pin'];
     /** The contents of `valuesFiles`. */
     readonly defaults: (chart: AssembledChart) => string[];
   }>;
@@ -49,27 +51,14 @@ export async function chartOf(release: KubernetesObject, scope: Scope): Promise<
   if (source.kind === 'HelmChart') return await chartOfSpec(at(source, 'spec'), source, scope);
   if (source.kind !== 'OCIRepository')
     throw inputError(`a chart in a ${source.kind} cannot be read`);
-  const [, repository = '', name = ''] =
-    /^(.*)\/([^/]+)\/?$/.exec(textAt(source, 'spec', 'url') ?? '') ?? [];
-  const [digest, semver, tag] = ['digest', 'semver', 'tag'].map((f) =>
-    textAt(source, 'spec', 'ref', f),
-  );
-  // Helm writes the + of a version as _ in a tag. Renovate appends the digest to the tag.
-  const version =
-    semver ??
-    tag
-      ?.replace(/@.*/, '')
-      .replace('_', '+')
-      .replace(/^latest$/, '');
-  const isByDigest = digest !== undefined && !version;
-  return remoteChart({
-    repository,
-    name: isByDigest ? `${name}@${digest}` : name,
-    version: version || undefined,
+  const locate = async () => ({
+    ...(await locateInRegistry(source, scope.workspace)),
+    defaults: () => [],
   });
+  return { identity: ['url', 'ref'].map((field) => at(source, 'spec', field)), locate };
 }
 
-function remoteChart(place: RemoteChart, spec?: Json): FluxChart {
+function remoteChart(place: RemoteChart, spec: Json | undefined): FluxChart {
   const defaults = (chart: AssembledChart) =>
     valuesFilesOf(spec).flatMap((file) => {
       const text = chart.text(file);

@@ -30,6 +30,7 @@ import { kustomizeFields, withCommonMetadata } from './flux-patches.ts';
 import { kubeConfigOf, referenceOf } from './flux-source.ts';
 
 export const fluxHelmRelease: DeclaredSource = {
+  deployer: 'flux',
   group: 'helm.toolkit.fluxcd.io',
   kind: 'HelmRelease',
   namespace: 'default',
@@ -55,7 +56,7 @@ function applicationOf(declaration: KubernetesObject, scope: Scope): Application
     async render() {
       const [{ locate }, { values, set, unknown, sources }] = [await chart(), await given()];
       const checksValues = unknown.length === 0 && !hasPlaceholder(jsonText([values, set]));
-      const { place, versioned, defaults } = await locate();
+      const { place, versioned, pin, defaults } = await locate();
       const assembled = await assembleChart(place, scope.workspace, { checksValues });
       const settings = {
         release: releaseNameOf(declaration),
@@ -67,6 +68,7 @@ function applicationOf(declaration: KubernetesObject, scope: Scope): Application
         source: chartSourceOf(assembled, settings, scope.workspace),
         chartName: assembled.name,
         versioned,
+        pin,
         valuesSources: sources,
         unknown,
         postRender: isPostRendered ? (objects) => postRendered(objects, spec, scope) : undefined,

@@ -22,6 +22,7 @@ import { kubeConfigOf, originOf, referenceOf, sourcePlace } from './flux-source.
 import { substitutionOf } from './flux-variables.ts';
 
 export const fluxKustomization: DeclaredSource = {
+  deployer: 'flux',
   group: 'kustomize.toolkit.fluxcd.io',
   kind: 'Kustomization',
   namespace: 'flux-system',

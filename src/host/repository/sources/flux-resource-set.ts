@@ -19,6 +19,7 @@ import { notFound, referenceOf } from './flux-source.ts';
 const PROVIDER = 'ResourceSetInputProvider';
 
 export const fluxResourceSet: DeclaredSource = {
+  deployer: 'flux',
   group: 'fluxcd.controlplane.io',
   kind: 'ResourceSet',
   namespace: 'flux-system',

@@ -19,7 +19,8 @@ import { assembleChart, chartInputs, type ChartPlace } from '../render/assemble-
 import { chartSourceOf } from '../render/helm-release.ts';
 import { evaluateHelmfileTemplate } from '../render/helmfile-templates.ts';
 import type { Revision } from '../revision.ts';
-import { hasPlaceholder } from '../unknown-values.ts';
+import { hasPlaceholder, valuesSourceOf } from '../unknown-values.ts';
+import { lockFileOf, withLockedVersion } from './helmfile-lock.ts';
 import {
   contextOf,
   readStates,
@@ -158,6 +159,7 @@ function applicationOf(release: JsonObject, surroundings: Surroundings): Applica
     /^(false|no)$/.test(textAt(one) ?? ''),
   );
   const place = chartPlaceOf(release, surroundings, reading.revision);
+  const locked = once(() => withLockedVersion(place, release, { state, tree }));
   const entries = ['valuesTemplate', 'values', 'secrets'].flatMap((field) =>
     listAt(release, field),
   );
@@ -180,11 +182,16 @@ function applicationOf(release: JsonObject, surroundings: Surroundings): Applica
     destination,
     isRelease: true,
     inputs: 'tree' in place && isInstalled ? chartInputs(tree, place.path) : [],
-    reads: [state.file, ...valuesFilesOf(entries, state, reading), ...reading.files],
+    reads: [
+      state.file,
+      lockFileOf(state),
+      ...valuesFilesOf(entries, state, reading),
+      ...reading.files,
+    ],
     settings: async () =>
       isInstalled && [
         release,
-        'tree' in place || place,
+        'tree' in place || locked(),
         settingsOf(release, surroundings),
         await values(),
       ],
@@ -200,10 +207,13 @@ function applicationOf(release: JsonObject, surroundings: Surroundings): Applica
         values: (await values()).map(jsonText),
         ...settingsOf(release, surroundings),
       };
-      const chart = await assembleChart(place, workspace, {
+      const chart = await assembleChart(locked(), workspace, {
         checksValues: !hasPlaceholder(jsonText(settings)),
+        rebuilds: true,
       });
-      return { source: chartSourceOf(chart, settings, workspace), chartName: chart.name };
+      const valuesSources = [valuesSourceOf('its values files', await values())];
+      const source = chartSourceOf(chart, settings, workspace);
+      return { source, chartName: chart.name, valuesSources };
     },
   };
 }

@@ -32,9 +32,11 @@ function withOwnUnknowns(sources: Sources, others: Sources): Sources {
 }
 
 export const unreadValues: SettingCheck = ({ old, next }) => {
-  if (!old || !next?.declaration) return undefined;
+  // A release of a helmfile has no declaration.
+  const object = next && (next.declaration ?? objectsWithData(next)[0]);
+  if (!old || !next || !object) return undefined;
   const [before, after] = [sourcesOf(old), sourcesOf(next)];
-  const finding = { rule: 'value-ignored', severity: 'warning', object: next.declaration } as const;
+  const finding = { rule: 'value-ignored', severity: 'warning', object } as const;
   const lost = after.filter(
     ({ name, isExternal }) =>
       isExternal && before.some((one) => one.name === name && !one.isExternal),

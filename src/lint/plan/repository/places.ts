@@ -150,6 +150,8 @@ export function rootOf(removal: Removal): Removal {
   return through?.reason.is === 'ended' ? rootOf(through) : removal;
 }
 
+const firstOfParent = ({ parent }: Pair) => parent && changesOf(parent)[0];
+
 /** A generator stays as it is when a folder goes. Then the place is `own`, that of the object. */
 function endingPlace({ application, parent }: Pair, own: Place | undefined): Place | undefined {
   const declared = declarationPlace(application);
@@ -169,7 +171,7 @@ export function causeOf(found: Case): Place | undefined {
     ? endingPlace(ended, own)
     : finding.isUnchanged || pair.old === pair.next || !pair.old
       ? own
-      : (lineWithValue(found) ?? ofParent() ?? changesOf(pair)[0] ?? own);
+      : (lineWithValue(found) ?? ofParent() ?? changesOf(pair)[0] ?? firstOfParent(pair) ?? own);
   const { file, line } = place ?? declarationPlace(pair.application) ?? {};
   return file === undefined || line === undefined ? undefined : { file, line };
 }

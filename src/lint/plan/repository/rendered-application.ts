@@ -83,6 +83,8 @@ export interface RenderedApplication {
   readonly parent?: string | undefined;
   /** The `id` of another application whose declaration is the same object of the cluster. */
   readonly twin?: string | undefined;
+  /** Of an application without a parent: a manifest that is still in its previous folder. */
+  readonly leftBehind?: string | undefined;
   /** Where the declaration or its generator is written, or else the main file. */
   readonly place?: Place | undefined;
   /** With their namespaces. They include the declarations of other applications. */

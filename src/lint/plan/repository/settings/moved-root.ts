@@ -1,6 +1,8 @@
 // Finds an application that declares itself, and whose declaration leaves the folder that it reads.
 import { applicationOf } from '../../application.ts';
+import { prunesAutomatically } from '../../effect/argo-cd.ts';
 import { fieldOf } from '../../effect/fields.ts';
+import { fluxPrunes } from '../../effect/flux.ts';
 import { identityOf } from '../../object-names.ts';
 import type { RenderedApplication } from '../rendered-application.ts';
 import { titleOf, toolNameOf } from '../tools.ts';
@@ -13,11 +15,18 @@ export const movedRoot: SettingCheck = ({ old, next }) => {
   const isInside = ({ place }: RenderedApplication) => place?.file.startsWith(from) === true;
   const declaresItself = applicationOf(old.objects).objects.has(identityOf(old.declaration));
   if (!declaresItself || !isInside(old) || isInside(next)) return undefined;
+  const { leftBehind } = next;
+  const prunes =
+    leftBehind !== undefined &&
+    (fluxPrunes(old.declaration) || prunesAutomatically(old.declaration));
+  const effect = prunes
+    ? `It finds only what is left there, such as ${leftBehind}, and prunes the rest, with the applications that it declares.`
+    : 'It then deploys no further commit.';
   return {
-    rule: 'upgrade-rejected',
-    severity: 'warning',
+    rule: prunes ? 'pvc-deleted' : 'upgrade-rejected',
+    severity: prunes ? 'error' : 'warning',
     object: next.declaration,
-    message: `${toolNameOf(next)} goes on reading ${from}, so it never sees the new path of ${titleOf(next)}, which declares itself. If any manifest is left there, it prunes all the others.`,
+    message: `${toolNameOf(next)} goes on reading ${from}, so it never sees the new path of ${titleOf(next)}, which declares itself. ${effect}`,
     how: `Before you merge this change, stop the automatic syncs of ${titleOf(next)}. Afterwards, apply its new declaration with kubectl.`,
   };
 };
