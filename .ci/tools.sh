@@ -97,6 +97,10 @@ install_argo_cd() {
   conda_program argocd argocd-cli && conda_program kustomize kustomize
 }
 
+install_flux() {
+  conda_program flux flux && conda_program kustomize kustomize
+}
+
 install_galera() {
   debian mariadbd:mariadb-server /usr/lib/galera:galera-4 rsync:rsync
 }

@@ -44,12 +44,14 @@ export function credentialsOf(application: Application): Map<string, Credential>
     ...objectsOfKind(application, 'Job').map(podsOf),
     ...workloads.filter(({ disks }) => disks.length === 0),
   ];
-  const mainStore = stores.find(({ pod }) => pod.containers?.some(databaseOf)) ?? stores[0];
+  // For each namespace, its first database, or else its first store.
+  const ranked = [...stores.filter(({ pod }) => pod.containers?.some(databaseOf)), ...stores];
+  const mainStores = new Map(ranked.toReversed().map((one) => [one.namespace, one]));
   const credentials = new Map<string, Credential>();
   const ofStores = new Set<string>();
   for (const user of [...stores, ...clients]) {
     const isStore = user.disks.length > 0;
-    const store = isStore ? user : (mainStore ?? user);
+    const store = isStore ? user : (mainStores.get(user.namespace) ?? user);
     for (const container of allContainers(user)) {
       for (const found of sourcesOf(container, user, application)) {
         const place = `${identityOf(found.holder)} ${found.key}`;

@@ -18,6 +18,7 @@ import {
   secretAs,
   set,
   unplaced,
+  workload,
 } from '../manifests.fixture.ts';
 import type { RenderedApplication } from '../plan/repository/rendered-application.ts';
 
@@ -189,4 +190,23 @@ test('a Secret may make way for an ExternalSecret', () => {
   expect(verdicts(previous, [kustomization('db', [db])])).toEqual([
     'error secret-regenerated secret/auth',
   ]);
+});
+
+test('the password of a stateless application has nothing to do with another namespace', () => {
+  const web = workload('apps/v1 Deployment', 'web', {
+    container: { volumeMounts: [], ...secretAs('ADMIN_PASSWORD') },
+  });
+  const withStoreIn = (namespace: string) => {
+    const db = argo('db', [{ ...set('db'), metadata: { name: 'db', namespace } }]);
+    const version = (first: string, second: string) => [
+      { ...argo('web', [web, secret(first)]), repeated: [web, secret(second)] },
+      db,
+    ];
+    return lintApplications({
+      previous: version('a', 'b'),
+      current: version('c', 'd'),
+    }).findings.map(({ rule }) => rule);
+  };
+  expect(withStoreIn('shop')).toContain('secret-regenerated');
+  expect(withStoreIn('other')).not.toContain('secret-regenerated');
 });

@@ -1,4 +1,5 @@
 // Finds a new declaration that has the name of another, as when a folder was copied.
+import { jsonEqual } from '../../../../api/meta/json-equal.ts';
 import { applicationOf } from '../../application.ts';
 import { identityOf, labelOf, listText } from '../../object-names.ts';
 import { isOfDeployer } from '../case.ts';
@@ -13,6 +14,8 @@ export function declaredTwice(pairs: readonly Pair[]): SettingCheck {
     const present = byId.get(next?.twin ?? '')?.next;
     if (old || !next?.declaration || !present) return undefined;
     const where = declarationPlace(present);
+    // One manifest may be rendered twice, as by a bootstrap and by the application that follows it.
+    if (jsonEqual(where, declarationPlace(next))) return undefined;
     const twice = `The repository also declares ${titleOf(next)} ${where ? `at ${where.file}:${where.line}` : 'elsewhere'}, with other content.`;
     const finding = { object: next.declaration, how: 'Give the new one a name of its own.' };
     const warning = { ...finding, rule: 'upgrade-rejected', severity: 'warning' } as const;
