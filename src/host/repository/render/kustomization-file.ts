@@ -36,28 +36,41 @@ const FIELDS = new Map(
     .map((one) => [folded(one), one]),
 );
 
+const kustomizationFilesIn = (tree: FileTree, folder: string) =>
+  KUSTOMIZATION_NAMES.map((name) => pathFrom(folder, name)).filter((file) => tree.isFile(file));
+
 export const kustomizationFileIn = (tree: FileTree, folder: string) =>
-  KUSTOMIZATION_NAMES.map((name) => pathFrom(folder, name)).find((file) => tree.isFile(file));
+  kustomizationFilesIn(tree, folder).at(0);
 
-const CONTENTS = new WeakMap<Buffer, JsonObject>();
+const CONTENTS = new WeakMap<Buffer, ReturnType<typeof contentOf>>();
 
-export function readKustomization(tree: FileTree, folder: string): Kustomization {
+/** Flux rewrites the kustomization that it starts from, and `dropsUnknown` fields as it does so. */
+export function readKustomization(
+  tree: FileTree,
+  folder: string,
+  { dropsUnknown = false } = {},
+): Kustomization {
   if (!tree.isFolder(folder)) throw tree.missing(folder);
-  const file = kustomizationFileIn(tree, folder);
+  const [file, other] = kustomizationFilesIn(tree, folder);
   if (file === undefined) throw inputError(`${folder} has no kustomization.yaml`);
+  if (other !== undefined) throw inputError(`kustomize refuses ${other} beside ${file}`);
   const bytes = tree.read(file);
-  const content = CONTENTS.get(bytes) ?? contentOf(file, tree);
-  CONTENTS.set(bytes, content);
+  const { content, unknown } = CONTENTS.get(bytes) ?? contentOf(file, tree);
+  CONTENTS.set(bytes, { content, unknown });
+  if (unknown !== undefined && !dropsUnknown) {
+    throw inputError(`${file} has the unknown field "${unknown}"`);
+  }
   return { tree, folder: tree.realPath(folder) ?? folder, content };
 }
 
-function contentOf(file: string, tree: FileTree): JsonObject {
-  const entries = Object.entries(readMapping(file, tree.text(file))).map(([name, value]) => {
+function contentOf(file: string, tree: FileTree) {
+  const all = readMapping(file, tree.text(file));
+  const entries = Object.entries(all).flatMap(([name, value]) => {
     const field = FIELDS.get(folded(name));
-    if (field === undefined) throw inputError(`${file} has the unknown field "${name}"`);
-    return [field, value] as const;
+    return field === undefined ? [] : [[field, value] as const];
   });
-  return Object.fromEntries(entries);
+  const unknown = Object.keys(all).find((name) => !FIELDS.has(folded(name)));
+  return { content: Object.fromEntries(entries), unknown };
 }
 
 export const isInline = (entry: string) => /\n|^\s*\{/.test(entry);

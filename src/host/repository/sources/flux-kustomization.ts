@@ -10,14 +10,16 @@ import { isIgnored } from '../globs.ts';
 import { isManifestName } from '../manifest-index.ts';
 import {
   edited,
+  KUSTOMIZATION_NAMES,
   kustomizationFileIn,
   kustomizationInputs,
   readKustomization,
+  remoteOf,
   type Kustomization,
 } from '../render/kustomization-file.ts';
 import { buildKustomization } from '../render/run-kustomize.ts';
 import { rootedPath, type RenderMode } from '../revision.ts';
-import { kustomizeFields, withCommonMetadata } from './flux-patches.ts';
+import { kustomizeFields, mergedImages, withCommonMetadata } from './flux-patches.ts';
 import { kubeConfigOf, originOf, referenceOf, sourcePlace } from './flux-source.ts';
 import { substitutionOf } from './flux-variables.ts';
 
@@ -33,7 +35,8 @@ export const fluxKustomization: DeclaredSource = {
 
 /** What Flux leaves out of every repository, as far as it can be a manifest. */
 const ALWAYS_IGNORED = `.github/ .circleci/ .travis.yml .gitlab-ci.yml appveyor.yml .drone.yml
-  cloudbuild.yaml codeship-*.yml .goreleaser.yml .sops.yaml .flux.yaml`.replaceAll(/\s+/g, '\n');
+  cloudbuild.yaml codeship-services.yml codeship-steps.yml .goreleaser.yml
+  .sops.yaml .flux.yaml`.replaceAll(/\s+/g, '\n');
 
 function applicationOf(declaration: KubernetesObject, scope: Scope): Application {
   const spec = mappingAt(declaration, 'spec');
@@ -53,6 +56,9 @@ function applicationOf(declaration: KubernetesObject, scope: Scope): Application
   const build = async (mode: RenderMode = {}) => {
     if (leftOut() !== undefined)
       throw inputError(`${leftOut()} is left out of its source by .sourceignore or spec.ignore`);
+    const inflating = inputs.find((file) => hasHelmCharts(file, scope));
+    if (inflating !== undefined)
+      throw inputError(`${inflating} has helmCharts, which Flux refuses`);
     const objects = await buildKustomization(read(await source.tree()), { ...scope, ...mode });
     return withNamespaces(objects, 'default');
   };
@@ -87,24 +93,40 @@ function inputsOf(path: string, read: (tree: FileTree) => Kustomization, scope: 
   }
 }
 
+function hasHelmCharts(file: string, { tree, index }: Scope): boolean {
+  if (!KUSTOMIZATION_NAMES.includes(posix.basename(file))) return false;
+  if (!index.textOf(file).includes('helmCharts')) return false;
+  const { content } = readKustomization(tree, posix.dirname(file), { dropsUnknown: true });
+  return listAt(content, 'helmCharts').length > 0;
+}
+
 function withSpec(kustomization: Kustomization, spec: Json): Kustomization {
-  const { tree, folder } = kustomization;
-  const components = textsAt(spec, 'components').filter(
-    (one) => at(spec, 'ignoreMissingComponents') !== true || tree.isFolder(pathFrom(folder, one)),
-  );
-  const listed = listAt(kustomization.content, 'components');
-  return edited(kustomization, {
-    ...kustomizeFields(spec),
-    components: components.filter((one) => !listed.includes(one)),
-    namespace: textAt(spec, 'targetNamespace'),
-    namePrefix: textAt(spec, 'namePrefix'),
-    nameSuffix: textAt(spec, 'nameSuffix'),
+  const { tree, folder, content } = kustomization;
+  const components = textsAt(spec, 'components').filter((one) => {
+    if (remoteOf(one) || one.startsWith('/')) {
+      throw inputError(`Flux refuses the component ${one}, because it is no relative path`);
+    }
+    return at(spec, 'ignoreMissingComponents') !== true || tree.isFolder(pathFrom(folder, one));
   });
+  const { patches, images } = kustomizeFields(spec);
+  const own = images.length > 0 && { images: mergedImages(listAt(content, 'images'), images) };
+  return edited(
+    { tree, folder, content: { ...content, ...own } },
+    {
+      patches,
+      components,
+      namespace: textAt(spec, 'targetNamespace'),
+      namePrefix: textAt(spec, 'namePrefix'),
+      nameSuffix: textAt(spec, 'nameSuffix'),
+    },
+  );
 }
 
 /** For a folder without a kustomization, Flux generates one with all manifests below it. */
 function kustomizationAt(tree: FileTree, path: string, ignore: string | undefined): Kustomization {
-  if (!tree.isFolder(path) || kustomizationFileIn(tree, path)) return readKustomization(tree, path);
+  if (!tree.isFolder(path) || kustomizationFileIn(tree, path)) {
+    return readKustomization(tree, path, { dropsUnknown: true });
+  }
   const resourcesIn = (folder: string): string[] =>
     tree.list(folder).flatMap((entry) => {
       if (!tree.isFolder(entry)) return /\.ya?ml$/.test(entry) && isKept(entry) ? [entry] : [];

@@ -5,8 +5,8 @@ import { at, jsonText, listAt, mappingAt, mappingsAt, merged, textAt } from '../
 /** As fields of a kustomization. Older versions of Flux's API have two more kinds of patches. */
 export function kustomizeFields(spec: Json | undefined): { patches: JsonObject[]; images: Json[] } {
   const targeted = (one: Json, patch: Json | undefined) => {
-    const { target, options } = mappingAt(one);
-    return { patch: patch ?? '', ...(target && { target }), ...(options && { options }) };
+    const { target } = mappingAt(one);
+    return { patch: patch ?? '', ...(target && { target }) };
   };
   return {
     patches: [
@@ -18,6 +18,19 @@ export function kustomizeFields(spec: Json | undefined): { patches: JsonObject[]
     ],
     images: listAt(spec, 'images'),
   };
+}
+
+/** An entry changes an earlier one of its name, in which a tag or a digest replaces both. */
+export function mergedImages(own: readonly Json[], added: readonly Json[]): Json[] {
+  const images = [...own];
+  for (const image of added) {
+    const index = images.findIndex((one) => textAt(one, 'name') === textAt(image, 'name'));
+    const { newTag, digest, ...old } = mappingAt(images[index]);
+    const hasVersion = (textAt(image, 'newTag') ?? textAt(image, 'digest')) !== undefined;
+    const version = hasVersion ? {} : { ...(newTag && { newTag }), ...(digest && { digest }) };
+    images[index < 0 ? images.length : index] = { ...old, ...mappingAt(image), ...version };
+  }
+  return images;
 }
 
 export function withCommonMetadata(objects: readonly KubernetesObject[], spec: Json) {

@@ -1,7 +1,10 @@
 // The variables of a Kustomization's `postBuild`.
 import { nameOf, type Json, type KubernetesObject } from '../../../api/meta/object.ts';
+import { errorMessage } from '../../../base/errors.ts';
+import { inputError } from '../../application/application-source.ts';
 import type { Scope } from '../application.ts';
 import { at, jsonText, mappingAt, mappingsAt, textAt } from '../fields.ts';
+import { isManifestName } from '../manifest-index.ts';
 import { substituteValue, type Variables } from '../render/substitute.ts';
 import { dataOf, placeholderFor } from '../unknown-values.ts';
 import { referenceOf } from './flux-source.ts';
@@ -19,6 +22,54 @@ const SWITCH = 'kustomize.toolkit.fluxcd.io/substitute';
 
 const isSwitchedOff = ({ metadata }: KubernetesObject) =>
   [metadata.labels?.[SWITCH], metadata.annotations?.[SWITCH]].includes('disabled');
+
+const STRICT = new WeakMap<Scope['tree'], boolean>();
+
+/**
+ * Since Flux 2.9, whose kustomize-controller is 1.9, a variable that is not set is an error unless
+ * a feature gate is off. Without a sign of that in the repository, it is empty as it was before.
+ */
+function isStrict({ tree, index }: Scope): boolean {
+  const texts = [...tree.entries.keys()].filter(isManifestName).map((file) => index.textOf(file));
+  const found = (pattern: RegExp) => texts.flatMap((text) => text.match(pattern) ?? []);
+  const gates = found(/(?<=StrictPostBuildSubstitutions=)\w+/g);
+  if (gates.length > 0) return !gates.includes('false');
+  const minors = [
+    ...found(/(?<=\/kustomize-controller:v1\.)\d+/g),
+    ...index
+      .objectsOfKind('FluxInstance')
+      .map(([, one]) => textAt(one, 'spec', 'distribution', 'version')?.split('.')[1]),
+  ];
+  return minors.length > 0 && minors.every((minor) => minor === 'x' || Number(minor) >= 9);
+}
+
+function checkVariables(names: readonly string[], postBuild: Json | undefined): void {
+  const invalid = names.find((name) => !/^[a-z_]\w*$/i.test(name));
+  if (invalid !== undefined)
+    throw inputError(`Flux refuses "${invalid}" as the name of a variable`);
+  for (const [name, value] of Object.entries(mappingAt(postBuild, 'substitute'))) {
+    if (typeof value === 'string' || value === null) continue;
+    throw inputError(`the value of ${name} in postBuild.substitute must be a string`);
+  }
+}
+
+function substituted(object: KubernetesObject, variables: Variables): Objects {
+  try {
+    const result = substituteValue(
+      object as unknown as Json,
+      variables,
+    ) as unknown as KubernetesObject;
+    const { metadata } = result;
+    // Flux skips an object that has lost its name.
+    if (typeof metadata.name !== 'string' || metadata.name === '') return [];
+    if (!('namespace' in metadata)) return [result];
+    const namespace = textAt(metadata, 'namespace') ?? 'default';
+    return [{ ...result, metadata: { ...metadata, namespace } }];
+  } catch (error) {
+    const label = `${object.kind.toLowerCase()}/${nameOf(object)}`;
+    throw inputError(`Flux cannot substitute variables in ${label}: ${errorMessage(error)}`);
+  }
+}
 
 export async function substitutionOf(
   declaration: KubernetesObject,
@@ -44,19 +95,17 @@ export async function substitutionOf(
   for (const [name, value] of Object.entries(mappingAt(postBuild, 'substitute'))) {
     values.set(name, textAt(value) ?? '');
   }
-  // A default is there because the variable is usually not set.
-  const variables: Variables = (name, hasDefault) =>
-    values.get(name)?.replaceAll('\n', '') ??
-    (hasExternal && !hasDefault ? placeholder(name) : undefined);
-  const substituted = (object: KubernetesObject) => {
-    const result = substituteValue(
-      object as unknown as Json,
-      variables,
-    ) as unknown as KubernetesObject;
-    const name = textAt(result, 'metadata', 'name') ?? nameOf(object);
-    return { ...result, metadata: { ...result.metadata, name } };
+  const variables: Variables = (name, hasDefault) => {
+    // A default is there because the variable is usually not set.
+    if (values.has(name) || hasDefault) return values.get(name)?.replaceAll('\n', '');
+    if (hasExternal) return placeholder(name);
+    if (!STRICT.has(scope.tree)) STRICT.set(scope.tree, isStrict(scope));
+    if (STRICT.get(scope.tree))
+      throw inputError(`the variable ${name} is not set and has no default`);
+    return undefined;
   };
-  const isActive = values.size > 0 || hasExternal;
+  const isActive =
+    values.size > 0 || hasExternal || at(postBuild, 'substituteStrategy') === 'Always';
   return {
     names: [...values.keys()],
     usedBy(files) {
@@ -65,7 +114,10 @@ export async function substitutionOf(
       const names = new Set(texts.flatMap((text) => text.match(/(?<=\$\{#?)\w+/g) ?? []));
       return [...names].map((name) => values.get(name) ?? hasExternal);
     },
-    apply: (objects) =>
-      objects.map((one) => (isActive && !isSwitchedOff(one) ? substituted(one) : one)),
+    apply(objects) {
+      if (!isActive || objects.every(isSwitchedOff)) return objects;
+      checkVariables([...values.keys()], postBuild);
+      return objects.flatMap((one) => (isSwitchedOff(one) ? one : substituted(one, variables)));
+    },
   };
 }
