@@ -33,6 +33,26 @@ test('Flux deploys a mark in a chart only with a new version, or with the strate
   expect(await lint()).toMatchObject({ errors: [], warnings: [] });
 });
 
+test("valuesFiles take the place of the chart's own values", async (context) => {
+  const { edit, lint } = repositoryWorkshop(
+    context,
+    {
+      ...chartAt('chart'),
+      'chart/values.yaml': 'disk: true',
+      'chart/prod.yaml': 'replicas: 3',
+      'chart/templates/pvc.yaml': `{{ if .Values.disk }}\n${JSON.stringify(pvc('data'))}\n{{ end }}`,
+      'db.yaml': helmRelease('db'),
+    },
+    ['helm'],
+  );
+  const errorsWith = async (...valuesFiles: string[]) => {
+    edit({ 'db.yaml': helmRelease('db', fromRepository({ valuesFiles })) });
+    return (await lint()).errors;
+  };
+  expect(await errorsWith('chart/values.yaml', 'chart/prod.yaml')).toEqual([]);
+  expect(await errorsWith('chart/prod.yaml')).toEqual(['pvc-deleted shop/data']);
+});
+
 test('known values decide a finding, and unknown ones that change are named', async (context) => {
   const metadata = (name: string) => ({ name, namespace: 'shop' });
   const settings = (text: string, name = 'db') => ({

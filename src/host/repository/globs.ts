@@ -53,7 +53,9 @@ export function isIgnored(path: string, rules: string): boolean | undefined {
     .findLast((line) => {
       const pattern = line.replace(/^!/, '').replace(/\/$/, '');
       const placed = pattern.includes('/') ? pattern.replace(/^\//, '') : `**/${pattern}`;
-      return matchesGlob(path, placed) || matchesGlob(path, `${placed}/**`);
+      return [placed, `${placed}/**`].some((one) =>
+        matchesGlob(path, one, { hasAlternatives: false }),
+      );
     });
   return decisive === undefined ? undefined : !decisive.startsWith('!');
 }

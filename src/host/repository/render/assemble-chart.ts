@@ -62,6 +62,8 @@ export function chartInputs(tree: FileTree, path: string, parents: string[] = []
 interface Options {
   /** A placeholder for an unknown value would fail the schema, so this can turn that off. */
   readonly checksValues?: boolean;
+  /** Without the chart's values.yaml, because other files take its place. */
+  readonly dropsDefaults?: boolean;
   /** The tool runs `helm dependency build` even if `charts/` has all dependencies. */
   readonly rebuilds?: boolean;
 }
@@ -69,7 +71,7 @@ interface Options {
 export async function assembleChart(
   place: ChartPlace,
   workspace: Workspace,
-  { checksValues = true, rebuilds = false }: Options = {},
+  { checksValues = true, dropsDefaults = false, rebuilds = false }: Options = {},
 ): Promise<AssembledChart> {
   const assemble = async () => {
     const files = await filesOf(place, workspace, { depth: 0, rebuilds });
@@ -78,6 +80,7 @@ export async function assembleChart(
     // Errors name a chart by its folder.
     const folder = name?.replaceAll(/[^\w-]/g, '-') ?? 'chart';
     const kept = [...files]
+      .filter(([path]) => !dropsDefaults || path !== 'values.yaml')
       .filter(([path, content]) => !isSchema(path) || (checksValues && isClosed(content)))
       .map(([path, content]) => [`${folder}/${path}`, content] as const);
     const hasSchemas = [...files.keys()].some(isSchema);
@@ -88,7 +91,11 @@ export async function assembleChart(
     return { folder: join(parent, folder), name, hasSchemas, paths: [...files.keys()], text };
   };
   if ('tree' in place) return await assemble();
-  return await shared(workspace, `chart ${jsonText(place)} ${checksValues}`, assemble);
+  return await shared(
+    workspace,
+    `chart ${jsonText([place, checksValues, dropsDefaults])}`,
+    assemble,
+  );
 }
 
 const isSchema = (path: string) => posix.basename(path) === 'values.schema.json';

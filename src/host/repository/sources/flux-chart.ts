@@ -23,8 +23,8 @@ interface FluxChart {
     readonly place: ChartPlace;
     readonly versioned?: VersionedChart | undefined;
     readonly pin?: Release['pin'];
-    /** The contents of `valuesFiles`. */
-    readonly defaults: (chart: AssembledChart) => string[];
+    /** The contents of `valuesFiles`, if it has any. They replace the chart's values.yaml. */
+    readonly defaults?: ((chart: AssembledChart) => string[]) | undefined;
   }>;
 }
 
@@ -51,10 +51,7 @@ export async function chartOf(release: KubernetesObject, scope: Scope): Promise<
   if (source.kind === 'HelmChart') return await chartOfSpec(at(source, 'spec'), source, scope);
   if (source.kind !== 'OCIRepository')
     throw inputError(`a chart in a ${source.kind} cannot be read`);
-  const locate = async () => ({
-    ...(await locateInRegistry(source, scope.workspace)),
-    defaults: () => [],
-  });
+  const locate = () => locateInRegistry(source, scope.workspace);
   return { identity: ['url', 'ref'].map((field) => at(source, 'spec', field)), locate };
 }
 
@@ -67,7 +64,7 @@ function remoteChart(place: RemoteChart, spec: Json | undefined): FluxChart {
     });
   return {
     identity: [place, valuesFilesOf(spec)],
-    locate: () => Promise.resolve({ place, defaults }),
+    locate: () => Promise.resolve({ place, ...(valuesFilesOf(spec).length > 0 && { defaults }) }),
   };
 }
 
@@ -103,7 +100,11 @@ async function chartOfSpec(spec: Json | undefined, owner: KubernetesObject, scop
         .map((file) => tree.text(file));
     const needsVersion = source.isHere && textAt(spec, 'reconcileStrategy') !== 'Revision';
     const versioned = needsVersion ? versionedChart(tree, path, spec) : undefined;
-    return { place: { tree, path }, versioned, defaults };
+    return {
+      place: { tree, path },
+      versioned,
+      ...(valuesFilesOf(spec).length > 0 && { defaults }),
+    };
   };
   return { identity: [source.identity, path, valuesFilesOf(spec)], locate };
 }

@@ -51,11 +51,14 @@ function applicationOf(declaration: KubernetesObject, scope: Scope): Application
       const checksValues =
         unknown.length === 0 && !hasPlaceholder(jsonText([values, set, setString]));
       const { place, versioned, pin, defaults } = await locate();
-      const assembled = await assembleChart(place, scope.workspace, { checksValues });
+      const assembled = await assembleChart(place, scope.workspace, {
+        checksValues,
+        dropsDefaults: defaults !== undefined,
+      });
       const settings = {
         release: releaseNameOf(declaration),
         namespace: textAt(spec, 'targetNamespace') ?? namespaceOf(declaration),
-        values: [...defaults(assembled), jsonText(values)],
+        values: [...(defaults?.(assembled) ?? []), jsonText(values)],
         set,
         setString,
       };
