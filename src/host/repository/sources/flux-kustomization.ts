@@ -34,9 +34,10 @@ export const fluxKustomization: DeclaredSource = {
 };
 
 /** What Flux leaves out of every repository, as far as it can be a manifest. */
-const ALWAYS_IGNORED = `.github/ .circleci/ .travis.yml .gitlab-ci.yml appveyor.yml .drone.yml
-  cloudbuild.yaml codeship-services.yml codeship-steps.yml .goreleaser.yml
-  .sops.yaml .flux.yaml`.replaceAll(/\s+/g, '\n');
+const ALWAYS_IGNORED = new Set(
+  `.github .circleci .travis.yml .gitlab-ci.yml appveyor.yml .drone.yml cloudbuild.yaml
+  codeship-services.yml codeship-steps.yml .goreleaser.yml .sops.yaml .flux.yaml`.split(/\s+/),
+);
 
 function applicationOf(declaration: KubernetesObject, scope: Scope): Application {
   const spec = mappingAt(declaration, 'spec');
@@ -143,14 +144,15 @@ function kustomizationAt(tree: FileTree, path: string, ignore: string | undefine
   return { tree, folder, content: { resources } };
 }
 
-function isLeftOut(file: string, tree: FileTree, ignore = ''): boolean {
+function isLeftOut(file: string, tree: FileTree, ignore: string | undefined): boolean {
   const names = file.split('/');
   const verdicts = names.map((_, depth) => {
     const rules = [...names.slice(0, depth), '.sourceignore'].join('/');
-    return tree.isFile(rules)
+    // This runs for each file of each application, and `isFile` takes much longer.
+    return tree.entries.has(rules) && tree.isFile(rules)
       ? isIgnored(names.slice(depth).join('/'), tree.text(rules))
       : undefined;
   });
-  const own = [...verdicts, isIgnored(file, ignore)].findLast((one) => one !== undefined);
-  return own ?? isIgnored(file, ALWAYS_IGNORED) ?? false;
+  const own = [...verdicts, isIgnored(file, ignore ?? '')].findLast((one) => one !== undefined);
+  return own ?? names.some((name) => ALWAYS_IGNORED.has(name));
 }
