@@ -5,7 +5,9 @@ import { unreadable, type Application, type FileSource } from './application.ts'
 import { addNode, applicationsOf, asFailure, declarationsIn, expand } from './deployment.ts';
 import type { Deployment, Root } from './node.ts';
 import { once } from './fields.ts';
+import { pathFrom } from './git/file-tree.ts';
 import { objectsIn } from './manifest-index.ts';
+import { KUSTOMIZATION_NAMES } from './render/kustomization-file.ts';
 import type { Revision } from './revision.ts';
 import { declaresByTemplates, sourcesIn } from './sources/declarations.ts';
 import { helmfile } from './sources/helmfile.ts';
@@ -130,6 +132,13 @@ function byReach(candidates: ReadonlyMap<string, Candidate>, revision: Revision)
     .map(({ candidate }) => candidate);
 }
 
+/** The files that a kustomization lists in comments. */
+function commentedOutIn(file: string, { index }: Revision): string[] {
+  if (!KUSTOMIZATION_NAMES.includes(posix.basename(file))) return [];
+  const paths = index.textOf(file).matchAll(/^[ \t]*#[ \t]*- +(\S+\.ya?ml)\b/gm);
+  return Array.from(paths, ([, path = '']) => pathFrom(posix.dirname(file), path));
+}
+
 function coverageOf(candidates: ReadonlyMap<string, Candidate>, deployment: Deployment) {
   const { readers } = deployment;
   const [managed, plain, reached] = [new Set<string>(), new Set<string>(), new Set<string>()];
@@ -163,6 +172,12 @@ function coverageOf(candidates: ReadonlyMap<string, Candidate>, deployment: Depl
         : application.inputs.flatMap((file) => candidates.get(file) ?? []);
       for (const file of inner.flatMap((one) => (one.isDeclared ? one.inputs : [])))
         reached.add(file);
+      // Nobody applies by hand what Flux was told to leave out, as people do for Argo CD.
+      const commented = application.deployer === 'flux' ? application.inputs : [];
+      for (const file of commented.flatMap((one) => commentedOutIn(one, deployment.revision))) {
+        const off = candidates.get(file);
+        if (off?.isDeclared) for (const one of [file, ...off.inputs]) reached.add(one);
+      }
     }
   };
   return { has, open };

@@ -106,6 +106,23 @@ test('an application whose source does not have it is not examined', async (cont
   expect((await lint()).reasons).toEqual([expect.stringContaining('the GitRepository typo')]);
 });
 
+test('a Kustomization that is commented out in another folder is not deployed', async (context) => {
+  const listing = (line: string) => ({
+    'cluster/kustomization.yaml': `resources:\n- root.yaml\n- others.yaml\n${line}`,
+  });
+  const { commit, edit, lint } = repositoryWorkshop(context, {
+    ...FILES,
+    'base/wiki.yaml': inShop('wiki'),
+    'wiki/data.yaml': pvc('wiki'),
+    ...listing('- ../base/wiki.yaml'),
+  });
+  edit(listing('# - ../base/wiki.yaml'));
+  expect((await lint()).errors).toEqual(['pvc-deleted shop/wiki']);
+  commit();
+  edit({ 'wiki/data.yaml': pvc('wiki', '1Gi') });
+  expect(await lint()).toMatchObject({ errors: [], unread: ['wiki/data.yaml'] });
+});
+
 test('a variable that is still used is no longer set', async (context) => {
   const setting = (substitute: object) => ({
     'cluster/db.yaml': inShop('db', { postBuild: { substitute } }),
