@@ -3,6 +3,7 @@
 import { nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
 import type {
   DeployerName,
+  RenderedApplication,
   RenderedChart,
   UnknownValue,
 } from '../../lint/plan/repository/rendered-application.ts';
@@ -16,6 +17,7 @@ export interface Output {
   readonly objects: Objects;
   /** Values without a placeholder. Those with one are found by it. */
   readonly unknown?: readonly UnknownValue[] | undefined;
+  readonly shadowed?: RenderedApplication['shadowed'];
   /** The names of the variables that are set for it. */
   readonly variables?: readonly string[] | undefined;
 }

@@ -3,7 +3,14 @@ import { posix } from 'node:path';
 import { nameOf, namespaceOf } from '../../api/meta/object.ts';
 import { errorMessage } from '../../base/errors.ts';
 import { expand } from './deployment.ts';
-import { hasFailed, objectsOf, type Deployment, type Node, type Root } from './node.ts';
+import {
+  ancestorsOf,
+  hasFailed,
+  objectsOf,
+  type Deployment,
+  type Node,
+  type Root,
+} from './node.ts';
 import { at, digestOf, jsonText, textAt } from './fields.ts';
 import { isWithin } from './git/file-tree.ts';
 import {
@@ -39,7 +46,7 @@ export async function findAffected(
   for (;;) {
     dropAssumed(pairApplications(deployments));
     const pairs = pairApplications(deployments);
-    const changed = new Set<Pair>();
+    const changed = new Set(belowAbandonedRoots(pairs));
     for (const pair of pairs) {
       for (const side of SIDES) {
         const [node, deployment] = [pair[side], deployments[side]];
@@ -49,7 +56,11 @@ export async function findAffected(
       const [before, after] = sidesOf(pair).map((node) => prints.get(node));
       if (after === undefined || before !== after) changed.add(pair);
     }
-    const names = new Set([...namesInFiles, ...[...changed].flatMap(changedObjects)]);
+    const names = new Set([
+      ...namesInFiles,
+      ...[...changed].flatMap(changedObjects),
+      ...[...changed].flatMap(newReleases),
+    ]);
     const isNeeded = (pair: Pair) =>
       changed.has(pair) ||
       sidesOf(pair).some(({ isExpanded }) => isExpanded) ||
@@ -69,15 +80,41 @@ export async function findAffected(
   }
 }
 
+/** A root that ceases to declare itself is pruned, and may take all its applications along. */
+function belowAbandonedRoots(pairs: readonly Pair[]): Pair[] {
+  const declaresItself = (node: Node) =>
+    objectsOf(node).some(
+      (one) =>
+        one.kind === node.application.declaration?.kind &&
+        nameOf(one) === nameOf(node.application.declaration),
+    );
+  const roots = pairs.flatMap(({ previous, current }) =>
+    previous &&
+    !previous.parent &&
+    current &&
+    !hasFailed(current) &&
+    declaresItself(previous) &&
+    !declaresItself(current)
+      ? previous
+      : [],
+  );
+  return pairs.filter(
+    ({ previous }) => previous && ancestorsOf(previous).some((one) => roots.includes(one)),
+  );
+}
+
 /** A release declares nothing, and is rendered only if it is wanted. */
 const isOpen = ({ isExpanded, application }: Node) => !isExpanded && !application.isRelease;
 
-async function fingerprintOf({ application, parent }: Node, { revision }: Deployment) {
+async function fingerprintOf(node: Node, { revision }: Deployment) {
+  const { application } = node;
+  // It is deleted with any of these.
+  const above = ancestorsOf(node).map((one) => [one.key, one.application.generator?.metadata.name]);
   const { declaration, generator, destination, inputs } = application;
   const settings = await application.settings?.().catch(errorMessage);
   const ofGenerator = generator && [generator.metadata, at(generator, 'spec', 'syncPolicy')];
   const files = inputs.map((file) => `${file} ${revision.tree.idOf(file)}`);
-  return digestOf(jsonText([declaration, ofGenerator, parent?.key, destination, settings, files]));
+  return digestOf(jsonText([declaration, ofGenerator, above, destination, settings, files]));
 }
 
 /**
@@ -136,6 +173,14 @@ function changedObjects(pair: Pair): string[] {
     .flatMap((key: string) =>
       key.startsWith('Secret/') ? startsOf(posix.basename(key)) : posix.basename(key),
     );
+}
+
+/** Another Kustomization may already declare a release of the same name. */
+function newReleases({ previous, current }: Pair): string[] {
+  const namesIn = (node: Node | undefined) =>
+    (node ? objectsOf(node) : []).filter(({ kind }) => kind === 'HelmRelease').map(nameOf);
+  const old = new Set(namesIn(previous));
+  return namesIn(current).filter((name) => !old.has(name));
 }
 
 /** The names by which a declaration could refer to a changed file, its objects or its chart. */

@@ -21,7 +21,8 @@ export function placeOf(node: Node, revision: Revision): Place {
   const isOfKind = (text: string) =>
     text.includes(`\nkind: ${written.kind}\n`) || text.startsWith(`kind: ${written.kind}\n`);
   const isNamed = (text: string) =>
-    text.match(/(?<=^ {1,4}name: *(&\w+ +)?["']?)[\w.-]+/m)?.[0] === nameOf(written);
+    text.match(/(?<=^(?: {1,4}|metadata: *\{ *)name: *(&\w+ +)?["']?)[\w.-]+/m)?.[0] ===
+    nameOf(written);
   const found = files.flatMap((file) => {
     const text = /\.(ya?ml|tpl)$/.test(file) ? index.textOf(file).replaceAll('\r', '') : '';
     if (!text.includes(written.apiVersion) || !isOfKind(text)) return [];

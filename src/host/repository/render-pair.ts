@@ -13,7 +13,7 @@ import type { Revision } from './revision.ts';
 
 export type Rendered = Pick<
   RenderedApplication,
-  'objects' | 'repeated' | 'chart' | 'unknown' | 'variables' | 'failure' | 'gap'
+  'objects' | 'repeated' | 'chart' | 'unknown' | 'variables' | 'shadowed' | 'failure' | 'gap'
 >;
 
 type Result = Output | Release | OrdinalError | undefined;

@@ -103,11 +103,14 @@ export async function renderRevisions(
 
 /** A manifest that is still in a folder from which a root has moved away. */
 function leftBehind({ previous, current }: Pair, { tree, index }: Revision): string | undefined {
-  const [from = [], to = []] = [previous, current].map((node) => node?.application.folders);
-  return (previous?.parent ? [] : from)
-    .filter((folder) => !to.includes(folder) && tree.isFolder(folder))
-    .flatMap((folder) => tree.filesUnder(folder))
-    .find((file) => index.kindsIn(file).length > 0 && !to.some((one) => isWithin(file, one)));
+  if (!previous || previous.parent) return undefined;
+  const { folders = [], inputs } = previous.application;
+  const to = [...(current?.application.folders ?? []), ...(current?.application.inputs ?? [])];
+  // Of a directory, Argo CD reads only the top level by default.
+  return [
+    ...folders.flatMap((folder) => tree.filesUnder(folder)),
+    ...inputs.flatMap((one) => tree.list(one)),
+  ].find((file) => index.kindsIn(file).length > 0 && !to.some((one) => isWithin(file, one)));
 }
 
 /** An application is not removed if its file or its generator merely cannot be read any more. */

@@ -1,8 +1,10 @@
 import { expect, test } from 'vitest';
 import {
+  argo,
   chartAt,
   fluxFolder,
   helmRelease,
+  OWN_URL,
   pvc,
   repositoryWorkshop,
 } from './repositories.fixture.ts';
@@ -148,4 +150,51 @@ test('a root that declares itself does not learn that its folder has moved', asy
   });
   edit({ 'cluster/forgotten.yaml': object('ConfigMap', 'forgotten') });
   expect((await lint()).errors).toEqual(['pvc-deleted flux-system/flux-system']);
+});
+
+test('a root that no longer declares itself is pruned with its applications', async (context) => {
+  const { edit, lint } = repositoryWorkshop(context, FILES);
+  edit({
+    'cluster/root.yaml': fluxFolder('flux-system', './home'),
+    'cluster/db.yaml': null,
+    'cluster/others.yaml': null,
+    'home/all.yaml': [FILES['cluster/db.yaml'], ...FILES['cluster/others.yaml']],
+  });
+  expect((await lint()).errors).toContain('pvc-deleted shop/data');
+});
+
+test('a release that another Kustomization has is declared again', async (context) => {
+  const files = { ...FILES, ...chartAt('chart'), 'db/db.yaml': helmRelease('wiki') };
+  const { edit, lint } = repositoryWorkshop(context, files, ['helm', 'kustomize']);
+  edit({ 'secrets/copy.yaml': helmRelease('wiki', { values: { other: true } }) });
+  expect((await lint()).warnings).toContain('upgrade-rejected shop/wiki');
+});
+
+test('a folder of Applications gets a copy of one, or moves and leaves one behind', async (context) => {
+  const from = (name: string, path: string) =>
+    argo(name, { source: { repoURL: OWN_URL, path }, destination: { namespace: 'argocd' } });
+  const { edit, lint } = repositoryWorkshop(context, {
+    'argo/root.yaml': from('root', 'argo'),
+    'argo/db.yaml': from('db', 'db'),
+    'db/settings.yaml': object('ConfigMap', 'db'),
+  });
+  const copy = { 'wiki/settings.yaml': object('ConfigMap', 'wiki') };
+  edit({ ...copy, 'argo/blog.yaml': from('db', 'wiki') });
+  expect(await lint()).toMatchObject({ errors: [], warnings: ['upgrade-rejected argocd/db'] });
+  edit({ 'argo/blog.yaml': null, 'argo/wiki.yaml': from('db', 'wiki') });
+  expect((await lint()).errors).toEqual(['upgrade-rejected argocd/db']);
+  edit({ 'argo/wiki.yaml': null, 'argo/root.yaml': null, 'home/root.yaml': from('root', 'home') });
+  expect((await lint()).errors).toEqual(['pvc-deleted argocd/root']);
+});
+
+test('a renamed Kustomization takes along what is two levels below it', async (context) => {
+  const { edit, lint } = repositoryWorkshop(context, {
+    'cluster/root.yaml': fluxFolder('flux-system', './cluster'),
+    'cluster/apps.yaml': fluxFolder('apps', './apps'),
+    'apps/team.yaml': fluxFolder('team', './team'),
+    'team/storage.yaml': inShop('storage'),
+    'storage/data.yaml': pvc('data'),
+  });
+  edit({ 'cluster/apps.yaml': fluxFolder('applications', './apps') });
+  expect((await lint()).errors).toEqual(['pvc-deleted shop/data']);
 });

@@ -59,6 +59,11 @@ test('a mark against deletion that Flux does not apply is an error', () => {
   };
   expect(below({})).toEqual([]);
   expect(below({ suspend: true })).toEqual(REJECTED);
+  const child = (spec: object) =>
+    family(kustomization('apps', [], { suspend: true }), kustomization('db', [data], spec));
+  expect(verdicts(child({}), child({ deletionPolicy: 'Orphan' }))).toEqual([
+    'error upgrade-rejected kustomization/db',
+  ]);
 });
 
 test('a renamed Kustomization uninstalls a HelmRelease that itself stays the same', () => {

@@ -28,3 +28,12 @@ test('a deleted object is still needed, unless an operator may create it', () =>
   expect(found({ previous, current: [user, external] })).toMatch(/^warning: /);
   expect(found({ previous, current: [set('db')] })).toBe('');
 });
+
+test('a key leaves a Secret, and pods still read it', () => {
+  const db = set('db', { container: secretAs('TOKEN') });
+  const renamed = object('v1 Secret', 'auth', { stringData: { other: 'a' } });
+  const after = (...current: (typeof renamed)[]) =>
+    linesOf('object-missing')({ previous: [db, secret('a')], current });
+  expect(after(db, renamed)).toMatch(/^warning: .*the key value/);
+  expect(after(set('db'), renamed)).toBe('');
+});

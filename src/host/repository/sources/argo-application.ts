@@ -58,7 +58,8 @@ export function argoApplicationOf(declaration: KubernetesObject, scope: Scope): 
     const distinct = new Map(
       objects.map((one, index) => [nameOf(one) ? identityOf(one) : index, one]),
     );
-    return { objects: [...distinct.values()] };
+    const shadowed = objects.filter((one) => nameOf(one) && distinct.get(identityOf(one)) !== one);
+    return { objects: [...distinct.values()], shadowed };
   };
   return {
     ...declared(declaration, 'argocd'),

@@ -36,6 +36,7 @@ function endingText({ pair, reason }: Removal): string {
   const title = titleOf(application);
   const through = reason.is === 'ended' ? reason.through : undefined;
   if (through?.reason.is === 'ended') return `${endingText(through)}, and with it ${title}`;
+  if (through?.pair === pair) return `${title} no longer declares itself, so it is pruned`;
   if (through && next) {
     return `the change takes ${title} from ${titleOf(through.pair.application)}, which deletes it`;
   }

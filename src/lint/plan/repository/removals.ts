@@ -110,11 +110,13 @@ export class Removals {
     return this.#endings.get(pair);
   }
 
-  #findEnding({ next }: Pair, old: RenderedApplication): Ending | undefined {
+  #findEnding(pair: Pair, old: RenderedApplication): Ending | undefined {
+    const { next } = pair;
     const { declaration, generator } = old;
     const ended = { reason: { is: 'ended' } } as const;
     if (!declaration) return next ? undefined : ended;
-    const parent = this.#pairs.get(old.parent ?? '');
+    // A root that ceases to declare itself prunes itself.
+    const parent = old.parent === undefined && next ? pair : this.#pairs.get(old.parent ?? '');
     const written = [declaration, generator].find((one) => one && has(parent?.old?.objects, one));
     const through = parent && written && this.#removalOf(written, parent);
     if (through) return { reason: { is: 'ended', through }, condition: through.condition };

@@ -89,6 +89,8 @@ export interface RenderedApplication {
   readonly place?: Place | undefined;
   /** With their namespaces. They include the declarations of other applications. */
   readonly objects: readonly KubernetesObject[];
+  /** The manifests that Argo CD ignores, because a later one has the same name. */
+  readonly shadowed?: readonly KubernetesObject[] | undefined;
   /** A second render, which shows the values that are generated. */
   readonly repeated?: readonly KubernetesObject[] | undefined;
   /** Of a HelmRelease, a release of a helmfile, or a chart. */

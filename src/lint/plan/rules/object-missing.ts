@@ -9,9 +9,12 @@ import type { Problem } from '../finding.ts';
 import { identityOf, isBuiltIn, labelOf } from '../object-names.ts';
 import { referencesOf } from '../references.ts';
 import { allContainers, podsOf, type Workload } from '../workload.ts';
+import { missingKeys } from './missing-keys.ts';
 import { deletedSecrets } from './secret-regenerated.ts';
 
-export const objectMissing: Rule = (change) => {
+export const objectMissing: Rule = (change) => [...missingObjects(change), ...missingKeys(change)];
+
+const missingObjects: Rule = (change) => {
   const { after, effect, renders } = change;
   if (!renders.previous) return [];
   const ofInstallation = new Map(

@@ -18,7 +18,7 @@ const OWN_VALUE =
   "Put the present value into the chart's values, or into a Secret that the chart does not generate.";
 
 const KEEP_VALUE =
-  'Keep the present value. To change it on purpose, change it in the database too, and accept this finding.';
+  'Keep the present value. To change it on purpose, also change it where it is stored, and accept this finding.';
 
 export const secretRegenerated: Rule = (change) => [
   ...changingCredentials(change).flatMap((credentials) => {
@@ -51,7 +51,7 @@ function problemOf(changing: readonly ChangingCredential[], change: Change): Pro
       ? ''
       : ` Whether lookup keeps it is not known, because helm failed to render an upgrade: ${refusal}`;
   const message = `${previous ? 'This upgrade' : 'Each upgrade'} changes ${what}, and ${effect}.${doubt}`;
-  const steps = [{ how: OWN_VALUE }];
+  const steps = [{ how: changing.some(({ isGenerated }) => isGenerated) ? OWN_VALUE : KEEP_VALUE }];
   return { severity: 'warning', object, message, steps, scenarios: SECRET_SCENARIOS };
 }
 
@@ -105,7 +105,9 @@ function yamlOf(tree: ValueTree | string): string {
 /** Some charts render their Secret only while it does not exist, so an upgrade deletes it. */
 export function deletedSecrets(change: Change): Problem[] {
   const problems = new Map<string, Problem>();
-  for (const { holder: object, user } of credentialsOf(change.before).values()) {
+  for (const { holder: object, user, store, matters } of credentialsOf(change.before).values()) {
+    // That is left to object-missing.
+    if (user !== store && matters === 'perhaps') continue;
     const next = change.after.workloads.get(identityOf(user.object));
     const outcome = change.effect.outcomeOf(object);
     if (!next || object.kind !== 'Secret' || outcome?.action !== 'delete') continue;

@@ -1,7 +1,7 @@
 // What follows from the settings of the applications, and does not show in their objects.
 import { unreadValues } from '../changed-values.ts';
 import { isJudged, type Pair } from '../pairs.ts';
-import { declaredTwice } from './declared-twice.ts';
+import { declaredTwice, shadowedDeclaration } from './declared-twice.ts';
 import { movedCluster } from './moved-cluster.ts';
 import { movedRoot } from './moved-root.ts';
 import { pruningSwitchedOn } from './pruning-switched-on.ts';
@@ -14,6 +14,7 @@ export function checkSettings(pairs: readonly Pair[]) {
   const checks = [
     movedCluster(judged),
     declaredTwice(pairs),
+    shadowedDeclaration,
     movedRoot,
     undeployedChart,
     unappliedMarks,

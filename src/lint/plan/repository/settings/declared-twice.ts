@@ -1,10 +1,12 @@
 // Finds a new declaration that has the name of another, as when a folder was copied.
 import { jsonEqual } from '../../../../api/meta/json-equal.ts';
+import { nameOf } from '../../../../api/meta/object.ts';
 import { applicationOf } from '../../application.ts';
 import { identityOf, labelOf, listText } from '../../object-names.ts';
 import { isOfDeployer } from '../case.ts';
 import type { Pair } from '../pairs.ts';
-import { declarationPlace } from '../places.ts';
+import { changesOf, declarationPlace } from '../places.ts';
+import type { RenderedApplication } from '../rendered-application.ts';
 import { fateOnPrune, titleOf, toolNameOf } from '../tools.ts';
 import { objectsWithData, type SettingCheck } from './setting-check.ts';
 
@@ -38,3 +40,22 @@ export function declaredTwice(pairs: readonly Pair[]): SettingCheck {
     };
   };
 }
+
+/** Both are in one Application, which deploys only the last. */
+export const shadowedDeclaration: SettingCheck = (pair) => {
+  const { old, next } = pair;
+  const known = new Set(old?.shadowed?.map(identityOf));
+  const object = next?.shadowed?.find((one) => isOfDeployer(one) && !known.has(identityOf(one)));
+  if (!next || !object) return undefined;
+  const hasIt = ({ objects }: RenderedApplication) => objects.some((one) => jsonEqual(one, object));
+  if (hasIt(next)) return undefined;
+  const isReplaced = old !== undefined && hasIt(old);
+  return {
+    rule: 'upgrade-rejected',
+    severity: isReplaced ? 'error' : 'warning',
+    object,
+    message: `This ${object.kind} is declared twice in ${titleOf(next)}, so ${isReplaced ? 'the new declaration replaces the present one' : 'only one of the two is deployed'}.`,
+    how: 'Give the new one a name of its own.',
+    place: changesOf(pair).find(({ text }) => text.includes(nameOf(object))),
+  };
+};

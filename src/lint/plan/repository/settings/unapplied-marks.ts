@@ -1,5 +1,7 @@
 // Finds marks against deletion that Flux does not apply.
 import { jsonEqual } from '../../../../api/meta/json-equal.ts';
+import type { KubernetesObject } from '../../../../api/meta/object.ts';
+import { fieldOf } from '../../effect/fields.ts';
 import { isNeverUpdated, isSuspended } from '../../effect/flux.ts';
 import { labelOf, listText } from '../../object-names.ts';
 import type { Pair } from '../pairs.ts';
@@ -11,7 +13,7 @@ import type { SettingCheck } from './setting-check.ts';
 export const unappliedMarks: SettingCheck = (pair) => {
   const { old, next } = pair;
   if (!old || next?.deployer !== 'flux') return undefined;
-  const marked = newlyKept(old, next);
+  const marked = [...newlyKept(old, next), ...newlyOrphaning(pair)];
   const [first] = marked;
   const suspended = suspendedAbove(pair)?.application;
   const finding = { rule: 'upgrade-rejected', severity: 'error' } as const;
@@ -35,6 +37,15 @@ export const unappliedMarks: SettingCheck = (pair) => {
     place: documentOf(object, next),
   };
 };
+
+/** The declaration, if it gets the policy to keep its objects while its parent is suspended. */
+function newlyOrphaning({ old, next, parent }: Pair): KubernetesObject[] {
+  const [did, does] = [old, next].map(
+    (one) => fieldOf(one?.declaration, 'spec.deletionPolicy') === 'Orphan',
+  );
+  const isHeldBack = !did && does && isSuspended(parent?.next?.declaration);
+  return isHeldBack && next?.declaration ? [next.declaration] : [];
+}
 
 /** A parent holds a change back only if that is in the declaration. */
 function suspendedAbove(pair: Pair): Pair | undefined {
