@@ -50,8 +50,12 @@ type Reader = (path: string, entry: TreeEntry) => Buffer;
 export function fileTree(entries: ReadonlyMap<string, TreeEntry>, readEntry: Reader): FileTree {
   const folders = foldersOf(entries.keys());
   const destinations = new Map<string, Destination>();
-  const follow = (path: string) =>
-    cached(destinations, path, () => destinationOf(path, entries, readEntry));
+  const hasOnlyFiles = [...entries.values()].every(({ type }) => type === 'file');
+  // Without links, a path without an empty name, `.` or `..` leads to itself.
+  const follow = (path: string): Destination =>
+    hasOnlyFiles && !/(?:^|\/)\.{0,2}(?:\/|$)/.test(path)
+      ? { path }
+      : cached(destinations, path, () => destinationOf(path, entries, readEntry));
   const entryOf = (path: string) => entries.get(follow(path).path);
   const isFile = (path: string) => !follow(path).problem && entryOf(path) !== undefined;
   const isFolder = (path: string) => !follow(path).problem && folders.has(follow(path).path);
