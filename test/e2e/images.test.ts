@@ -220,7 +220,9 @@ describeUnless(noPods ?? refusal, 'pods of images', () => {
     await run('away', container(name, { imagePullPolicy: 'Always' }));
     await ready('away');
     await other.stop();
-    await server.kubectl('exec', 'away', '--', 'kill', '-USR1', '1');
+    // The container may end before the command does, which is then killed with it.
+    const { code } = await server.run(['exec', 'away', '--', 'kill', '-USR1', '1']);
+    expect([0, 137]).toContain(code);
     const restarts = '{.status.containerStatuses[0].restartCount}';
     await server.untilField('pod away', restarts, { is: '1', seconds: 60 });
     await ready('away');
