@@ -46,7 +46,8 @@ export async function renderRevisions(
     for (const [pair, result] of await inParallel(open, each)) results.set(pair, result);
   };
   const nodes = choice.chosen.flatMap(sidesOf);
-  const around = [...nodes.flatMap(ancestorsOf), ...nodes.flatMap(({ twin }) => twin ?? [])];
+  const twins = nodes.flatMap(({ twin }) => twin ?? []);
+  const around = [...nodes.flatMap(ancestorsOf), ...twins];
   await render([...choice.chosen, ...choice.context, ...around.map((one) => pairOf.get(one))]);
   if (deployments.previous) {
     const changed = choice.chosen.map((pair) => ({
@@ -57,9 +58,10 @@ export async function renderRevisions(
     const users = await usersOfSecrets(changed, others, deployments.current);
     const providers = providersOfClaims(changed, deployments.current);
     await render([...users, ...providers].map((one) => pairOf.get(one)));
-    // Without its users, the change of a Secret is not examined.
-    for (const pair of users.flatMap((one) => pairOf.get(one) ?? []))
+    // A changed Secret or a second declaration can harm these, so a failure must be reported.
+    for (const pair of [...users, ...twins].flatMap((one) => pairOf.get(one) ?? [])) {
       if (results.get(pair)?.current?.failure !== undefined) chosen.add(pair);
+    }
   }
   for (const [pair, result] of results) {
     const isGuess = sidesOf(pair).every(({ root }) => root.isGuess);

@@ -98,6 +98,17 @@ test('a copied declaration that keeps its name prunes the data of the original',
   });
 });
 
+test('a copied declaration does not pass if the original cannot be rendered', async (context) => {
+  const broken = { 'storage/kustomization.yaml': 'resources: [missing.yaml]' };
+  const { edit, lint } = repositoryWorkshop(context, { ...FILES, ...broken });
+  edit({
+    'cluster/team.yaml': fluxFolder('team', './team'),
+    'team/copy.yaml': inShop('storage', { path: './copy' }),
+    'copy/other.yaml': object('ConfigMap', 'copy'),
+  });
+  expect((await lint()).reasons).toEqual([expect.stringContaining('missing.yaml')]);
+});
+
 test('an application whose source does not have it is not examined', async (context) => {
   const listed = { 'db/kustomization.yaml': 'resources: [db.yaml]' };
   const { edit, lint } = repositoryWorkshop(context, { ...FILES, ...listed });

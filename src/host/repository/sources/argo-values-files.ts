@@ -36,6 +36,7 @@ function fileOf(given: string, source: ArgoSource): string | (GitPlace & { isOfR
 
 /** The files of a folder come before those of its subfolders. */
 function matching(pattern: string, files: Own): string[] {
+  // The end of a folder's path sorts before a slash, and a slash before any name.
   const keyOf = (path: string) =>
     `${posix.dirname(`/${path}`).replace(/\/?$/, '/').replaceAll('/', '\u0001')}\0${path}`;
   return [...('entries' in files ? files.entries.keys() : files.paths)]
