@@ -31,12 +31,11 @@ export const displayName = (pair: Pair) => {
   return pair.cluster === '' || isPlain ? name : `${name} (${pair.cluster})`;
 };
 
-export async function renderRevisions(
-  choice: Choice,
-  deployments: Deployments,
-): Promise<Revisions> {
+type PairOf = ReadonlyMap<Node, Pair>;
+
+/** Renders the chosen applications, and those that the rules need beside them. */
+async function renderNeeded(choice: Choice, deployments: Deployments, pairOf: PairOf) {
   const { revision } = deployments.current;
-  const pairOf = new Map(choice.pairs.flatMap((pair) => sidesOf(pair).map((node) => [node, pair])));
   const chosen = new Set(choice.chosen);
   const results: Results = new Map();
   const render = async (pairs: readonly (Pair | undefined)[]) => {
@@ -63,6 +62,16 @@ export async function renderRevisions(
       if (results.get(pair)?.current?.failure !== undefined) chosen.add(pair);
     }
   }
+  return { chosen, results };
+}
+
+export async function renderRevisions(
+  choice: Choice,
+  deployments: Deployments,
+): Promise<Revisions> {
+  const { revision } = deployments.current;
+  const pairOf = new Map(choice.pairs.flatMap((pair) => sidesOf(pair).map((node) => [node, pair])));
+  const { chosen, results } = await renderNeeded(choice, deployments, pairOf);
   for (const [pair, result] of results) {
     const isGuess = sidesOf(pair).every(({ root }) => root.isGuess);
     if (isGuess && Object.values(result).every((one) => !one || one.failure)) results.delete(pair);
