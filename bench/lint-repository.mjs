@@ -2,7 +2,14 @@
 // `helm template` for that one. The chart comes from a repository on loopback, and is then cached.
 import { execFile, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -71,9 +78,8 @@ function flux(url) {
       object('helm.toolkit.fluxcd.io/v2', 'HelmRelease', name, { chart, values: { tag } }),
     ],
   ];
-  const patches = [
-    { target: { kind: 'Kustomization' }, patch: '[{op: add, path: /spec/prune, value: true}]' },
-  ];
+  const patch = JSON.stringify([{ op: 'add', path: '/spec/prune', value: true }]);
+  const patches = [{ target: { kind: 'Kustomization' }, patch }];
   const common = [
     [
       'cluster/apps.yaml',
@@ -137,6 +143,10 @@ async function measure(tool, { one, common }) {
     '-qm',
     'a',
   );
+  // An unchanged parent that cannot be rendered is not reported, and would make lint seem faster.
+  appendFileSync(join(cwd, common.at(-1)[0]), '# changed\n');
+  await run(cwd, process.execPath, command, 'lint');
+  await run(cwd, 'git', 'checkout', '.');
   write(cwd, one('app-250', '1.1').slice(-1));
   const lint = async (...flags) => {
     const result = await run(cwd, process.execPath, ...flags, command, 'lint');
