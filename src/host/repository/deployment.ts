@@ -33,10 +33,10 @@ export function asFailure(error: unknown, { workspace }: Revision): OrdinalError
   return inputError(`its manifests cannot be read: ${String(error)}`);
 }
 
-type Position = Pick<Node, 'root' | 'parent'> & { readonly isAssumed?: boolean };
+type Position = Pick<Node, 'root' | 'parent'>;
 
 export function addNode(application: Application, position: Position, deployment: Deployment) {
-  const { root, parent, isAssumed = parent?.isAssumed ?? false } = position;
+  const { root, parent } = position;
   const plain = `${parent?.destination ?? ''} ${application.key}`;
   const twin = root.nodes.get(plain);
   const isSame = (one: Node) =>
@@ -53,17 +53,7 @@ export function addNode(application: Application, position: Position, deployment
   });
   const destination = application.destination ?? parent?.destination ?? '';
   const isBranch = mayBeBranch(application, deployment.revision);
-  const node: Node = {
-    application,
-    key,
-    root,
-    parent,
-    twin,
-    destination,
-    isAssumed,
-    isBranch,
-    render,
-  };
+  const node: Node = { application, key, root, parent, twin, destination, isBranch, render };
   root.nodes.set(key, node);
   for (const file of [...application.inputs, ...(application.reads ?? [])]) {
     cached(deployment.readers, deployment.revision.tree.realPath(file) ?? file, () => []).push(
@@ -98,7 +88,7 @@ export const declarationsIn = (file: string, revision: Revision) =>
       return { ...one, metadata: { ...one.metadata, namespace } };
     });
 
-const mayBeBranch = (application: Application, revision: Revision) =>
+export const mayBeBranch = (application: Application, revision: Revision) =>
   !application.isRelease &&
   (application.mayDeclare === true ||
     application.inputs.some((file) => sourcesIn(file, revision).some((one) => one.isBranch)) ||
@@ -113,11 +103,7 @@ export async function expand(nodes: readonly Node[], deployment: Deployment): Pr
   await inParallel(open, (node) => node.render());
   const children: Node[] = [];
   for (const parent of open) {
-    const position = {
-      root: parent.root,
-      parent,
-      isAssumed: parent.isAssumed || hasFailed(parent),
-    };
+    const position = { root: parent.root, parent };
     const declarations = hasFailed(parent)
       ? parent.application.inputs.flatMap((file) => declarationsIn(file, revision))
       : objectsOf(parent).filter(isDeclaration).map(inItsNamespace);

@@ -11,7 +11,7 @@ import {
   type Node,
   type Root,
 } from './node.ts';
-import { at, digestOf, jsonText, textAt } from './fields.ts';
+import { at, jsonText, textAt } from './fields.ts';
 import { isWithin } from './git/file-tree.ts';
 import {
   pairApplications,
@@ -114,7 +114,7 @@ async function fingerprintOf(node: Node, { revision }: Deployment) {
   const settings = await application.settings?.().catch(errorMessage);
   const ofGenerator = generator && [generator.metadata, at(generator, 'spec', 'syncPolicy')];
   const files = inputs.map((file) => `${file} ${revision.tree.idOf(file)}`);
-  return digestOf(jsonText([declaration, ofGenerator, above, destination, settings, files]));
+  return jsonText([declaration, ofGenerator, above, destination, settings, files]);
 }
 
 /**
@@ -224,7 +224,10 @@ function mayRefer(node: Node | undefined, names: ReadonlySet<string>, { revision
   );
 }
 
-/** An application that cannot be rendered may be the one that leads to an unread file. */
+const isUndeclared = ({ application: { deployer }, isBranch }: Node) =>
+  !isBranch && (deployer === 'kubectl' || deployer === 'helm');
+
+/** An application that cannot be rendered may lead to an unread file or to an undeclared folder. */
 function withUnread(
   { pairs, changed }: { pairs: readonly Pair[]; changed: Set<Pair> },
   deployments: Deployments,
@@ -236,7 +239,8 @@ function withUnread(
     .filter((file) => /\.(ya?ml|gotmpl)$/.test(file) && !/(^|\/)\./.test(file))
     .filter((file) => !rootFiles.has(file) && !all.some(({ readers }) => readers.has(file)));
   const parents = new Set(pairs.map(({ current }) => current?.parent));
-  for (const pair of unread.length > 0 ? pairs : []) {
+  const isUnclaimed = unread.length > 0 || [...changed].flatMap(sidesOf).some(isUndeclared);
+  for (const pair of isUnclaimed ? pairs : []) {
     const node = pair.current;
     if (node && hasFailed(node) && node.isBranch && !parents.has(node)) changed.add(pair);
   }

@@ -26,8 +26,6 @@ export interface Node {
   readonly twin: Node | undefined;
   /** The cluster that gets its objects, as seen from the root. */
   readonly destination: string;
-  /** Its parent cannot be rendered, so its declaration was taken from the file as it is. */
-  readonly isAssumed: boolean;
   /** It may declare applications that name folders, so it is rendered in each run. */
   readonly isBranch: boolean;
   readonly render: () => Promise<Output | Release | OrdinalError>;

@@ -57,10 +57,11 @@ async function renderNeeded(choice: Choice, deployments: Deployments, pairOf: Pa
     const users = await usersOfSecrets(changed, others, deployments.current);
     const providers = providersOfClaims(changed, deployments.current);
     await render([...users, ...providers].map((one) => pairOf.get(one)));
-    // A changed Secret or a second declaration can harm these, so a failure must be reported.
-    for (const pair of [...users, ...twins].flatMap((one) => pairOf.get(one) ?? [])) {
-      if (results.get(pair)?.current?.failure !== undefined) chosen.add(pair);
-    }
+    around.push(...users);
+  }
+  // A parent may patch the chosen ones, and the change may harm the others, so a failure counts.
+  for (const pair of around.flatMap((one) => pairOf.get(one) ?? [])) {
+    if (results.get(pair)?.current?.failure !== undefined) chosen.add(pair);
   }
   return { chosen, results };
 }

@@ -55,7 +55,7 @@ async function applications(set: KubernetesObject, scope: Scope): Promise<Applic
       found.push({ ...application, declaration, inputs, branches, settings, generator: set });
     }
   }
-  // It has no declaration, so it is named only when a changed file belongs to no application.
+  // It has no declaration, so it is named only for a changed file that nothing else declares.
   const { key, name, deployer } = declared(set, 'argocd');
   const rest = [...gaps].map((reason) =>
     unreadable({ key, name, deployer, mayDeclare: true }, inputError(reason)),
