@@ -71,7 +71,7 @@ async function fileAtRoot(command: Command, signal: AbortSignal): Promise<string
   const isGiven = ['config', 'filename', 'kustomize', 'chart'].some(
     (name) => command.getOptionValueSource(name) === 'cli',
   );
-  if (isGiven || existsSync(OPTIONS_FILE)) return undefined;
+  if (isGiven || existsSync(OPTIONS_FILE) || existsSync('.git')) return undefined;
   const git = { signal, environment: process.env, cwd: process.cwd() };
   const file = `${(await askGit(['rev-parse', '--show-cdup'], git)) ?? ''}${OPTIONS_FILE}`;
   return existsSync(file) ? file : undefined;

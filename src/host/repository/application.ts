@@ -8,6 +8,7 @@ import type {
   UnknownValue,
 } from '../../lint/plan/repository/rendered-application.ts';
 import type { ChartSource } from '../application/application-source.ts';
+import type { Kustomization } from './render/kustomization-file.ts';
 import type { RenderMode, Revision } from './revision.ts';
 
 type Objects = readonly KubernetesObject[];
@@ -57,6 +58,8 @@ export interface Application {
   readonly folders?: readonly string[] | undefined;
   /** Its objects may declare applications, although none of its inputs shows that. */
   readonly mayDeclare?: boolean | undefined;
+  /** What its render gives to kustomize, if that is in this revision and can be read. */
+  readonly kustomization?: Kustomization | undefined;
   /** Before variables are substituted. Only applications that have it are searched for objects. */
   readonly build?: (() => Promise<Objects>) | undefined;
   /** `render` gives a `Release`. */
@@ -119,7 +122,7 @@ export interface Variant {
 
 export const isRelease = (rendered: Output | Release): rendered is Release => 'source' in rendered;
 
-/** The fields that all declared applications have. */
+/** The fields that all declared applications have. V8 is much slower if they are spread first. */
 export const declared = (declaration: KubernetesObject, deployer: DeployerName) => ({
   key: `${declaration.kind}/${namespaceOf(declaration)}/${nameOf(declaration)}`,
   name: `${namespaceOf(declaration)}/${nameOf(declaration)}`,

@@ -57,22 +57,40 @@ export function mapTexts(value: Json, replace: (text: string, isName: boolean) =
 
 /** JSON that YAML parsers read too. */
 export const jsonText = (value: unknown) =>
-  JSON.stringify(value ?? null, (_, inner: unknown) =>
-    typeof inner === 'bigint' ? Number(inner) : inner,
-  ).replaceAll(
+  stringified(value ?? null).replaceAll(
     /[\u007f-\u009f\u2028\u2029\ufeff]/g,
     (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`,
   );
 
+/** A replacer takes several times as long, and only the rare BigInt needs one. */
+function stringified(value: unknown): string {
+  try {
+    return JSON.stringify(value);
+  } catch {
+    return JSON.stringify(value, (_, one: unknown) =>
+      typeof one === 'bigint' ? Number(one) : one,
+    );
+  }
+}
+
 export const digestOf = (content: string | Buffer) =>
   createHash('sha256').update(content).digest('hex');
 
-export function cached<K, V>(cache: Map<K, V>, key: K, compute: () => V): V {
-  if (!cache.has(key)) cache.set(key, compute());
-  return cache.get(key) as V;
+interface Cache<K, V> {
+  has(key: K): boolean;
+  get(key: K): V | undefined;
+  set(key: K, value: V): unknown;
+}
+
+export function cached<K, V>(cache: Cache<K, V>, key: K, compute: () => V): V {
+  const known = cache.get(key);
+  if (known !== undefined || cache.has(key)) return known as V;
+  const value = compute();
+  cache.set(key, value);
+  return value;
 }
 
 export function once<V>(compute: () => V): () => V {
-  const cache = new Map<0, V>();
-  return () => cached(cache, 0, compute);
+  let result: { readonly value: V } | undefined;
+  return () => (result ??= { value: compute() }).value;
 }

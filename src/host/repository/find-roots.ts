@@ -5,7 +5,7 @@ import { unreadable, type Application, type FileSource } from './application.ts'
 import { addNode, applicationsOf, asFailure, declarationsIn, expand } from './deployment.ts';
 import type { Deployment, Root } from './node.ts';
 import { once } from './fields.ts';
-import { pathFrom } from './git/file-tree.ts';
+import { depthOf, pathFrom } from './git/file-tree.ts';
 import { objectsIn } from './manifest-index.ts';
 import { KUSTOMIZATION_NAMES } from './render/kustomization-file.ts';
 import type { Revision } from './revision.ts';
@@ -122,13 +122,17 @@ function byReach(candidates: ReadonlyMap<string, Candidate>, revision: Revision)
     for (const one of reached) for (const next of edges.get(one) ?? []) reached.add(next);
     // Only a render shows where the applications of a chart lead.
     const isOpen = [...reached].some((one) => generating.has(one));
-    const rank = [+isOpen, reached.size, +candidate.isDeclared, -candidate.file.split('/').length];
-    return { candidate, rank };
+    return { candidate, isOpen, reach: reached.size, depth: depthOf(candidate.file) };
   });
-  const compare = (left: number[], right: number[]) =>
-    left.map((value, index) => (right[index] ?? 0) - value).find(Boolean) ?? 0;
   return ranked
-    .sort((a, b) => compare(a.rank, b.rank) || (a.candidate.file < b.candidate.file ? -1 : 1))
+    .sort(
+      (left, right) =>
+        +right.isOpen - +left.isOpen ||
+        right.reach - left.reach ||
+        +right.candidate.isDeclared - +left.candidate.isDeclared ||
+        left.depth - right.depth ||
+        (left.candidate.file < right.candidate.file ? -1 : 1),
+    )
     .map(({ candidate }) => candidate);
 }
 

@@ -1,9 +1,9 @@
-// Knows which files of a revision have objects of which kinds. A file is parsed only on demand.
+// Knows which files of a revision have objects of which kinds. Files are read only on demand.
 import { isJsonObject, type Json, type KubernetesObject } from '../../api/meta/object.ts';
 import { parseYaml } from '../../api/meta/parse-yaml.ts';
 import { errorMessage } from '../../base/errors.ts';
 import { inputError } from '../application/application-source.ts';
-import { cached, listAt, textAt } from './fields.ts';
+import { cached, listAt, once, textAt } from './fields.ts';
 import { pathFrom, type FileTree } from './git/file-tree.ts';
 import { shared, type Workspace } from './workspace.ts';
 
@@ -70,22 +70,28 @@ function orElse<T>(compute: () => T, fallback: T): T {
 }
 
 export function manifestIndex(tree: FileTree, workspace: Workspace): ManifestIndex {
-  const byContent = <T>(what: string, file: string, compute: () => T) =>
-    shared(workspace, `${what} ${tree.idOf(file)}`, compute);
-  const textOf = (file: string) => byContent('text', file, () => orElse(() => tree.text(file), ''));
+  /** Files with the same content share the result, also between revisions. */
+  const byContent = <T>(what: string, compute: (file: string) => T) => {
+    const results = shared(workspace, what, () => new Map<string, T>());
+    return (file: string) => cached(results, tree.idOf(file), () => compute(file));
+  };
+  const textOf = byContent('texts', (file) => orElse(() => tree.text(file), ''));
+  const objectsOfFile = byContent('objects', (file) =>
+    orElse(() => objectsIn(textOf(file), file), []),
+  );
+  const kindsOfText = byContent('kinds', (file) => kindsInText(textOf(file)));
   const kinds = new Map<string, readonly string[]>();
   const kindsIn = (file: string) =>
     cached(kinds, file, () =>
-      isManifestName(file) && !isTemplate(file, tree)
-        ? byContent('kinds', file, () => kindsInText(textOf(file)))
-        : [],
+      isManifestName(file) && !isTemplate(file, tree) ? kindsOfText(file) : [],
     );
-  const objectsOfFile = (file: string) =>
-    byContent('objects', file, () => orElse(() => objectsIn(textOf(file), file), []));
-  const files = new Map<string, string[]>();
-  for (const file of [...tree.entries.keys()].sort()) {
-    for (const kind of kindsIn(file)) cached(files, kind, () => []).push(file);
-  }
+  const files = once(() => {
+    const byKind = new Map<string, string[]>();
+    for (const file of [...tree.entries.keys()].sort()) {
+      for (const kind of kindsIn(file)) cached(byKind, kind, () => []).push(file);
+    }
+    return byKind;
+  });
   const objects = new Map<string, ReturnType<ManifestIndex['objectsOfKind']>>();
   return {
     kindsIn,
@@ -93,7 +99,7 @@ export function manifestIndex(tree: FileTree, workspace: Workspace): ManifestInd
     objectsIn: objectsOfFile,
     objectsOfKind: (kind) =>
       cached(objects, kind, () =>
-        (files.get(kind) ?? []).flatMap((file) =>
+        (files().get(kind) ?? []).flatMap((file) =>
           objectsOfFile(file).flatMap((one) => (one.kind === kind ? [[file, one] as const] : [])),
         ),
       ),

@@ -19,7 +19,8 @@ export interface Pair {
 
 export const SIDES = ['previous', 'current'] as const;
 
-export const sidesOf = (pair: Pair) => SIDES.flatMap((side) => pair[side] ?? []);
+export const sidesOf = ({ previous, current }: Pair) =>
+  [previous, current].filter((node) => node !== undefined);
 
 export function pairApplications(deployments: Deployments): Pair[] {
   const clusters = clustersOf(deployments);

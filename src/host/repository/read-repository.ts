@@ -8,16 +8,17 @@ import {
   type ToolsWithFolder,
 } from '../application/application-source.ts';
 import { servedKindsOf } from '../application/cluster-apis.ts';
+import { startEarlyBuild } from './early-build.ts';
 import { findAffected, type Affected } from './find-affected.ts';
 import { findDeployment } from './find-roots.ts';
 import { isWithin } from './git/file-tree.ts';
 import { findBase, repositoryRoot } from './git/find-base.ts';
 import { changedPaths, commitTree, workingTree } from './git/read-trees.ts';
-import { askGit } from './git/run-git.ts';
+import { askGit, type Git } from './git/run-git.ts';
 import { SIDES, sidesOf, type Deployments, type Pair } from './pair-applications.ts';
 import { pathsOf } from './places.ts';
 import { renderRevisions } from './render-revisions.ts';
-import { revisionsOf } from './revision.ts';
+import { revisionsOf, type Clone } from './revision.ts';
 import type { Permissions, Workspace } from './workspace.ts';
 
 export interface RepositoryOptions extends Permissions, Capabilities {
@@ -44,14 +45,6 @@ export async function readRepository(
   const tools = { ...given, environment };
   const root = await repositoryRoot(cwd, tools);
   const git = { ...tools, cwd: root };
-  const [base, tree, remotes, tags] = await Promise.all([
-    findBase(since, git),
-    workingTree(git),
-    askGit(['config', '--get-regexp', '^remote\\..*\\.url$'], git),
-    askGit(['tag', '--list'], git),
-  ]);
-  const old = base && (await commitTree(base.commit, git, tree));
-  const changedFiles = old ? changedPaths(old, tree) : [];
   const results = new Map<string, unknown>();
   const workspace: Workspace = {
     ...tools,
@@ -62,13 +55,22 @@ export async function readRepository(
     kubeVersion,
     apiVersions,
   };
-  const urls = remotes?.split('\n').map((line) => line.slice(line.indexOf(' ') + 1)) ?? [];
+  const finding = findBase(since, git);
+  const reading = workingTree(git);
+  const describing = cloneOf(git);
+  const [base, tree, clone, old, earlyBuild] = await Promise.all([
+    finding,
+    reading,
+    describing,
+    finding.then((found) => found && commitTree(found.commit, git, reading)),
+    Promise.all([reading, describing]).then((known) => startEarlyBuild(...known, workspace)),
+  ]);
+  const changedFiles = old ? changedPaths(old, tree) : [];
   const trees = old && changedFiles.length > 0 ? [tree, old] : [tree];
   const [current, previous] = await Promise.all(
-    revisionsOf(trees, { remotes: urls, tags: tags?.split('\n') ?? [] }, workspace).map(
-      findDeployment,
-    ),
+    revisionsOf(trees, clone, workspace).map(findDeployment),
   );
+  await earlyBuild?.ended;
   if (!current || current.roots.length + (previous?.roots.length ?? 0) === 0) {
     throw inputError(
       `${root} has no application of Argo CD, Flux or helmfile, no kustomization, no chart and no manifests`,
@@ -76,6 +78,17 @@ export async function readRepository(
     );
   }
   return { deployments: { previous, current }, changedFiles, baseName: base?.name };
+}
+
+async function cloneOf(git: Git): Promise<Clone> {
+  const [remotes, tags] = await Promise.all([
+    askGit(['config', '--get-regexp', '^remote\\..*\\.url$'], git),
+    askGit(['tag', '--list'], git),
+  ]);
+  return {
+    remotes: remotes?.split('\n').map((line) => line.slice(line.indexOf(' ') + 1)) ?? [],
+    tags: tags?.split('\n') ?? [],
+  };
 }
 
 export interface RenderedRepository extends Pick<Affected, 'unread'> {

@@ -1,5 +1,5 @@
 // One revision of the user's repository, and the way from a URL in it to the files that it means.
-import { textAt, listAt, at } from './fields.ts';
+import { at, listAt, once, textAt } from './fields.ts';
 import { pathFrom, type FileTree } from './git/file-tree.ts';
 import { commitTree } from './git/read-trees.ts';
 import { isPinned, remoteTree, repositoryName } from './git/remote-tree.ts';
@@ -34,7 +34,7 @@ export interface Revision extends RenderMode {
   treeOf(place: GitPlace): Promise<FileTree>;
 }
 
-interface Clone {
+export interface Clone {
   /** The URLs of its remotes. */
   readonly remotes: readonly string[];
   readonly tags: readonly string[];
@@ -48,14 +48,14 @@ export function revisionsOf(
   const indexes = trees.map((tree) => [tree, manifestIndex(tree, workspace)] as const);
   const exists = (path: string) => path !== '.' && trees.some((tree) => tree.realPath(path));
   // A fork, a mirror or a copy has another URL than its manifests name, but it has their paths.
-  const proven = indexes
-    .flatMap(([, index]) => namedPlaces(index))
-    .filter(({ path }) => exists(path));
-  const ownNames = new Set(
-    [...remotes, ...proven.flatMap(({ url }) => url ?? [])].map(repositoryName),
-  );
+  const ownNames = once(() => {
+    const proven = indexes
+      .flatMap(([, index]) => namedPlaces(index))
+      .filter(({ path }) => exists(path));
+    return new Set([...remotes, ...proven.flatMap(({ url }) => url ?? [])].map(repositoryName));
+  });
   const isOwn = ({ url, path }: GitPlace) =>
-    url === undefined || ownNames.has(repositoryName(url)) || exists(path);
+    url === undefined || exists(path) || ownNames().has(repositoryName(url));
   const isHere = (place: GitPlace) =>
     isOwn(place) && !isPinned(place.revision ?? '') && !tags.includes(place.revision ?? '');
   const otherTree = async (place: GitPlace) => {

@@ -66,10 +66,10 @@ export function scopeOf(
     return inFiles(reference);
   };
   return {
-    ...revision,
     siblings: parent ? objectsOf(parent) : [],
     known: (reference) => inAncestors(reference) ?? inFiles(reference),
     find,
+    ...revision,
   };
 }
 

@@ -39,6 +39,8 @@ const LISTED_MAX = 500_000;
 export const isWithin = (path: string, folder: string) =>
   folder === '.' || path === folder || path.startsWith(`${folder}/`);
 
+export const depthOf = (path: string) => path.split('/').length;
+
 /** An absolute path stays absolute, and is then found in no tree. */
 export const pathFrom = (folder: string, path: string) =>
   folder !== '.' && /^\w[\w.-]*$/.test(path)

@@ -11,7 +11,7 @@ import { gitEnvironment, runGit, type Git } from './run-git.ts';
 const FILE_MIB_MAX = 32;
 /** One run of git also reads the neighbours of a file, up to this size. */
 const BATCH_BYTES_MAX = 8 * 2 ** 20;
-/** Small files, such as kustomizations, are needed many times. */
+/** Small files, such as kustomizations, are needed many times, and many of them are alike. */
 const KEPT_BYTES_MAX = 16 * 2 ** 10;
 const TYPES: Readonly<Record<string, TreeEntry['type']>> = { 120000: 'link', 160000: 'submodule' };
 
@@ -43,8 +43,8 @@ export async function workingTree(git: Git): Promise<FileTree> {
   }
   const contents = new Map<string, Buffer>();
   return fileTree(entries, (path, entry) => {
-    const content = contents.get(path) ?? readFromDisk(path, entry, git);
-    if (content.length <= KEPT_BYTES_MAX) contents.set(path, content);
+    const content = contents.get(entry.id) ?? readFromDisk(path, entry, git);
+    if (content.length <= KEPT_BYTES_MAX) contents.set(entry.id, content);
     return content;
   });
 }
@@ -63,8 +63,12 @@ function readFromDisk(path: string, { id, type }: TreeEntry, git: Git): Buffer {
   }
 }
 
-/** Files that `similar` has too are read from there, which is quicker. */
-export async function commitTree(commit: string, git: Git, similar?: FileTree): Promise<FileTree> {
+/** Files that the tree `nearby` has too are read from there, which is quicker. */
+export async function commitTree(
+  commit: string,
+  git: Git,
+  nearby?: Promise<FileTree>,
+): Promise<FileTree> {
   const entries = new Map<string, TreeEntry & { size: number }>();
   for (const record of recordsOf(await runGit(['ls-tree', '-rlz', '--full-tree', commit], git))) {
     const [, mode = '', id = '', size = '', path = ''] =
@@ -73,6 +77,7 @@ export async function commitTree(commit: string, git: Git, similar?: FileTree): 
     if (path.split('/').some((name) => ['', '.', '..'].includes(name))) continue;
     entries.set(path, { id, type: TYPES[mode] ?? 'file', size: Number(size) });
   }
+  const similar = await nearby;
   const isShared = (path: string, { id, type }: TreeEntry) =>
     type === 'file' && similar?.entries.get(path)?.id === id;
   const own = [...entries].filter(([path, one]) => one.size >= 0 && !isShared(path, one));

@@ -36,8 +36,14 @@ const FIELDS = new Map(
     .map((one) => [folded(one), one]),
 );
 
+const FILES = new WeakMap<FileTree, Map<string, readonly string[]>>();
+
 const kustomizationFilesIn = (tree: FileTree, folder: string) =>
-  KUSTOMIZATION_NAMES.map((name) => pathFrom(folder, name)).filter((file) => tree.isFile(file));
+  cached(
+    cached(FILES, tree, () => new Map<string, readonly string[]>()),
+    folder,
+    () => KUSTOMIZATION_NAMES.map((name) => pathFrom(folder, name)).filter((f) => tree.isFile(f)),
+  );
 
 export const kustomizationFileIn = (tree: FileTree, folder: string) =>
   kustomizationFilesIn(tree, folder).at(0);
@@ -55,8 +61,7 @@ export function readKustomization(
   if (file === undefined) throw inputError(`${folder} has no kustomization.yaml`);
   if (other !== undefined) throw inputError(`kustomize refuses ${other} beside ${file}`);
   const bytes = tree.read(file);
-  const { content, unknown } = CONTENTS.get(bytes) ?? contentOf(file, tree);
-  CONTENTS.set(bytes, { content, unknown });
+  const { content, unknown } = cached(CONTENTS, bytes, () => contentOf(file, tree));
   if (unknown !== undefined && !dropsUnknown) {
     throw inputError(`${file} has the unknown field "${unknown}"`);
   }
@@ -152,8 +157,7 @@ const INPUTS = new WeakMap<Revision['tree'], Map<string, readonly string[]>>();
 /** All files that building a folder reads. A broken kustomization has those up to its fault. */
 export function folderInputs(folder: string, revision: Revision): readonly string[] {
   const { tree } = revision;
-  const known = INPUTS.get(tree) ?? new Map<string, readonly string[]>();
-  INPUTS.set(tree, known);
+  const known = cached(INPUTS, tree, () => new Map<string, readonly string[]>());
   const real = tree.realPath(folder) ?? folder;
   return cached(known, real, () => {
     const file = kustomizationFileIn(tree, real) ?? real;

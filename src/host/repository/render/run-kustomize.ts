@@ -12,6 +12,7 @@ import type { Revision } from '../revision.ts';
 import { decrypted } from '../unknown-values.ts';
 import {
   digestOfFiles,
+  notCached,
   programEnvironment,
   shared,
   writeFolder,
@@ -55,7 +56,33 @@ export async function transformed(
   return await buildKustomization(kustomization, revision);
 }
 
+/**
+ * Starts kustomize for a kustomization that will probably be built, whose build then finds the
+ * result. It may be switched off, so nothing is downloaded, no plugin runs, and errors are ignored.
+ */
+export async function startBuild(kustomization: Kustomization, revision: Revision) {
+  const local: Revision = {
+    ...revision,
+    workspace: { ...revision.workspace, offline: true, allowExec: false, results: new Map() },
+    treeOf: (place) =>
+      revision.isHere(place) ? revision.treeOf(place) : Promise.reject(notCached(place.path)),
+  };
+  const copy = await copyOf(kustomization, local, []).catch(() => undefined);
+  const build = copy && sharedBuild(copy, kustomization.folder, revision.workspace);
+  return { ended: build?.text.catch(() => undefined) };
+}
+
 async function buildText(
+  kustomization: Kustomization,
+  revision: Revision,
+  parents: readonly Kustomization[],
+) {
+  const copy = await copyOf(kustomization, revision, parents);
+  const { text, key } = sharedBuild(copy, kustomization.folder, revision.workspace);
+  return { text: await text, key };
+}
+
+async function copyOf(
   kustomization: Kustomization,
   revision: Revision,
   parents: readonly Kustomization[],
@@ -69,11 +96,12 @@ async function buildText(
   const build = async (inner: Kustomization, outer: readonly Kustomization[]): Promise<string> =>
     (await buildText(inner, revision, outer)).text;
   await copyKustomization(kustomization, { copy, revision, build, prefix: '', parents });
+  return copy;
+}
+
+function sharedBuild(copy: KustomizationCopy, name: string, workspace: Workspace) {
   const key = digestOfFiles(copy.files);
-  const text = await shared(revision.workspace, `kustomize ${key}`, () =>
-    run(copy, kustomization.folder, revision.workspace),
-  );
-  return { text, key };
+  return { key, text: shared(workspace, `kustomize ${key}`, () => run(copy, name, workspace)) };
 }
 
 async function run(copy: KustomizationCopy, name: string, workspace: Workspace): Promise<string> {
@@ -81,7 +109,8 @@ async function run(copy: KustomizationCopy, name: string, workspace: Workspace):
   for (const program of copy.programs) chmodSync(join(cwd, program), 0o700);
   // Older versions take the value of a variable in an env file from the environment.
   const variables = copy.hasPlugins ? workspace.environment : programEnvironment(workspace);
-  const environment = { ...variables, KUBECONFIG: devNull };
+  // With fewer garbage collections, a large build takes a tenth less time for a few more MB.
+  const environment = { ...variables, KUBECONFIG: devNull, GOGC: '300' };
   const deadline = AbortSignal.timeout(KUSTOMIZE_MINUTES_MAX * 60_000);
   // The current folder stays, because version managers choose the program by it.
   const options = { environment, signal: AbortSignal.any([workspace.signal, deadline]) };

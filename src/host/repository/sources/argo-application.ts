@@ -62,9 +62,9 @@ export function argoApplicationOf(declaration: KubernetesObject, scope: Scope): 
     return { objects: [...distinct.values()], shadowed };
   };
   return {
-    ...declared(declaration, 'argocd'),
     destination: OWN_CLUSTER.test(cluster ?? '') ? undefined : cluster,
     inputs: planned.flatMap(({ inputs }) => inputs),
+    kustomization: planned.find((one) => one.kustomization)?.kustomization,
     branches: places.map(branchOf),
     repositories: places.flatMap(({ url }) => url ?? []).map(repositoryName),
     folders: planned.flatMap(({ folder }) => folder ?? []),
@@ -72,6 +72,7 @@ export function argoApplicationOf(declaration: KubernetesObject, scope: Scope): 
     build: async () => (await renderAgain()).objects,
     render: () => renderAgain(),
     renderAgain,
+    ...declared(declaration, 'argocd'),
   };
 }
 

@@ -16,8 +16,10 @@ import { placeOf, type ArgoSource, type SourceTool } from './argo-source.ts';
 export const argoKustomize: SourceTool = {
   plan(source, tree) {
     const { path } = placeOf(source.fields);
-    const inputs = kustomizationInputs(kustomizationOf(source, tree), source.scope);
+    const kustomization = kustomizationOf(source, tree);
+    const inputs = kustomizationInputs(kustomization, source.scope);
     return {
+      kustomization,
       inputs: [kustomizationFileIn(tree, path) ?? path, ...inputs],
       folder: path === '.' ? undefined : path,
     };

@@ -3,6 +3,7 @@ import type { JsonObject, KubernetesObject } from '../../../api/meta/object.ts';
 import type { Scope } from '../application.ts';
 import { textAt } from '../fields.ts';
 import type { FileTree } from '../git/file-tree.ts';
+import type { Kustomization } from '../render/kustomization-file.ts';
 import { rootedPath, type GitPlace } from '../revision.ts';
 
 export interface ArgoSource {
@@ -18,6 +19,7 @@ export interface ArgoSource {
 interface SourcePlan {
   readonly inputs: readonly string[];
   readonly folder?: string | undefined;
+  readonly kustomization?: Kustomization;
   readonly mayDeclare?: boolean;
 }
 

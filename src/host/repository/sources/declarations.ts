@@ -25,11 +25,12 @@ export const isDeclaration = (object: KubernetesObject) =>
   sourceOf(object)?.fields.some((field) => at(object, 'spec', field)) === true;
 
 /** The sources of the declarations that a file seems to have. It is not parsed. */
-export const sourcesIn = (file: string, { index }: Revision) =>
-  DECLARED_SOURCES.filter(
-    ({ kind, group }) =>
-      index.kindsIn(file).includes(kind) && index.textOf(file).includes(`${group}/v`),
+export function sourcesIn(file: string, { index }: Revision): DeclaredSource[] {
+  const kinds = index.kindsIn(file);
+  return DECLARED_SOURCES.filter(
+    ({ kind, group }) => kinds.includes(kind) && index.textOf(file).includes(`${group}/v`),
   );
+}
 
 /** Whether the templates among the files of a chart generate applications. */
 export const declaresByTemplates = (files: readonly string[], { index }: Revision) =>

@@ -4,7 +4,7 @@ import type { Json, KubernetesObject } from '../../../api/meta/object.ts';
 import { inputError } from '../../application/application-source.ts';
 import { withNamespaces } from '../../application/render-source.ts';
 import { declared, type Application, type DeclaredSource, type Scope } from '../application.ts';
-import { at, listAt, mappingAt, once, textAt, textsAt } from '../fields.ts';
+import { at, cached, listAt, mappingAt, once, textAt, textsAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
 import { isIgnored } from '../globs.ts';
 import { isManifestName } from '../manifest-index.ts';
@@ -46,7 +46,7 @@ function applicationOf(declaration: KubernetesObject, scope: Scope): Application
   const source = sourcePlace(reference, path, scope);
   const ignore = textAt(scope.known(reference), 'spec', 'ignore');
   const read = (tree: FileTree) => withSpec(kustomizationAt(tree, path, ignore), spec);
-  const inputs = source.isHere ? inputsOf(path, read, scope) : [];
+  const { inputs = [], kustomization } = source.isHere ? planOf(path, read, scope) : {};
   const leftOut = once(() =>
     (reference.kind === 'GitRepository' ? inputs : []).find(
       (file) =>
@@ -70,9 +70,9 @@ function applicationOf(declaration: KubernetesObject, scope: Scope): Application
     return { objects, variables: variables.names };
   };
   return {
-    ...declared(declaration, 'flux'),
     destination: kubeConfigOf(spec),
     inputs,
+    kustomization,
     branches: source.branches,
     repositories: source.repositories,
     missingSource: source.missing,
@@ -81,16 +81,18 @@ function applicationOf(declaration: KubernetesObject, scope: Scope): Application
     build: complete,
     render: async () => await finished(await complete()),
     renderAgain: async (mode) => await finished(await build(mode)),
+    ...declared(declaration, 'flux'),
   };
 }
 
-function inputsOf(path: string, read: (tree: FileTree) => Kustomization, scope: Scope): string[] {
+function planOf(path: string, read: (tree: FileTree) => Kustomization, scope: Scope) {
   const own = kustomizationFileIn(scope.tree, path) ?? path;
   try {
-    return [own, ...kustomizationInputs(read(scope.tree), scope)];
+    const kustomization = read(scope.tree);
+    return { inputs: [own, ...kustomizationInputs(kustomization, scope)], kustomization };
   } catch {
     // The render fails for the same reason.
-    return [own];
+    return { inputs: [own] };
   }
 }
 
@@ -144,15 +146,24 @@ function kustomizationAt(tree: FileTree, path: string, ignore: string | undefine
   return { tree, folder, content: { resources } };
 }
 
+const HAS_RULES = new WeakMap<FileTree, boolean>();
+
+/** This runs for each file of each application, and few repositories have rules. */
 function isLeftOut(file: string, tree: FileTree, ignore: string | undefined): boolean {
   const names = file.split('/');
-  const verdicts = names.map((_, depth) => {
+  const hasRules = cached(HAS_RULES, tree, () =>
+    [...tree.entries.keys()].some((one) => one.endsWith('.sourceignore')),
+  );
+  const verdicts = (hasRules ? names : []).map((_, depth) => {
     const rules = [...names.slice(0, depth), '.sourceignore'].join('/');
-    // This runs for each file of each application, and `isFile` takes much longer.
     return tree.entries.has(rules) && tree.isFile(rules)
       ? isIgnored(names.slice(depth).join('/'), tree.text(rules))
       : undefined;
   });
-  const own = [...verdicts, isIgnored(file, ignore ?? '')].findLast((one) => one !== undefined);
-  return own ?? names.some((name) => ALWAYS_IGNORED.has(name));
+  const own = ignore === undefined ? undefined : isIgnored(file, ignore);
+  return (
+    own ??
+    verdicts.findLast((one) => one !== undefined) ??
+    names.some((name) => ALWAYS_IGNORED.has(name))
+  );
 }
