@@ -147,18 +147,20 @@ async function measure(tool, { one, common }) {
     if (tool === 'Flux') await run(cwd, 'kustomize', 'build', 'apps/app-250/app');
     await run(folder, 'helm', 'template', 'db-1.0.0.tgz');
   };
-  const firstMs = await msOf(lint);
+  // This first run fills the cache.
   const peakMb = (Number(/peak (\d+)/.exec((await lint(PRINT_PEAK)).stderr)[1]) * 1024) / 1e6;
   const rounds = [];
   for (let round = 0; round < ROUNDS; round++) {
-    rounds.push({ renders: (await msOf(render)) + (await msOf(render)), ms: await msOf(lint) });
+    const renders = (await msOf(render)) + (await msOf(render));
+    const ms = await msOf(lint);
+    rmSync(join(env.XDG_CACHE_HOME, 'ordinal/builds'), { recursive: true, force: true });
+    rounds.push({ renders, ms, rebuildMs: await msOf(lint) });
   }
-  const ratio = median(rounds.map(({ ms, renders }) => ms / renders)).toFixed(1);
-  const time = `${median(rounds.map(({ ms }) => ms)).toFixed(0)} ms = ${ratio} × its two renders (target: 10)`;
-  const memory = `${peakMb.toFixed(0)} MB (target: 300)`;
+  const timeOf = (field) =>
+    `${median(rounds.map((round) => round[field])).toFixed(0)} ms = ${median(rounds.map((round) => round[field] / round.renders)).toFixed(1)} ×`;
   row(
     `lint, one of ${NAMES.length} applications of ${tool}`,
-    `${time}, ${memory}; ${firstMs.toFixed(0)} ms with an empty cache`,
+    `${timeOf('ms')} its two renders (target: 10), ${peakMb.toFixed(0)} MB (target: 300); ${timeOf('rebuildMs')} with only the chart in the cache`,
   );
 }
 

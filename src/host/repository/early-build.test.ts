@@ -1,7 +1,8 @@
 import { execFileSync } from 'node:child_process';
-import { chmodSync, existsSync, readFileSync } from 'node:fs';
+import { chmodSync, existsSync, readdirSync, readFileSync, truncateSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test, type TestContext } from 'vitest';
+import { nodesOf } from './node.ts';
 import {
   argo,
   chartServer,
@@ -35,13 +36,17 @@ function largeParent(
   };
 }
 
-/** Counts the runs of kustomize. */
+/** Counts the builds of kustomize, whose version is in a file. */
 function countingWorkshop(context: TestContext, files: Contents) {
   const workshop = repositoryWorkshop(context, files);
   const { root, tools, write } = workshop;
   const real = execFileSync('sh', ['-c', 'command -v kustomize'], { encoding: 'utf8' }).trim();
   const log = write('runs', '');
-  const program = write('bin/kustomize', `#!/bin/sh\necho >>${log}\nexec ${real} "$@"`);
+  const script = `#!/bin/sh
+[ "$1" = version ] && exec cat ${write('version', 'v5.0.0')}
+echo >>${log}
+exec ${real} "$@"`;
+  const program = write('bin/kustomize', script);
   chmodSync(program, 0o700);
   tools.environment.PATH = `${dirname(program)}:${tools.environment.PATH}`;
   return { ...workshop, runs: () => readFileSync(join(root, 'runs')).length };
@@ -52,6 +57,25 @@ test.for(['flux', 'argo'] as const)('a large parent of %s is built once', async 
   edit({ 'apps/app-7/pvc.yaml': pvc('other') });
   await read();
   expect(runs()).toBe(1);
+});
+
+test('the build is kept until a file, the program or the kept file changes', async (context) => {
+  const { commit, read, root, runs, write } = countingWorkshop(context, largeParent(TOOLS.flux));
+  const builds = async () => {
+    const before = runs();
+    const { deployments } = await read();
+    return { runs: runs() - before, applications: nodesOf(deployments.current).length };
+  };
+  expect(await builds()).toEqual({ runs: 1, applications: 61 });
+  expect(await builds()).toEqual({ runs: 0, applications: 61 });
+  commit({ 'cluster/all/app-7.yaml': [TOOLS.flux('app-7', 'apps/app-7'), TOOLS.flux('a', 'a')] });
+  expect(await builds()).toEqual({ runs: 1, applications: 62 });
+  write('version', 'v5.1.0');
+  expect(await builds()).toEqual({ runs: 1, applications: 62 });
+  const [file = '', ...others] = readdirSync(join(root, 'cache/ordinal/builds'));
+  expect(others).toEqual([]);
+  truncateSync(join(root, 'cache/ordinal/builds', file), 1000);
+  expect(await builds()).toEqual({ runs: 1, applications: 62 });
 });
 
 /** A root that leads to more files than the parent, and does not list it. */

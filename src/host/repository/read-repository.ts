@@ -63,7 +63,9 @@ export async function readRepository(
     reading,
     describing,
     finding.then((found) => found && commitTree(found.commit, git, reading)),
-    Promise.all([reading, describing]).then((known) => startEarlyBuild(...known, workspace)),
+    Promise.all([reading, describing, finding]).then(([files, known]) =>
+      startEarlyBuild(files, known, workspace),
+    ),
   ]);
   const changedFiles = old ? changedPaths(old, tree) : [];
   const trees = old && changedFiles.length > 0 ? [tree, old] : [tree];

@@ -1,5 +1,5 @@
 // What all renders of one run share: the user's permissions, a temporary folder, and results.
-import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
 import {
   inputError,
@@ -54,6 +54,16 @@ export function cacheFolder(name: string, workspace: Workspace): string {
     return created(cacheDirectory() ?? workspace.folder);
   } catch {
     return created(workspace.folder);
+  }
+}
+
+/** Another run never sees half of the file. */
+export function keepInCache(file: string, content: Buffer | string): void {
+  try {
+    writeFileSync(`${file}.${process.pid}`, content, { mode: 0o600 });
+    renameSync(`${file}.${process.pid}`, file);
+  } catch {
+    // The next run does the work again.
   }
 }
 

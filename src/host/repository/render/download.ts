@@ -1,5 +1,5 @@
 // Downloads charts and files, and keeps them in the user's cache.
-import { existsSync, mkdtempSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { withoutLogin } from '../../../catalog/plan/hide-secrets.ts';
 import { inputError } from '../../application/application-source.ts';
@@ -7,7 +7,14 @@ import { addedRepositories } from '../../application/chart-dependencies.ts';
 import { locateChart } from '../../application/locate-chart.ts';
 import { helmProblem, runHelm } from '../../application/run-helm.ts';
 import { digestOf, jsonText, textAt } from '../fields.ts';
-import { cacheFolder, notAllowed, notCached, shared, type Workspace } from '../workspace.ts';
+import {
+  cacheFolder,
+  keepInCache,
+  notAllowed,
+  notCached,
+  shared,
+  type Workspace,
+} from '../workspace.ts';
 
 export interface RemoteChart {
   /** A URL, or `@NAME` for a repository that the user has added to Helm. */
@@ -32,12 +39,7 @@ function throughCache({ what, isFinal, get }: Download, workspace: Workspace): P
     if ((isFinal || workspace.offline) && existsSync(file)) return readFileSync(file);
     if (workspace.offline) throw notCached(withoutLogin(what));
     const content = await get();
-    try {
-      writeFileSync(`${file}.${process.pid}`, content, { mode: 0o600 });
-      renameSync(`${file}.${process.pid}`, file);
-    } catch {
-      // The next run downloads it again.
-    }
+    keepInCache(file, content);
     return content;
   });
 }

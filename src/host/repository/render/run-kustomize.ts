@@ -19,6 +19,7 @@ import {
   type Workspace,
 } from '../workspace.ts';
 import { copyKustomization, HELM_GENERATED, type KustomizationCopy } from './copy-kustomization.ts';
+import { keptBuild } from './kept-build.ts';
 import type { Kustomization } from './kustomization-file.ts';
 
 /** A thousand objects take a few seconds. */
@@ -68,8 +69,21 @@ export async function startBuild(kustomization: Kustomization, revision: Revisio
       revision.isHere(place) ? revision.treeOf(place) : Promise.reject(notCached(place.path)),
   };
   const copy = await copyOf(kustomization, local, []).catch(() => undefined);
-  const build = copy && sharedBuild(copy, kustomization.folder, revision.workspace);
-  return { ended: build?.text.catch(() => undefined) };
+  if (!copy) return undefined;
+  const [{ workspace }, { folder }, key] = [revision, kustomization, digestOfFiles(copy.files)];
+  const version = versionOf(workspace).catch(() => undefined);
+  const text = sharedText(key, workspace, () =>
+    keptBuild({ folder, key, version, run: () => run(copy, folder, workspace) }, revision),
+  );
+  return { ended: Promise.allSettled([text, version]) };
+}
+
+async function versionOf(workspace: Workspace): Promise<string | undefined> {
+  const options = optionsOf(programEnvironment(workspace), workspace);
+  const outcome =
+    (await runTool(['kustomize', 'version'], options)) ??
+    (await runTool(['kubectl', 'version', '--client'], options));
+  return outcome?.exitCode === 0 && /\d\.\d/.test(outcome.stdout) ? outcome.stdout : undefined;
 }
 
 async function buildText(
@@ -78,8 +92,9 @@ async function buildText(
   parents: readonly Kustomization[],
 ) {
   const copy = await copyOf(kustomization, revision, parents);
-  const { text, key } = sharedBuild(copy, kustomization.folder, revision.workspace);
-  return { text: await text, key };
+  const [{ workspace }, key] = [revision, digestOfFiles(copy.files)];
+  const text = await sharedText(key, workspace, () => run(copy, kustomization.folder, workspace));
+  return { text, key };
 }
 
 async function copyOf(
@@ -99,9 +114,15 @@ async function copyOf(
   return copy;
 }
 
-function sharedBuild(copy: KustomizationCopy, name: string, workspace: Workspace) {
-  const key = digestOfFiles(copy.files);
-  return { key, text: shared(workspace, `kustomize ${key}`, () => run(copy, name, workspace)) };
+const sharedText = (key: string, workspace: Workspace, build: () => Promise<string>) =>
+  shared(workspace, `kustomize ${key}`, build);
+
+/** The current folder stays, because version managers choose the program by it. */
+function optionsOf(variables: NodeJS.ProcessEnv, workspace: Workspace) {
+  // With fewer garbage collections, a large build takes a tenth less time for a few more MB.
+  const environment = { ...variables, KUBECONFIG: devNull, GOGC: '300' };
+  const deadline = AbortSignal.timeout(KUSTOMIZE_MINUTES_MAX * 60_000);
+  return { environment, deadline, signal: AbortSignal.any([workspace.signal, deadline]) };
 }
 
 async function run(copy: KustomizationCopy, name: string, workspace: Workspace): Promise<string> {
@@ -109,16 +130,12 @@ async function run(copy: KustomizationCopy, name: string, workspace: Workspace):
   for (const program of copy.programs) chmodSync(join(cwd, program), 0o700);
   // Older versions take the value of a variable in an env file from the environment.
   const variables = copy.hasPlugins ? workspace.environment : programEnvironment(workspace);
-  // With fewer garbage collections, a large build takes a tenth less time for a few more MB.
-  const environment = { ...variables, KUBECONFIG: devNull, GOGC: '300' };
-  const deadline = AbortSignal.timeout(KUSTOMIZE_MINUTES_MAX * 60_000);
-  // The current folder stays, because version managers choose the program by it.
-  const options = { environment, signal: AbortSignal.any([workspace.signal, deadline]) };
+  const options = optionsOf(variables, workspace);
   const args = [...(copy.hasPlugins ? ['--enable-alpha-plugins', '--enable-exec'] : []), cwd];
   const outcome = await (async () =>
     (await runTool(['kustomize', 'build', ...args], options)) ??
     (await runTool(['kubectl', 'kustomize', ...args], options)))().catch((error: unknown) => {
-    if (!deadline.aborted) throw error;
+    if (!options.deadline.aborted) throw error;
     throw inputError(`kustomize did not build ${name} within ${KUSTOMIZE_MINUTES_MAX} minutes`);
   });
   if (!outcome) throw inputError(`${name} needs kustomize or kubectl, which is not on the PATH`);

@@ -1,0 +1,35 @@
+// Keeps the last build of a large folder in the user's cache, because most changes leave it alone.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { digestOf, textAt } from '../fields.ts';
+import type { Revision } from '../revision.ts';
+import { cacheFolder, keepInCache } from '../workspace.ts';
+
+interface Build {
+  readonly folder: string;
+  /** A digest of all files that the program gets. */
+  readonly key: string;
+  /** Of the program. Without one, nothing is kept. */
+  readonly version: Promise<string | undefined>;
+  readonly run: () => Promise<string>;
+}
+
+export async function keptBuild(build: Build, { workspace, remotes }: Revision): Promise<string> {
+  // One file for each folder, so the cache does not grow with the commits.
+  const name = digestOf(`${remotes[0] ?? workspace.root} ${build.folder}`);
+  const file = join(cacheFolder('builds', workspace), name);
+  const kept = contentOf(file);
+  const [key, version, text] = ['key', 'version', 'text'].map((field) => textAt(kept, field));
+  if (key === build.key && text && version && version === (await build.version)) return text;
+  const built = { key: build.key, text: await build.run(), version: await build.version };
+  if (built.version) keepInCache(file, JSON.stringify(built));
+  return built.text;
+}
+
+function contentOf(file: string): unknown {
+  try {
+    return JSON.parse(readFileSync(file, 'utf8'));
+  } catch {
+    return undefined;
+  }
+}
