@@ -47,7 +47,11 @@ function writeApplication(pair: Pair, options: Options): WrittenApplication {
   const { application, failure = gapOf(pair) } = pair;
   const { name, deployer } = application;
   if (failure === undefined) return { name, deployer, examined: true };
-  const entry = options.acceptedUnexamined?.find((one) => isNamed(application, one.application));
+  // Who accepts that an application is not examined has not agreed to lose it.
+  const entries = pair.isRemovedUnseen
+    ? options.accepted?.filter(({ rule, object }) => rule === 'pvc-deleted' && !object)
+    : options.acceptedUnexamined;
+  const entry = entries?.find((one) => one.application && isNamed(application, one.application));
   return {
     name,
     deployer,

@@ -9,6 +9,7 @@ import {
   chartServer,
   helmRelease,
   OWN_URL,
+  pvc,
   repositoryWorkshop,
 } from './repositories.fixture.ts';
 import { cacheFolder } from './workspace.ts';
@@ -117,4 +118,19 @@ test('an OCIRepository means its digest, and a tag stands in only if that change
   expect((await after({ semver: '~1', semverFilter: '-rc' })).reasons).toEqual([
     expect.stringContaining('semverFilter'),
   ]);
+});
+
+test('a file is downloaded in each run unless its path has a version', async (context) => {
+  const workshop = repositoryWorkshop(context, {});
+  const files = {
+    '/main/a.yaml': JSON.stringify(pvc('a')),
+    '/v1.0.0/b.yaml': JSON.stringify(pvc('b')),
+  };
+  const { url, requests } = await chartServer(workshop, context, { files });
+  workshop.commit({
+    'db/kustomization.yaml': { resources: Object.keys(files).map((path) => url + path) },
+  });
+  await workshop.lint();
+  await workshop.lint();
+  expect(requests).toEqual(['/main/a.yaml', '/v1.0.0/b.yaml', '/main/a.yaml']);
 });

@@ -105,7 +105,7 @@ export async function expand(nodes: readonly Node[], deployment: Deployment): Pr
   for (const parent of open) {
     const position = { root: parent.root, parent };
     const declarations = hasFailed(parent)
-      ? parent.application.inputs.flatMap((file) => declarationsIn(file, revision))
+      ? await assumedDeclarations(parent, revision)
       : objectsOf(parent).filter(isDeclaration).map(inItsNamespace);
     for (const declaration of declarations) {
       for (const application of await applicationsOf(declaration, position, deployment)) {
@@ -117,6 +117,15 @@ export async function expand(nodes: readonly Node[], deployment: Deployment): Pr
     children.filter(({ isBranch }) => isBranch),
     deployment,
   );
+}
+
+/** Of a parent that cannot be rendered. Without its remote parts, it may still patch them. */
+async function assumedDeclarations({ application }: Node, revision: Revision) {
+  const written = application.inputs.flatMap((file) => declarationsIn(file, revision));
+  if (written.length === 0) return written;
+  const own = await application.renderAgain?.({ omitsRemote: true }).catch(() => undefined);
+  const rendered = own?.objects.filter(isDeclaration).map(inItsNamespace) ?? [];
+  return rendered.length > 0 ? rendered : written;
 }
 
 /** Argo CD reads none in `default`, so whoever applies it names another namespace. */

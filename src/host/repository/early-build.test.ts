@@ -74,7 +74,10 @@ test('the build is kept until a file, the program or the kept file changes', asy
   expect(await builds()).toEqual({ runs: 1, applications: 62 });
   const [file = '', ...others] = readdirSync(join(root, 'cache/ordinal/builds'));
   expect(others).toEqual([]);
-  truncateSync(join(root, 'cache/ordinal/builds', file), 1000);
+  const kept = `cache/ordinal/builds/${file}`;
+  write(kept, readFileSync(join(root, kept), 'utf8').replace('prune: true', 'prune: trve'));
+  expect(await builds()).toEqual({ runs: 1, applications: 62 });
+  truncateSync(join(root, kept), 1000);
   expect(await builds()).toEqual({ runs: 1, applications: 62 });
 });
 

@@ -2,6 +2,7 @@
 import { posix } from 'node:path';
 import { nameOf, namespaceOf } from '../../api/meta/object.ts';
 import { errorMessage } from '../../base/errors.ts';
+import { OPTIONS_FILE } from '../application/resolve-sources.ts';
 import { expand } from './deployment.ts';
 import {
   ancestorsOf,
@@ -66,7 +67,13 @@ export async function findAffected(
       sidesOf(pair).some(({ isExpanded }) => isExpanded) ||
       mayRefer(pair.current, names, deployments.current);
     const open = pairs.filter((pair) => sidesOf(pair).some(isOpen) && isNeeded(pair));
-    if (open.length === 0) return withUnread({ pairs, changed }, deployments, changedFiles);
+    if (open.length === 0) {
+      // Its patches may pass a changed object on to its children.
+      for (const pair of pairs.filter(({ current }) => current?.isBranch && hasFailed(current))) {
+        if (mayRefer(pair.current, names, deployments.current)) changed.add(pair);
+      }
+      return withUnread({ pairs, changed }, deployments, changedFiles);
+    }
     await Promise.all(
       SIDES.map(async (side) => {
         const deployment = deployments[side];
@@ -237,12 +244,18 @@ function withUnread(
   const rootFiles = new Set(all.flatMap(({ roots }) => roots.map(({ file }) => file)));
   const unread = changedFiles
     .filter((file) => /\.(ya?ml|gotmpl)$/.test(file) && !/(^|\/)\./.test(file))
+    .filter((file) => posix.basename(file) !== OPTIONS_FILE)
     .filter((file) => !rootFiles.has(file) && !all.some(({ readers }) => readers.has(file)));
   const parents = new Set(pairs.map(({ current }) => current?.parent));
   const isUnclaimed = unread.length > 0 || [...changed].flatMap(sidesOf).some(isUndeclared);
+  // A parent whose children are known can only patch in other manifests.
+  const hasManifest = unread.some((file) =>
+    all.some(({ revision }) => revision.index.kindsIn(file).length > 0),
+  );
   for (const pair of isUnclaimed ? pairs : []) {
     const node = pair.current;
-    if (node && hasFailed(node) && node.isBranch && !parents.has(node)) changed.add(pair);
+    if (!node?.isBranch || !hasFailed(node)) continue;
+    if (!parents.has(node) || hasManifest) changed.add(pair);
   }
   return { pairs, changed, unread };
 }

@@ -1,5 +1,7 @@
 // A parent that cannot be rendered hides how its children are deployed.
 import { expect, test } from 'vitest';
+import { lintApplications } from '../../lint/lint-applications.ts';
+import { lintText } from '../../lint/report/text.ts';
 import {
   argo,
   chartAt,
@@ -14,22 +16,59 @@ const DB = {
   'db/pvcs.yaml': [pvc('data'), pvc('logs')],
 };
 
-test('an unchanged parent that may patch a changed child is named', async (context) => {
-  const patch = JSON.stringify([{ op: 'replace', path: '/spec/prune', value: true }]);
-  const patches = [{ target: { kind: 'Kustomization' }, patch }];
-  const { edit, lint } = repositoryWorkshop(context, {
-    ...DB,
-    'root.yaml': fluxFolder('apps', './apps', { patches }),
-    'apps/kustomization.yaml': { resources: ['db.yaml', 'https://example.invalid/crds.yaml'] },
-    'apps/db.yaml': fluxFolder('db', './db', { prune: false }),
-    'other.yaml': fluxFolder('other', './other'),
-    'other/pvc.yaml': pvc('other'),
-  });
+const patching = (path: string, value: unknown) => ({
+  target: { kind: 'Kustomization' },
+  patch: JSON.stringify([{ op: 'add', path: `/spec/${path}`, value }]),
+});
+const parentWith = (resource: string, patch: object) => ({
+  ...DB,
+  'root.yaml': fluxFolder('apps', './apps', { patches: [patch] }),
+  'apps/kustomization.yaml': { resources: ['db.yaml', resource] },
+  'apps/db.yaml': fluxFolder('db', './db', { prune: false }),
+  'other.yaml': fluxFolder('other', './other'),
+  'other/pvc.yaml': pvc('other'),
+});
+
+test('a parent without its remote part is named, and still patches its child', async (context) => {
+  const files = parentWith('https://example.invalid/crds.yaml', patching('prune', true));
+  const { edit, lint } = repositoryWorkshop(context, files);
   edit({ 'other/pvc.yaml': pvc('other', '6Gi') });
   expect((await lint({ offline: true })).reasons).toEqual([]);
   edit({ 'db/pvcs.yaml': pvc('data') });
-  const { reasons } = await lint({ offline: true });
-  expect(reasons).toEqual([expect.stringContaining('crds.yaml is not in the cache')]);
+  expect(await lint({ offline: true })).toMatchObject({
+    errors: ['pvc-deleted default/logs'],
+    reasons: [expect.stringContaining('crds.yaml is not in the cache')],
+  });
+});
+
+test('a broken parent is named if its patch refers to a changed object', async (context) => {
+  const settings = (size: string) => ({
+    'other/settings.yaml': {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name: 'settings', namespace: 'flux-system' },
+      data: { size },
+    },
+  });
+  const patch = patching('postBuild', {
+    substituteFrom: [{ kind: 'ConfigMap', name: 'settings' }],
+  });
+  const files = { ...parentWith('missing.yaml', patch), ...settings('5Gi') };
+  const { edit, lint } = repositoryWorkshop(context, files);
+  edit(settings('1Gi'));
+  expect((await lint()).reasons).toEqual(['apps/missing.yaml does not exist']);
+});
+
+test('a broken parent is named if a manifest changes that nothing reads', async (context) => {
+  const { edit, lint } = repositoryWorkshop(context, {
+    ...parentWith('missing.yaml', patching('components', ['part'])),
+    'db/part/kustomization.yaml': { kind: 'Component', resources: ['pvc.yaml'] },
+    'db/part/pvc.yaml': pvc('part'),
+  });
+  edit({ 'mkdocs.yaml': 'site_name: Shop' });
+  expect((await lint()).reasons).toEqual([]);
+  edit({ 'db/part/pvc.yaml': pvc('renamed') });
+  expect((await lint()).reasons).toEqual(['apps/missing.yaml does not exist']);
 });
 
 const CHART = {
@@ -65,3 +104,55 @@ test.for([
     expect(await lint()).toMatchObject({ reasons: [], examined: ['argocd/db'] });
   },
 );
+
+const setOf = (source: object) => ({
+  'root.yaml': {
+    ...GENERATOR['root.yaml'],
+    spec: { generators: [{ plugin: {} }], template: argo('{{name}}', { source }) },
+  },
+});
+
+test('a generator is named if its template changes, or a folder that it names', async (context) => {
+  const source = { repoURL: OWN_URL, path: 'db' };
+  const files = { ...DB, ...setOf(source), 'db.yaml': argo('db', { source }) };
+  const { commit, edit, lint } = repositoryWorkshop(context, files);
+  edit({ 'db/pvcs.yaml': [pvc('data', '6Gi'), pvc('logs')] });
+  expect((await lint()).reasons).toEqual([expect.stringContaining('plugin')]);
+  commit();
+  edit(setOf({ ...source, kustomize: { namePrefix: 'new-' } }));
+  expect((await lint()).reasons).toEqual([expect.stringContaining('plugin')]);
+});
+
+test('the options file is no file that a generator may read', async (context) => {
+  const { edit, lint } = repositoryWorkshop(context, GENERATOR);
+  edit({ 'ordinal-check.yaml': 'offline: true' });
+  expect(await lint()).toMatchObject({ reasons: [], unread: [] });
+});
+
+test('removing what cannot be rendered must be accepted as a deletion', async (context) => {
+  const { edit, lint } = repositoryWorkshop(context, { ...DB, ...GENERATOR });
+  edit({ 'root.yaml': null });
+  const { revisions, reasons } = await lint();
+  expect(reasons).toEqual([expect.stringContaining('The change removes it')]);
+  const entry = { application: 'argocd/root', reason: 'It is meant.' };
+  const acceptedWith = (options: Parameters<typeof lintApplications>[1]) =>
+    lintApplications(revisions, options).applications?.[0]?.accepted;
+  expect(acceptedWith({ acceptedUnexamined: [entry] })).toBeUndefined();
+  expect(acceptedWith({ accepted: [{ rule: 'pvc-deleted', ...entry }] })).toBe('It is meant.');
+});
+
+test('many children of a broken parent are one entry of the text', async (context) => {
+  const children = ['a', 'b', 'c', 'd'].map((name) => fluxFolder(name, './db'));
+  const { edit, lint } = repositoryWorkshop(context, {
+    ...DB,
+    'root.yaml': fluxFolder('apps', './apps'),
+    'apps/kustomization.yaml': { resources: ['all.yaml'] },
+    'apps/all.yaml': children,
+  });
+  edit({ 'apps/kustomization.yaml': { resources: ['all.yaml', 'missing.yaml'] } });
+  const text = lintText(lintApplications((await lint()).revisions));
+  expect(text.match(/^not examined: .*/gm)).toEqual([
+    'not examined: flux-system/apps [flux]',
+    'not examined: flux-system/a and 3 others [flux]',
+  ]);
+});

@@ -1,5 +1,5 @@
 // What all renders of one run share: the user's permissions, a temporary folder, and results.
-import { mkdirSync, mkdtempSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
 import {
   inputError,
@@ -59,11 +59,13 @@ export function cacheFolder(name: string, workspace: Workspace): string {
 
 /** Another run never sees half of the file. */
 export function keepInCache(file: string, content: Buffer | string): void {
+  const partial = `${file}.${process.pid}`;
   try {
-    writeFileSync(`${file}.${process.pid}`, content, { mode: 0o600 });
-    renameSync(`${file}.${process.pid}`, file);
+    writeFileSync(partial, content, { mode: 0o600 });
+    renameSync(partial, file);
   } catch {
     // The next run does the work again.
+    if (existsSync(partial)) rmSync(partial);
   }
 }
 

@@ -6,7 +6,7 @@ import {
   shownFindings,
   stepText,
   summaryOf,
-  unexaminedOf,
+  foldedUnexamined,
   unexaminedText,
   type LintReport,
   type View,
@@ -16,7 +16,7 @@ import {
 
 export function lintMarkdown(report: LintReport, view: View): string {
   const { accepted, resolved, upgrade, rollback, note } = report;
-  const unexamined = unexaminedOf(report);
+  const unexamined = foldedUnexamined(report);
   const paragraphs = [
     '## ordinal lint',
     ...(note === undefined ? [] : [escaped(note)]),

@@ -1,4 +1,5 @@
 // Findings as people and programs get them, with commands to paste into a shell.
+import { append } from '../plan/application.ts';
 import type { Examined } from '../plan/examined.ts';
 import type { RuleName } from '../plan/finding.ts';
 import { listText } from '../plan/object-names.ts';
@@ -86,6 +87,20 @@ export const originText = (finding: WrittenFinding) =>
 
 export function unexaminedText({ reason = '', accepted }: WrittenApplication): string {
   return accepted === undefined ? reason : `${reason} (accepted: ${accepted})`;
+}
+
+/** A parent that cannot be rendered takes all its children along. */
+const ALIKE_MAX = 3;
+
+/** For people: many applications with the same reason are one entry. */
+export function foldedUnexamined(report: LintReport): WrittenApplication[] {
+  const groups = new Map<string, WrittenApplication[]>();
+  for (const one of unexaminedOf(report)) append(groups, one.deployer + unexaminedText(one), one);
+  return [...groups.values()].flatMap((group) => {
+    const [first] = group;
+    if (!first || group.length <= ALIKE_MAX) return group;
+    return { ...first, name: `${first.name} and ${group.length - 1} others` };
+  });
 }
 
 export interface View {

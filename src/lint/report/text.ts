@@ -7,7 +7,7 @@ import {
   shownFindings,
   stepText,
   summaryOf,
-  unexaminedOf,
+  foldedUnexamined,
   unexaminedText,
   type LintReport,
   type View,
@@ -41,7 +41,7 @@ export function lintText(report: LintReport, view: View = {}): string {
   const paragraphs = [
     ...shownFindings(report, view).map(findingLines),
     ...accepted.map(({ object, rule, reason }) => [`accepted: ${object} [${rule}]`, `  ${reason}`]),
-    ...unexaminedOf(report).map((one) => [
+    ...foldedUnexamined(report).map((one) => [
       `not examined: ${one.name} [${one.deployer}]`,
       ...unexaminedText(one)
         .split('\n')

@@ -98,6 +98,8 @@ function loginFor(repository: string, workspace: Workspace) {
 
 export function downloadFile(url: string, workspace: Workspace): Promise<Buffer> {
   const get = async () => await (await import('./fetch-file.ts')).fetchFile(url, workspace);
-  const isFinal = /\/(v?\d+\.\d+\.\d+[^/]*|[\da-f]{40})\//.test(url);
+  // An IP address looks like a version.
+  const path = url.replace(/^\w+:\/\/[^/]*/, '');
+  const isFinal = /\/(v?\d+\.\d+\.\d+[^/]*|[\da-f]{40})\//.test(path);
   return throughCache({ what: `the file ${url}`, isFinal, get }, workspace);
 }

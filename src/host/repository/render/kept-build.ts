@@ -19,11 +19,13 @@ export async function keptBuild(build: Build, { workspace, remotes }: Revision):
   const name = digestOf(`${remotes[0] ?? workspace.root} ${build.folder}`);
   const file = join(cacheFolder('builds', workspace), name);
   const kept = contentOf(file);
-  const [key, version, text] = ['key', 'version', 'text'].map((field) => textAt(kept, field));
-  if (key === build.key && text && version && version === (await build.version)) return text;
-  const built = { key: build.key, text: await build.run(), version: await build.version };
-  if (built.version) keepInCache(file, JSON.stringify(built));
-  return built.text;
+  const [key, digest, text] = ['key', 'digest', 'text'].map((field) => textAt(kept, field));
+  const digestWithVersion = async (output: string) => digestOf(`${await build.version}${output}`);
+  if (key === build.key && text && digest === (await digestWithVersion(text))) return text;
+  const output = await build.run();
+  const entry = { key: build.key, digest: await digestWithVersion(output), text: output };
+  if (await build.version) keepInCache(file, JSON.stringify(entry));
+  return output;
 }
 
 function contentOf(file: string): unknown {

@@ -21,7 +21,8 @@ export const argoApplicationSet: DeclaredSource = {
   namespace: 'argocd',
   fields: ['generators'],
   isBranch: true,
-  applications,
+  applications: (set, scope) =>
+    applications(set, scope).catch((error: unknown) => [withoutApplications(set, scope, error)]),
 };
 
 async function applications(set: KubernetesObject, scope: Scope): Promise<Application[]> {
@@ -74,6 +75,17 @@ async function applications(set: KubernetesObject, scope: Scope): Promise<Applic
     return unreadable(fields, inputError(`Argo CD does not create it, because ${problem}`));
   });
   return [...checked, ...rest];
+}
+
+/**
+ * A set that cannot generate its Applications changes with the files that its template names
+ * without a parameter. They are not its inputs, so that they are still judged by themselves.
+ */
+function withoutApplications(set: KubernetesObject, scope: Scope, error: unknown): Application {
+  const template = { ...set, spec: mappingAt(set, 'spec', 'template', 'spec') };
+  const ids = () => argoApplicationOf(template, scope).inputs.map((one) => scope.tree.idOf(one));
+  const settings = () => Promise.resolve().then(ids);
+  return unreadable({ ...declared(set, 'argocd'), mayDeclare: true, settings }, error);
 }
 
 const isValidName = (name: string) =>

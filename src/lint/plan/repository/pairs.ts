@@ -20,6 +20,8 @@ export interface Pair {
   readonly isChanged: boolean;
   /** Why it is not examined. Then it counts as unchanged, so that nothing seems to be removed. */
   readonly failure?: string;
+  /** The change removes it from Argo CD or Flux, and nobody knows what goes with it. */
+  readonly isRemovedUnseen?: boolean;
 }
 
 export const isJudged = ({ isChanged, failure }: Pair) => isChanged && failure === undefined;
@@ -40,9 +42,14 @@ export function pairsOf({ previous, current }: Revisions): Pair[] {
     const failureOf = (one?: RenderedApplication, other?: RenderedApplication) =>
       one?.failure ?? (one && isChanged ? invalidObject(one, previous && other) : undefined);
     const former = failureOf(old, next);
+    const isRemovedUnseen =
+      former !== undefined &&
+      !next &&
+      ['argocd', 'flux'].includes(application.deployer) &&
+      hiddenBy(application, olds, news) === undefined;
     const failure =
       failureOf(next, old) ??
-      (former && inBase(former)) ??
+      (former && (isRemovedUnseen ? ofRemoved(former) : inBase(former))) ??
       (next ? undefined : hiddenBy(application, olds, news)) ??
       (old ? undefined : hiddenBy(application, news, olds));
     if (isChanged && failure === undefined) return { application, old, next, isChanged };
@@ -50,7 +57,8 @@ export function pairsOf({ previous, current }: Revisions): Pair[] {
     const known = same?.failure === undefined ? same : undefined;
     // Its parent may have changed all the same.
     const earlier = known && { ...known, parent: (old ?? known).parent };
-    return { application, old: earlier, next: known, isChanged, ...(failure && { failure }) };
+    const unexamined = failure && { failure, isRemovedUnseen };
+    return { application, old: earlier, next: known, isChanged, ...unexamined };
   });
   const pairOf = new Map(pairs.map((pair) => [pair.application.id, pair]));
   for (const pair of pairs) pair.parent = pairOf.get(pair.application.parent ?? '');
@@ -59,6 +67,9 @@ export function pairsOf({ previous, current }: Revisions): Pair[] {
 
 const inBase = (failure: string) =>
   `In the base revision: ${failure.replace(/\.$/, '')}. If this change repairs that, run lint with --since and the last commit in which the application was intact`;
+
+const ofRemoved = (failure: string) =>
+  `The change removes it, which may delete its data, but it cannot be rendered: ${failure.replace(/\.$/, '')}. If you mean that, accept the rule pvc-deleted for this application`;
 
 /** An invalid object that the change leaves alone hides nothing about the change. */
 function invalidObject({ objects, chart }: RenderedApplication, other?: RenderedApplication) {
