@@ -43,12 +43,15 @@ export function lintApplications(revisions: Revisions, options: Options = {}): L
   };
 }
 
+const UNINSTALLED =
+  'The change may uninstall it, and so delete its data. If you mean that, accept the rule pvc-deleted for it.';
+
 function writeApplication(pair: Pair, options: Options): WrittenApplication {
-  const { application, failure = gapOf(pair) } = pair;
+  const { application, mayBeUninstalled, failure = gapOf(pair) } = pair;
   const { name, deployer } = application;
   if (failure === undefined) return { name, deployer, examined: true };
   // Who accepts that an application is not examined has not agreed to lose it.
-  const entries = pair.isRemovedUnseen
+  const entries = mayBeUninstalled
     ? options.accepted?.filter(({ rule, object }) => rule === 'pvc-deleted' && !object)
     : options.acceptedUnexamined;
   const entry = entries?.find((one) => one.application && isNamed(application, one.application));
@@ -56,7 +59,7 @@ function writeApplication(pair: Pair, options: Options): WrittenApplication {
     name,
     deployer,
     examined: false,
-    reason: failure,
+    reason: mayBeUninstalled ? `${failure.replace(/\.$/, '')}. ${UNINSTALLED}` : failure,
     ...(entry && { accepted: entry.reason }),
   };
 }

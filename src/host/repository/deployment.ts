@@ -120,11 +120,13 @@ export async function expand(nodes: readonly Node[], deployment: Deployment): Pr
 }
 
 /** Of a parent that cannot be rendered. Without its remote parts, it may still patch them. */
-async function assumedDeclarations({ application }: Node, revision: Revision) {
+async function assumedDeclarations(parent: Node, revision: Revision) {
+  const { application } = parent;
   const written = application.inputs.flatMap((file) => declarationsIn(file, revision));
   if (written.length === 0) return written;
   const own = await application.renderAgain?.({ omitsRemote: true }).catch(() => undefined);
-  const rendered = own?.objects.filter(isDeclaration).map(inItsNamespace) ?? [];
+  parent.ownObjects = own?.objects;
+  const rendered = objectsOf(parent).filter(isDeclaration).map(inItsNamespace);
   return rendered.length > 0 ? rendered : written;
 }
 

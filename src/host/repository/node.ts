@@ -31,6 +31,8 @@ export interface Node {
   readonly render: () => Promise<Output | Release | OrdinalError>;
   /** Set once `render` has ended. */
   result?: Output | Release | OrdinalError;
+  /** Of one that has failed and is expanded: its objects without those that must be downloaded. */
+  ownObjects?: readonly KubernetesObject[] | undefined;
   isExpanded?: boolean;
 }
 
@@ -48,5 +50,5 @@ export const ancestorsOf = ({ parent }: Pick<Node, 'parent'>): Node[] =>
 
 export const hasFailed = ({ result }: Node) => result instanceof OrdinalError;
 
-export const objectsOf = ({ result }: Node): readonly KubernetesObject[] =>
-  !result || result instanceof OrdinalError || isRelease(result) ? [] : result.objects;
+export const objectsOf = ({ result, ownObjects = [] }: Node): readonly KubernetesObject[] =>
+  !result || result instanceof OrdinalError || isRelease(result) ? ownObjects : result.objects;

@@ -6,6 +6,7 @@ import {
   argo,
   chartAt,
   fluxFolder,
+  helmRelease,
   OWN_URL,
   pvc,
   repositoryWorkshop,
@@ -133,7 +134,7 @@ test('removing what cannot be rendered must be accepted as a deletion', async (c
   const { edit, lint } = repositoryWorkshop(context, { ...DB, ...GENERATOR });
   edit({ 'root.yaml': null });
   const { revisions, reasons } = await lint();
-  expect(reasons).toEqual([expect.stringContaining('The change removes it')]);
+  expect(reasons).toEqual([expect.stringContaining('may uninstall it')]);
   const entry = { application: 'argocd/root', reason: 'It is meant.' };
   const acceptedWith = (options: Parameters<typeof lintApplications>[1]) =>
     lintApplications(revisions, options).applications?.[0]?.accepted;
@@ -155,4 +156,61 @@ test('many children of a broken parent are one entry of the text', async (contex
     'not examined: flux-system/apps [flux]',
     'not examined: flux-system/a and 3 others [flux]',
   ]);
+});
+
+test('a release still gets generated values from a parent that lacks a download', async (context) => {
+  const values = (size: string) => ({ 'db/values.yaml': `size: ${size}` });
+  const { edit, lint } = repositoryWorkshop(context, {
+    ...chartAt('chart'),
+    ...values('5Gi'),
+    'root.yaml': fluxFolder('apps', './db', { targetNamespace: 'shop' }),
+    'db/release.yaml': helmRelease('db', { valuesFrom: [{ kind: 'ConfigMap', name: 'values' }] }),
+    'db/kustomization.yaml': {
+      resources: ['release.yaml', 'https://example.invalid/crds.yaml'],
+      configMapGenerator: [{ name: 'values', files: ['values.yaml'] }],
+      generatorOptions: { disableNameSuffixHash: true },
+    },
+  });
+  edit(values('1Gi'));
+  expect((await lint({ offline: true })).errors).toEqual(['upgrade-rejected shop/db']);
+});
+
+test.for([
+  [{ 'db/release.yaml': helmRelease('db', { values: { size: '6Gi' } }) }, true],
+  [{ 'db/release.yaml': helmRelease('db', { releaseName: 'other' }) }, false],
+  [{ 'db/release.yaml': helmRelease('db', { targetNamespace: 'other' }) }, false],
+  [{ 'cluster/apps.yaml': fluxFolder('renamed', './db') }, false],
+] as const)(
+  'not-examined accepts no uninstallation (%#)',
+  async ([change, isAccepted], context) => {
+    const { edit, lint } = repositoryWorkshop(context, {
+      'cluster/root.yaml': fluxFolder('flux-system', './cluster'),
+      'cluster/apps.yaml': fluxFolder('apps', './db'),
+      'db/release.yaml': helmRelease('db'),
+    });
+    edit(change);
+    const acceptedUnexamined = [{ application: 'shop/db', reason: 'Its chart is private.' }];
+    const { applications } = lintApplications((await lint()).revisions, { acceptedUnexamined });
+    const release = applications?.find(({ name }) => name === 'shop/db');
+    expect([release?.examined, release?.accepted !== undefined]).toEqual([false, isAccepted]);
+  },
+);
+
+test('a set is named if the repository has none of its clusters', async (context) => {
+  const template = argo('db-{{name}}', { source: { repoURL: OWN_URL, path: 'db' } });
+  const set = (clusters: object) => ({
+    'root.yaml': { ...GENERATOR['root.yaml'], spec: { generators: [{ clusters }], template } },
+  });
+  const resized = (size: string) => ({ 'db/pvcs.yaml': [pvc('data', size), pvc('logs')] });
+  const { commit, edit, lint } = repositoryWorkshop(context, { ...DB, ...set({}) });
+  const named = [expect.stringContaining('only Argo CD knows all clusters')];
+  edit(set({ selector: { matchLabels: { env: 'staging' } } }));
+  expect((await lint()).reasons).toEqual(named);
+  edit({ ...set({}), ...resized('6Gi') });
+  expect(await lint()).toMatchObject({ reasons: named, examined: ['argocd/db-in-cluster'] });
+  const labels = { 'argocd.argoproj.io/secret-type': 'cluster' };
+  const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'prod', labels } };
+  commit({ 'prod.yaml': { ...secret, stringData: { name: 'prod' } } });
+  edit(resized('7Gi'));
+  expect(await lint()).toMatchObject({ reasons: [], examined: ['argocd/db-prod'] });
 });

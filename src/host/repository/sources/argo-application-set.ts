@@ -29,12 +29,14 @@ async function applications(set: KubernetesObject, scope: Scope): Promise<Applic
   const spec = mappingAt(set, 'spec');
   const found: (Application & { declaration: KubernetesObject })[] = [];
   const gaps = new Set<string>();
+  let assumesCluster = false;
   const context: GeneratorContext = {
     scope,
     isGoTemplate: spec['goTemplate'] === true,
     fill: fillerOf(spec, scope.workspace, () => gaps.size === 0),
     gaps,
     branches: new Set(),
+    onAssumedCluster: () => (assumesCluster = true),
   };
   for (const generator of mappingsAt(spec, 'generators')) {
     const generated = await generate(generator, context);
@@ -56,10 +58,13 @@ async function applications(set: KubernetesObject, scope: Scope): Promise<Applic
       found.push({ ...application, declaration, inputs, branches, settings, generator: set });
     }
   }
-  // It has no declaration, so it is named only for a changed file that nothing else declares.
+  // It has no declaration, so it is named only for a changed file that nothing else declares. If
+  // the other Applications only stand in for unknown ones, it also changes with them.
   const { key, name, deployer } = declared(set, 'argocd');
+  const ids = () => found.flatMap(({ inputs }) => inputs.map((one) => scope.tree.idOf(one)));
+  const ofStandIns = () => Promise.resolve(assumesCluster ? [spec, ids()] : undefined);
   const rest = [...gaps].map((reason) =>
-    unreadable({ key, name, deployer, mayDeclare: true }, inputError(reason)),
+    unreadable({ key, name, deployer, mayDeclare: true, settings: ofStandIns }, inputError(reason)),
   );
   const last = new Map(found.map((one) => [one.key, one]));
   // Clusters of the same name may be those of several installations of Argo CD.

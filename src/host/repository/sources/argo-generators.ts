@@ -26,6 +26,8 @@ export interface GeneratorContext {
   readonly gaps: Set<string>;
   /** Collects the branches of this repository that the generators follow. */
   readonly branches: Set<string>;
+  /** Called if a cluster is assumed, because the repository has none that matches. */
+  readonly onAssumedCluster: () => void;
   /** In the second generator of a matrix, the parameters of the first. */
   readonly outer?: JsonObject;
 }
@@ -278,6 +280,7 @@ function clusters(fields: JsonObject, context: GeneratorContext) {
       return { name, server, metadata: mappingAt(one, 'metadata'), files: [file] };
     })
     .filter(({ metadata }) => selects(fields['selector'], flattened(at(metadata, 'labels') ?? {})));
+  if (listed.length === 0) context.onAssumedCluster();
   const own = {
     name: 'in-cluster',
     server: 'https://kubernetes.default.svc',
