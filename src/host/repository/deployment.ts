@@ -119,12 +119,12 @@ export async function expand(nodes: readonly Node[], deployment: Deployment): Pr
   );
 }
 
-/** Of a parent that cannot be rendered. Without its remote parts, it may still patch them. */
+/** Of a parent that cannot be rendered. A partial render may still patch them. */
 async function assumedDeclarations(parent: Node, revision: Revision) {
   const { application } = parent;
   const written = application.inputs.flatMap((file) => declarationsIn(file, revision));
   if (written.length === 0) return written;
-  const own = await application.renderAgain?.({ omitsRemote: true }).catch(() => undefined);
+  const own = await application.renderAgain?.({ isPartial: true }).catch(() => undefined);
   parent.ownObjects = own?.objects;
   const rendered = objectsOf(parent).filter(isDeclaration).map(inItsNamespace);
   return rendered.length > 0 ? rendered : written;

@@ -31,7 +31,7 @@ export interface Node {
   readonly render: () => Promise<Output | Release | OrdinalError>;
   /** Set once `render` has ended. */
   result?: Output | Release | OrdinalError;
-  /** Of one that has failed and is expanded: its objects without those that must be downloaded. */
+  /** Of one that has failed and is expanded: the objects of its partial render. */
   ownObjects?: readonly KubernetesObject[] | undefined;
   isExpanded?: boolean;
 }

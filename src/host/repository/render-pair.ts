@@ -54,7 +54,7 @@ export async function renderPair(pair: Pair, revision: Revision, { isJudged = tr
 async function ownParts(pair: Pair, gap: string | undefined) {
   const part = async (node: Pair['current']): Promise<Rendered | undefined> => {
     const output = await node?.application
-      .renderAgain?.({ omitsRemote: true })
+      .renderAgain?.({ isPartial: true })
       .catch(() => undefined);
     return output && { objects: output.objects, gap };
   };

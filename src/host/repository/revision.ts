@@ -17,8 +17,8 @@ export interface GitPlace {
 }
 
 export interface RenderMode {
-  /** Charts and bases that must be downloaded are left out. */
-  readonly omitsRemote?: boolean;
+  /** Charts and bases that must be downloaded are left out, and so are forbidden plugins. */
+  readonly isPartial?: boolean;
   /** Charts are rendered anew, which shows the values that they generate. */
   readonly isRepeat?: boolean;
 }

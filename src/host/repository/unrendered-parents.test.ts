@@ -158,22 +158,29 @@ test('many children of a broken parent are one entry of the text', async (contex
   ]);
 });
 
-test('a release still gets generated values from a parent that lacks a download', async (context) => {
-  const values = (size: string) => ({ 'db/values.yaml': `size: ${size}` });
-  const { edit, lint } = repositoryWorkshop(context, {
-    ...chartAt('chart'),
-    ...values('5Gi'),
-    'root.yaml': fluxFolder('apps', './db', { targetNamespace: 'shop' }),
-    'db/release.yaml': helmRelease('db', { valuesFrom: [{ kind: 'ConfigMap', name: 'values' }] }),
-    'db/kustomization.yaml': {
-      resources: ['release.yaml', 'https://example.invalid/crds.yaml'],
-      configMapGenerator: [{ name: 'values', files: ['values.yaml'] }],
-      generatorOptions: { disableNameSuffixHash: true },
-    },
-  });
-  edit(values('1Gi'));
-  expect((await lint({ offline: true })).errors).toEqual(['upgrade-rejected shop/db']);
-});
+test.for([
+  ['a download', { resources: ['release.yaml', 'https://example.invalid/crds.yaml'] }],
+  ['a plugin', { generators: ['{apiVersion: example.com/v1, kind: A, metadata: {name: a}}'] }],
+] as const)(
+  'a release gets its values from a parent that lacks %s',
+  async ([, fields], context) => {
+    const values = (size: string) => ({ 'db/values.yaml': `size: ${size}` });
+    const { edit, lint } = repositoryWorkshop(context, {
+      ...chartAt('chart'),
+      ...values('5Gi'),
+      'root.yaml': fluxFolder('apps', './db', { targetNamespace: 'shop' }),
+      'db/release.yaml': helmRelease('db', { valuesFrom: [{ kind: 'ConfigMap', name: 'values' }] }),
+      'db/kustomization.yaml': {
+        resources: ['release.yaml'],
+        ...fields,
+        configMapGenerator: [{ name: 'values', files: ['values.yaml'] }],
+        generatorOptions: { disableNameSuffixHash: true },
+      },
+    });
+    edit(values('1Gi'));
+    expect((await lint({ offline: true })).errors).toEqual(['upgrade-rejected shop/db']);
+  },
+);
 
 test.for([
   [{ 'db/release.yaml': helmRelease('db', { values: { size: '6Gi' } }) }, true],

@@ -70,7 +70,7 @@ export async function copyKustomization(kustomization: Kustomization, step: Step
     throw inputError(`the kustomization in ${folder} includes itself`);
   }
   const inner = { ...step, parents: [...parents, kustomization] };
-  const own = step.revision.omitsRemote
+  const own = step.revision.isPartial
     ? withoutRemote(kustomization, step.revision)
     : kustomization.content;
   const pending: (() => Promise<unknown>)[] = [];
@@ -142,7 +142,7 @@ function withoutRemote(kustomization: Kustomization, revision: Revision): JsonOb
 async function locate(reference: string, from: Kustomization, revision: Revision) {
   const remote = remoteOf(reference);
   if (typeof remote === 'string') {
-    return revision.omitsRemote ? Buffer.alloc(0) : await downloadFile(remote, revision.workspace);
+    return revision.isPartial ? Buffer.alloc(0) : await downloadFile(remote, revision.workspace);
   }
   const tree: FileTree = remote ? await revision.treeOf(remote) : from.tree;
   const path = remote?.path ?? pathFrom(from.folder, reference);
@@ -182,7 +182,10 @@ function usablePlugin(
   if (isBuiltIn && !annotations.includes('/function')) return [mapPaths(configuration, replace)];
   // It only decrypts Secrets, which are then as unknown as those that only the cluster has.
   if (/^(ksops|SopsSecretGenerator)$/.test(kind)) return [];
-  if (!step.revision.workspace.allowExec) throw notAllowed(`${folder} uses the plugin ${kind}`);
+  if (!step.revision.workspace.allowExec) {
+    if (step.revision.isPartial) return [];
+    throw notAllowed(`${folder} uses the plugin ${kind}`);
+  }
   step.copy.hasPlugins = true;
   // Nothing says which files a plugin reads, so it gets those of its folder.
   for (const file of tree.filesUnder(folder).filter((one) => tree.isFile(one))) {

@@ -49,7 +49,7 @@ export function argoApplicationOf(declaration: KubernetesObject, scope: Scope): 
   const renderAgain = async (mode: RenderMode = {}) => {
     const isOwn = (one: ArgoSource) => !isPackaged(one) && scope.isHere(placeOf(one.fields));
     const outputs = [];
-    for (const source of mode.omitsRemote ? sources.filter(isOwn) : sources) {
+    for (const source of mode.isPartial ? sources.filter(isOwn) : sources) {
       outputs.push(await renderSource({ ...source, scope: { ...scope, ...mode } }));
     }
     const objects = withNamespaces(outputs.flat(), namespace);
