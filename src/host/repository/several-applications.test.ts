@@ -84,13 +84,18 @@ test('a release is judged with a Secret that its chart names after it', async (c
 
 test('a copied declaration that keeps its name prunes the data of the original', async (context) => {
   const { edit, lint } = repositoryWorkshop(context, FILES);
-  const copy = (name: string) => ({
+  const copy = (name: string, spec = {}) => ({
     'cluster/team.yaml': fluxFolder('team', './team'),
-    'team/copy.yaml': inShop(name, { path: './copy' }),
+    'team/copy.yaml': inShop(name, { path: './copy', ...spec }),
     'copy/other.yaml': object('ConfigMap', 'copy'),
   });
   edit(copy('storage'));
   expect((await lint()).errors).toEqual(['pvc-deleted flux-system/storage']);
+  edit(copy('storage', { prune: false }));
+  expect(await lint()).toMatchObject({
+    errors: [],
+    warnings: ['upgrade-rejected flux-system/storage'],
+  });
   edit(copy('secrets'));
   expect(await lint()).toMatchObject({
     errors: [],

@@ -27,10 +27,12 @@ export function declaredTwice(pairs: readonly Pair[]): SettingCheck {
     const message = `${twice} The two overwrite each other`;
     const { objects } = applicationOf(next.objects);
     const { workloads } = applicationOf(present.objects);
+    // The new source arrives together with the new setting for pruning.
+    const overwritten = { ...present, declaration: next.declaration };
     const lost = [...objectsWithData(present), ...present.objects.filter(isOfDeployer)]
       .filter((one) => workloads.get(identityOf(one))?.deletesClaims !== false)
       .filter((one) => !objects.has(identityOf(one)))
-      .filter((one) => fateOnPrune(one, present, next).is === 'deleted');
+      .filter((one) => fateOnPrune(one, overwritten, next).is === 'deleted');
     if (lost.length === 0) return { ...warning, message: `${message}.` };
     return {
       ...finding,
