@@ -11,6 +11,7 @@ import {
 } from './plan/repository/judge-applications.ts';
 import { gapOf, type Pair } from './plan/repository/pairs.ts';
 import type { Revisions } from './plan/repository/rendered-application.ts';
+import { unseenLosses } from './plan/repository/unseen-losses.ts';
 import {
   stepText,
   type LintReport,
@@ -36,32 +37,34 @@ export function lintApplications(revisions: Revisions, options: Options = {}): L
       one.accepted === undefined ? [] : { ...writeFinding(one), reason: one.accepted },
     ),
     examined: totalOf(examined),
-    applications: pairs
-      .filter(({ isChanged }) => isChanged)
-      .map((one) => writeApplication(one, options)),
+    applications: writeApplications(
+      pairs.filter(({ isChanged }) => isChanged),
+      revisions,
+      options,
+    ),
     ...(revisions.previous && { compared: true }),
   };
 }
 
-const UNINSTALLED =
-  'The change may uninstall it, and so delete its data. If you mean that, accept the rule pvc-deleted for it.';
+const MAY_LOSE_DATA =
+  'The change may uninstall it or delete its data. If you mean that, accept the rule pvc-deleted for it.';
 
-function writeApplication(pair: Pair, options: Options): WrittenApplication {
-  const { application, mayBeUninstalled, failure = gapOf(pair) } = pair;
-  const { name, deployer } = application;
-  if (failure === undefined) return { name, deployer, examined: true };
-  // Who accepts that an application is not examined has not agreed to lose it.
-  const entries = mayBeUninstalled
-    ? options.accepted?.filter(({ rule, object }) => rule === 'pvc-deleted' && !object)
-    : options.acceptedUnexamined;
-  const entry = entries?.find((one) => one.application && isNamed(application, one.application));
-  return {
-    name,
-    deployer,
-    examined: false,
-    reason: mayBeUninstalled ? `${failure.replace(/\.$/, '')}. ${UNINSTALLED}` : failure,
-    ...(entry && { accepted: entry.reason }),
-  };
+function writeApplications(pairs: readonly Pair[], revisions: Revisions, options: Options) {
+  let mayLoseData: ReturnType<typeof unseenLosses> | undefined;
+  return pairs.map((pair): WrittenApplication => {
+    const { application, failure = gapOf(pair) } = pair;
+    const { id, name, deployer } = application;
+    if (failure === undefined) return { name, deployer, examined: true };
+    mayLoseData ??= unseenLosses(revisions);
+    // Who accepts that an application is not examined has not agreed to lose it.
+    const isAtRisk = mayLoseData(id);
+    const entries = isAtRisk
+      ? options.accepted?.filter(({ rule, object }) => rule === 'pvc-deleted' && !object)
+      : options.acceptedUnexamined;
+    const entry = entries?.find((one) => one.application && isNamed(application, one.application));
+    const reason = isAtRisk && !entry ? `${failure.replace(/\.$/, '')}. ${MAY_LOSE_DATA}` : failure;
+    return { name, deployer, examined: false, reason, ...(entry && { accepted: entry.reason }) };
+  });
 }
 
 function writeFinding(finding: RepositoryFinding): WrittenFinding {

@@ -8,12 +8,20 @@ import { isRelease, type Output, type Release } from './application.ts';
 import { asFailure } from './deployment.ts';
 import { gapOf } from './gaps.ts';
 import { hasFailed } from './node.ts';
-import { sidesOf, type Pair } from './pair-applications.ts';
+import { SIDES, sidesOf, type Pair } from './pair-applications.ts';
 import type { Revision } from './revision.ts';
 
 export type Rendered = Pick<
   RenderedApplication,
-  'objects' | 'repeated' | 'chart' | 'unknown' | 'variables' | 'shadowed' | 'failure' | 'gap'
+  | 'objects'
+  | 'repeated'
+  | 'chart'
+  | 'unknown'
+  | 'variables'
+  | 'shadowed'
+  | 'failure'
+  | 'gap'
+  | 'isBroken'
 >;
 
 type Result = Output | Release | OrdinalError | undefined;
@@ -25,8 +33,8 @@ const REASON_LENGTH_MAX = 600;
 export async function renderPair(pair: Pair, revision: Revision, { isJudged = true }) {
   const [previous, current] = await Promise.all([pair.previous?.render(), pair.current?.render()]);
   const error = [current, previous].find((one) => one instanceof OrdinalError);
-  const parts = isJudged && error && (await ownParts(pair, failed(error, revision).failure));
-  if (parts) return parts;
+  const parts = isJudged && error ? await partsOf(pair, error, revision) : undefined;
+  if (parts && isEnough(parts, pair)) return parts;
   const [old, next] = [releaseIn(previous), releaseIn(current)];
   const isUpgrade =
     old &&
@@ -44,27 +52,42 @@ export async function renderPair(pair: Pair, revision: Revision, { isJudged = tr
   const again = hasSecret
     ? await pair.current?.application.renderAgain?.({ isRepeat: true })
     : undefined;
+  const whole = after && { ...after, ...(again && { repeated: again.objects }), gap };
   return {
-    previous: before,
-    current: after && { ...after, ...(again && { repeated: again.objects }), gap },
+    previous: orBroken(before, parts?.previous, parts?.current),
+    current: orBroken(whole, parts?.current, parts?.previous),
   };
 }
 
+/** What is wrong with the files matters more than a chart that is missing in both revisions. */
+const orBroken = (whole?: Rendered, part?: Rendered, otherPart?: Rendered) =>
+  whole?.failure && part?.failure && otherPart && !otherPart.failure
+    ? { ...part, isBroken: true }
+    : whole;
+
+type Parts = Record<(typeof SIDES)[number], Rendered | undefined>;
+
 /** A chart that cannot be downloaded does not hide the manifests beside it. */
-async function ownParts(pair: Pair, gap: string | undefined) {
-  const part = async (node: Pair['current']): Promise<Rendered | undefined> => {
-    const output = await node?.application
-      .renderAgain?.({ isPartial: true })
-      .catch(() => undefined);
-    return output && { objects: output.objects, gap };
-  };
+async function partsOf(pair: Pair, error: OrdinalError, revision: Revision): Promise<Parts> {
+  const gap = failed(error, revision).failure;
+  const part = async (node: Pair['current']) =>
+    await node?.application.renderAgain?.({ isPartial: true }).then(
+      ({ objects }): Rendered => ({ objects, gap }),
+      (cause: unknown) => failed(asFailure(cause, revision), revision),
+    );
   const [previous, current] = await Promise.all([part(pair.previous), part(pair.current)]);
-  const isComplete = !previous === !pair.previous && !current === !pair.current;
-  const hasObjects = [previous, current].some((one) => one?.objects.length);
+  return { previous, current };
+}
+
+function isEnough(parts: Parts, pair: Pair): boolean {
+  const isComplete = SIDES.every(
+    (side) => !pair[side] || (parts[side] && parts[side].failure === undefined),
+  );
+  const hasObjects = SIDES.some((side) => parts[side]?.objects.length);
   // If only one version of a branch fails, its children are known for only one.
   const isUneven =
     sidesOf(pair).some(({ isBranch }) => isBranch) && !sidesOf(pair).every(hasFailed);
-  return isComplete && hasObjects && !isUneven ? { previous, current } : undefined;
+  return isComplete && hasObjects && !isUneven;
 }
 
 const releaseIn = (result: Result) =>

@@ -13,6 +13,7 @@ import { filesOf, placeOf } from './places.ts';
 import { providersOfClaims, usersOfSecrets } from './related-applications.ts';
 import { failed, renderPair, type Rendered } from './render-pair.ts';
 import type { Revision } from './revision.ts';
+import { targetsOf } from './targets.ts';
 import { unknownIn } from './unknown-values.ts';
 
 export interface Choice {
@@ -105,6 +106,7 @@ export async function renderRevisions(
           leftBehind: side === 'current' ? leftBehind(pair, revision) : undefined,
           place: placeOf(node, own),
           unknown: [...(rendered.unknown ?? []), ...marked],
+          targets: () => targetsOf(node, own),
           files: () => filesOf(node, own),
           isContext: !chosen.has(pair),
         },

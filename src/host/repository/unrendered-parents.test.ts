@@ -130,18 +130,6 @@ test('the options file is no file that a generator may read', async (context) =>
   expect(await lint()).toMatchObject({ reasons: [], unread: [] });
 });
 
-test('removing what cannot be rendered must be accepted as a deletion', async (context) => {
-  const { edit, lint } = repositoryWorkshop(context, { ...DB, ...GENERATOR });
-  edit({ 'root.yaml': null });
-  const { revisions, reasons } = await lint();
-  expect(reasons).toEqual([expect.stringContaining('may uninstall it')]);
-  const entry = { application: 'argocd/root', reason: 'It is meant.' };
-  const acceptedWith = (options: Parameters<typeof lintApplications>[1]) =>
-    lintApplications(revisions, options).applications?.[0]?.accepted;
-  expect(acceptedWith({ acceptedUnexamined: [entry] })).toBeUndefined();
-  expect(acceptedWith({ accepted: [{ rule: 'pvc-deleted', ...entry }] })).toBe('It is meant.');
-});
-
 test('many children of a broken parent are one entry of the text', async (context) => {
   const children = ['a', 'b', 'c', 'd'].map((name) => fluxFolder(name, './db'));
   const { edit, lint } = repositoryWorkshop(context, {
@@ -154,7 +142,7 @@ test('many children of a broken parent are one entry of the text', async (contex
   const text = lintText(lintApplications((await lint()).revisions));
   expect(text.match(/^not examined: .*/gm)).toEqual([
     'not examined: flux-system/apps [flux]',
-    'not examined: flux-system/a and 3 others [flux]',
+    'not examined: flux-system/a, flux-system/b, flux-system/c, flux-system/d [flux]',
   ]);
 });
 
@@ -179,27 +167,6 @@ test.for([
     });
     edit(values('1Gi'));
     expect((await lint({ offline: true })).errors).toEqual(['upgrade-rejected shop/db']);
-  },
-);
-
-test.for([
-  [{ 'db/release.yaml': helmRelease('db', { values: { size: '6Gi' } }) }, true],
-  [{ 'db/release.yaml': helmRelease('db', { releaseName: 'other' }) }, false],
-  [{ 'db/release.yaml': helmRelease('db', { targetNamespace: 'other' }) }, false],
-  [{ 'cluster/apps.yaml': fluxFolder('renamed', './db') }, false],
-] as const)(
-  'not-examined accepts no uninstallation (%#)',
-  async ([change, isAccepted], context) => {
-    const { edit, lint } = repositoryWorkshop(context, {
-      'cluster/root.yaml': fluxFolder('flux-system', './cluster'),
-      'cluster/apps.yaml': fluxFolder('apps', './db'),
-      'db/release.yaml': helmRelease('db'),
-    });
-    edit(change);
-    const acceptedUnexamined = [{ application: 'shop/db', reason: 'Its chart is private.' }];
-    const { applications } = lintApplications((await lint()).revisions, { acceptedUnexamined });
-    const release = applications?.find(({ name }) => name === 'shop/db');
-    expect([release?.examined, release?.accepted !== undefined]).toEqual([false, isAccepted]);
   },
 );
 

@@ -99,7 +99,7 @@ export function foldedUnexamined(report: LintReport): WrittenApplication[] {
   return [...groups.values()].flatMap((group) => {
     const [first] = group;
     if (!first || group.length <= ALIKE_MAX) return group;
-    return { ...first, name: `${first.name} and ${group.length - 1} others` };
+    return { ...first, name: group.map(({ name }) => name).join(', ') };
   });
 }
 

@@ -90,7 +90,8 @@ function withoutApplications(set: KubernetesObject, scope: Scope, error: unknown
   const template = { ...set, spec: mappingAt(set, 'spec', 'template', 'spec') };
   const ids = () => argoApplicationOf(template, scope).inputs.map((one) => scope.tree.idOf(one));
   const settings = () => Promise.resolve().then(ids);
-  return unreadable({ ...declared(set, 'argocd'), mayDeclare: true, settings }, error);
+  const targets = () => argoApplicationOf(template, scope).targets?.() ?? [];
+  return unreadable({ ...declared(set, 'argocd'), mayDeclare: true, settings, targets }, error);
 }
 
 const isValidName = (name: string) =>

@@ -1,4 +1,5 @@
 // An Application of Argo CD, with one source or several.
+import { posix } from 'node:path';
 import { nameOf, type KubernetesObject } from '../../../api/meta/object.ts';
 import { identityOf } from '../../../lint/plan/object-names.ts';
 import { inputError } from '../../application/application-source.ts';
@@ -69,6 +70,7 @@ export function argoApplicationOf(declaration: KubernetesObject, scope: Scope): 
     repositories: places.flatMap(({ url }) => url ?? []).map(repositoryName),
     folders: planned.flatMap(({ folder }) => folder ?? []),
     mayDeclare: planned.some(({ mayDeclare }) => mayDeclare),
+    targets: () => [`namespace ${namespace}`, ...sources.map(releaseOf)],
     build: async () => (await renderAgain()).objects,
     render: () => renderAgain(),
     renderAgain,
@@ -78,6 +80,14 @@ export function argoApplicationOf(declaration: KubernetesObject, scope: Scope): 
 
 const isPackaged = ({ fields }: ArgoSource) =>
   textAt(fields, 'chart') !== undefined || textAt(fields, 'repoURL')?.startsWith('oci://') === true;
+
+/** A source that is no chart has the same for any path, because a folder may move. */
+function releaseOf(source: ArgoSource): string {
+  const { fields, application } = source;
+  const chart = textAt(fields, 'chart') ?? (isPackaged(source) ? textAt(fields, 'repoURL') : '');
+  const release = textAt(fields, 'helm', 'releaseName') ?? nameOf(application);
+  return `release ${release} of ${posix.basename(chart ?? '')}`;
+}
 
 function toolOf(source: ArgoSource, tree: FileTree): SourceTool {
   const { path } = placeOf(source.fields);

@@ -1,4 +1,5 @@
 // Finds the chart of a HelmRelease, through `chart` or `chartRef`.
+import { posix } from 'node:path';
 import type { Json, KubernetesObject } from '../../../api/meta/object.ts';
 import type { VersionedChart } from '../../../lint/plan/repository/rendered-application.ts';
 import { inputError } from '../../application/application-source.ts';
@@ -40,6 +41,16 @@ export function localInputs(release: KubernetesObject, scope: Scope): string[] {
   const path = rootedPath(textAt(spec, 'chart'));
   if (source.kind !== 'GitRepository' || !sourcePlace(source, path, scope).isHere) return [];
   return [...chartInputs(scope.tree, path), ...valuesFilesOf(spec)];
+}
+
+/** The last part of its path or URL, which is usually the name in Chart.yaml. */
+export function namedChart(release: KubernetesObject, scope: Scope): string {
+  const source = scope.known(referenceOf(at(release, 'spec', 'chartRef'), release));
+  const path =
+    textAt(release, 'spec', 'chart', 'spec', 'chart') ??
+    textAt(source, 'spec', 'chart') ??
+    textAt(source, 'spec', 'url');
+  return posix.basename(path ?? '');
 }
 
 export async function chartOf(release: KubernetesObject, scope: Scope): Promise<FluxChart> {

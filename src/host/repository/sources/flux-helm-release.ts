@@ -14,7 +14,7 @@ import { assembleChart } from '../render/assemble-chart.ts';
 import { chartSourceOf } from '../render/helm-release.ts';
 import { transformed } from '../render/run-kustomize.ts';
 import { hasPlaceholder } from '../unknown-values.ts';
-import { chartOf, localInputs } from './flux-chart.ts';
+import { chartOf, localInputs, namedChart } from './flux-chart.ts';
 import { kustomizeFields, withCommonMetadata } from './flux-patches.ts';
 import { kubeConfigOf } from './flux-source.ts';
 import { valuesOf } from './flux-values.ts';
@@ -43,6 +43,12 @@ function applicationOf(declaration: KubernetesObject, scope: Scope): Application
     inputs: localInputs(declaration, scope),
     settings: async () => [(await chart()).identity, await given()],
     isRelease: true,
+    targets: () => [
+      `release ${releaseNameOf(declaration)}`,
+      `namespace ${textAt(spec, 'targetNamespace') ?? namespaceOf(declaration)}`,
+      `storage ${textAt(spec, 'storageNamespace') ?? namespaceOf(declaration)}`,
+      `chart ${namedChart(declaration, scope)}`,
+    ],
     async render() {
       const [{ locate }, { values, set, setString, unknown, sources }] = [
         await chart(),

@@ -78,6 +78,7 @@ function applicationOf(declaration: KubernetesObject, scope: Scope): Application
     missingSource: source.missing,
     folders: source.isHere ? [path] : [],
     settings: async () => [source.identity, leftOut(), (await substitution()).usedBy(inputs)],
+    targets: () => [`namespace ${textAt(spec, 'targetNamespace') ?? ''}`],
     build: complete,
     render: async () => await finished(await complete()),
     renderAgain: async (mode) => await finished(await build(mode)),

@@ -181,6 +181,7 @@ function applicationOf(release: JsonObject, surroundings: Surroundings): Applica
     deployer: 'helmfile',
     destination,
     isRelease: true,
+    targets: () => (isInstalled ? [`release ${name}`] : []),
     inputs: 'tree' in place && isInstalled ? chartInputs(tree, place.path) : [],
     reads: [
       state.file,

@@ -3,7 +3,6 @@ import { jsonEqual } from '../../../api/meta/json-equal.ts';
 import type { KubernetesObject } from '../../../api/meta/object.ts';
 import { operatedStoreOf } from '../../../catalog/plan/operated-store.ts';
 import { append, applicationOf } from '../application.ts';
-import { fieldOf } from '../effect/fields.ts';
 import { identityOf, labelOf } from '../object-names.ts';
 import type { RenderedApplication, Revisions } from './rendered-application.ts';
 import { withoutUnreadableFields } from './unknown-values.ts';
@@ -21,8 +20,6 @@ export interface Pair {
   readonly isChanged: boolean;
   /** Why it is not examined. Then it counts as unchanged, so that nothing seems to be removed. */
   readonly failure?: string;
-  /** Its declarations show that Argo CD or Flux may delete what it has installed. */
-  readonly mayBeUninstalled: boolean;
 }
 
 export const isJudged = ({ isChanged, failure }: Pair) => isChanged && failure === undefined;
@@ -48,16 +45,12 @@ export function pairsOf({ previous, current }: Revisions): Pair[] {
       (former && (next ? inBase(former) : former)) ??
       (next ? undefined : hiddenBy(application, olds, news)) ??
       (old ? undefined : hiddenBy(application, news, olds));
-    const mayBeUninstalled =
-      old?.declaration !== undefined &&
-      (!next || !jsonEqual(installationOf(old, olds), installationOf(next, news)));
-    const common = { application, isChanged, mayBeUninstalled };
-    if (isChanged && failure === undefined) return { ...common, old, next };
+    if (isChanged && failure === undefined) return { application, old, next, isChanged };
     const same = isChanged ? old : application;
     const known = same?.failure === undefined ? same : undefined;
     // Its parent may have changed all the same.
     const earlier = known && { ...known, parent: (old ?? known).parent };
-    return { ...common, old: earlier, next: known, ...(failure && { failure }) };
+    return { application, old: earlier, next: known, isChanged, ...(failure && { failure }) };
   });
   const pairOf = new Map(pairs.map((pair) => [pair.application.id, pair]));
   for (const pair of pairs) pair.parent = pairOf.get(pair.application.parent ?? '');
@@ -66,17 +59,6 @@ export function pairsOf({ previous, current }: Revisions): Pair[] {
 
 const inBase = (failure: string) =>
   `In the base revision: ${failure.replace(/\.$/, '')}. If this change repairs that, run lint with --since and the last commit in which the application was intact. If no earlier commit can be rendered, compare them by hand and accept the rule not-examined`;
-
-const TARGET_FIELDS = `releaseName targetNamespace storageNamespace destination.namespace
-  source.helm.releaseName template.spec.destination.namespace`.split(/\s+/);
-
-/** What owns an application, and where it is installed. */
-function installationOf({ parent, generator, declaration }: RenderedApplication, all: ById) {
-  const ancestors = new Set([parent ?? '']);
-  for (const id of ancestors) ancestors.add(all.get(id)?.parent ?? '');
-  const fields = TARGET_FIELDS.map((field) => declaration && fieldOf(declaration, `spec.${field}`));
-  return [...ancestors, generator && identityOf(generator), ...fields].map((one) => one ?? null);
-}
 
 /** An invalid object that the change leaves alone hides nothing about the change. */
 function invalidObject({ objects, chart }: RenderedApplication, other?: RenderedApplication) {

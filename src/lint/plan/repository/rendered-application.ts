@@ -104,6 +104,10 @@ export interface RenderedApplication {
   readonly failure?: string | undefined;
   /** Why a part could not be rendered. Both revisions lack that part, and the rest is judged. */
   readonly gap?: string | undefined;
+  /** Not even a part can be rendered, although one can in the other revision. */
+  readonly isBroken?: boolean | undefined;
+  /** The releases, charts and namespaces that it names, which are known without a render. */
+  readonly targets?: (() => readonly string[]) | undefined;
   /** The change does not affect it. It is not judged, but others may use or take its objects. */
   readonly isContext?: boolean | undefined;
 }
