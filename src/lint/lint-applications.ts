@@ -31,17 +31,16 @@ export function lintApplications(revisions: Revisions, options: Options = {}): L
     rulesOf: builtInRules,
     accepted,
   });
+  const mayLoseData = unseenLosses(revisions);
   return {
     findings: findings.filter((one) => one.accepted === undefined).map(writeFinding),
     accepted: findings.flatMap((one) =>
       one.accepted === undefined ? [] : { ...writeFinding(one), reason: one.accepted },
     ),
     examined: totalOf(examined),
-    applications: writeApplications(
-      pairs.filter(({ isChanged }) => isChanged),
-      revisions,
-      options,
-    ),
+    applications: pairs
+      .filter(({ isChanged }) => isChanged)
+      .map((one) => writeApplication(one, mayLoseData, options)),
     ...(revisions.previous && { compared: true }),
   };
 }
@@ -49,22 +48,22 @@ export function lintApplications(revisions: Revisions, options: Options = {}): L
 const MAY_LOSE_DATA =
   'The change may uninstall it or delete its data. If you mean that, accept the rule pvc-deleted for it.';
 
-function writeApplications(pairs: readonly Pair[], revisions: Revisions, options: Options) {
-  let mayLoseData: ReturnType<typeof unseenLosses> | undefined;
-  return pairs.map((pair): WrittenApplication => {
-    const { application, failure = gapOf(pair) } = pair;
-    const { id, name, deployer } = application;
-    if (failure === undefined) return { name, deployer, examined: true };
-    mayLoseData ??= unseenLosses(revisions);
-    // Who accepts that an application is not examined has not agreed to lose it.
-    const isAtRisk = mayLoseData(id);
-    const entries = isAtRisk
-      ? options.accepted?.filter(({ rule, object }) => rule === 'pvc-deleted' && !object)
-      : options.acceptedUnexamined;
-    const entry = entries?.find((one) => one.application && isNamed(application, one.application));
-    const reason = isAtRisk && !entry ? `${failure.replace(/\.$/, '')}. ${MAY_LOSE_DATA}` : failure;
-    return { name, deployer, examined: false, reason, ...(entry && { accepted: entry.reason }) };
-  });
+function writeApplication(
+  pair: Pair,
+  mayLoseData: (id: string) => boolean,
+  options: Options,
+): WrittenApplication {
+  const { application, failure = gapOf(pair) } = pair;
+  const { id, name, deployer } = application;
+  if (failure === undefined) return { name, deployer, examined: true };
+  // Accepting that an application is not examined does not accept the loss of its data.
+  const isAtRisk = mayLoseData(id);
+  const entries = isAtRisk
+    ? options.accepted?.filter(({ rule, object }) => rule === 'pvc-deleted' && !object)
+    : options.acceptedUnexamined;
+  const entry = entries?.find((one) => one.application && isNamed(application, one.application));
+  const reason = isAtRisk && !entry ? `${failure.replace(/\.$/, '')}. ${MAY_LOSE_DATA}` : failure;
+  return { name, deployer, examined: false, reason, ...(entry && { accepted: entry.reason }) };
 }
 
 function writeFinding(finding: RepositoryFinding): WrittenFinding {

@@ -52,6 +52,7 @@ const UMBRELLA = {
   ...chartAt('db', { dependencies: [{ name: 'db', version: '1.0.0', repository: PRIVATE }] }),
   'other/pvc.yaml': pvc('other'),
 };
+const folder = (path: string) => ({ repoURL: OWN_URL, path });
 const SET = {
   'db.yaml': {
     apiVersion: 'argoproj.io/v1alpha1',
@@ -91,6 +92,14 @@ const CASES: [string, before: Contents, change: Contents, isAtRisk: boolean][] =
   ['a renamed entry of helmCharts', BESIDE, inflating(['pvc.yaml'], 'other'), true],
   ['a broken kustomization', BESIDE, { 'db/pvc.yaml': null }, true],
   ['a repaired kustomization', inflating(['pvc.yaml']), inflating([]), true],
+  ['a removed dependency', UMBRELLA, chartAt('db'), true],
+  [
+    'one of two folders removed',
+    { ...UMBRELLA, ...sources(folder('db'), folder('other')) },
+    sources(folder('db')),
+    true,
+  ],
+  ['another chart in a helmfile', helmfile(), helmfile({ chart: 'private/other' }), true],
   ['a removed chart', UMBRELLA, { db: null }, true],
   ['another version in a helmfile', helmfile(), helmfile({ version: '1.0.1' }), false],
   ['a release that is no longer installed', helmfile(), helmfile({ installed: false }), true],
@@ -112,4 +121,11 @@ test.for(CASES)('%s', async ([, before, change, isAtRisk], context) => {
   expect(open({})).toHaveLength(1);
   expect(open({ acceptedUnexamined: [entry] })).toHaveLength(isAtRisk ? 1 : 0);
   expect(open({ accepted: [{ rule: 'pvc-deleted', ...entry }] })).toHaveLength(isAtRisk ? 0 : 1);
+});
+
+test('a repaired kustomization is reported with its fault, not with its chart', async (context) => {
+  const { edit, lint } = repositoryWorkshop(context, inflating(['pvc.yaml']));
+  edit(inflating([]));
+  const { reasons } = await lint({ offline: true });
+  expect(reasons).toEqual([expect.stringContaining('db/pvc.yaml does not exist')]);
 });

@@ -58,7 +58,7 @@ export interface Application {
   readonly folders?: readonly string[] | undefined;
   /** Its objects may declare applications, although none of its inputs shows that. */
   readonly mayDeclare?: boolean | undefined;
-  /** As in `RenderedApplication`. Those of `helmCharts` are found by its inputs. */
+  /** The releases and namespaces that its declaration names. `targetsOf` adds those in files. */
   readonly targets?: (() => readonly string[]) | undefined;
   /** What its render gives to kustomize, if that is in this revision and can be read. */
   readonly kustomization?: Kustomization | undefined;

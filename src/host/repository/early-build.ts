@@ -26,7 +26,7 @@ export async function startEarlyBuild(tree: FileTree, clone: Clone, workspace: W
     find: () => Promise.resolve(undefined),
   };
   for (const declaration of topDeclarations(revision)) {
-    const parent = (await applicationsOf(declaration, scope)).find(
+    const parent = (await guessApplications(declaration, scope)).find(
       (one) => one.inputs.length >= FILES_MIN && mayBeBranch(one, revision),
     );
     if (parent?.kustomization) return await startBuild(parent.kustomization, revision);
@@ -47,7 +47,10 @@ function* topDeclarations(revision: Revision): Generator<KubernetesObject> {
   }
 }
 
-async function applicationsOf(declaration: KubernetesObject, scope: Scope): Promise<Application[]> {
+async function guessApplications(
+  declaration: KubernetesObject,
+  scope: Scope,
+): Promise<Application[]> {
   try {
     return (await sourceOf(declaration)?.applications(declaration, scope)) ?? [];
   } catch {

@@ -94,3 +94,12 @@ export function once<V>(compute: () => V): () => V {
   let result: { readonly value: V } | undefined;
   return () => (result ??= { value: compute() }).value;
 }
+
+/** For what is read ahead of a render. The application that needs it reports the error. */
+export function orElse<T>(compute: () => T, fallback: T): T {
+  try {
+    return compute();
+  } catch {
+    return fallback;
+  }
+}

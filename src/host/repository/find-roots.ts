@@ -7,7 +7,7 @@ import type { Deployment, Root } from './node.ts';
 import { once } from './fields.ts';
 import { depthOf, pathFrom } from './git/file-tree.ts';
 import { objectsIn } from './manifest-index.ts';
-import { KUSTOMIZATION_NAMES } from './render/kustomization-file.ts';
+import { isKustomizationFile } from './render/kustomization-file.ts';
 import type { Revision } from './revision.ts';
 import { declaresByTemplates, sourcesIn } from './sources/declarations.ts';
 import { helmfile } from './sources/helmfile.ts';
@@ -138,7 +138,7 @@ function byReach(candidates: ReadonlyMap<string, Candidate>, revision: Revision)
 
 /** The files that a kustomization lists in comments. */
 function commentedOutIn(file: string, { index }: Revision): string[] {
-  if (!KUSTOMIZATION_NAMES.includes(posix.basename(file))) return [];
+  if (!isKustomizationFile(file)) return [];
   const paths = index.textOf(file).matchAll(/^[ \t]*#[ \t]*- +(\S+\.ya?ml)\b/gm);
   return Array.from(paths, ([, path = '']) => pathFrom(posix.dirname(file), path));
 }

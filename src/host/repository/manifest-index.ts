@@ -3,7 +3,7 @@ import { isJsonObject, type Json, type KubernetesObject } from '../../api/meta/o
 import { parseYaml } from '../../api/meta/parse-yaml.ts';
 import { errorMessage } from '../../base/errors.ts';
 import { inputError } from '../application/application-source.ts';
-import { cached, listAt, once, textAt } from './fields.ts';
+import { cached, listAt, once, orElse, textAt } from './fields.ts';
 import { pathFrom, type FileTree } from './git/file-tree.ts';
 import { shared, type Workspace } from './workspace.ts';
 
@@ -58,15 +58,6 @@ function kindsInText(text: string): string[] {
 function isTemplate(file: string, tree: FileTree): boolean {
   const [, chart] = /^(.*?)(?:^|\/)(?:templates|crds)\//.exec(file) ?? [];
   return chart !== undefined && tree.isFile(pathFrom(chart || '.', 'Chart.yaml'));
-}
-
-function orElse<T>(compute: () => T, fallback: T): T {
-  try {
-    return compute();
-  } catch {
-    // The application that needs the file reports it.
-    return fallback;
-  }
 }
 
 export function manifestIndex(tree: FileTree, workspace: Workspace): ManifestIndex {

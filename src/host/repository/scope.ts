@@ -1,10 +1,9 @@
 // Finds the objects that a declaration refers to, such as a HelmRepository or a ConfigMap with
 // variables. It renders only the applications whose files seem to have them.
-import { posix } from 'node:path';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
 import type { Reference, Scope } from './application.ts';
 import { objectsOf, type Deployment, type Node, type Root } from './node.ts';
-import { KUSTOMIZATION_NAMES } from './render/kustomization-file.ts';
+import { isKustomizationFile } from './render/kustomization-file.ts';
 import type { Revision } from './revision.ts';
 import { decrypted } from './unknown-values.ts';
 
@@ -79,7 +78,7 @@ function filesFor({ kind, name }: Reference, { tree, index }: Revision): string[
   const generating =
     GENERATING.get(tree) ??
     [...tree.entries.keys()]
-      .filter((file) => KUSTOMIZATION_NAMES.includes(posix.basename(file)))
+      .filter(isKustomizationFile)
       .filter((file) => /^(configMap|secret)Generator/m.test(index.textOf(file)));
   GENERATING.set(tree, generating);
   const isGenerated = ['ConfigMap', 'Secret'].includes(kind);

@@ -1,33 +1,28 @@
 // What an application installs and where, as far as that is known without rendering it.
 import { posix } from 'node:path';
-import { mappingsAt, textAt } from './fields.ts';
+import { mappingsAt, orElse, textAt } from './fields.ts';
+import { pathFrom } from './git/file-tree.ts';
 import type { Node } from './node.ts';
-import { KUSTOMIZATION_NAMES, readKustomization } from './render/kustomization-file.ts';
+import { readMapping } from './render/assemble-chart.ts';
+import { helmChartsIn } from './render/kustomization-file.ts';
 import type { Revision } from './revision.ts';
 
-export function targetsOf({ application, destination }: Node, { tree }: Revision): string[] {
-  const inflated = application.inputs
-    .filter((file) => KUSTOMIZATION_NAMES.includes(posix.basename(file)))
-    .flatMap((file) =>
-      readable(() => {
-        const { content } = readKustomization(tree, posix.dirname(file), { dropsUnknown: true });
-        return mappingsAt(content, 'helmCharts').map((chart) =>
-          [
-            textAt(chart, 'namespace') ?? textAt(content, 'namespace'),
-            textAt(chart, 'releaseName'),
-            textAt(chart, 'name'),
-          ].join(),
-        );
-      }),
-    );
-  return [`cluster ${destination}`, ...readable(() => application.targets?.() ?? []), ...inflated];
+export function targetsOf({ application, destination }: Node, revision: Revision): string[] {
+  const charts = application.inputs.flatMap((file) =>
+    orElse(() => [...helmChartsIn(file, revision), ...dependenciesIn(file, revision)], []),
+  );
+  return [
+    `cluster ${destination}`,
+    ...orElse(() => application.targets?.() ?? [], []),
+    ...charts.map((chart) =>
+      ['namespace', 'releaseName', 'alias', 'name'].map((field) => textAt(chart, field)).join(),
+    ),
+  ];
 }
 
-/** The render reports what cannot be read. */
-function readable(read: () => readonly string[]): readonly string[] {
-  try {
-    return read();
-  } catch {
-    return [];
-  }
+/** Those of a vendored subchart are left out, because they change with its version. */
+function dependenciesIn(file: string, { tree }: Revision) {
+  const outer = pathFrom(posix.dirname(file), '../../Chart.yaml');
+  if (posix.basename(file) !== 'Chart.yaml' || tree.isFile(outer)) return [];
+  return mappingsAt(readMapping(file, tree.text(file)), 'dependencies');
 }

@@ -15,7 +15,10 @@ export interface Kustomization {
   readonly content: JsonObject;
 }
 
-export const KUSTOMIZATION_NAMES = ['kustomization.yaml', 'kustomization.yml', 'Kustomization'];
+const KUSTOMIZATION_NAMES = ['kustomization.yaml', 'kustomization.yml', 'Kustomization'];
+
+export const isKustomizationFile = (file: string) =>
+  KUSTOMIZATION_NAMES.includes(posix.basename(file));
 
 /** Their entries are files, folders or URLs. */
 const RESOURCE_FIELDS = ['resources', 'bases', 'components', 'crds', 'configurations'];
@@ -76,6 +79,14 @@ function contentOf(file: string, tree: FileTree) {
   });
   const unknown = Object.keys(all).find((name) => !FIELDS.has(folded(name)));
   return { content: Object.fromEntries(entries), unknown };
+}
+
+/** The entries of `helmCharts` in a file, with the file's namespace as their default. */
+export function helmChartsIn(file: string, { tree, index }: Revision): JsonObject[] {
+  if (!isKustomizationFile(file) || !index.textOf(file).includes('helmCharts')) return [];
+  const { content } = readKustomization(tree, posix.dirname(file), { dropsUnknown: true });
+  const namespace = content['namespace'] ?? null;
+  return mappingsAt(content, 'helmCharts').map((chart) => ({ namespace, ...chart }));
 }
 
 export const isInline = (entry: string) => /\n|^\s*\{/.test(entry);

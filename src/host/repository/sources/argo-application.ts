@@ -81,7 +81,7 @@ export function argoApplicationOf(declaration: KubernetesObject, scope: Scope): 
 const isPackaged = ({ fields }: ArgoSource) =>
   textAt(fields, 'chart') !== undefined || textAt(fields, 'repoURL')?.startsWith('oci://') === true;
 
-/** A source that is no chart has the same for any path, because a folder may move. */
+/** The path is left out, because moving a folder changes nothing in the cluster. */
 function releaseOf(source: ArgoSource): string {
   const { fields, application } = source;
   const chart = textAt(fields, 'chart') ?? (isPackaged(source) ? textAt(fields, 'repoURL') : '');

@@ -10,7 +10,7 @@ import { isIgnored } from '../globs.ts';
 import { isManifestName } from '../manifest-index.ts';
 import {
   edited,
-  KUSTOMIZATION_NAMES,
+  helmChartsIn,
   kustomizationFileIn,
   kustomizationInputs,
   readKustomization,
@@ -57,7 +57,7 @@ function applicationOf(declaration: KubernetesObject, scope: Scope): Application
   const build = async (mode: RenderMode = {}) => {
     if (leftOut() !== undefined)
       throw inputError(`${leftOut()} is left out of its source by .sourceignore or spec.ignore`);
-    const inflating = inputs.find((file) => hasHelmCharts(file, scope));
+    const inflating = inputs.find((file) => helmChartsIn(file, scope).length > 0);
     if (inflating !== undefined)
       throw inputError(`${inflating} has helmCharts, which Flux refuses`);
     const objects = await buildKustomization(read(await source.tree()), { ...scope, ...mode });
@@ -95,13 +95,6 @@ function planOf(path: string, read: (tree: FileTree) => Kustomization, scope: Sc
     // The render fails for the same reason.
     return { inputs: [own] };
   }
-}
-
-function hasHelmCharts(file: string, { tree, index }: Scope): boolean {
-  if (!KUSTOMIZATION_NAMES.includes(posix.basename(file))) return false;
-  if (!index.textOf(file).includes('helmCharts')) return false;
-  const { content } = readKustomization(tree, posix.dirname(file), { dropsUnknown: true });
-  return listAt(content, 'helmCharts').length > 0;
 }
 
 function withSpec(kustomization: Kustomization, spec: Json): Kustomization {

@@ -181,7 +181,7 @@ function applicationOf(release: JsonObject, surroundings: Surroundings): Applica
     deployer: 'helmfile',
     destination,
     isRelease: true,
-    targets: () => (isInstalled ? [`release ${name}`] : []),
+    targets: () => (isInstalled ? [`chart ${posix.basename(textAt(release, 'chart') ?? '')}`] : []),
     inputs: 'tree' in place && isInstalled ? chartInputs(tree, place.path) : [],
     reads: [
       state.file,

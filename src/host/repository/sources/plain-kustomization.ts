@@ -4,7 +4,7 @@ import { withNamespaces } from '../../application/render-source.ts';
 import type { FileSource } from '../application.ts';
 import {
   folderInputs,
-  KUSTOMIZATION_NAMES,
+  isKustomizationFile,
   readKustomization,
 } from '../render/kustomization-file.ts';
 import { buildKustomization } from '../render/run-kustomize.ts';
@@ -12,7 +12,7 @@ import type { RenderMode } from '../revision.ts';
 
 export const plainKustomization: FileSource = {
   matches: (file, { index }) =>
-    KUSTOMIZATION_NAMES.includes(posix.basename(file)) &&
+    isKustomizationFile(file) &&
     !index.kindsIn(file).includes('Component') &&
     !/^apiVersion: *["']?kustomize\.toolkit/m.test(index.textOf(file)),
   inputs: (file, revision) => folderInputs(posix.dirname(file), revision),

@@ -41,7 +41,8 @@ export function pairsOf({ previous, current }: Revisions): Pair[] {
       one?.failure ?? (one && isChanged ? invalidObject(one, previous && other) : undefined);
     const former = failureOf(old, next);
     const failure =
-      failureOf(next, old) ??
+      // A broken base matters more than a chart that neither revision can get.
+      (old?.isBroken ? undefined : failureOf(next, old)) ??
       (former && (next ? inBase(former) : former)) ??
       (next ? undefined : hiddenBy(application, olds, news)) ??
       (old ? undefined : hiddenBy(application, news, olds));
@@ -58,7 +59,7 @@ export function pairsOf({ previous, current }: Revisions): Pair[] {
 }
 
 const inBase = (failure: string) =>
-  `In the base revision: ${failure.replace(/\.$/, '')}. If this change repairs that, run lint with --since and the last commit in which the application was intact. If no earlier commit can be rendered, compare them by hand and accept the rule not-examined`;
+  `In the base revision: ${failure.replace(/\.$/, '')}. If this change repairs that, run lint with --since and the last commit in which the application was intact. If no earlier commit can be rendered, review the change by hand and accept it in the options file`;
 
 /** An invalid object that the change leaves alone hides nothing about the change. */
 function invalidObject({ objects, chart }: RenderedApplication, other?: RenderedApplication) {

@@ -4,7 +4,7 @@ import type { Pair } from './pairs.ts';
 import { Removals } from './removals.ts';
 import type { RenderedApplication, Revisions } from './rendered-application.ts';
 
-/** Returns the answer for the `id` of an application. */
+/** Returns a function that answers for the `id` of an application. */
 export function unseenLosses({ previous = [], current }: Revisions): (id: string) => boolean {
   const byId = (list: readonly RenderedApplication[]) =>
     new Map(list.map((one) => [one.id, { ...one, objects: [...one.objects, claimOf(one)] }]));
@@ -19,18 +19,22 @@ export function unseenLosses({ previous = [], current }: Revisions): (id: string
     if (!pair?.old) return false;
     const { old, next } = pair;
     if (removals.of(pair).some(({ object }) => nameOf(object) === id)) return true;
-    // Its Applications get their finalizers from the controller, so the set itself shows none.
+    // The controller adds the finalizers to the Applications of a set, so the rules see none.
     const isSet = old.declaration?.kind === 'ApplicationSet';
     if (!next) return isSet;
-    const targets = new Set(next.targets?.());
-    // Nothing shows what a parent without objects does to the child that leaves it.
-    const isUnknown = isSet || olds.get(old.parent ?? '')?.failure !== undefined;
-    return (
-      (old.isBroken ?? next.isBroken ?? false) ||
-      (isUnknown && old.parent !== next.parent) ||
-      (old.targets?.() ?? []).some((target) => !targets.has(target))
-    );
+    // The rules also cannot tell what a parent that is not rendered does to a child that leaves.
+    const isUnpredictable = isSet || olds.get(old.parent ?? '')?.failure !== undefined;
+    if (isUnpredictable && old.parent !== next.parent) return true;
+    return old.isBroken === true || next.isBroken === true || losesTarget(old, next);
   };
+}
+
+/** They are counted, because two sources may name the same release. */
+function losesTarget(old: RenderedApplication, next: RenderedApplication): boolean {
+  const [before, after] = [old.targets?.() ?? [], next.targets?.() ?? []];
+  const count = (target: string, list: readonly string[]) =>
+    list.filter((one) => one === target).length;
+  return before.some((target) => count(target, after) < count(target, before));
 }
 
 /** It stands for what the application may have, and has no mark against deletion. */
