@@ -25,7 +25,8 @@ export function addRepositoryOptions(command: Command): Command {
 const INPUTS = ['filename', 'kustomize', 'chart'];
 const OF_REPOSITORY = ['app', 'since', 'offline', 'allowExec'];
 /** The repository says all this for each of its applications. */
-const OF_INPUTS = /^(recursive|version|repo|values|set\w*|release|namespace|previous\w*)$/;
+const OF_INPUTS =
+  /^(recursive|version|repo|values|set(String|File)?|release|namespace|previous\w*)$/;
 
 /** Whether the applications come from the repository. It refuses the options of the other way. */
 export function usesRepository(command: Command): boolean {
