@@ -83,7 +83,7 @@ export async function ownCluster(
 async function clusterScoped(
   client: Client,
   objects: readonly KubernetesObject[],
-  { namespace, allowClusterScoped }: { namespace: string; allowClusterScoped?: boolean },
+  { namespace, allowClusterScoped, app }: CheckFlags & { readonly namespace: string },
 ): Promise<KubernetesObject[]> {
   const [kinds, shared] = [new KindFinder(client), [] as KubernetesObject[]];
   for (const object of objects) {
@@ -91,7 +91,8 @@ async function clusterScoped(
     if (!isNamespaced) shared.push(object);
     else if (namespaceOf(object) !== namespace) {
       const message = `${labelOf(object)} names the namespace ${namespaceOf(object)}, and --context touches only its own`;
-      throw inputError(message, 'remove metadata.namespace');
+      // Rendered manifests may address their real namespace, so they are not moved to another.
+      throw inputError(message, app ? 'leave out --context' : 'remove metadata.namespace');
     }
   }
   if (shared.length > 0 && !allowClusterScoped) {
