@@ -105,6 +105,7 @@ describeUnless(noPods ?? refusal, 'pods of images', () => {
     const id = await server.field('pod tell', '{.status.containerStatuses[0].imageID}');
     expect(id).toMatch(/^127\.0\.0\.1:\d+\/tell@sha256:[0-9a-f]{64}$/);
     const following = server.following('logs', '-f', 'tell');
+    await until('the log is followed', () => following.output().includes('place'));
     await server.kubectl('delete', 'pod', 'tell', '--timeout=30s');
     expect(following.output()).toContain('got USR1');
     await following.stop();
