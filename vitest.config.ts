@@ -5,30 +5,30 @@ import { defineConfig } from 'vitest/config';
 /** Each needs a process of its own. */
 const UNITS_ALONE = [
   // It switches to a non-root user, which would affect whatever its process runs next.
-  'src/node/image/store/unpack-rootless.test.ts',
+  'src/cluster/node/image/store/unpack-rootless.test.ts',
   // It fakes the timer of the one system clock, which must not run already for another file.
-  'src/base/clock.test.ts',
+  'src/core/base/clock.test.ts',
   // They compare processor times, which would include collecting the garbage of other files.
-  'src/api/{core,meta}/bounds.test.ts',
-  'src/api/meta/parse-yaml.test.ts',
-  'src/api/meta/patch/patch-limits.test.ts',
+  'src/core/api/{core,meta}/bounds.test.ts',
+  'src/core/api/meta/parse-yaml.test.ts',
+  'src/core/api/meta/patch/patch-limits.test.ts',
 ];
 
 const LONG_ALONE = [
   // It switches to a non-root user.
-  'src/node/runtime/sandbox/sandbox-rootless.test.ts',
+  'src/cluster/node/runtime/sandbox/sandbox-rootless.test.ts',
   // It judges the heap, and would count what other files have left there.
   'test/fuzz/fuzz.test.ts',
 ];
 
 /** They start pods, or create namespaces, mounts and devices as pods do. */
 const WITH_PODS = [
-  'src/node/image/store/{crash,random-layers}.test.ts',
-  'src/net/*/kernel-*.test.ts',
-  'src/node/process-agent.test.ts',
-  'src/node/runtime/process/process-runtime.test.ts',
-  'src/node/runtime/sandbox/{sandbox-runtime,sandbox-rootless,cut-off,hidden-files,*-namespace}.test.ts',
-  'src/node/volume/volume-disks.test.ts',
+  'src/cluster/node/image/store/{crash,random-layers}.test.ts',
+  'src/cluster/net/*/kernel-*.test.ts',
+  'src/cluster/node/process-agent.test.ts',
+  'src/cluster/node/runtime/process/process-runtime.test.ts',
+  'src/cluster/node/runtime/sandbox/{sandbox-runtime,sandbox-rootless,cut-off,hidden-files,*-namespace}.test.ts',
+  'src/cluster/node/volume/volume-disks.test.ts',
   'test/examples.test.ts',
 ];
 

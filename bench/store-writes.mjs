@@ -9,7 +9,7 @@ const COUNT = 20_000;
 const VALUE = Buffer.alloc(3000, 'x');
 const directory = process.argv[2];
 const outfile = join(directory, 'disk-store.mjs');
-const source = fileURLToPath(new URL('../src/storage/disk-store.ts', import.meta.url));
+const source = fileURLToPath(new URL('../src/cluster/storage/disk-store.ts', import.meta.url));
 await build({ entryPoints: [source], outfile, bundle: true, platform: 'node', format: 'esm' });
 const { createDiskStore } = await import(pathToFileURL(outfile).href);
 const store = createDiskStore({ directory: join(directory, 'store') });

@@ -30,11 +30,11 @@ const onlyDriver = (name) => ({
 
 export async function buildCheckAgents(root, folder) {
   mkdirSync(folder);
-  for (const file of readdirSync(join(root, 'src/check/agent/drivers'))) {
+  for (const file of readdirSync(join(root, 'src/tools/check/agent/drivers'))) {
     const name = basename(file, '.ts');
     const { outputFiles } = await build({
       absWorkingDir: root,
-      entryPoints: ['src/check/agent/check-agent.ts'],
+      entryPoints: ['src/tools/check/agent/check-agent.ts'],
       write: false,
       bundle: true,
       platform: 'node',

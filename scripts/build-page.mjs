@@ -9,8 +9,8 @@ export async function buildPage(root, folder) {
   const { outputFiles } = await build({
     absWorkingDir: root,
     entryPoints: {
-      main: 'src/dashboard/page/main.tsx',
-      style: 'src/dashboard/page/style/style.css',
+      main: 'src/tools/dashboard/page/main.tsx',
+      style: 'src/tools/dashboard/page/style/style.css',
     },
     outdir: folder,
     bundle: true,
@@ -26,6 +26,6 @@ export async function buildPage(root, folder) {
   const keep = (name, bytes) => writeFileSync(join(folder, `${name}.gz`), gzipSync(bytes));
   for (const { path, contents } of outputFiles) keep(basename(path), contents);
   for (const name of ['index.html', 'icon.svg']) {
-    keep(name, readFileSync(join(root, 'src/dashboard/page', name)));
+    keep(name, readFileSync(join(root, 'src/tools/dashboard/page', name)));
   }
 }

@@ -1,7 +1,7 @@
 // Builds programs.cjs, the code of the command and of the server. It consists of chunks that
-// src/host/program-chunks.ts reads and compiles one by one, so a program pays only for what it
-// uses. Node.js 20 can cache the compiled code of a script but not of an ES module, so each chunk
-// is rewritten from a module to a function.
+// src/cluster/host/program-chunks.ts reads and compiles one by one, so a program pays only for what
+// it uses. Node.js 20 can cache the compiled code of a script but not of an ES module, so each
+// chunk is rewritten from a module to a function.
 import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';

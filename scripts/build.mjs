@@ -21,7 +21,7 @@ const requireBanner = {
 const tables = {
   name: 'tables',
   setup({ onLoad }) {
-    onLoad({ filter: /src\/api\/generated\/[a-z-]+\.json$/ }, ({ path }) => {
+    onLoad({ filter: /src\/core\/api\/generated\/[a-z-]+\.json$/ }, ({ path }) => {
       const text = JSON.stringify(JSON.parse(readFileSync(path, 'utf8')));
       return { contents: `export default JSON.parse(${JSON.stringify(text)});`, loader: 'js' };
     });
@@ -50,8 +50,8 @@ const agentsOfUndici = {
 
 /** Large libraries that few commands need. In a program's bundle they would slow every start. */
 const ON_DEMAND = {
-  'age-library': 'src/backup/format/age-library.ts',
-  'aws-providers': 'src/backup/storage/s3/aws-providers.ts',
+  'age-library': 'src/tools/backup/format/age-library.ts',
+  'aws-providers': 'src/tools/backup/storage/s3/aws-providers.ts',
 };
 const onDemand = {
   name: 'on-demand',
@@ -104,7 +104,7 @@ await build({
 // Of its own, so that nothing of Node.js gets into browsers.
 await build({
   ...common,
-  entryPoints: { api: 'src/api/index.ts' },
+  entryPoints: { api: 'src/core/api/index.ts' },
   platform: 'neutral',
   target: 'es2022',
   format: 'esm',
@@ -122,12 +122,12 @@ const ownUrl = "const __url = require('node:url').pathToFileURL(__filename).href
 await build({
   ...programs,
   entryPoints: {
-    'run-program': 'src/host/run-program.ts',
-    'host-dialer': 'src/host/network/host-dialer.ts',
-    'network-process': 'src/host/network/network-process.ts',
-    'move-agent': 'src/volume-copy/agent/move-agent.ts',
-    'github-action': 'src/host/github/action-program.ts',
-    'envtest-etcd': 'src/envtest/etcd-program.ts',
+    'run-program': 'src/cluster/host/run-program.ts',
+    'host-dialer': 'src/cluster/host/network/host-dialer.ts',
+    'network-process': 'src/cluster/host/network/network-process.ts',
+    'move-agent': 'src/core/volume-copy/agent/move-agent.ts',
+    'github-action': 'src/tools/lint/github/action-program.ts',
+    'envtest-etcd': 'src/cluster/envtest/etcd-program.ts',
   },
   banner: { js: ownUrl },
 });

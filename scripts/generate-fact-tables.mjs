@@ -1,12 +1,12 @@
 // Derives the tables of facts about types from what the groups say of theirs, in *-facts.ts below
-// src/api. Each is made for those who read it, so that nothing has to be sorted out at start.
+// src/core/api. Each is made for those who read it, so that nothing has to be sorted out at start.
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { readFacts } from './read-facts.mjs';
 import { writeIfChanged } from './write-if-changed.mjs';
 
-const out = join(dirname(fileURLToPath(import.meta.url)), '../src/api/generated');
+const out = join(dirname(fileURLToPath(import.meta.url)), '../src/core/api/generated');
 const model = JSON.parse(readFileSync(join(out, 'type-model.json'), 'utf8'));
 
 const types = new Map();

@@ -1,10 +1,10 @@
 // Derives our one type model from the pinned Kubernetes client package (a development dependency):
-//   src/api/generated/types.ts         TypeScript interfaces for the rooms and for users
-//   src/api/generated/type-model.json  the same at run time: field names, types, required-ness
-//   src/api/generated/type-docs.json   texts about types and fields, for tables and OpenAPI
-//   src/api/generated/template-docs.json  short ones for the CRD of OrdinalSets
+//   src/core/api/generated/types.ts         TypeScript interfaces for the rooms and for users
+//   src/core/api/generated/type-model.json  the same at run time: field names, types, required-ness
+//   src/core/api/generated/type-docs.json   texts about types and fields, for tables and OpenAPI
+//   src/core/api/generated/template-docs.json  short ones for the CRD of OrdinalSets
 // The output is git-ignored. What the package does not say is in the facts of each group
-// (src/api/group-facts.ts); generate-fact-tables.mjs makes tables of it.
+// (src/core/api/group-facts.ts); generate-fact-tables.mjs makes tables of it.
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -14,7 +14,7 @@ import { writeIfChanged } from './write-if-changed.mjs';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 const models = join(root, 'node_modules/@kubernetes/client-node/dist/gen/models');
-const out = join(root, 'src/api/generated');
+const out = join(root, 'src/core/api/generated');
 
 /** Kinds we serve or answer; every type they reach is generated too. */
 const rootModels = (await readFacts()).flatMap((group) => group.models);

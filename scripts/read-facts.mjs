@@ -1,15 +1,16 @@
-// Reads the facts about types from src/api, as data for the scripts that generate code from them.
+// Reads the facts about types from src/core/api, as data for the scripts that generate code from
+// them.
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 
-/** All groups, in the form of src/api/group-facts.ts. */
+/** All groups, in the form of src/core/api/group-facts.ts. */
 export async function readFacts() {
   const { outputFiles } = await build({
     absWorkingDir: root,
-    entryPoints: ['src/api/all-facts.ts'],
+    entryPoints: ['src/core/api/all-facts.ts'],
     bundle: true,
     write: false,
     format: 'esm',

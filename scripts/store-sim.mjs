@@ -1,5 +1,5 @@
 // `npm run sim:store`: a random writer on a model of a disk that is full, fails or loses power
-// (src/storage/testing/random-writer.ts).
+// (src/cluster/storage/testing/random-writer.ts).
 //   npm run sim:store -- SEED
 //   npm run sim:store -- --seeds N [--from SEED] [--system linux|darwin|win32]
 import { rmSync } from 'node:fs';
@@ -7,7 +7,9 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { bundleProgram } from './bundle-program.mjs';
 
-const modelFiles = fileURLToPath(new URL('../src/storage/testing/model-files.ts', import.meta.url));
+const modelFiles = fileURLToPath(
+  new URL('../src/cluster/storage/testing/model-files.ts', import.meta.url),
+);
 const { values: options, positionals } = parseArgs({
   allowPositionals: true,
   options: {
@@ -39,7 +41,7 @@ const onModelDisk = {
   },
 };
 
-const file = await bundleProgram('src/storage/testing/random-writer.ts', [onModelDisk]);
+const file = await bundleProgram('src/cluster/storage/testing/random-writer.ts', [onModelDisk]);
 try {
   const { runSeed } = await import(pathToFileURL(file).href);
   const first = Number(positionals[0] ?? options.from);

@@ -1,42 +1,73 @@
 // The library's entry point: everything that its users may rely on, by name.
-export * from './api/index.ts';
-export { createOperator, type Operator, type OperatorOptions } from './operator/create-operator.ts';
+export * from './core/api/index.ts';
+export {
+  createOperator,
+  type Operator,
+  type OperatorOptions,
+} from './operator/framework/create-operator.ts';
 export {
   defineOperator,
   rightsOf as permissionsOf,
   type OperatorDefinition,
-} from './operator/define-operator.ts';
-export { operatorManifests, type ManifestOptions } from './operator/operator-manifests.ts';
-export { controllerFor, watching, type ControllerForOptions } from './operator/controller-for.ts';
-export type { OperatorContext, ReconcileContext } from './operator/reconcile-context.ts';
-export { webhookFor, type Webhook, type WebhookOptions } from './operator/webhooks/webhook-for.ts';
-export { writeProgramImage, type ProgramImage } from './host/image/program-image.ts';
-export { storedData, type StoredData, type StoredDataOptions } from './operator/stored-data.ts';
-export { keepSnapshots, snapshotsField, type SnapshotOptions } from './operator/keep-snapshots.ts';
-export { markPod, type PodMarks } from './operator/mark-pod.ts';
-export { logInByScram } from './operator/scram.ts';
-export { outputInPod } from './operator/output-in-pod.ts';
-export { isPodReady, podProblem } from './operator/pod-problem.ts';
-export { isPodUpToDate } from './operator/pod-up-to-date.ts';
+} from './operator/framework/define-operator.ts';
+export {
+  operatorManifests,
+  type ManifestOptions,
+} from './operator/framework/operator-manifests.ts';
+export {
+  controllerFor,
+  watching,
+  type ControllerForOptions,
+} from './operator/framework/controller-for.ts';
+export type { OperatorContext, ReconcileContext } from './operator/framework/reconcile-context.ts';
+export {
+  webhookFor,
+  type Webhook,
+  type WebhookOptions,
+} from './operator/framework/webhooks/webhook-for.ts';
+export { writeProgramImage, type ProgramImage } from './cluster/host/image/program-image.ts';
+export {
+  storedData,
+  type StoredData,
+  type StoredDataOptions,
+} from './operator/framework/stored-data.ts';
+export {
+  keepSnapshots,
+  snapshotsField,
+  type SnapshotOptions,
+} from './operator/framework/keep-snapshots.ts';
+export { markPod, type PodMarks } from './operator/framework/mark-pod.ts';
+export { logInByScram } from './operator/framework/scram.ts';
+export { outputInPod } from './operator/framework/output-in-pod.ts';
+export { isPodReady, podProblem } from './operator/framework/pod-problem.ts';
+export { isPodUpToDate } from './operator/framework/pod-up-to-date.ts';
 export {
   needsAction,
   updateConditions,
   waitsForUser,
   type Waiting,
-} from './operator/update-conditions.ts';
-export { BlockedError } from './operator/blocked-error.ts';
-export { nameConflict, refuseForeign, type Ownership } from './operator/refuse-foreign.ts';
-export { FIRST_VARIANT, variantAnnotations, variantToKeep } from './operator/template-variant.ts';
-export { peerCertificates } from './operator/peer-certificates.ts';
-export { scheduleFault as scheduleError } from './api/batch/cron-schedule.ts';
-export { cronTimes, type CronTimes } from './api/batch/cron-times.ts';
-export { connectToPod, type PodPort } from './client/connect-to-pod.ts';
-export { openCluster } from './host/cluster/open-cluster.ts';
-export type { ClusterOptions, OpenCluster } from './client/open-cluster.ts';
-export { backup, restore } from './backup/from-programs.ts';
-export type { BackupOptions, BackupResult } from './backup/create/backup.ts';
-export type { RestoreOptions, RestoreResult } from './backup/restore/restore.ts';
-export { createClient } from './client/create-client.ts';
+} from './operator/framework/update-conditions.ts';
+export { BlockedError } from './operator/framework/blocked-error.ts';
+export {
+  nameConflict,
+  refuseForeign,
+  type Ownership,
+} from './operator/framework/refuse-foreign.ts';
+export {
+  FIRST_VARIANT,
+  variantAnnotations,
+  variantToKeep,
+} from './operator/framework/template-variant.ts';
+export { peerCertificates } from './operator/framework/peer-certificates.ts';
+export { scheduleFault as scheduleError } from './core/api/batch/cron-schedule.ts';
+export { cronTimes, type CronTimes } from './core/api/batch/cron-times.ts';
+export { connectToPod, type PodPort } from './core/client/connect-to-pod.ts';
+export { openCluster } from './cluster/host/connection/open-cluster.ts';
+export type { ClusterOptions, OpenCluster } from './core/client/open-cluster.ts';
+export { backup, restore } from './tools/backup/from-programs.ts';
+export type { BackupOptions, BackupResult } from './tools/backup/create/backup.ts';
+export type { RestoreOptions, RestoreResult } from './tools/backup/restore/restore.ts';
+export { createClient } from './core/client/create-client.ts';
 export type {
   Client,
   ListSelection,
@@ -45,15 +76,15 @@ export type {
   ResourceClient,
   WatchSelection,
   WriteOptions,
-} from './client/client.ts';
-export { createHttpTransport } from './client/connection/http-transport.ts';
-export type { HttpConnection } from './client/connection/http-transport.ts';
-export { loadInClusterConfig, loadKubeconfig } from './client/connection/kubeconfig.ts';
-export { createInformerFactory } from './client/informer-factory.ts';
-export type { EventHandler, Informer, InformerFactory, Lister } from './client/informer.ts';
-export { createController } from './client/controller.ts';
-export { watchMapped, watchObjects, watchOwned } from './client/watches.ts';
-export { TerminalError } from './client/controller-context.ts';
+} from './core/client/client.ts';
+export { createHttpTransport } from './core/client/connection/http-transport.ts';
+export type { HttpConnection } from './core/client/connection/http-transport.ts';
+export { loadInClusterConfig, loadKubeconfig } from './core/client/connection/kubeconfig.ts';
+export { createInformerFactory } from './core/client/informer-factory.ts';
+export type { EventHandler, Informer, InformerFactory, Lister } from './core/client/informer.ts';
+export { createController } from './core/client/controller.ts';
+export { watchMapped, watchObjects, watchOwned } from './core/client/watches.ts';
+export { TerminalError } from './core/client/controller-context.ts';
 export type {
   Controller,
   ControllerContext,
@@ -62,15 +93,15 @@ export type {
   Reconcile,
   ReconcileResult,
   Watch,
-} from './client/controller-context.ts';
-export { createEventRecorder } from './client/event-recorder.ts';
-export { createLeaderElector } from './client/leader-election.ts';
-export { createManager } from './client/manager.ts';
-export { execInPod } from './client/exec.ts';
-export type { Transport, WatchEvent, WatchHandler, WatchStream } from './client/transport.ts';
-export { createStatefulSetController } from './controllers/statefulset/statefulset-controller.ts';
-export { GATES, type Gate, type GateName } from './controllers/statefulset/plan/gates.ts';
-export { plan } from './controllers/statefulset/plan/plan.ts';
+} from './core/client/controller-context.ts';
+export { createEventRecorder } from './core/client/event-recorder.ts';
+export { createLeaderElector } from './core/client/leader-election.ts';
+export { createManager } from './core/client/manager.ts';
+export { execInPod } from './core/client/exec.ts';
+export type { Transport, WatchEvent, WatchHandler, WatchStream } from './core/client/transport.ts';
+export { createStatefulSetController } from './statefulset/controller/statefulset-controller.ts';
+export { GATES, type Gate, type GateName } from './statefulset/controller/plan/gates.ts';
+export { plan } from './statefulset/controller/plan/plan.ts';
 export type {
   Action,
   EngineOptions,
@@ -78,26 +109,32 @@ export type {
   Snapshot,
   Wait,
   WaitTarget,
-} from './controllers/statefulset/plan/snapshot.ts';
-export { forecast, type Forecast, type ForecastOptions } from './explain/forecast.ts';
-export { why, type WhyOptions } from './explain/why.ts';
-export type { Explanation, MemberReport, MemberState, Reason, Step } from './explain/written.ts';
-export { systemClock } from './base/clock.ts';
-export type { Clock } from './base/clock.ts';
-export { silentLogger } from './base/logger.ts';
-export type { Logger } from './base/logger.ts';
-export { systemRandom } from './base/random.ts';
-export type { Random } from './base/random.ts';
-export { OrdinalError } from './base/public-error.ts';
-export type { Runnable } from './base/runnable.ts';
+} from './statefulset/controller/plan/snapshot.ts';
+export { forecast, type Forecast, type ForecastOptions } from './tools/explain/forecast.ts';
+export { why, type WhyOptions } from './tools/explain/why.ts';
+export type {
+  Explanation,
+  MemberReport,
+  MemberState,
+  Reason,
+  Step,
+} from './tools/explain/written.ts';
+export { systemClock } from './core/base/clock.ts';
+export type { Clock } from './core/base/clock.ts';
+export { silentLogger } from './core/base/logger.ts';
+export type { Logger } from './core/base/logger.ts';
+export { systemRandom } from './core/base/random.ts';
+export type { Random } from './core/base/random.ts';
+export { OrdinalError } from './core/base/public-error.ts';
+export type { Runnable } from './core/base/runnable.ts';
 
 // Earlier names of the above, which programs may still use.
-export { scheduleFault } from './api/batch/cron-schedule.ts';
-export { rightsOf } from './operator/define-operator.ts';
+export { scheduleFault } from './core/api/batch/cron-schedule.ts';
+export { rightsOf } from './operator/framework/define-operator.ts';
 export {
   storedData as keptData,
   type StoredData as KeptData,
   type StoredDataOptions as KeptDataOptions,
-} from './operator/stored-data.ts';
-export { podProblem as podTrouble } from './operator/pod-problem.ts';
-export { updateConditions as toldConditions } from './operator/update-conditions.ts';
+} from './operator/framework/stored-data.ts';
+export { podProblem as podTrouble } from './operator/framework/pod-problem.ts';
+export { updateConditions as toldConditions } from './operator/framework/update-conditions.ts';

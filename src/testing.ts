@@ -1,26 +1,26 @@
 // `ordinalset/testing`: a whole control plane for tests, in memory, or with nodes that run pods.
 import { resolve } from 'node:path';
-import type { CustomObject, DefinedKind } from './api/custom/define-custom-kind.ts';
-import { DEFAULT_VERSION, type EmulatedVersion } from './api/emulated-version.ts';
-import type { KubernetesObject } from './api/meta/object.ts';
-import { selectedBreakages, type BreakageFlags } from './api/ordinal/breakage.ts';
-import { systemClock } from './base/clock.ts';
-import { silentLogger, type Logger } from './base/logger.ts';
-import { systemRandom } from './base/random.ts';
-import { kubeconfigText } from './apiserver/identity/kubeconfig-file.ts';
-import type { Client } from './client/client.ts';
-import type { HttpConnection } from './client/connection/http-transport.ts';
-import { selectControllers } from './embedded/controller-names.ts';
-import type { Awaited } from './explain/wait-for.ts';
+import type { CustomObject, DefinedKind } from './core/api/custom/define-custom-kind.ts';
+import { DEFAULT_VERSION, type EmulatedVersion } from './core/api/emulated-version.ts';
+import type { KubernetesObject } from './core/api/meta/object.ts';
+import { selectedBreakages, type BreakageFlags } from './core/api/ordinal/breakage.ts';
+import { systemClock } from './core/base/clock.ts';
+import { silentLogger, type Logger } from './core/base/logger.ts';
+import { systemRandom } from './core/base/random.ts';
+import { kubeconfigText } from './cluster/apiserver/identity/kubeconfig-file.ts';
+import type { Client } from './core/client/client.ts';
+import type { HttpConnection } from './core/client/connection/http-transport.ts';
+import { selectControllers } from './cluster/embedded/controller-names.ts';
+import type { Awaited } from './tools/explain/wait-for.ts';
 import {
   NODE_MONITOR_PERIODS,
   type NodeMonitorPeriods,
-} from './controllers/nodelifecycle/nodelifecycle-controller.ts';
-import { startEmbedded } from './embedded/embedded.ts';
-import { withoutNodes } from './embedded/without-nodes.ts';
-import type { OperatorDefinition } from './operator/define-operator.ts';
-import type { StartedOperator, TrialOptions } from './operator/harness/start-operator.ts';
-import { createMemoryStore } from './storage/memory-store.ts';
+} from './cluster/controllers/nodelifecycle/nodelifecycle-controller.ts';
+import { startEmbedded } from './cluster/embedded/embedded.ts';
+import { withoutNodes } from './cluster/embedded/without-nodes.ts';
+import type { OperatorDefinition } from './operator/framework/define-operator.ts';
+import type { StartedOperator, TrialOptions } from './operator/framework/harness/start-operator.ts';
+import { createMemoryStore } from './cluster/storage/memory-store.ts';
 
 export type { StartedOperator, TrialOptions };
 
@@ -78,8 +78,8 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
       : await startInOwnProcess(options, logger);
   if (manifests.length === 0) return plane;
   try {
-    const { applyManifests } = await import('./client/apply-manifests.ts');
-    const { readManifests } = await import('./host/cluster/read-manifests.ts');
+    const { applyManifests } = await import('./core/client/apply-manifests.ts');
+    const { readManifests } = await import('./core/user-files/read-manifests.ts');
     await applyManifests(plane.client, readManifests(manifests, false));
   } catch (error) {
     await plane.stop();
@@ -92,7 +92,7 @@ async function startInOwnProcess(
   options: ControlPlaneOptions,
   logger: Logger,
 ): Promise<ControlPlane> {
-  const { startTiedCluster } = await import('./host/lifecycle/tied-cluster.ts');
+  const { startTiedCluster } = await import('./cluster/host/lifecycle/tied-cluster.ts');
   return await startTiedCluster(argumentsFor(options), logger);
 }
 
@@ -161,7 +161,7 @@ export async function startOperator(
   operator: OperatorDefinition,
   options: TrialOptions = {},
 ): Promise<StartedOperator> {
-  const { startWithItsRights } = await import('./operator/harness/start-operator.ts');
+  const { startWithItsRights } = await import('./operator/framework/harness/start-operator.ts');
   const started = await startWithItsRights(plane, operator, options);
   const all = complainers.get(plane.client) ?? new Set();
   complainers.set(plane.client, all.add(started.complaints));
@@ -179,7 +179,7 @@ export async function admit<T extends CustomObject<unknown, unknown>>(
   object: object,
   old?: object,
 ): Promise<T> {
-  const { admitObject } = await import('./operator/harness/admit.ts');
+  const { admitObject } = await import('./operator/framework/harness/admit.ts');
   return (await admitObject(kind, object, old)) as T;
 }
 
@@ -193,7 +193,7 @@ export async function waitFor<T extends KubernetesObject>(
   { client }: Pick<ControlPlane, 'client'>,
   awaited: Awaited<T>,
 ): Promise<T | undefined> {
-  const { waitForObject } = await import('./explain/wait-for.ts');
+  const { waitForObject } = await import('./tools/explain/wait-for.ts');
   const complaints = () => [...(complainers.get(client) ?? [])].flatMap((tell) => tell());
   return await waitForObject(client, awaited, complaints);
 }
@@ -210,7 +210,7 @@ export async function breakObject(
   object: string,
   { namespace = 'default', ...how }: Breaking,
 ): Promise<void> {
-  const { breakTargets, targetsOf } = await import('./faults/inject-faults.ts');
+  const { breakTargets, targetsOf } = await import('./cluster/faults/inject-faults.ts');
   const wanted = selectedBreakages(how);
   await breakTargets(client, targetsOf([object], namespace), wanted);
 }
@@ -221,7 +221,7 @@ export async function heal(
   object?: string,
   { namespace = 'default' }: Pick<Breaking, 'namespace'> = {},
 ): Promise<void> {
-  const { findBroken, healTarget, targetsOf } = await import('./faults/inject-faults.ts');
+  const { findBroken, healTarget, targetsOf } = await import('./cluster/faults/inject-faults.ts');
   const targets =
     object === undefined
       ? (await findBroken(client)).map(({ target }) => target)

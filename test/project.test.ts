@@ -39,7 +39,7 @@ const documents = files.filter((path) => path.endsWith('.md'));
 
 test('the libraries of the program are those allowed, each with a reason', () => {
   // The page and the agent of `check` have libraries of their own.
-  const notProgram = /^src\/(dashboard\/page|check\/agent)\//;
+  const notProgram = /^src\/tools\/(dashboard\/page|check\/agent)\//;
   const imported = sources
     .filter(({ path, isTest }) => path.startsWith('src/') && !isTest && !notProgram.test(path))
     .flatMap(importsOf)

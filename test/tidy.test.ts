@@ -15,7 +15,7 @@ const LINE_LENGTH_MAX = 100;
 
 /** Files that may be longer, with the reason. */
 const longFiles: Readonly<Record<string, string>> = {
-  'src/base/error-codes.ts': 'it is one table of all error codes, without logic',
+  'src/core/base/error-codes.ts': 'it is one table of all error codes, without logic',
 };
 
 /** Where programs start: nothing imports them. */
@@ -37,21 +37,21 @@ const entryPoints = [
   'scripts/shipped-lockfile.mjs',
   'scripts/sim.mjs',
   'scripts/store-sim.mjs',
-  'src/api/all-facts.ts',
-  'src/api/index.ts',
-  'src/check/agent/check-agent.ts',
-  'src/host/github/action-program.ts',
-  'src/host/network/host-dialer.ts',
-  'src/host/network/network-process.ts',
+  'src/core/api/all-facts.ts',
+  'src/core/api/index.ts',
+  'src/tools/check/agent/check-agent.ts',
+  'src/tools/lint/github/action-program.ts',
+  'src/cluster/host/network/host-dialer.ts',
+  'src/cluster/host/network/network-process.ts',
   'src/cmd/programs.ts',
-  'src/envtest/etcd-program.ts',
-  'src/host/run-program.ts',
+  'src/cluster/envtest/etcd-program.ts',
+  'src/cluster/host/run-program.ts',
   'src/index.ts',
-  'src/volume-copy/agent/move-agent.ts',
-  'src/storage/testing/random-writer.ts',
+  'src/core/volume-copy/agent/move-agent.ts',
+  'src/cluster/storage/testing/random-writer.ts',
   'src/testing.ts',
   'src/cmd/operator/operator-program.ts',
-  'src/dashboard/page/main.tsx',
+  'src/tools/dashboard/page/main.tsx',
   'test/cassandra/stand-in.mjs',
   'test/cassandra/vitest.config.ts',
   'test/cassandra/writer.ts',
@@ -77,7 +77,8 @@ const entryPoints = [
 
 /** Of no use to the product itself, with the reason. */
 const forTestsOnly: Readonly<Record<string, string>> = {
-  'src/base/manual-clock.ts': 'simulated time is part of what base offers to tests of every room',
+  'src/core/base/manual-clock.ts':
+    'simulated time is part of what base offers to tests of every room',
 };
 
 /** This file has to write down what it forbids. */
@@ -119,7 +120,7 @@ test(`lines have at most ${LINE_LENGTH_MAX} characters`, () => {
 
 test('there are no default exports, no `export *` and no `any`', () => {
   /** The one list of names that two entry points export. */
-  const both = "export * from './api/index.ts';";
+  const both = "export * from './core/api/index.ts';";
   const banned = /^export default|^export \*|(:|\bas|<|\|) any\b(?! )|<any>|\bany\[\]/;
   const found = linesWhere(
     (line, { path }) =>
@@ -178,7 +179,7 @@ test('what only tests use is named so', () => {
 
 test('what is exported is imported by somebody', () => {
   /** It has the names of another module, which it replaces. */
-  const actor = 'src/storage/testing/model-files.ts';
+  const actor = 'src/cluster/storage/testing/model-files.ts';
   const taken = new Map<string, Set<string>>();
   const whole = new Set<string>();
   for (const [target, names] of files.flatMap(importedNames)) {
@@ -229,7 +230,7 @@ function filesNamedBy({ path, text }: SourceFile): string[] {
   const bundled = text.matchAll(/bundleChild\('([a-z-]+)'\)/g);
   return [
     ...Array.from(neighbours, ([, name]) => `${folder}/${name}`),
-    ...Array.from(bundled, ([, name]) => `src/storage/testing/${name}.ts`),
+    ...Array.from(bundled, ([, name]) => `src/cluster/storage/testing/${name}.ts`),
   ];
 }
 

@@ -2,12 +2,12 @@
 // that visits all pods at every event fails here, with the functions that grew. The start of a
 // cluster has a budget too.
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { StatefulSet } from '../src/api/generated/types.ts';
-import type { KubernetesObject } from '../src/api/meta/object.ts';
-import { controllerRevisions, events, pods, statefulSets } from '../src/api/resources.ts';
-import type { WatchEvent } from '../src/client/transport.ts';
-import { addressRecord } from '../src/net/dns/plan/record.ts';
-import { Zone } from '../src/net/dns/zone.ts';
+import type { StatefulSet } from '../src/core/api/generated/types.ts';
+import type { KubernetesObject } from '../src/core/api/meta/object.ts';
+import { controllerRevisions, events, pods, statefulSets } from '../src/core/api/resources.ts';
+import type { WatchEvent } from '../src/core/client/transport.ts';
+import { addressRecord } from '../src/cluster/net/dns/plan/record.ts';
+import { Zone } from '../src/cluster/net/dns/zone.ts';
 import { useCluster } from './controllers/control-plane.ts';
 import { simulatePods } from './controllers/simulated-pods.ts';
 import { countCalls, type CallCounter, type FunctionCalls } from './function-calls.ts';
@@ -96,9 +96,9 @@ async function takeThrough(name: string, replicas: number): Promise<Record<Phase
     const callsOf = (text: string) => (byFunction.get(text) ?? NaN) / replicas;
     return {
       byFunction: new Map([...byFunction].map(([text, calls]) => [text, calls / replicas])),
-      requests: callsOf('src/embedded/in-process-transport.ts request'),
+      requests: callsOf('src/cluster/embedded/in-process-transport.ts request'),
       commits: ((await newestRevision()) - revision) / replicas,
-      plans: callsOf('src/controllers/statefulset/plan/plan.ts plan'),
+      plans: callsOf('src/statefulset/controller/plan/plan.ts plan'),
       kilobytes: bytes / 1000 / replicas,
       calls: [...byFunction.values()].reduce((sum, calls) => sum + calls, 0) / replicas,
     };

@@ -1,11 +1,11 @@
 // Reads the list `accept` of the options file: what the user knows, and accepts with a reason.
-import { isJsonObject, type Json } from '../api/meta/object.ts';
-import { OWN_RULE_NAMES } from '../audit/plan/finding.ts';
-import type { AuditAcceptance } from '../audit/plan/judge-cluster.ts';
-import { ACCEPTABLE, type Accepted } from '../check/plan/history.ts';
-import { inputError } from '../host/application/application-source.ts';
-import type { UnexaminedAcceptance } from '../host/repository/unread-declarations.ts';
-import { RULE_NAMES, type Acceptance } from '../lint/plan/finding.ts';
+import { isJsonObject, type Json } from '../core/api/meta/object.ts';
+import { OWN_RULE_NAMES } from '../tools/audit/plan/finding.ts';
+import type { AuditAcceptance } from '../tools/audit/plan/judge-cluster.ts';
+import { ACCEPTABLE, type Accepted } from '../tools/check/plan/history.ts';
+import { inputError } from '../tools/lint/render/application-source.ts';
+import type { UnexaminedAcceptance } from '../tools/lint/repository/unread-declarations.ts';
+import { RULE_NAMES, type Acceptance } from '../tools/lint/plan/finding.ts';
 
 export interface Acceptances {
   /** Findings about manifests. */

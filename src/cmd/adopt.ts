@@ -1,13 +1,13 @@
 // `ordinal adopt`: a StatefulSet becomes an OrdinalSet, or back, without a restart.
-import { helmReleaseOf } from '../api/meta/helm-release.ts';
-import { ordinalSets, type AnySet } from '../api/ordinal/any-set.ts';
-import type { ResourceDefinition } from '../api/resource-definition.ts';
-import { statefulSets } from '../api/resources.ts';
-import { systemClock } from '../base/clock.ts';
-import { OrdinalError } from '../base/errors.ts';
-import { adoptSet, type AdoptOptions } from '../controllers/statefulset/adopt-set.ts';
-import type { ClusterOptions } from '../client/open-cluster.ts';
-import { openCluster } from '../host/cluster/open-cluster.ts';
+import { helmReleaseOf } from '../core/api/meta/helm-release.ts';
+import { ordinalSets, type AnySet } from '../core/api/ordinal/any-set.ts';
+import type { ResourceDefinition } from '../core/api/resource-definition.ts';
+import { statefulSets } from '../core/api/resources.ts';
+import { systemClock } from '../core/base/clock.ts';
+import { OrdinalError } from '../core/base/errors.ts';
+import { adoptSet, type AdoptOptions } from '../statefulset/controller/adopt-set.ts';
+import type { ClusterOptions } from '../core/client/open-cluster.ts';
+import { openCluster } from '../cluster/host/connection/open-cluster.ts';
 
 /** `set`: `sts/web` or `oset/web`. */
 export async function adopt(set: string, options: ClusterOptions): Promise<void> {

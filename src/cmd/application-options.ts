@@ -1,6 +1,6 @@
 // The options that specify the application for `check`, `lint` and `plan`.
 import type { Command } from 'commander';
-import { DEFAULT_VERSION } from '../api/emulated-version.ts';
+import { DEFAULT_VERSION } from '../core/api/emulated-version.ts';
 import { nonEmpty, repeatable } from './options.ts';
 
 /** Their values are `ApplicationFlags`. Options that are added next join their group. */

@@ -1,8 +1,8 @@
 // `ordinal restore --list-files` and `--extract-to`, which need no cluster.
-import { openFiles, visitSelected, type StoredEntry } from '../backup/files/backup-files.ts';
-import { extractFiles } from '../backup/files/extract-files.ts';
-import { textOf } from '../backup/files/file-paths.ts';
-import { workOf } from '../volume-copy/work.ts';
+import { openFiles, visitSelected, type StoredEntry } from '../tools/backup/files/backup-files.ts';
+import { extractFiles } from '../tools/backup/files/extract-files.ts';
+import { textOf } from '../tools/backup/files/file-paths.ts';
+import { workOf } from '../core/volume-copy/work.ts';
 import { printUntrusted as print } from './print-untrusted.ts';
 import { untilInterrupted, warn } from './until-interrupted.ts';
 

@@ -1,10 +1,10 @@
 // `ordinal backup`: prints what was stored.
-import { formatBytes } from '../api/meta/byte-size.ts';
-import { backup, type BackupOptions } from '../backup/create/backup.ts';
-import type { BackupHooks } from '../backup/create/plan-hooks.ts';
-import type { RetentionPolicy } from '../backup/retention/retention.ts';
-import type { ClusterOptions } from '../client/open-cluster.ts';
-import { openCluster } from '../host/cluster/open-cluster.ts';
+import { formatBytes } from '../core/api/meta/byte-size.ts';
+import { backup, type BackupOptions } from '../tools/backup/create/backup.ts';
+import type { BackupHooks } from '../tools/backup/create/plan-hooks.ts';
+import type { RetentionPolicy } from '../tools/backup/retention/retention.ts';
+import type { ClusterOptions } from '../core/client/open-cluster.ts';
+import { openCluster } from '../cluster/host/connection/open-cluster.ts';
 import { printFirstLine } from './first-line.ts';
 import { progressLine } from './progress-line.ts';
 import { untilInterrupted, warn } from './until-interrupted.ts';

@@ -1,12 +1,16 @@
 // `ordinal break` and `ordinal heal`: print the faults that were injected or removed.
-import { BROKEN_TEXT, selectedBreakages, type BreakageFlags } from '../api/ordinal/breakage.ts';
-import { systemClock } from '../base/clock.ts';
-import { parseTime } from '../base/pure/time.ts';
+import {
+  BROKEN_TEXT,
+  selectedBreakages,
+  type BreakageFlags,
+} from '../core/api/ordinal/breakage.ts';
+import { systemClock } from '../core/base/clock.ts';
+import { parseTime } from '../core/base/pure/time.ts';
 import {
   asksForVolumeDamage,
   damageVolume,
   type VolumeDamageFlags,
-} from '../faults/damage-volume.ts';
+} from '../cluster/faults/damage-volume.ts';
 import {
   breakTargets,
   findBroken,
@@ -15,12 +19,12 @@ import {
   textOf,
   type BrokenObject,
   type Target,
-} from '../faults/inject-faults.ts';
-import { durationText } from '../explain/explanation-text.ts';
+} from '../cluster/faults/inject-faults.ts';
+import { durationText } from '../tools/explain/explanation-text.ts';
 import { foretellLoss } from './node-loss.ts';
-import type { ClusterOptions } from '../client/open-cluster.ts';
-import { openCluster } from '../host/cluster/open-cluster.ts';
-import { ordinalCommand } from '../host/shell/printed-commands.ts';
+import type { ClusterOptions } from '../core/client/open-cluster.ts';
+import { openCluster } from '../cluster/host/connection/open-cluster.ts';
+import { ordinalCommand } from '../core/shell/printed-commands.ts';
 import { textTable } from './text-table.ts';
 
 export interface BreakOptions extends ClusterOptions, BreakageFlags, VolumeDamageFlags {

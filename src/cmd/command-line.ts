@@ -1,11 +1,11 @@
 // Runs the command that the user has typed, and says what went wrong.
 import { Command } from 'commander';
-import { OrdinalError, errorMessage } from '../base/errors.ts';
+import { OrdinalError, errorMessage } from '../core/base/errors.ts';
 import { addExamples } from './examples-in-help.ts';
 import { meantBy } from './other-words.ts';
-import { asCalledHere } from '../host/shell/printed-commands.ts';
-import { tolerateUnreadOutput } from '../host/unread-output.ts';
-import { VERSION } from '../base/version.ts';
+import { asCalledHere } from '../core/shell/printed-commands.ts';
+import { tolerateUnreadOutput } from '../cluster/host/unread-output.ts';
+import { VERSION } from '../core/base/version.ts';
 
 /** Ends the process. Hidden commands are those that ordinal calls itself. */
 export async function runCommandLine(

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { PersistentVolumeClaim } from '../api/generated/types.ts';
+import type { PersistentVolumeClaim } from '../core/api/generated/types.ts';
 import { fillOf } from './df.ts';
 
 const claim = (name: string): PersistentVolumeClaim => ({

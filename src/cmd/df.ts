@@ -1,14 +1,19 @@
 // `ordinal df`: how full the volumes of claims are, as the nodes tell that have them mounted.
-import type { PersistentVolumeClaim } from '../api/generated/types.ts';
-import { formatBinary } from '../api/meta/byte-size.ts';
-import { nameOf, namespaceOf } from '../api/meta/object.ts';
-import { nodes, persistentVolumeClaims } from '../api/resources.ts';
-import { capacityOf, percentagesOf, usageOf, type Usage } from '../api/storage/volume-usage.ts';
-import { errorMessage } from '../base/errors.ts';
-import type { Client } from '../client/client.ts';
-import { readNodeSummary, type NodeSummary } from '../client/node-summary.ts';
-import type { ClusterOptions } from '../client/open-cluster.ts';
-import { openCluster } from '../host/cluster/open-cluster.ts';
+import type { PersistentVolumeClaim } from '../core/api/generated/types.ts';
+import { formatBinary } from '../core/api/meta/byte-size.ts';
+import { nameOf, namespaceOf } from '../core/api/meta/object.ts';
+import { nodes, persistentVolumeClaims } from '../core/api/resources.ts';
+import {
+  capacityOf,
+  percentagesOf,
+  usageOf,
+  type Usage,
+} from '../core/api/storage/volume-usage.ts';
+import { errorMessage } from '../core/base/errors.ts';
+import type { Client } from '../core/client/client.ts';
+import { readNodeSummary, type NodeSummary } from '../core/client/node-summary.ts';
+import type { ClusterOptions } from '../core/client/open-cluster.ts';
+import { openCluster } from '../cluster/host/connection/open-cluster.ts';
 import { textTable } from './text-table.ts';
 
 export interface DfOptions extends ClusterOptions {

@@ -1,13 +1,13 @@
 // `ordinal doctor`: what this machine can do, found by doing it, and what follows.
 import { tmpdir } from 'node:os';
-import { OrdinalError } from '../base/errors.ts';
-import { findEngine } from '../host/container/engine.ts';
-import { asCalledHere } from '../host/shell/printed-commands.ts';
-import { probeSandbox } from '../node/runtime/sandbox/probe-sandbox.ts';
-import { processAbilities } from '../node/runtime/process/process-runtime.ts';
-import type { RuntimeAbilities } from '../node/runtime/runtime.ts';
-import { findings } from '../host/machine/doctor-findings.ts';
-import { readMachineFacts } from '../host/machine/machine-facts.ts';
+import { OrdinalError } from '../core/base/errors.ts';
+import { findEngine } from '../cluster/host/container/engine.ts';
+import { asCalledHere } from '../core/shell/printed-commands.ts';
+import { probeSandbox } from '../cluster/node/runtime/sandbox/probe-sandbox.ts';
+import { processAbilities } from '../cluster/node/runtime/process/process-runtime.ts';
+import type { RuntimeAbilities } from '../cluster/node/runtime/runtime.ts';
+import { findings } from '../cluster/host/machine/doctor-findings.ts';
+import { readMachineFacts } from '../cluster/host/machine/machine-facts.ts';
 
 const WORDS: readonly [keyof Omit<RuntimeAbilities, 'notes'>, string][] = [
   ['podAddress', 'every pod has its own IP address'],

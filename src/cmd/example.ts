@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { OrdinalError } from '../base/errors.ts';
+import { OrdinalError } from '../core/base/errors.ts';
 import { textTable } from './text-table.ts';
 
 /** Beside the folder of the bundle. */

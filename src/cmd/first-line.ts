@@ -1,5 +1,5 @@
 // The line with which a long command shows that it has started, also in a pipe or a CI log.
-import { terminalLine } from '../base/terminal-text.ts';
+import { terminalLine } from '../core/base/terminal-text.ts';
 
 /** Writes to standard error, because scripts parse the result on standard output. */
 export function printFirstLine(activity: string): void {

@@ -1,6 +1,6 @@
 // Adds a code and a next step to the API server's refusal of a command that copies data.
-import { isForbidden } from '../api/meta/status-error.ts';
-import { errorMessage, OrdinalError } from '../base/errors.ts';
+import { isForbidden } from '../core/api/meta/status-error.ts';
+import { errorMessage, OrdinalError } from '../core/base/errors.ts';
 
 /** Admission answers with the same status, and more permissions would not help there. */
 const RBAC_DENIAL = / cannot \w+ resource "/;

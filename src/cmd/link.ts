@@ -1,14 +1,14 @@
 // `ordinal link`: makes, lists and removes links, by the APIs of the two clusters alone.
-import { isLoopback } from '../api/meta/ip-address.ts';
-import type { LinkScope } from '../api/multicluster/link-scope.ts';
-import type { TunnelAddress } from '../api/multicluster/link-tunnel.ts';
-import { errorMessage, OrdinalError } from '../base/errors.ts';
-import { terminalLine } from '../base/terminal-text.ts';
-import { removeLink } from '../multicluster/link/link-account.ts';
-import { listLinks, type ListedLink } from '../multicluster/link/list-links.ts';
-import { createLink, type LinkEnd } from '../multicluster/link/create-link.ts';
-import { openCluster } from '../host/cluster/open-cluster.ts';
-import { ordinalCommand } from '../host/shell/printed-commands.ts';
+import { isLoopback } from '../core/api/meta/ip-address.ts';
+import type { LinkScope } from '../core/api/multicluster/link-scope.ts';
+import type { TunnelAddress } from '../core/api/multicluster/link-tunnel.ts';
+import { errorMessage, OrdinalError } from '../core/base/errors.ts';
+import { terminalLine } from '../core/base/terminal-text.ts';
+import { removeLink } from '../cluster/multicluster/link/link-account.ts';
+import { listLinks, type ListedLink } from '../cluster/multicluster/link/list-links.ts';
+import { createLink, type LinkEnd } from '../cluster/multicluster/link/create-link.ts';
+import { openCluster } from '../cluster/host/connection/open-cluster.ts';
+import { ordinalCommand } from '../core/shell/printed-commands.ts';
 import { textTable } from './text-table.ts';
 
 export interface LinkOptions {

@@ -1,19 +1,19 @@
 // `ordinal restore --list`: prints the backups of a source, and checks their age.
 // `--release-hold` releases one that it shows as held.
-import { formatBytes } from '../api/meta/byte-size.ts';
-import { failureOf } from '../backup/format/backup-description.ts';
-import { scopeOf } from '../backup/format/backup-format.ts';
-import { listBackups, type ListedBackup } from '../backup/format/read-backup.ts';
-import type { Break } from '../backup/format/volume-record.ts';
-import { otherSubject, setKeyOf } from '../backup/objects/set-name.ts';
-import { staleBackups } from '../backup/retention/backup-age.ts';
-import { heldBackups, lossText, releaseCommand } from '../backup/retention/holds.ts';
-import { releaseHold } from '../backup/retention/release-hold.ts';
-import { failureText } from '../backup/retention/last-backup.ts';
-import { openPlace } from '../backup/storage/open-place.ts';
-import { systemClock } from '../base/clock.ts';
-import { OrdinalError } from '../base/errors.ts';
-import type { ClusterOptions } from '../client/open-cluster.ts';
+import { formatBytes } from '../core/api/meta/byte-size.ts';
+import { failureOf } from '../tools/backup/format/backup-description.ts';
+import { scopeOf } from '../tools/backup/format/backup-format.ts';
+import { listBackups, type ListedBackup } from '../tools/backup/format/read-backup.ts';
+import type { Break } from '../tools/backup/format/volume-record.ts';
+import { otherSubject, setKeyOf } from '../tools/backup/objects/set-name.ts';
+import { staleBackups } from '../tools/backup/retention/backup-age.ts';
+import { heldBackups, lossText, releaseCommand } from '../tools/backup/retention/holds.ts';
+import { releaseHold } from '../tools/backup/retention/release-hold.ts';
+import { failureText } from '../tools/backup/retention/last-backup.ts';
+import { openPlace } from '../tools/backup/storage/open-place.ts';
+import { systemClock } from '../core/base/clock.ts';
+import { OrdinalError } from '../core/base/errors.ts';
+import type { ClusterOptions } from '../core/client/open-cluster.ts';
 import { printUntrusted as print } from './print-untrusted.ts';
 import { textTable } from './text-table.ts';
 

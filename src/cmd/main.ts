@@ -1,7 +1,7 @@
 // The command line: argv in, exit code out. Each command has its file in commands/; what it does is
 // loaded when it is called.
 import type { Command } from 'commander';
-import type { ProgramHost } from '../host/run-program.ts';
+import type { ProgramHost } from '../cluster/host/run-program.ts';
 import { runCommandLine } from './command-line.ts';
 import { adoptCommand } from './commands/adopt.ts';
 import { auditCommand } from './commands/audit.ts';

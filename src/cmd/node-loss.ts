@@ -1,8 +1,8 @@
 // What follows when a node falls silent, as people who have just broken one wait for it.
-import type { Pod } from '../api/generated/types.ts';
-import { controllerOf, nameOf } from '../api/meta/object.ts';
-import { pods } from '../api/resources.ts';
-import type { Client } from '../client/client.ts';
+import type { Pod } from '../core/api/generated/types.ts';
+import { controllerOf, nameOf } from '../core/api/meta/object.ts';
+import { pods } from '../core/api/resources.ts';
+import type { Client } from '../core/client/client.ts';
 
 /** The default of `--node-monitor-grace-period`; only the server knows if it has another. */
 const SILENCE_S = 50;

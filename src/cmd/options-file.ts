@@ -3,12 +3,12 @@
 import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
 import type { Command, Option } from 'commander';
-import type { Json } from '../api/meta/object.ts';
-import { errorMessage, type OrdinalError } from '../base/errors.ts';
-import { inputError } from '../host/application/application-source.ts';
-import { OPTIONS_FILE } from '../host/application/resolve-sources.ts';
-import { readYamlMapping } from '../host/application/user-file.ts';
-import { isUrl } from '../host/application/values-files.ts';
+import type { Json } from '../core/api/meta/object.ts';
+import { errorMessage, type OrdinalError } from '../core/base/errors.ts';
+import { inputError } from '../tools/lint/render/application-source.ts';
+import { OPTIONS_FILE } from '../tools/lint/render/resolve-sources.ts';
+import { readYamlMapping } from '../core/user-files/user-file.ts';
+import { isUrl } from '../tools/lint/render/values-files.ts';
 import { acceptancesOf, type Acceptances } from './acceptances.ts';
 
 export interface OptionsFile extends Acceptances {

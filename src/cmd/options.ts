@@ -1,11 +1,11 @@
 // What options of several commands have in common: how their values are read, and their words.
-import { goDurationMs } from '../api/meta/go-duration.ts';
-import { OPERATOR_NAMES, type OperatorName } from '../api/ordinal/operator-names.ts';
+import { goDurationMs } from '../core/api/meta/go-duration.ts';
+import { OPERATOR_NAMES, type OperatorName } from '../core/api/ordinal/operator-names.ts';
 import { InvalidArgumentError, Option, type Command } from 'commander';
-import { DEFAULT_VERSION, EMULATED_VERSIONS } from '../api/emulated-version.ts';
-import { CLUSTER_NAME } from '../host/lifecycle/up-options.ts';
-import type { SetKindName } from '../set-controller/permissions.ts';
-import { DEFAULT_NAME, defaultDataDirectory } from '../host/directory/data-directory.ts';
+import { DEFAULT_VERSION, EMULATED_VERSIONS } from '../core/api/emulated-version.ts';
+import { CLUSTER_NAME } from '../cluster/host/lifecycle/up-options.ts';
+import type { SetKindName } from '../operator/install/permissions.ts';
+import { DEFAULT_NAME, defaultDataDirectory } from '../cluster/host/directory/data-directory.ts';
 
 /** Reads a whole number up to `max`. */
 export function wholeNumber(max: number) {

@@ -1,13 +1,13 @@
 // Programs that share most of their code, in one bundle: run-program.ts runs them.
-import type { ProgramHost } from '../host/run-program.ts';
+import type { ProgramHost } from '../cluster/host/run-program.ts';
 
 export const programs = {
   ordinal,
   'inner-server': async (host: ProgramHost) =>
-    (await import('../host/lifecycle/inner-server.ts')).main(host),
+    (await import('../cluster/host/lifecycle/inner-server.ts')).main(host),
   'envtest-api-server': async (host: ProgramHost) =>
-    (await import('../envtest/api-server-program.ts')).main(host),
-  'image-program': () => import('../host/image/image-program.ts'),
+    (await import('../cluster/envtest/api-server-program.ts')).main(host),
+  'image-program': () => import('../cluster/host/image/image-program.ts'),
 };
 
 /** The commands that users wait for most do not load the options of all others. */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { ManualClock } from '../base/manual-clock.ts';
+import { ManualClock } from '../core/base/manual-clock.ts';
 import { progressLine } from './progress-line.ts';
 
 it('shows bytes and the time remaining on a terminal, and clears the line at the end', () => {

@@ -1,8 +1,8 @@
 // Shows the progress of a transfer on one line of a terminal.
-import { formatBytes } from '../api/meta/byte-size.ts';
-import { humanDuration } from '../api/meta/duration.ts';
-import { steadyMs, systemClock, type Clock } from '../base/clock.ts';
-import type { Progress, Work } from '../volume-copy/work.ts';
+import { formatBytes } from '../core/api/meta/byte-size.ts';
+import { humanDuration } from '../core/api/meta/duration.ts';
+import { steadyMs, systemClock, type Clock } from '../core/base/clock.ts';
+import type { Progress, Work } from '../core/volume-copy/work.ts';
 
 const REDRAW_MS = 200;
 /** Before that, the rate says too little for an estimate. */

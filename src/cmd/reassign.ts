@@ -1,9 +1,9 @@
 // `ordinal reassign`: gives the volume of a PVC to a new PVC, and prints each step.
-import { systemClock } from '../base/clock.ts';
-import { OrdinalError } from '../base/errors.ts';
-import type { ClusterOptions } from '../client/open-cluster.ts';
-import { openCluster } from '../host/cluster/open-cluster.ts';
-import { claimNameOf, reassignVolume } from '../reassign/reassign-volume.ts';
+import { systemClock } from '../core/base/clock.ts';
+import { OrdinalError } from '../core/base/errors.ts';
+import type { ClusterOptions } from '../core/client/open-cluster.ts';
+import { openCluster } from '../cluster/host/connection/open-cluster.ts';
+import { claimNameOf, reassignVolume } from '../tools/reassign/reassign-volume.ts';
 import { printFirstLine } from './first-line.ts';
 import { warn } from './until-interrupted.ts';
 

@@ -1,7 +1,7 @@
 // The options with which `lint` and `check` find their applications in a git repository.
 import type { Command } from 'commander';
-import { inputError } from '../host/application/application-source.ts';
-import type { ApplicationFlags } from '../host/application/resolve-sources.ts';
+import { inputError } from '../tools/lint/render/application-source.ts';
+import type { ApplicationFlags } from '../tools/lint/render/resolve-sources.ts';
 import { nonEmpty } from './options.ts';
 
 export interface RepositoryFlags extends ApplicationFlags {

@@ -1,13 +1,17 @@
 // `ordinal restore`: prints what was restored, listed, planned or verified.
-import { keyOf } from '../api/meta/object.ts';
-import type { PreviousOptions } from '../backup/restore/in-place/previous-data.ts';
-import { previewRestore, type PlannedObject } from '../backup/restore/restore-preview.ts';
-import { restore, type RestoreOptions } from '../backup/restore/restore.ts';
-import { hasRules, type RetentionPolicy } from '../backup/retention/retention.ts';
-import { verifyBackup, type MemberResult, type VerifyOptions } from '../backup/verify/verify.ts';
-import { OrdinalError } from '../base/errors.ts';
-import type { ClusterOptions, OpenCluster } from '../client/open-cluster.ts';
-import { openCluster } from '../host/cluster/open-cluster.ts';
+import { keyOf } from '../core/api/meta/object.ts';
+import type { PreviousOptions } from '../tools/backup/restore/in-place/previous-data.ts';
+import { previewRestore, type PlannedObject } from '../tools/backup/restore/restore-preview.ts';
+import { restore, type RestoreOptions } from '../tools/backup/restore/restore.ts';
+import { hasRules, type RetentionPolicy } from '../tools/backup/retention/retention.ts';
+import {
+  verifyBackup,
+  type MemberResult,
+  type VerifyOptions,
+} from '../tools/backup/verify/verify.ts';
+import { OrdinalError } from '../core/base/errors.ts';
+import type { ClusterOptions, OpenCluster } from '../core/client/open-cluster.ts';
+import { openCluster } from '../cluster/host/connection/open-cluster.ts';
 import { readFiles, type FileOptions } from './backup-files.ts';
 import { printFirstLine } from './first-line.ts';
 import { printBackups, printRelease, type ListOptions } from './list-backups.ts';

@@ -1,5 +1,5 @@
 // Ctrl-C and SIGTERM let a command put away what it has begun; a second one ends it at once.
-import { OrdinalError } from '../base/errors.ts';
+import { OrdinalError } from '../core/base/errors.ts';
 
 export function untilInterrupted(): AbortSignal {
   const controller = new AbortController();

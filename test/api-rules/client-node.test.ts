@@ -17,9 +17,12 @@ import { connect, createServer, type AddressInfo } from 'node:net';
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { NodeConnection } from '../../src/base/node-connection.ts';
-import { startEdgeServer, type EdgeServer } from '../../src/apiserver/testing/edge-server.ts';
-import { createTestApi, type TestApi } from '../../src/apiserver/testing/test-api.ts';
+import type { NodeConnection } from '../../src/core/base/node-connection.ts';
+import {
+  startEdgeServer,
+  type EdgeServer,
+} from '../../src/cluster/apiserver/testing/edge-server.ts';
+import { createTestApi, type TestApi } from '../../src/cluster/apiserver/testing/test-api.ts';
 
 const namespace = 'default';
 let api: TestApi;

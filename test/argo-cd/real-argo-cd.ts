@@ -5,10 +5,10 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, vi } from 'vitest';
-import { nameOf, type KubernetesObject } from '../../src/api/meta/object.ts';
-import { fieldOf, listAt } from '../../src/lint/plan/effect/fields.ts';
-import { identityOf } from '../../src/lint/plan/object-names.ts';
-import type { RenderedApplication } from '../../src/lint/plan/repository/rendered-application.ts';
+import { nameOf, type KubernetesObject } from '../../src/core/api/meta/object.ts';
+import { fieldOf, listAt } from '../../src/tools/lint/plan/effect/fields.ts';
+import { identityOf } from '../../src/tools/lint/plan/object-names.ts';
+import type { RenderedApplication } from '../../src/tools/lint/plan/repository/rendered-application.ts';
 import { startControlPlane } from '../../src/testing.ts';
 import { runCommand } from '../e2e/kubectl.ts';
 

@@ -4,8 +4,8 @@ import { execFile } from 'node:child_process';
 import { isDeepStrictEqual, promisify } from 'node:util';
 import { gunzipSync } from 'node:zlib';
 import { expect, vi } from 'vitest';
-import { nameOf, type KubernetesObject } from '../../src/api/meta/object.ts';
-import { at, mappingsAt, textAt, textsAt } from '../../src/host/repository/fields.ts';
+import { nameOf, type KubernetesObject } from '../../src/core/api/meta/object.ts';
+import { at, mappingsAt, textAt, textsAt } from '../../src/tools/lint/repository/fields.ts';
 
 export interface Result {
   readonly name: string;

@@ -9,10 +9,13 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { nameOf, type KubernetesObject } from '../../src/api/meta/object.ts';
-import { at, mappingAt } from '../../src/host/repository/fields.ts';
-import { readRepository, renderRepository } from '../../src/host/repository/read-repository.ts';
-import { identityOf } from '../../src/lint/plan/object-names.ts';
+import { nameOf, type KubernetesObject } from '../../src/core/api/meta/object.ts';
+import { at, mappingAt } from '../../src/tools/lint/repository/fields.ts';
+import {
+  readRepository,
+  renderRepository,
+} from '../../src/tools/lint/repository/read-repository.ts';
+import { identityOf } from '../../src/tools/lint/plan/object-names.ts';
 import { startArgoCd } from './real-argo-cd.ts';
 import { APPLICATION_CASES } from './rendering-cases.ts';
 import { HELM_CASES, SERVED_CHART } from './rendering-helm-cases.ts';

@@ -1,7 +1,7 @@
 // Generates commits to small repositories from the features that decide what Argo CD deletes.
 import fc from 'fast-check';
-import type { KubernetesObject } from '../../src/api/meta/object.ts';
-import type { RenderedApplication } from '../../src/lint/plan/repository/rendered-application.ts';
+import type { KubernetesObject } from '../../src/core/api/meta/object.ts';
+import type { RenderedApplication } from '../../src/tools/lint/plan/repository/rendered-application.ts';
 
 /** The root application comes first. It declares the others. */
 export type Revision = readonly RenderedApplication[];

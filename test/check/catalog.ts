@@ -1,6 +1,6 @@
 // What `ordinal check` has to find, and what it has to pass. Each bug rebuilds the mechanism of
 // public reports in one of the charts in bugs/, where the value `bug` switches it on.
-import type { ScenarioName } from '../../src/check/plan/report.ts';
+import type { ScenarioName } from '../../src/tools/check/plan/report.ts';
 
 export interface Application {
   /** A chart in bugs/, or a manifest in examples/. */

@@ -2,7 +2,7 @@
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { CheckReport } from '../../src/check/plan/report.ts';
+import type { CheckReport } from '../../src/tools/check/plan/report.ts';
 import { runCommand } from '../e2e/kubectl.ts';
 import { ordinal } from '../e2e/server.ts';
 import { oncePerKey, outputOf } from '../scenarios/cluster.ts';

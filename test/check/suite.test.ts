@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { DEFAULT_SCENARIOS } from '../../src/check/plan/report.ts';
+import { DEFAULT_SCENARIOS } from '../../src/tools/check/plan/report.ts';
 import { APPLICATIONS, type Bug } from './catalog.ts';
 import { chartVersion } from './chart-version.ts';
 import { applicationArguments, bugArguments, checkOnEmbeddedCluster } from './embedded-check.ts';

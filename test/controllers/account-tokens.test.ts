@@ -1,7 +1,7 @@
 // Secrets of type kubernetes.io/service-account-token: filled for their account, and gone with it.
 import { expect, it } from 'vitest';
-import type { Secret } from '../../src/api/generated/types.ts';
-import { secrets, serviceAccounts } from '../../src/api/resources.ts';
+import type { Secret } from '../../src/core/api/generated/types.ts';
+import { secrets, serviceAccounts } from '../../src/core/api/resources.ts';
 import { useCluster } from './control-plane.ts';
 
 const cluster = useCluster({ controllers: 'serviceaccount,serviceaccount-token' });

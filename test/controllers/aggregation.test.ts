@@ -4,13 +4,13 @@ import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { APIService } from '../../src/api/generated/types.ts';
-import { apiServices } from '../../src/api/other-resources.ts';
-import { configMaps, namespaces, services } from '../../src/api/resources.ts';
+import type { APIService } from '../../src/core/api/generated/types.ts';
+import { apiServices } from '../../src/core/api/other-resources.ts';
+import { configMaps, namespaces, services } from '../../src/core/api/resources.ts';
 import {
   startExtensionServer,
   type ExtensionServer,
-} from '../../src/apiserver/testing/extension-server.ts';
+} from '../../src/cluster/apiserver/testing/extension-server.ts';
 import { startControlPlane, type ControlPlane } from '../../src/testing.ts';
 
 const NAME = 'v1.ext.example.com';

@@ -1,7 +1,7 @@
 // Autoscalers over a real API without nodes: the bounds hold, and what can not be measured is said.
 import { expect, it } from 'vitest';
-import { horizontalPodAutoscalers } from '../../src/api/other-resources.ts';
-import { deployments } from '../../src/api/resources.ts';
+import { horizontalPodAutoscalers } from '../../src/core/api/other-resources.ts';
+import { deployments } from '../../src/core/api/resources.ts';
 import { useCluster } from './control-plane.ts';
 import { simulatePods } from './simulated-pods.ts';
 

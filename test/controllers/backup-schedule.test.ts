@@ -5,18 +5,22 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import type { Container, PodSpec } from '../../src/api/generated/types.ts';
-import { cronJobs } from '../../src/api/other-resources.ts';
-import { persistentVolumeClaims, persistentVolumes, secrets } from '../../src/api/resources.ts';
-import { serviceAccounts, statefulSets, storageClasses } from '../../src/api/resources.ts';
-import { snapshotDefinitions } from '../../src/api/snapshot/snapshot-definitions.ts';
-import { volumeSnapshotContents } from '../../src/api/snapshot/snapshot-resources.ts';
-import { deleteRetainedCopies } from '../../src/backup/create/retained-copies.ts';
-import { startS3Server } from '../../src/backup/testing/s3-server.ts';
-import { applyManifests } from '../../src/client/apply-manifests.ts';
-import { objectsOf } from '../../src/client/manifest-objects.ts';
+import type { Container, PodSpec } from '../../src/core/api/generated/types.ts';
+import { cronJobs } from '../../src/core/api/other-resources.ts';
+import {
+  persistentVolumeClaims,
+  persistentVolumes,
+  secrets,
+} from '../../src/core/api/resources.ts';
+import { serviceAccounts, statefulSets, storageClasses } from '../../src/core/api/resources.ts';
+import { snapshotDefinitions } from '../../src/core/api/snapshot/snapshot-definitions.ts';
+import { volumeSnapshotContents } from '../../src/core/api/snapshot/snapshot-resources.ts';
+import { deleteRetainedCopies } from '../../src/tools/backup/create/retained-copies.ts';
+import { startS3Server } from '../../src/tools/backup/testing/s3-server.ts';
+import { applyManifests } from '../../src/core/client/apply-manifests.ts';
+import { objectsOf } from '../../src/core/client/manifest-objects.ts';
 import { openCluster } from '../../src/index.ts';
-import { workOf } from '../../src/volume-copy/work.ts';
+import { workOf } from '../../src/core/volume-copy/work.ts';
 import { ordinal } from '../e2e/server.ts';
 import { claimOf, createVolume, useCluster } from './control-plane.ts';
 

@@ -1,23 +1,23 @@
 // The snapshots and temporary volumes of a backup, with a CSI driver that these tests play.
 import { beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import type { PersistentVolumeClaim } from '../../src/api/generated/types.ts';
-import { nameOf, namespaceOf, uidOf } from '../../src/api/meta/object.ts';
-import { jobs } from '../../src/api/other-resources.ts';
-import { persistentVolumeClaims, persistentVolumes } from '../../src/api/resources.ts';
-import { storageClasses } from '../../src/api/resources.ts';
-import { snapshotDefinitions } from '../../src/api/snapshot/snapshot-definitions.ts';
-import { volumeSnapshotContents } from '../../src/api/snapshot/snapshot-resources.ts';
-import { volumeSnapshots } from '../../src/api/snapshot/snapshot-resources.ts';
-import { STORAGE_PROVISIONER } from '../../src/api/storage/volume-disk.ts';
+import type { PersistentVolumeClaim } from '../../src/core/api/generated/types.ts';
+import { nameOf, namespaceOf, uidOf } from '../../src/core/api/meta/object.ts';
+import { jobs } from '../../src/core/api/other-resources.ts';
+import { persistentVolumeClaims, persistentVolumes } from '../../src/core/api/resources.ts';
+import { storageClasses } from '../../src/core/api/resources.ts';
+import { snapshotDefinitions } from '../../src/core/api/snapshot/snapshot-definitions.ts';
+import { volumeSnapshotContents } from '../../src/core/api/snapshot/snapshot-resources.ts';
+import { volumeSnapshots } from '../../src/core/api/snapshot/snapshot-resources.ts';
+import { STORAGE_PROVISIONER } from '../../src/core/api/storage/volume-disk.ts';
 import {
   deleteRetainedCopies,
   stopRetainingVolumes,
-} from '../../src/backup/create/retained-copies.ts';
-import { volumeNamesOf } from '../../src/backup/create/retained-copies.ts';
-import { takeSnapshots, type SnapshotPlan } from '../../src/backup/create/snapshots.ts';
-import { systemClock } from '../../src/base/clock.ts';
-import { applyManifests } from '../../src/client/apply-manifests.ts';
-import { workOf } from '../../src/volume-copy/work.ts';
+} from '../../src/tools/backup/create/retained-copies.ts';
+import { volumeNamesOf } from '../../src/tools/backup/create/retained-copies.ts';
+import { takeSnapshots, type SnapshotPlan } from '../../src/tools/backup/create/snapshots.ts';
+import { systemClock } from '../../src/core/base/clock.ts';
+import { applyManifests } from '../../src/core/client/apply-manifests.ts';
+import { workOf } from '../../src/core/volume-copy/work.ts';
 import { claimOf, createVolume, useCluster } from './control-plane.ts';
 
 const cluster = useCluster({ controllers: 'serviceaccount' });

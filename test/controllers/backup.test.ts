@@ -12,12 +12,12 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, expect, test } from 'vitest';
 import { backup, openCluster, restore } from '../../src/index.ts';
-import { resourceQuotas } from '../../src/api/other-resources.ts';
-import { clusterRoles, configMaps, secrets } from '../../src/api/resources.ts';
-import { services, statefulSets } from '../../src/api/resources.ts';
-import { sha256 } from '../../src/backup/format/backup-format.ts';
-import { previewRestore } from '../../src/backup/restore/restore-preview.ts';
-import { ordinalSets } from '../../src/api/ordinal/any-set.ts';
+import { resourceQuotas } from '../../src/core/api/other-resources.ts';
+import { clusterRoles, configMaps, secrets } from '../../src/core/api/resources.ts';
+import { services, statefulSets } from '../../src/core/api/resources.ts';
+import { sha256 } from '../../src/tools/backup/format/backup-format.ts';
+import { previewRestore } from '../../src/tools/backup/restore/restore-preview.ts';
+import { ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
 import { useCluster } from './control-plane.ts';
 
 const cluster = useCluster({});

@@ -3,11 +3,11 @@
 import { X509Certificate } from 'node:crypto';
 import { request as httpsRequest } from 'node:https';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { CertificateSigningRequest } from '../../src/api/generated/types.ts';
-import { signingRequest } from '../../src/api/certificates/signing-request.fixture.ts';
-import type { StatusError } from '../../src/api/meta/status-error.ts';
-import { certificateSigningRequests } from '../../src/api/other-resources.ts';
-import { selfSubjectReviews } from '../../src/api/resources.ts';
+import type { CertificateSigningRequest } from '../../src/core/api/generated/types.ts';
+import { signingRequest } from '../../src/core/api/certificates/signing-request.fixture.ts';
+import type { StatusError } from '../../src/core/api/meta/status-error.ts';
+import { certificateSigningRequests } from '../../src/core/api/other-resources.ts';
+import { selfSubjectReviews } from '../../src/core/api/resources.ts';
 import { startControlPlane, type ControlPlane } from '../../src/testing.ts';
 
 const CLIENT = 'kubernetes.io/kube-apiserver-client';

@@ -1,18 +1,18 @@
 // A real control plane in memory for tests of controllers: the same server, without nodes of ours.
 import { afterAll, beforeAll, expect } from 'vitest';
-import type { Node, PersistentVolume, Pod } from '../../src/api/generated/types.ts';
-import type { KubernetesObject } from '../../src/api/meta/object.ts';
-import { nameOf } from '../../src/api/meta/object.ts';
-import { isNotFound } from '../../src/api/meta/status-error.ts';
-import type { ResourceDefinition } from '../../src/api/resource-definition.ts';
+import type { Node, PersistentVolume, Pod } from '../../src/core/api/generated/types.ts';
+import type { KubernetesObject } from '../../src/core/api/meta/object.ts';
+import { nameOf } from '../../src/core/api/meta/object.ts';
+import { isNotFound } from '../../src/core/api/meta/status-error.ts';
+import type { ResourceDefinition } from '../../src/core/api/resource-definition.ts';
 import {
   events,
   namespaces,
   nodes,
   persistentVolumes,
   serviceAccounts,
-} from '../../src/api/resources.ts';
-import type { Client, ObjectName } from '../../src/client/client.ts';
+} from '../../src/core/api/resources.ts';
+import type { Client, ObjectName } from '../../src/core/client/client.ts';
 import {
   startControlPlane,
   type ControlPlane,

@@ -1,9 +1,9 @@
 // Deployments over a real API: replica sets and pods follow, with the events that tell of it.
 import { expect, it } from 'vitest';
-import type { Deployment, PodTemplateSpec } from '../../src/api/generated/types.ts';
-import { controllerOf, nameOf } from '../../src/api/meta/object.ts';
-import { replicationControllers } from '../../src/api/other-resources.ts';
-import { deployments, pods, replicaSets } from '../../src/api/resources.ts';
+import type { Deployment, PodTemplateSpec } from '../../src/core/api/generated/types.ts';
+import { controllerOf, nameOf } from '../../src/core/api/meta/object.ts';
+import { replicationControllers } from '../../src/core/api/other-resources.ts';
+import { deployments, pods, replicaSets } from '../../src/core/api/resources.ts';
 import { podOf, useCluster } from './control-plane.ts';
 import { simulatePods } from './simulated-pods.ts';
 

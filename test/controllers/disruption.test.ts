@@ -1,10 +1,10 @@
 // Disruption budgets over real objects: the numbers that their controller writes, and what
 // evictions make of them.
 import { expect, it } from 'vitest';
-import type { PodDisruptionBudget } from '../../src/api/generated/types.ts';
-import { StatusError } from '../../src/api/meta/status-error.ts';
-import { customResourceDefinitions } from '../../src/api/other-resources.ts';
-import { podDisruptionBudgets, pods } from '../../src/api/resources.ts';
+import type { PodDisruptionBudget } from '../../src/core/api/generated/types.ts';
+import { StatusError } from '../../src/core/api/meta/status-error.ts';
+import { customResourceDefinitions } from '../../src/core/api/other-resources.ts';
+import { podDisruptionBudgets, pods } from '../../src/core/api/resources.ts';
 import { podOf, useCluster } from './control-plane.ts';
 import { createRunningSet } from './running-set.ts';
 

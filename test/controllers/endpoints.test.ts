@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { Pod } from '../../src/api/generated/types.ts';
-import { endpoints, endpointSlices, pods, services } from '../../src/api/resources.ts';
+import type { Pod } from '../../src/core/api/generated/types.ts';
+import { endpoints, endpointSlices, pods, services } from '../../src/core/api/resources.ts';
 import { podOf, useCluster } from './control-plane.ts';
 
 const cluster = useCluster({ controllers: '*' });

@@ -1,6 +1,6 @@
 // Disruption budgets and sets: what a budget can stop and what it cannot.
 import { beforeAll, describe, expect, it } from 'vitest';
-import { podDisruptionBudgets, pods } from '../../src/api/resources.ts';
+import { podDisruptionBudgets, pods } from '../../src/core/api/resources.ts';
 import { useCluster } from './control-plane.ts';
 import { createRunningSet } from './running-set.ts';
 

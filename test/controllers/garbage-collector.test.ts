@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import type { ConfigMap, OwnerReference } from '../../src/api/generated/types.ts';
-import { nameOf, uidOf, type KubernetesObject } from '../../src/api/meta/object.ts';
-import { customResourceDefinitions } from '../../src/api/other-resources.ts';
+import type { ConfigMap, OwnerReference } from '../../src/core/api/generated/types.ts';
+import { nameOf, uidOf, type KubernetesObject } from '../../src/core/api/meta/object.ts';
+import { customResourceDefinitions } from '../../src/core/api/other-resources.ts';
 import {
   configMaps,
   persistentVolumes,
   secrets,
   serviceAccounts,
-} from '../../src/api/resources.ts';
+} from '../../src/core/api/resources.ts';
 import { createVolume, useCluster } from './control-plane.ts';
 
 const cluster = useCluster({ controllers: '*' });

@@ -1,10 +1,10 @@
 // Jobs over a real API: pods are run until enough have succeeded, each is counted once, and nothing
 // is left that holds them.
 import { expect, it } from 'vitest';
-import type { Job, JobSpec, Pod } from '../../src/api/generated/types.ts';
-import { nameOf } from '../../src/api/meta/object.ts';
-import { jobs } from '../../src/api/other-resources.ts';
-import { pods } from '../../src/api/resources.ts';
+import type { Job, JobSpec, Pod } from '../../src/core/api/generated/types.ts';
+import { nameOf } from '../../src/core/api/meta/object.ts';
+import { jobs } from '../../src/core/api/other-resources.ts';
+import { pods } from '../../src/core/api/resources.ts';
 import { useCluster } from './control-plane.ts';
 import { simulatePods } from './simulated-pods.ts';
 

@@ -1,14 +1,14 @@
 // Clients for linked clusters, between two control planes in memory.
 import { connect } from 'node:net';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { clusterIdOf, linkSecret } from '../../src/api/multicluster/link-secret.ts';
-import { LINK_LABEL, type Link } from '../../src/api/multicluster/link-secret.ts';
-import { namespaces, secrets } from '../../src/api/resources.ts';
-import { systemClock } from '../../src/base/clock.ts';
-import { silentLogger } from '../../src/base/logger.ts';
-import { systemRandom } from '../../src/base/random.ts';
-import { createInformerFactory } from '../../src/client/informer-factory.ts';
-import { connectByHttp, followLinks } from '../../src/client/linked-clusters.ts';
+import { clusterIdOf, linkSecret } from '../../src/core/api/multicluster/link-secret.ts';
+import { LINK_LABEL, type Link } from '../../src/core/api/multicluster/link-secret.ts';
+import { namespaces, secrets } from '../../src/core/api/resources.ts';
+import { systemClock } from '../../src/core/base/clock.ts';
+import { silentLogger } from '../../src/core/base/logger.ts';
+import { systemRandom } from '../../src/core/base/random.ts';
+import { createInformerFactory } from '../../src/core/client/informer-factory.ts';
+import { connectByHttp, followLinks } from '../../src/core/client/linked-clusters.ts';
 import { startControlPlane, type ControlPlane } from '../../src/testing.ts';
 
 const tools = { clock: systemClock, random: systemRandom, logger: silentLogger };

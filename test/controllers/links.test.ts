@@ -1,21 +1,24 @@
 // `ordinal link` between control planes in memory: accounts only, and with tunnels.
 import { expect, onTestFinished, test } from 'vitest';
-import { findCondition } from '../../src/api/meta/conditions.ts';
-import { isNotFound } from '../../src/api/meta/status-error.ts';
-import { multiClusterDefinitions } from '../../src/api/multicluster/service-definitions.ts';
-import { serviceExports, serviceImports } from '../../src/api/multicluster/service-resources.ts';
-import { customResourceDefinitions } from '../../src/api/other-resources.ts';
-import { clusterRoles, namespaces, secrets, services } from '../../src/api/resources.ts';
-import { systemClock } from '../../src/base/clock.ts';
-import { silentLogger } from '../../src/base/logger.ts';
-import { systemRandom } from '../../src/base/random.ts';
-import { inSequence } from '../../src/base/runnable.ts';
-import { createInformerFactory } from '../../src/client/informer-factory.ts';
-import { createLinks } from '../../src/embedded/links.ts';
-import { removeLink } from '../../src/multicluster/link/link-account.ts';
-import { listLinks } from '../../src/multicluster/link/list-links.ts';
-import { createLink } from '../../src/multicluster/link/create-link.ts';
-import { createLinkCarrier } from '../../src/multicluster/link/tunnel/tunnel-carrier.ts';
+import { findCondition } from '../../src/core/api/meta/conditions.ts';
+import { isNotFound } from '../../src/core/api/meta/status-error.ts';
+import { multiClusterDefinitions } from '../../src/core/api/multicluster/service-definitions.ts';
+import {
+  serviceExports,
+  serviceImports,
+} from '../../src/core/api/multicluster/service-resources.ts';
+import { customResourceDefinitions } from '../../src/core/api/other-resources.ts';
+import { clusterRoles, namespaces, secrets, services } from '../../src/core/api/resources.ts';
+import { systemClock } from '../../src/core/base/clock.ts';
+import { silentLogger } from '../../src/core/base/logger.ts';
+import { systemRandom } from '../../src/core/base/random.ts';
+import { inSequence } from '../../src/core/base/runnable.ts';
+import { createInformerFactory } from '../../src/core/client/informer-factory.ts';
+import { createLinks } from '../../src/cluster/embedded/links.ts';
+import { removeLink } from '../../src/cluster/multicluster/link/link-account.ts';
+import { listLinks } from '../../src/cluster/multicluster/link/list-links.ts';
+import { createLink } from '../../src/cluster/multicluster/link/create-link.ts';
+import { createLinkCarrier } from '../../src/cluster/multicluster/link/tunnel/tunnel-carrier.ts';
 import { startControlPlane } from '../../src/testing.ts';
 
 async function startCluster(name: string, { hasTunnels }: { hasTunnels: boolean }) {

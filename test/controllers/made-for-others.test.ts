@@ -7,7 +7,7 @@ import {
   persistentVolumeClaims,
   pods,
   services,
-} from '../../src/api/resources.ts';
+} from '../../src/core/api/resources.ts';
 import { podOf, useCluster } from './control-plane.ts';
 
 const cluster = useCluster({ controllers: '*' });

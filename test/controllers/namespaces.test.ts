@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { volumeAttributesClasses } from '../../src/api/other-resources.ts';
+import { volumeAttributesClasses } from '../../src/core/api/other-resources.ts';
 import {
   configMaps,
   namespaces,
@@ -9,7 +9,7 @@ import {
   serviceAccounts,
   services,
   statefulSets,
-} from '../../src/api/resources.ts';
+} from '../../src/core/api/resources.ts';
 import { claimOf, createVolume, podOf, useCluster } from './control-plane.ts';
 
 const cluster = useCluster({ controllers: '*' });

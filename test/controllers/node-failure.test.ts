@@ -1,7 +1,7 @@
 // What becomes of a set when a node falls silent: the pods of these tests are on a node whose agent
 // never answers, so a deleted pod stays terminating until somebody removes it by force.
 import { beforeAll, describe, expect, it } from 'vitest';
-import { persistentVolumeClaims, pods, storageClasses } from '../../src/api/resources.ts';
+import { persistentVolumeClaims, pods, storageClasses } from '../../src/core/api/resources.ts';
 import { claimOf, useCluster } from './control-plane.ts';
 import { createRunningSet } from './running-set.ts';
 

@@ -1,10 +1,10 @@
 // Nodes that live by their leases, against the real server with short periods of grace: what a set
 // and its pods see when one of them falls silent.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { findCondition, isConditionTrue } from '../../src/api/meta/conditions.ts';
-import { volumeAttachments } from '../../src/api/other-resources.ts';
-import { leases, nodes, pods, storageClasses } from '../../src/api/resources.ts';
-import { formatMicroTime } from '../../src/base/pure/time.ts';
+import { findCondition, isConditionTrue } from '../../src/core/api/meta/conditions.ts';
+import { volumeAttachments } from '../../src/core/api/other-resources.ts';
+import { leases, nodes, pods, storageClasses } from '../../src/core/api/resources.ts';
+import { formatMicroTime } from '../../src/core/base/pure/time.ts';
 import { claimOf, useCluster } from './control-plane.ts';
 import { createRunningSet } from './running-set.ts';
 

@@ -15,8 +15,8 @@ import {
   type Operator,
   type OperatorOptions,
 } from '../../src/index.ts';
-import { controllerReference, nameOf, namespaceOf } from '../../src/api/meta/object.ts';
-import { configMaps, leases, secrets } from '../../src/api/resources.ts';
+import { controllerReference, nameOf, namespaceOf } from '../../src/core/api/meta/object.ts';
+import { configMaps, leases, secrets } from '../../src/core/api/resources.ts';
 import { startControlPlane } from '../../src/testing.ts';
 import { useCluster } from './control-plane.ts';
 

@@ -1,18 +1,23 @@
 // OrdinalSets on a real server: the definition is there at once, and sets change their kind.
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { ordinalSets } from '../../src/api/ordinal/any-set.ts';
-import { forbidden, isNotFound } from '../../src/api/meta/status-error.ts';
-import { controllerRevisions, namespaces, pods, statefulSets } from '../../src/api/resources.ts';
-import { persistentVolumeClaims } from '../../src/api/resources.ts';
-import { groupVersion } from '../../src/api/resource-definition.ts';
-import { systemClock as clock } from '../../src/base/clock.ts';
-import { controllerReference } from '../../src/api/meta/object.ts';
-import { ordinalSetDefinition } from '../../src/api/ordinal/ordinalset-definition.ts';
-import { customResourceDefinitions } from '../../src/api/other-resources.ts';
-import type { Client } from '../../src/client/client.ts';
+import { ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
+import { forbidden, isNotFound } from '../../src/core/api/meta/status-error.ts';
+import {
+  controllerRevisions,
+  namespaces,
+  pods,
+  statefulSets,
+} from '../../src/core/api/resources.ts';
+import { persistentVolumeClaims } from '../../src/core/api/resources.ts';
+import { groupVersion } from '../../src/core/api/resource-definition.ts';
+import { systemClock as clock } from '../../src/core/base/clock.ts';
+import { controllerReference } from '../../src/core/api/meta/object.ts';
+import { ordinalSetDefinition } from '../../src/core/api/ordinal/ordinalset-definition.ts';
+import { customResourceDefinitions } from '../../src/core/api/other-resources.ts';
+import type { Client } from '../../src/core/client/client.ts';
 import { startControlPlane } from '../../src/testing.ts';
-import { undo } from '../../src/rollout/rollout.ts';
-import { adoptSet } from '../../src/controllers/statefulset/adopt-set.ts';
+import { undo } from '../../src/statefulset/rollout/rollout.ts';
+import { adoptSet } from '../../src/statefulset/controller/adopt-set.ts';
 import { useCluster } from './control-plane.ts';
 import { createRunningSet } from './running-set.ts';
 

@@ -1,14 +1,14 @@
 // Finding, suspending and resuming the owners of an application.
 import { beforeAll, expect, test } from 'vitest';
-import { define } from '../../src/api/define-resource.ts';
-import type { KubernetesObject } from '../../src/api/meta/object.ts';
-import { horizontalPodAutoscalers } from '../../src/api/other-resources.ts';
-import { deployments, namespaces } from '../../src/api/resources.ts';
+import { define } from '../../src/core/api/define-resource.ts';
+import type { KubernetesObject } from '../../src/core/api/meta/object.ts';
+import { horizontalPodAutoscalers } from '../../src/core/api/other-resources.ts';
+import { deployments, namespaces } from '../../src/core/api/resources.ts';
 import { openCluster } from '../../src/index.ts';
-import { asOwner, findOwners } from '../../src/owners/find-owners.ts';
-import { isSuspended, type Owner } from '../../src/owners/plan/suspension.ts';
-import { resumeOwners, suspendOwners } from '../../src/owners/suspend-owners.ts';
-import { suspendClaimOwners } from '../../src/reassign/claim-owners.ts';
+import { asOwner, findOwners } from '../../src/tools/owners/find-owners.ts';
+import { isSuspended, type Owner } from '../../src/tools/owners/plan/suspension.ts';
+import { resumeOwners, suspendOwners } from '../../src/tools/owners/suspend-owners.ts';
+import { suspendClaimOwners } from '../../src/tools/reassign/claim-owners.ts';
 import { until } from '../e2e/until.ts';
 import { claimOf, useCluster } from './control-plane.ts';
 

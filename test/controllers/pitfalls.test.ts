@@ -1,14 +1,14 @@
 // What has surprised users of StatefulSets, on a whole control plane. The decisions alone are in
-// src/controllers/statefulset/plan/pitfalls.test.ts.
+// src/statefulset/controller/plan/pitfalls.test.ts.
 import { beforeAll, describe, expect, it } from 'vitest';
-import type { StatefulSet } from '../../src/api/generated/types.ts';
+import type { StatefulSet } from '../../src/core/api/generated/types.ts';
 import {
   controllerRevisions,
   persistentVolumeClaims,
   pods,
   statefulSets,
   storageClasses,
-} from '../../src/api/resources.ts';
+} from '../../src/core/api/resources.ts';
 import { claimOf, names, useCluster } from './control-plane.ts';
 import { createRunningSet } from './running-set.ts';
 

@@ -1,10 +1,13 @@
 import { expect, it } from 'vitest';
-import { isEstablished, namesOfDefinition } from '../../src/api/apiextensions/custom-kind.ts';
+import { isEstablished, namesOfDefinition } from '../../src/core/api/apiextensions/custom-kind.ts';
 import type {
   CustomResourceDefinition,
   ValidatingAdmissionPolicySpec,
-} from '../../src/api/generated/types.ts';
-import { customResourceDefinitions, validatingPolicies } from '../../src/api/other-resources.ts';
+} from '../../src/core/api/generated/types.ts';
+import {
+  customResourceDefinitions,
+  validatingPolicies,
+} from '../../src/core/api/other-resources.ts';
 import { useCluster } from './control-plane.ts';
 
 const cluster = useCluster({ controllers: 'validatingadmissionpolicy-status-controller' });

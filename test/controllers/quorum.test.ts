@@ -1,15 +1,15 @@
 // The quorum of an OrdinalSet on a real server, while its pods are updated, scaled down and evicted
 // at the same time.
 import { expect, test } from 'vitest';
-import type { Pod } from '../../src/api/generated/types.ts';
-import { isTerminating, nameOf } from '../../src/api/meta/object.ts';
-import { ordinalSets } from '../../src/api/ordinal/any-set.ts';
-import { podDisruptionBudgets, pods } from '../../src/api/resources.ts';
-import { systemClock as clock } from '../../src/base/clock.ts';
-import { silentLogger } from '../../src/base/logger.ts';
-import { seededRandom, systemRandom } from '../../src/base/random.ts';
-import { createInformerFactory } from '../../src/client/informer-factory.ts';
-import { isReady } from '../../src/workload/plan/pod-state.ts';
+import type { Pod } from '../../src/core/api/generated/types.ts';
+import { isTerminating, nameOf } from '../../src/core/api/meta/object.ts';
+import { ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
+import { podDisruptionBudgets, pods } from '../../src/core/api/resources.ts';
+import { systemClock as clock } from '../../src/core/base/clock.ts';
+import { silentLogger } from '../../src/core/base/logger.ts';
+import { seededRandom, systemRandom } from '../../src/core/base/random.ts';
+import { createInformerFactory } from '../../src/core/client/informer-factory.ts';
+import { isReady } from '../../src/core/workload/plan/pod-state.ts';
 import { useCluster } from './control-plane.ts';
 import { simulatePods } from './simulated-pods.ts';
 

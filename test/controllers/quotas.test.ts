@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { namesOfDefinition } from '../../src/api/apiextensions/custom-kind.ts';
-import type { CustomResourceDefinition } from '../../src/api/generated/types.ts';
-import { customResourceDefinitions, resourceQuotas } from '../../src/api/other-resources.ts';
+import { namesOfDefinition } from '../../src/core/api/apiextensions/custom-kind.ts';
+import type { CustomResourceDefinition } from '../../src/core/api/generated/types.ts';
+import { customResourceDefinitions, resourceQuotas } from '../../src/core/api/other-resources.ts';
 import { useCluster } from './control-plane.ts';
 
 const cluster = useCluster({ controllers: '*' });

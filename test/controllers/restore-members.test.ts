@@ -1,15 +1,20 @@
 // What a restore checks before it replaces the data of members.
 import { expect, test } from 'vitest';
-import type { ContainerStatus, Pod } from '../../src/api/generated/types.ts';
-import { persistentVolumeClaims, pods, secrets, statefulSets } from '../../src/api/resources.ts';
-import type { ReadBackup } from '../../src/backup/format/read-backup.ts';
-import { planInPlace } from '../../src/backup/restore/in-place/in-place-plan.ts';
+import type { ContainerStatus, Pod } from '../../src/core/api/generated/types.ts';
+import {
+  persistentVolumeClaims,
+  pods,
+  secrets,
+  statefulSets,
+} from '../../src/core/api/resources.ts';
+import type { ReadBackup } from '../../src/tools/backup/format/read-backup.ts';
+import { planInPlace } from '../../src/tools/backup/restore/in-place/in-place-plan.ts';
 import {
   refuseUsedClaim,
   type PodHistory,
-} from '../../src/backup/restore/in-place/unused-claims.ts';
+} from '../../src/tools/backup/restore/in-place/unused-claims.ts';
 import { openCluster } from '../../src/index.ts';
-import { workOf } from '../../src/volume-copy/work.ts';
+import { workOf } from '../../src/core/volume-copy/work.ts';
 import { claimOf, podOf, useCluster } from './control-plane.ts';
 
 const cluster = useCluster({ controllers: 'serviceaccount' });

@@ -1,15 +1,15 @@
 // Sets of one rollout group on a real server: however they are changed, only one set at a time has
 // unavailable members.
 import { expect, test } from 'vitest';
-import type { Pod } from '../../src/api/generated/types.ts';
-import { isTerminating, nameOf } from '../../src/api/meta/object.ts';
-import { ordinalSets } from '../../src/api/ordinal/any-set.ts';
-import { pods } from '../../src/api/resources.ts';
-import { systemClock as clock } from '../../src/base/clock.ts';
-import { silentLogger } from '../../src/base/logger.ts';
-import { systemRandom } from '../../src/base/random.ts';
-import { createInformerFactory } from '../../src/client/informer-factory.ts';
-import { isReady } from '../../src/workload/plan/pod-state.ts';
+import type { Pod } from '../../src/core/api/generated/types.ts';
+import { isTerminating, nameOf } from '../../src/core/api/meta/object.ts';
+import { ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
+import { pods } from '../../src/core/api/resources.ts';
+import { systemClock as clock } from '../../src/core/base/clock.ts';
+import { silentLogger } from '../../src/core/base/logger.ts';
+import { systemRandom } from '../../src/core/base/random.ts';
+import { createInformerFactory } from '../../src/core/client/informer-factory.ts';
+import { isReady } from '../../src/core/workload/plan/pod-state.ts';
 import { useCluster } from './control-plane.ts';
 import { simulatePods } from './simulated-pods.ts';
 

@@ -1,6 +1,6 @@
 // A set on a cluster without node agents: the test is the node agent of its pods.
-import type { Pod, StatefulSet } from '../../src/api/generated/types.ts';
-import { pods, statefulSets } from '../../src/api/resources.ts';
+import type { Pod, StatefulSet } from '../../src/core/api/generated/types.ts';
+import { pods, statefulSets } from '../../src/core/api/resources.ts';
 import type { TestCluster } from './control-plane.ts';
 
 /** The set `web` in a namespace, and what happens to its pods. */

@@ -6,8 +6,8 @@ import {
   pods,
   statefulSets,
   storageClasses,
-} from '../../src/api/resources.ts';
-import { priorityClasses } from '../../src/api/other-resources.ts';
+} from '../../src/core/api/resources.ts';
+import { priorityClasses } from '../../src/core/api/other-resources.ts';
 import { claimOf, podOf, useCluster } from './control-plane.ts';
 
 const cluster = useCluster();

@@ -1,14 +1,14 @@
 // Simulates the node of all pods in a cluster without kubelets. Pods are scheduled, run and become
 // ready at once, and end when they are deleted.
 import { afterAll, beforeAll } from 'vitest';
-import type { Pod } from '../../src/api/generated/types.ts';
-import { isTerminating, nameOf, namespaceOf, uidOf } from '../../src/api/meta/object.ts';
-import { pods } from '../../src/api/resources.ts';
-import { systemClock } from '../../src/base/clock.ts';
-import { silentLogger } from '../../src/base/logger.ts';
-import { systemRandom } from '../../src/base/random.ts';
-import { createInformerFactory } from '../../src/client/informer-factory.ts';
-import type { InformerFactory } from '../../src/client/informer.ts';
+import type { Pod } from '../../src/core/api/generated/types.ts';
+import { isTerminating, nameOf, namespaceOf, uidOf } from '../../src/core/api/meta/object.ts';
+import { pods } from '../../src/core/api/resources.ts';
+import { systemClock } from '../../src/core/base/clock.ts';
+import { silentLogger } from '../../src/core/base/logger.ts';
+import { systemRandom } from '../../src/core/base/random.ts';
+import { createInformerFactory } from '../../src/core/client/informer-factory.ts';
+import type { InformerFactory } from '../../src/core/client/informer.ts';
 import type { TestCluster } from './control-plane.ts';
 
 export type Outcome = 'ready' | 'unready' | 'succeeded' | 'failed';

@@ -1,14 +1,14 @@
 // Proofs of sections 2, 3 and 10 of the rules on a real server: claims, owners, deletion, names.
 import { describe, expect, it } from 'vitest';
-import type { PersistentVolumeClaim, StatefulSet } from '../../src/api/generated/types.ts';
-import { nameOf } from '../../src/api/meta/object.ts';
+import type { PersistentVolumeClaim, StatefulSet } from '../../src/core/api/generated/types.ts';
+import { nameOf } from '../../src/core/api/meta/object.ts';
 import {
   controllerRevisions,
   persistentVolumeClaims,
   persistentVolumes,
   pods,
   statefulSets,
-} from '../../src/api/resources.ts';
+} from '../../src/core/api/resources.ts';
 import { useCluster } from './control-plane.ts';
 import { createRunningSet, type RunningSet } from './running-set.ts';
 

@@ -4,9 +4,9 @@ import {
   persistentVolumeClaims,
   persistentVolumes,
   storageClasses,
-} from '../../src/api/resources.ts';
+} from '../../src/core/api/resources.ts';
 import { claimOf, createVolume, podOf, useCluster } from './control-plane.ts';
-import { pods } from '../../src/api/resources.ts';
+import { pods } from '../../src/core/api/resources.ts';
 
 const cluster = useCluster({ controllers: '*' });
 

@@ -1,6 +1,6 @@
 // `waitFor` of ordinalset/testing, on a real control plane without nodes.
 import { expect, test } from 'vitest';
-import { namespaces, pods, statefulSets } from '../../src/api/resources.ts';
+import { namespaces, pods, statefulSets } from '../../src/core/api/resources.ts';
 import { waitFor } from '../../src/testing.ts';
 import { useCluster } from './control-plane.ts';
 

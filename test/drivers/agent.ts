@@ -5,11 +5,14 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { vi } from 'vitest';
-import { driverOf, type WorkloadName } from '../../src/catalog/plan/workload-names.ts';
-import { AGENT_PORT, type AgentCalls } from '../../src/check/plan/workloads/agent-messages.ts';
-import type { AnswerLine, AnswerOf } from '../../src/check/plan/workloads/agent-messages.ts';
-import type { RequestOf } from '../../src/check/plan/workloads/agent-messages.ts';
-import { UNPACK } from '../../src/check/plan/workloads/client-pods.ts';
+import { driverOf, type WorkloadName } from '../../src/tools/catalog/plan/workload-names.ts';
+import {
+  AGENT_PORT,
+  type AgentCalls,
+} from '../../src/tools/check/plan/workloads/agent-messages.ts';
+import type { AnswerLine, AnswerOf } from '../../src/tools/check/plan/workloads/agent-messages.ts';
+import type { RequestOf } from '../../src/tools/check/plan/workloads/agent-messages.ts';
+import { UNPACK } from '../../src/tools/check/plan/workloads/client-pods.ts';
 import { root } from '../source-files.ts';
 
 const PACKAGE = process.env['INSTALLED_PACKAGE'] ?? root;

@@ -1,7 +1,7 @@
 // Tests each driver of `ordinal check` against real servers. The tests of a server build on each
 // other, because a server can take a minute to start.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { driverOf, WORKLOAD_NAMES } from '../../src/catalog/plan/workload-names.ts';
+import { driverOf, WORKLOAD_NAMES } from '../../src/tools/catalog/plan/workload-names.ts';
 import { acknowledgedIn, Database } from './database.ts';
 import { missingOf } from './lab.ts';
 import { BROKERS } from './servers/brokers.ts';

@@ -1,9 +1,14 @@
 // A server in a lab, with the agent that writes to it and reads from it.
 import type { ChildProcess } from 'node:child_process';
 import { expect, vi } from 'vitest';
-import { PROTOCOLS } from '../../src/catalog/plan/catalog.ts';
-import type { WriteRun } from '../../src/check/plan/traffic.ts';
-import type { Access, Login, Route, Tls } from '../../src/check/plan/workloads/agent-messages.ts';
+import { PROTOCOLS } from '../../src/tools/catalog/plan/catalog.ts';
+import type { WriteRun } from '../../src/tools/check/plan/traffic.ts';
+import type {
+  Access,
+  Login,
+  Route,
+  Tls,
+} from '../../src/tools/check/plan/workloads/agent-messages.ts';
 import { startAgent, type Agent } from './agent.ts';
 import { Lab } from './lab.ts';
 import { hostsOf, PASSWORD, type Server } from './servers/server.ts';

@@ -1,8 +1,11 @@
 // What controller authors test against, with the real kubectl: webhooks, admission policies,
 // quotas, limit ranges and pod security levels.
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { patchWith, startWebhookServer } from '../../src/apiserver/testing/webhook-server.ts';
-import type { WebhookServer } from '../../src/apiserver/testing/webhook-server.ts';
+import {
+  patchWith,
+  startWebhookServer,
+} from '../../src/cluster/apiserver/testing/webhook-server.ts';
+import type { WebhookServer } from '../../src/cluster/apiserver/testing/webhook-server.ts';
 import { describeWithKubectl, TestServer } from './server.ts';
 import { until } from './until.ts';
 

@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { auditCluster } from '../../src/audit/audit-cluster.ts';
-import type { AuditReport } from '../../src/audit/report/report.ts';
-import { systemClock } from '../../src/base/clock.ts';
-import { createClient } from '../../src/client/create-client.ts';
+import { auditCluster } from '../../src/tools/audit/audit-cluster.ts';
+import type { AuditReport } from '../../src/tools/audit/report/report.ts';
+import { systemClock } from '../../src/core/base/clock.ts';
+import { createClient } from '../../src/core/client/create-client.ts';
 import { startControlPlane, type ControlPlane } from '../../src/testing.ts';
 import { Api } from '../scenarios/cluster.ts';
 

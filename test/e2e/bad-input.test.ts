@@ -5,7 +5,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { Agent, request } from 'node:https';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { loadKubeconfig } from '../../src/client/connection/kubeconfig.ts';
+import { loadKubeconfig } from '../../src/core/client/connection/kubeconfig.ts';
 import { describeWithKubectl, makeDataDirectory, ordinal, TestServer } from './server.ts';
 
 interface StatusReply {

@@ -1,7 +1,7 @@
 // `ordinal break` and `ordinal heal` from the command line: what a fault breaks, what keeps
 // running, and that it survives a restart of the server.
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { probeSandbox } from '../../src/node/runtime/sandbox/probe-sandbox.ts';
+import { probeSandbox } from '../../src/cluster/node/runtime/sandbox/probe-sandbox.ts';
 import { pod, shell } from './manifests.ts';
 import { describeWithPods, ordinal, TestServer } from './server.ts';
 import { until } from './until.ts';

@@ -4,7 +4,7 @@ import { chmodSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import sqlite from 'node-sqlite3-wasm';
 import { afterAll, expect, test } from 'vitest';
-import type { CheckReport } from '../../src/check/plan/report.ts';
+import type { CheckReport } from '../../src/tools/check/plan/report.ts';
 import { follow, runCommand } from './kubectl.ts';
 import { IDLE } from './manifests.ts';
 import { describeUnless, describeWithPods, makeDataDirectory, noPods } from './server.ts';

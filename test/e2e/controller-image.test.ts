@@ -1,8 +1,8 @@
 // `ordinal image controller` where this machine's Node.js cannot be used. The image that is built
 // from this machine's Node.js runs in install.test.ts.
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { OWN_ARCHITECTURE } from '../../src/host/image/program-image.ts';
-import { VERSION } from '../../src/base/version.ts';
+import { OWN_ARCHITECTURE } from '../../src/cluster/host/image/program-image.ts';
+import { VERSION } from '../../src/core/base/version.ts';
 import { runCommand } from './kubectl.ts';
 import { describeUnless, ordinalWords } from './server.ts';
 import { BASE_IMAGE, noEngine, TestEngine } from './test-engine.ts';

@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import type { Random } from '../../src/base/random.ts';
+import type { Random } from '../../src/core/base/random.ts';
 import { shell } from './manifests.ts';
 import { ordinal, type TestServer } from './server.ts';
 

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { signingRequest } from '../../src/api/certificates/signing-request.fixture.ts';
+import { signingRequest } from '../../src/core/api/certificates/signing-request.fixture.ts';
 import { pod, shell, WAIT_FOR_TERM } from './manifests.ts';
 import { describeWithKubectl, describeWithPods, TestServer } from './server.ts';
 import { until } from './until.ts';

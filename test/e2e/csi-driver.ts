@@ -1,5 +1,5 @@
 // The program of a storage driver in a pod, for csi.test.ts; the test makes one file of it.
-import { startTestDriver } from '../../src/node/csi/testing/test-driver.ts';
+import { startTestDriver } from '../../src/cluster/node/csi/testing/test-driver.ts';
 
 const name = process.argv[2] ?? '';
 

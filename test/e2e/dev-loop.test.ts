@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { missingRegistryTools } from '../../src/node/image/registry/testing/registry-server.ts';
+import { missingRegistryTools } from '../../src/cluster/node/image/registry/testing/registry-server.ts';
 import { pod } from './manifests.ts';
 import { describeUnless, noPods, TestServer } from './server.ts';
 import { TestImages } from './test-images.ts';

@@ -10,7 +10,11 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished } from 'vitest';
-import { issueClient, issueServer, makeAuthority } from '../../src/pki/certificate-authority.ts';
+import {
+  issueClient,
+  issueServer,
+  makeAuthority,
+} from '../../src/core/pki/certificate-authority.ts';
 
 const COMMAND = fileURLToPath(new URL('../../bin/ordinal.js', import.meta.url));
 

@@ -6,8 +6,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import type { Pod, TokenRequest } from '../../src/api/generated/types.ts';
-import { patchWith, startWebhookServer } from '../../src/apiserver/testing/webhook-server.ts';
+import type { Pod, TokenRequest } from '../../src/core/api/generated/types.ts';
+import {
+  patchWith,
+  startWebhookServer,
+} from '../../src/cluster/apiserver/testing/webhook-server.ts';
 import { ordinalEnvtest, startEtcd, temporaryFolder } from './envtest-plane.ts';
 import { describeUnless, noPods } from './server.ts';
 

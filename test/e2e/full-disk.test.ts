@@ -1,6 +1,6 @@
 // A full disk does not stop a running server, whether its log, its pods' logs or its records fill
-// it. Only a pod that fills it is evicted. That server's store is in memory; src/storage tests the
-// store on a full disk.
+// it. Only a pod that fills it is evicted. That server's store is in memory; src/cluster/storage
+// tests the store on a full disk.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

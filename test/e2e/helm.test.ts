@@ -8,7 +8,7 @@ import {
   missingRegistryTools,
   startRegistryServer,
   type RegistryServer,
-} from '../../src/node/image/registry/testing/registry-server.ts';
+} from '../../src/cluster/node/image/registry/testing/registry-server.ts';
 import { runCommand } from './kubectl.ts';
 import { nginx, OFFICIAL_PROGRAMS, redis } from './official-images.ts';
 import { describeUnless, noPods, TestServer } from './server.ts';

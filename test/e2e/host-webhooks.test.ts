@@ -3,8 +3,8 @@
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { startWebhookServer } from '../../src/apiserver/testing/webhook-server.ts';
-import type { WebhookServer } from '../../src/apiserver/testing/webhook-server.ts';
+import { startWebhookServer } from '../../src/cluster/apiserver/testing/webhook-server.ts';
+import type { WebhookServer } from '../../src/cluster/apiserver/testing/webhook-server.ts';
 import { describeWithPods, TestServer } from './server.ts';
 
 interface Hook {

@@ -9,7 +9,7 @@ import {
   missingRegistryTools,
   startRegistryServer,
   type RegistryServer,
-} from '../../src/node/image/registry/testing/registry-server.ts';
+} from '../../src/cluster/node/image/registry/testing/registry-server.ts';
 import { runCommand, type RunOptions } from './kubectl.ts';
 import {
   describeUnless,

@@ -3,13 +3,13 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { Container, PodSpec } from '../../src/api/generated/types.ts';
-import { issueServer, makeAuthority } from '../../src/pki/certificate-authority.ts';
+import type { Container, PodSpec } from '../../src/core/api/generated/types.ts';
+import { issueServer, makeAuthority } from '../../src/core/pki/certificate-authority.ts';
 import {
   missingRegistryTools,
   startRegistryServer,
   type RegistryServer,
-} from '../../src/node/image/registry/testing/registry-server.ts';
+} from '../../src/cluster/node/image/registry/testing/registry-server.ts';
 import { IDLE, pod } from './manifests.ts';
 import { nginx, OFFICIAL_PROGRAMS, postgres, redis } from './official-images.ts';
 import { describeUnless, isRootless, noPods, ordinal, TestServer } from './server.ts';

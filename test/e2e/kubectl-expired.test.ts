@@ -4,10 +4,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { ApiHandler } from '../../src/apiserver/api-request.ts';
-import { startEdgeServer, type EdgeServer } from '../../src/apiserver/testing/edge-server.ts';
-import { createTestApi, type TestApi } from '../../src/apiserver/testing/test-api.ts';
-import { createMemoryStore } from '../../src/storage/memory-store.ts';
+import type { ApiHandler } from '../../src/cluster/apiserver/api-request.ts';
+import {
+  startEdgeServer,
+  type EdgeServer,
+} from '../../src/cluster/apiserver/testing/edge-server.ts';
+import { createTestApi, type TestApi } from '../../src/cluster/apiserver/testing/test-api.ts';
+import { createMemoryStore } from '../../src/cluster/storage/memory-store.ts';
 import { follow, kubectlPath, otherKubectls, runCommand } from './kubectl.ts';
 import { describeWithKubectl } from './server.ts';
 import { until } from './until.ts';

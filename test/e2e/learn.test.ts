@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import { STEPS } from '../../src/lesson/steps.ts';
+import { STEPS } from '../../src/tools/lesson/steps.ts';
 import { follow, type CommandResult } from './kubectl.ts';
 import { leftovers } from './leftovers.ts';
 import { describeUnless, noPods, ordinal, ordinalWords } from './server.ts';

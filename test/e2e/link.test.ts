@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import type { ListedLink } from '../../src/multicluster/link/list-links.ts';
+import type { ListedLink } from '../../src/cluster/multicluster/link/list-links.ts';
 import { askFrom, exportOf, linkOf, listOf, runIn } from './link-members.ts';
 import { serviceOf, setOf, startMember } from './link-members.ts';
 import { describeWithPods, ordinal, TestServer } from './server.ts';

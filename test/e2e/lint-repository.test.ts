@@ -5,7 +5,7 @@ import {
   helmRelease,
   pvc,
   repositoryWorkshop,
-} from '../../src/host/repository/repositories.fixture.ts';
+} from '../../src/tools/lint/repository/repositories.fixture.ts';
 import { ordinal } from './server.ts';
 
 test('an application that was not examined fails, unless the options file accepts that', async (context) => {

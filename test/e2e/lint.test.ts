@@ -1,6 +1,6 @@
 // `ordinal lint` and `ordinal plan --release` on a chart, with the real helm.
 import { expect, test } from 'vitest';
-import { chartWorkshop } from '../../src/host/application/charts.fixture.ts';
+import { chartWorkshop } from '../../src/tools/lint/render/charts.fixture.ts';
 import { startControlPlane } from '../../src/testing.ts';
 import { runCommand } from './kubectl.ts';
 import { ordinal } from './server.ts';

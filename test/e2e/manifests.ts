@@ -1,5 +1,5 @@
 // The objects that the end-to-end tests apply: what a user would write.
-import type { Container, PodSpec } from '../../src/api/generated/types.ts';
+import type { Container, PodSpec } from '../../src/core/api/generated/types.ts';
 
 /** Runs for ever at no cost, and still runs a trap at once. */
 export const IDLE = 'while :; do sleep 3600 & wait; done';

@@ -1,8 +1,8 @@
 // `ordinal move` between two real clusters: members that write all the time, and a command that is
 // killed.
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { StatefulSet } from '../../src/api/generated/types.ts';
-import { dataOriginOf } from '../../src/api/ordinal/data-origin.ts';
+import type { StatefulSet } from '../../src/core/api/generated/types.ts';
+import { dataOriginOf } from '../../src/core/api/ordinal/data-origin.ts';
 import { follow } from './kubectl.ts';
 import { shell } from './manifests.ts';
 import { describeWithPods, ordinal, ordinalWords, TestServer } from './server.ts';

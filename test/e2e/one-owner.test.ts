@@ -5,7 +5,7 @@ import { copyFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { descendantPids } from '../../src/node/runtime/process-identity.ts';
+import { descendantPids } from '../../src/cluster/node/runtime/process-identity.ts';
 import { kubectlPath, runCommand } from './kubectl.ts';
 import { leftovers } from './leftovers.ts';
 import { describeUnless, isRunning, ordinal, ordinalWords } from './server.ts';

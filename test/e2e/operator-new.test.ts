@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import manifest from '../../package.json' with { type: 'json' };
-import { objectsOf } from '../../src/client/manifest-objects.ts';
+import { objectsOf } from '../../src/core/client/manifest-objects.ts';
 import { at } from '../source-files.ts';
 import { follow, runCommand } from './kubectl.ts';
 import { describeUnless, describeWithPods, ordinal, TestServer } from './server.ts';

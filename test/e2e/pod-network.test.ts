@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { missingTools } from '../../src/node/runtime/command-runner.ts';
+import { missingTools } from '../../src/cluster/node/runtime/command-runner.ts';
 import { askFrom, listOf, runIn, serviceOf, setOf, startMember } from './link-members.ts';
 import { describeWithPods, ordinal, TestServer } from './server.ts';
 

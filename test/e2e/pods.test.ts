@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { probeSandbox } from '../../src/node/runtime/sandbox/probe-sandbox.ts';
+import { probeSandbox } from '../../src/cluster/node/runtime/sandbox/probe-sandbox.ts';
 import {
   IDLE,
   nodeMount,

@@ -1,6 +1,6 @@
 // NetworkPolicies between real pods, on a machine that is the test's own.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { missingTools } from '../../src/node/runtime/command-runner.ts';
+import { missingTools } from '../../src/cluster/node/runtime/command-runner.ts';
 import { pod } from './manifests.ts';
 import { describeUnless, describeWithKubectl, noPods, ordinalWords, TestServer } from './server.ts';
 import { until } from './until.ts';

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { persistentVolumeClaims, persistentVolumes, pods } from '../../src/api/resources.ts';
-import { dataOriginOf } from '../../src/api/ordinal/data-origin.ts';
-import { systemClock } from '../../src/base/clock.ts';
+import { persistentVolumeClaims, persistentVolumes, pods } from '../../src/core/api/resources.ts';
+import { dataOriginOf } from '../../src/core/api/ordinal/data-origin.ts';
+import { systemClock } from '../../src/core/base/clock.ts';
 import { startControlPlane, type ControlPlane } from '../../src/testing.ts';
-import { claimNameOf, reassignVolume } from '../../src/reassign/reassign-volume.ts';
+import { claimNameOf, reassignVolume } from '../../src/tools/reassign/reassign-volume.ts';
 
 const namespace = 'default';
 let plane: ControlPlane;

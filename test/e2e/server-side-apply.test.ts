@@ -1,6 +1,6 @@
 // Server-side apply as users of kubectl meet it: conflicts, the way from client-side apply, diffs.
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { ManagedFieldsEntry } from '../../src/api/generated/types.ts';
+import type { ManagedFieldsEntry } from '../../src/core/api/generated/types.ts';
 import { describeWithKubectl, TestServer } from './server.ts';
 
 const SHOWN = ['--show-managed-fields'];

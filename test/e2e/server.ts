@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, test } from 'vitest';
-import { noGnuPrograms } from '../../src/node/runtime/needs-tools.fixture.ts';
-import { probeSandbox } from '../../src/node/runtime/sandbox/probe-sandbox.ts';
+import { noGnuPrograms } from '../../src/cluster/node/runtime/needs-tools.fixture.ts';
+import { probeSandbox } from '../../src/cluster/node/runtime/sandbox/probe-sandbox.ts';
 import {
   follow,
   kubectlPath,

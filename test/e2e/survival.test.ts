@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
-import type { Container } from '../../src/api/generated/types.ts';
+import type { Container } from '../../src/core/api/generated/types.ts';
 import { leftovers } from './leftovers.ts';
 import { runCommand } from './kubectl.ts';
 import { IDLE, pod, shell, WEB_SCRIPT, webSet } from './manifests.ts';

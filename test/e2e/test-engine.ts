@@ -13,7 +13,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { missingTools } from '../../src/node/runtime/command-runner.ts';
+import { missingTools } from '../../src/cluster/node/runtime/command-runner.ts';
 import type { CommandResult } from './kubectl.ts';
 import { noMounts, noPods, ordinalWords } from './server.ts';
 import { TestMachine } from './test-machine.ts';

@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import type { RegistryServer } from '../../src/node/image/registry/testing/registry-server.ts';
+import type { RegistryServer } from '../../src/cluster/node/image/registry/testing/registry-server.ts';
 
 const run = promisify(execFile);
 

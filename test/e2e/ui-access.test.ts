@@ -11,7 +11,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import WebSocket from 'ws';
 import { parse } from 'yaml';
 import { startBrowser, startPage, type StartedPage } from '../../bench/open-page.mjs';
-import { roleBindings, statefulSets } from '../../src/api/resources.ts';
+import { roleBindings, statefulSets } from '../../src/core/api/resources.ts';
 import { startControlPlane, type ControlPlane } from '../../src/testing.ts';
 import { noBrowser, PATIENCE, TestPage } from './browser.ts';
 import { kubectlPath } from './kubectl.ts';

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { startBrowser, startPage } from '../../bench/open-page.mjs';
-import { STEPS } from '../../src/lesson/steps.ts';
+import { STEPS } from '../../src/tools/lesson/steps.ts';
 import { noBrowser, TestPage } from './browser.ts';
 import { describeUnless } from './server.ts';
 

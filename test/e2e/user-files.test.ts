@@ -13,7 +13,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { missingTools } from '../../src/node/runtime/command-runner.ts';
+import { missingTools } from '../../src/cluster/node/runtime/command-runner.ts';
 import { kubectlPath, runCommand } from './kubectl.ts';
 import { describeWithKubectl, noMounts, ordinal, ordinalWords, type ReadyLine } from './server.ts';
 

@@ -4,8 +4,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { seededRandom } from '../../src/base/random.ts';
-import { probeSandbox } from '../../src/node/runtime/sandbox/probe-sandbox.ts';
+import { seededRandom } from '../../src/core/base/random.ts';
+import { probeSandbox } from '../../src/cluster/node/runtime/sandbox/probe-sandbox.ts';
 import { crashingBackups } from './crashing-backups.ts';
 import { runCommand } from './kubectl.ts';
 import { pod, shell } from './manifests.ts';

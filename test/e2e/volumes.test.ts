@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { probeSandbox } from '../../src/node/runtime/sandbox/probe-sandbox.ts';
+import { probeSandbox } from '../../src/cluster/node/runtime/sandbox/probe-sandbox.ts';
 import { pod, shell, WAIT_FOR_TERM } from './manifests.ts';
 import { describeWithPods, ordinal, TestServer } from './server.ts';
 import { until } from './until.ts';

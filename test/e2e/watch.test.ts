@@ -4,7 +4,7 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { pods, services, statefulSets } from '../../src/api/resources.ts';
+import { pods, services, statefulSets } from '../../src/core/api/resources.ts';
 import { startControlPlane, type ControlPlane } from '../../src/testing.ts';
 import { follow } from './kubectl.ts';
 import { ordinal, ordinalWords } from './server.ts';

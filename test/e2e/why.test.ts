@@ -10,10 +10,10 @@ import {
   roleBindings,
   services,
   statefulSets,
-} from '../../src/api/resources.ts';
-import { systemClock } from '../../src/base/clock.ts';
-import { why } from '../../src/explain/why.ts';
-import type { Explanation } from '../../src/explain/plan/reason.ts';
+} from '../../src/core/api/resources.ts';
+import { systemClock } from '../../src/core/base/clock.ts';
+import { why } from '../../src/tools/explain/why.ts';
+import type { Explanation } from '../../src/tools/explain/plan/reason.ts';
 import { startControlPlane, type ControlPlane } from '../../src/testing.ts';
 import { kubectlPath, runCommand } from './kubectl.ts';
 import { ordinal } from './server.ts';

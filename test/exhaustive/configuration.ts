@@ -1,6 +1,6 @@
 // What one search is about: a small set, how it may be changed by its user, and what may go wrong.
-import type { AnySetSpec } from '../../src/api/ordinal/any-set.ts';
-import type { EngineOptions } from '../../src/controllers/statefulset/plan/snapshot.ts';
+import type { AnySetSpec } from '../../src/core/api/ordinal/any-set.ts';
+import type { EngineOptions } from '../../src/statefulset/controller/plan/snapshot.ts';
 
 /** What the user asks for. */
 export interface Wish {

@@ -1,20 +1,20 @@
 // Asks the real planner about what the caches of a world hold, once for each different view, and
 // breaks its plan up into the single effects that reach the API one after the other.
-import type { Pod } from '../../src/api/generated/types.ts';
-import { nameOf } from '../../src/api/meta/object.ts';
-import { ordinalOf, revisionOf } from '../../src/controllers/statefulset/plan/identity.ts';
+import type { Pod } from '../../src/core/api/generated/types.ts';
+import { nameOf } from '../../src/core/api/meta/object.ts';
+import { ordinalOf, revisionOf } from '../../src/statefulset/controller/plan/identity.ts';
 import {
   currentRevisionOf,
   decideUpdateRevision,
-} from '../../src/controllers/statefulset/plan/revisions.ts';
+} from '../../src/statefulset/controller/plan/revisions.ts';
 import type {
   Action,
   ClaimChanges,
   Plan,
   Snapshot,
   Stage,
-} from '../../src/controllers/statefulset/plan/snapshot.ts';
-import { finishStatus } from '../../src/controllers/statefulset/plan/status.ts';
+} from '../../src/statefulset/controller/plan/snapshot.ts';
+import { finishStatus } from '../../src/statefulset/controller/plan/status.ts';
 import { countsCurrent, type Configuration, type Wish } from './configuration.ts';
 import { NOW_MS, claimStateOf, createObjects } from './objects.ts';
 import { KIND, kindOf, type Stored } from './world.ts';

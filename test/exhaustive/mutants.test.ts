@@ -1,8 +1,8 @@
 // The search is worth something only if it finds what is wrong: planners broken on purpose.
 import { describe, expect, it } from 'vitest';
-import type { StatefulSetSpec } from '../../src/api/generated/types.ts';
-import { plan } from '../../src/controllers/statefulset/plan/plan.ts';
-import type { Plan, Snapshot, Stage } from '../../src/controllers/statefulset/plan/snapshot.ts';
+import type { StatefulSetSpec } from '../../src/core/api/generated/types.ts';
+import { plan } from '../../src/statefulset/controller/plan/plan.ts';
+import type { Plan, Snapshot, Stage } from '../../src/statefulset/controller/plan/snapshot.ts';
 import { boundedConfigurations } from './configurations.ts';
 import type { Planner } from './decision.ts';
 import { search } from './search.ts';

@@ -5,12 +5,12 @@ import type {
   PersistentVolumeClaim,
   Pod,
   StatefulSet,
-} from '../../src/api/generated/types.ts';
-import { ordinalSets } from '../../src/api/ordinal/any-set.ts';
-import { groupVersion } from '../../src/api/resource-definition.ts';
-import { setReference } from '../../src/controllers/statefulset/plan/identity.ts';
-import { buildPod } from '../../src/controllers/statefulset/plan/new-pod.ts';
-import { buildRevision } from '../../src/controllers/statefulset/plan/revisions.ts';
+} from '../../src/core/api/generated/types.ts';
+import { ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
+import { groupVersion } from '../../src/core/api/resource-definition.ts';
+import { setReference } from '../../src/statefulset/controller/plan/identity.ts';
+import { buildPod } from '../../src/statefulset/controller/plan/new-pod.ts';
+import { buildRevision } from '../../src/statefulset/controller/plan/revisions.ts';
 import { isExtra, type Configuration, type Wish } from './configuration.ts';
 import { CLAIM, KIND, instanceOf, kindOf, revisionOfPod, type Stored } from './world.ts';
 

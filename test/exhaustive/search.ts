@@ -1,6 +1,6 @@
 // Breadth-first search through all states of a small world; the shortest way to a broken rule, and
 // every state from which the goal can not be reached any more.
-import { plan } from '../../src/controllers/statefulset/plan/plan.ts';
+import { plan } from '../../src/statefulset/controller/plan/plan.ts';
 import type { Configuration } from './configuration.ts';
 import { createDecider, type Decider, type Planner } from './decision.ts';
 import { brokenByDecision, brokenByState } from './rules.ts';

@@ -1,5 +1,5 @@
 // The parts of the cases of rendering.test.ts.
-import type { Contents } from '../../src/host/repository/repositories.fixture.ts';
+import type { Contents } from '../../src/tools/lint/repository/repositories.fixture.ts';
 
 export interface Case {
   /** Of a Kustomization with the path `app`. */

@@ -2,12 +2,15 @@
 // FLUX_RENDERING set and `flux` on the PATH, and needs neither a cluster nor a network.
 import { spawnSync } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
-import type { KubernetesObject } from '../../src/api/meta/object.ts';
-import { withNamespaces } from '../../src/host/application/render-source.ts';
-import { objectsIn } from '../../src/host/repository/manifest-index.ts';
-import { renderRepository } from '../../src/host/repository/read-repository.ts';
-import { fluxFolder, repositoryWorkshop } from '../../src/host/repository/repositories.fixture.ts';
-import { identityOf } from '../../src/lint/plan/object-names.ts';
+import type { KubernetesObject } from '../../src/core/api/meta/object.ts';
+import { withNamespaces } from '../../src/tools/lint/render/render-source.ts';
+import { objectsIn } from '../../src/tools/lint/repository/manifest-index.ts';
+import { renderRepository } from '../../src/tools/lint/repository/read-repository.ts';
+import {
+  fluxFolder,
+  repositoryWorkshop,
+} from '../../src/tools/lint/repository/repositories.fixture.ts';
+import { identityOf } from '../../src/tools/lint/plan/object-names.ts';
 import { FOLDER_CASES } from './folder-cases.ts';
 import { VARIABLE_CASES } from './variable-cases.ts';
 

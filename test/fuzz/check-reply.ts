@@ -1,7 +1,7 @@
 // Judges replies: whatever is sent, an answer is a well-formed object, and an error is a Status
 // that says what is wrong (API-310 ff.).
-import { isJsonObject, type Json } from '../../src/api/meta/object.ts';
-import { parseYaml } from '../../src/api/meta/parse-yaml.ts';
+import { isJsonObject, type Json } from '../../src/core/api/meta/object.ts';
+import { parseYaml } from '../../src/core/api/meta/parse-yaml.ts';
 
 export interface Received {
   readonly code: number;

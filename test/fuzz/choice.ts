@@ -1,5 +1,5 @@
 // Choices of the fuzzer: everything it sends follows from a seeded generator.
-import type { Random } from '../../src/base/random.ts';
+import type { Random } from '../../src/core/base/random.ts';
 
 /** One of the list, which must not be empty. */
 export function pick<T>(random: Random, list: readonly T[]): T {

@@ -1,6 +1,6 @@
 // Large bodies that are cheap to send and were dear to read: long lists and maps, deep nesting,
 // texts that patterns go back and forth in. Each was once a way to hold up the server.
-import type { Random } from '../../src/base/random.ts';
+import type { Random } from '../../src/core/base/random.ts';
 import { pick, times } from './choice.ts';
 import type { Body } from './random-body.ts';
 

@@ -1,8 +1,8 @@
 // Makes protobuf bodies: messages that follow the numbers of a type, and every few fields don't.
-import type { Random } from '../../src/base/random.ts';
-import { slotsOf, type Slot, type Slots } from '../../src/api/meta/protobuf/field-numbers.ts';
-import { builtinTypes, type TypeRef } from '../../src/api/meta/type-model.ts';
-import { groupVersion, type ResourceDefinition } from '../../src/api/resource-definition.ts';
+import type { Random } from '../../src/core/base/random.ts';
+import { slotsOf, type Slot, type Slots } from '../../src/core/api/meta/protobuf/field-numbers.ts';
+import { builtinTypes, type TypeRef } from '../../src/core/api/meta/type-model.ts';
+import { groupVersion, type ResourceDefinition } from '../../src/core/api/resource-definition.ts';
 import { chance, pick, randomBytes, randomText, times } from './choice.ts';
 
 const DEPTH_MAX = 6;

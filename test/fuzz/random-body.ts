@@ -1,7 +1,7 @@
 // Makes request bodies: objects in the three formats, patches, options, and texts that are none.
-import type { Random } from '../../src/base/random.ts';
-import type { Json, JsonObject } from '../../src/api/meta/object.ts';
-import { groupVersion, type ResourceDefinition } from '../../src/api/resource-definition.ts';
+import type { Random } from '../../src/core/base/random.ts';
+import type { Json, JsonObject } from '../../src/core/api/meta/object.ts';
+import { groupVersion, type ResourceDefinition } from '../../src/core/api/resource-definition.ts';
 import { stringify } from 'yaml';
 import { chance, pick } from './choice.ts';
 import { largeBody } from './large-body.ts';

@@ -1,5 +1,5 @@
 // Makes query parameters and headers, selectors above all.
-import type { Random } from '../../src/base/random.ts';
+import type { Random } from '../../src/core/base/random.ts';
 import { chance, NAMES, ODD_NUMBERS, ODD_TEXTS, pick, randomText, times } from './choice.ts';
 import { mutateText } from './mutate.ts';
 

@@ -1,6 +1,6 @@
 // Makes whole requests, each from a seed of its own, so that one can be repeated alone.
-import type { Random } from '../../src/base/random.ts';
-import type { ResourceDefinition } from '../../src/api/resource-definition.ts';
+import type { Random } from '../../src/core/base/random.ts';
+import type { ResourceDefinition } from '../../src/core/api/resource-definition.ts';
 import { chance, NAMES, NAMESPACES, ODD_TEXTS, pick, randomText } from './choice.ts';
 import { mutateText } from './mutate.ts';
 import { deleteBody, objectBody, patchBody, type Body, type BodyTarget } from './random-body.ts';

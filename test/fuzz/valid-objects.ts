@@ -1,7 +1,7 @@
 // Valid objects from which mutations start. Objects that are rejected at once would test only the
 // validation.
-import { signingRequest } from '../../src/api/certificates/signing-request.fixture.ts';
-import type { JsonObject } from '../../src/api/meta/object.ts';
+import { signingRequest } from '../../src/core/api/certificates/signing-request.fixture.ts';
+import type { JsonObject } from '../../src/core/api/meta/object.ts';
 
 const container = {
   name: 'main',

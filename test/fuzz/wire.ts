@@ -2,9 +2,12 @@
 // switch of protocols.
 import { once } from 'node:events';
 import { connect, type TLSSocket } from 'node:tls';
-import { createHeaderCodec, encodePairs } from '../../src/apiserver/streaming/spdy-headers.ts';
-import { controlFrame, dataFrame } from '../../src/apiserver/streaming/spdy-frames.ts';
-import type { Random } from '../../src/base/random.ts';
+import {
+  createHeaderCodec,
+  encodePairs,
+} from '../../src/cluster/apiserver/streaming/spdy-headers.ts';
+import { controlFrame, dataFrame } from '../../src/cluster/apiserver/streaming/spdy-frames.ts';
+import type { Random } from '../../src/core/base/random.ts';
 import { chance, pick, randomBytes, randomText, times } from './choice.ts';
 import type { FuzzServer } from './fuzz-server.ts';
 import { mutateBytes } from './mutate.ts';

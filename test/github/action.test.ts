@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test, type TestContext } from 'vitest';
 import { parse } from 'yaml';
-import { skipWithout } from '../../src/node/runtime/needs-tools.fixture.ts';
+import { skipWithout } from '../../src/cluster/node/runtime/needs-tools.fixture.ts';
 import { runCommand } from '../e2e/kubectl.ts';
 import { mockGitHub, TOKENS } from './mock-github.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { updateComment } from '../../src/host/github/pull-request-comment.ts';
-import { workflowCommand } from '../../src/host/github/workflow-commands.ts';
+import { updateComment } from '../../src/tools/lint/github/pull-request-comment.ts';
+import { workflowCommand } from '../../src/tools/lint/github/workflow-commands.ts';
 import { mockGitHub, TOKENS } from './mock-github.ts';
 
 const target = { repository: 'shop/cluster', number: 7, token: TOKENS.writing, key: 'a' };

@@ -1,9 +1,9 @@
 // An API server with its controllers, and the objects that it has once they have done their work.
 import type { ExpectStatic } from 'vitest';
-import type { StatefulSet } from '../../src/api/generated/types.ts';
-import type { KubernetesObject } from '../../src/api/meta/object.ts';
-import { ignoring, isNotFound } from '../../src/api/meta/status-error.ts';
-import { identityOf } from '../../src/lint/plan/object-names.ts';
+import type { StatefulSet } from '../../src/core/api/generated/types.ts';
+import type { KubernetesObject } from '../../src/core/api/meta/object.ts';
+import { ignoring, isNotFound } from '../../src/core/api/meta/status-error.ts';
+import { identityOf } from '../../src/tools/lint/plan/object-names.ts';
 import type { ControlPlane } from '../../src/testing.ts';
 
 /** The UIDs of the charts' objects, by `identityOf`. */

@@ -2,12 +2,12 @@
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { expect, test, type TestContext } from 'vitest';
-import { chartWorkshop } from '../../src/host/application/charts.fixture.ts';
-import { lintSources, type LintResult } from '../../src/host/application/lint-sources.ts';
-import { resolveSources } from '../../src/host/application/resolve-sources.ts';
-import { writeFindings } from '../../src/host/application/write-findings.ts';
-import { effectsOf, type Effect } from '../../src/lint/plan/effect/effect.ts';
-import { skipWithout } from '../../src/node/runtime/needs-tools.fixture.ts';
+import { chartWorkshop } from '../../src/tools/lint/render/charts.fixture.ts';
+import { lintSources, type LintResult } from '../../src/tools/lint/render/lint-sources.ts';
+import { resolveSources } from '../../src/tools/lint/render/resolve-sources.ts';
+import { writeFindings } from '../../src/tools/lint/render/write-findings.ts';
+import { effectsOf, type Effect } from '../../src/tools/lint/plan/effect/effect.ts';
+import { skipWithout } from '../../src/cluster/node/runtime/needs-tools.fixture.ts';
 import { startControlPlane } from '../../src/testing.ts';
 import { runCommand } from '../e2e/kubectl.ts';
 import { chartPairs, type Pair } from './chart-pairs.ts';

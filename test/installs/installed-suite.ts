@@ -6,10 +6,10 @@ import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { startS3Server, type S3Server } from '../../src/backup/testing/s3-server.ts';
-import { startStsServer, type StsServer } from '../../src/backup/testing/sts-server.ts';
-import { driverOf, WORKLOAD_NAMES } from '../../src/catalog/plan/workload-names.ts';
-import type { DriverName } from '../../src/catalog/plan/workload-names.ts';
+import { startS3Server, type S3Server } from '../../src/tools/backup/testing/s3-server.ts';
+import { startStsServer, type StsServer } from '../../src/tools/backup/testing/sts-server.ts';
+import { driverOf, WORKLOAD_NAMES } from '../../src/tools/catalog/plan/workload-names.ts';
+import type { DriverName } from '../../src/tools/catalog/plan/workload-names.ts';
 import { startAgent } from '../drivers/agent.ts';
 import { runCommand } from '../e2e/kubectl.ts';
 import { at } from '../source-files.ts';
@@ -45,7 +45,7 @@ test('SQLite loads', async () => {
 
 describe('an encrypted backup in S3 is restored', () => {
   const ROLE = 'arn:aws:iam::123456789012:role/backup';
-  const IDENTITY = at('src/backup/testing/released-formats.key');
+  const IDENTITY = at('src/tools/backup/testing/released-formats.key');
   const RECIPIENT = 'age1rs3czhuzpyk937eguu5tj2sstad8aag2d77354m28yz6cjahh38slqqcp8';
   let s3: S3Server;
   let sts: StsServer;

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { alertRules } from '../../src/integrations/prometheus.ts';
+import { alertRules } from '../../src/operator/integrations/prometheus.ts';
 import { runCommand } from '../e2e/kubectl.ts';
 import { shell, WAIT_FOR_TERM } from '../e2e/manifests.ts';
 import { describeUnless, describeWithPods, ordinal, TestServer } from '../e2e/server.ts';

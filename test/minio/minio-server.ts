@@ -6,7 +6,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createHash } from 'node:crypto';
-import { signS3 } from '../../src/backup/storage/s3/s3-signature.ts';
+import { signS3 } from '../../src/tools/backup/storage/s3/s3-signature.ts';
 import { until } from '../e2e/until.ts';
 
 const KEYS = { accessKeyId: 'ordinal', secretAccessKey: 'secret/key+1', region: 'eu-west-3' };

@@ -1,10 +1,16 @@
 // `npm run minio`: the tests of a bucket, and the commands, against a real MinIO.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { s3Client } from '../../src/backup/storage/s3/s3-client.ts';
-import { s3Place } from '../../src/backup/storage/s3/s3-place.ts';
-import { s3Settings, type S3Settings } from '../../src/backup/storage/s3/s3-settings.ts';
-import { DATA, FIRST, PART, SECOND, write } from '../../src/backup/testing/place-conformance.ts';
-import { placeConformance } from '../../src/backup/testing/place-conformance.ts';
+import { s3Client } from '../../src/tools/backup/storage/s3/s3-client.ts';
+import { s3Place } from '../../src/tools/backup/storage/s3/s3-place.ts';
+import { s3Settings, type S3Settings } from '../../src/tools/backup/storage/s3/s3-settings.ts';
+import {
+  DATA,
+  FIRST,
+  PART,
+  SECOND,
+  write,
+} from '../../src/tools/backup/testing/place-conformance.ts';
+import { placeConformance } from '../../src/tools/backup/testing/place-conformance.ts';
 import { shell, WAIT_FOR_TERM } from '../e2e/manifests.ts';
 import { describeWithPods, ordinal, TestServer } from '../e2e/server.ts';
 import { startMinio, type Minio } from './minio-server.ts';

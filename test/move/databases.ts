@@ -1,6 +1,6 @@
 // Databases of Debian as sets whose members know each other by name, each with a writer.
 import { readFileSync } from 'node:fs';
-import type { Container } from '../../src/api/generated/types.ts';
+import type { Container } from '../../src/core/api/generated/types.ts';
 import { pod, shell } from '../e2e/manifests.ts';
 
 export interface Database {

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { seededRandom } from '../../src/base/random.ts';
+import { seededRandom } from '../../src/core/base/random.ts';
 import { follow } from '../e2e/kubectl.ts';
 import { pod, shell } from '../e2e/manifests.ts';
 import { ordinal, ordinalWords, TestServer } from '../e2e/server.ts';

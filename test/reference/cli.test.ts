@@ -3,7 +3,7 @@ import { Help, type Command, type Option } from 'commander';
 import { test } from 'vitest';
 import { EXAMPLES } from '../../src/cmd/examples-in-help.ts';
 import { visibleCommands } from '../../src/cmd/main.ts';
-import { defaultDataDirectory } from '../../src/host/directory/data-directory.ts';
+import { defaultDataDirectory } from '../../src/cluster/host/directory/data-directory.ts';
 import { INTRODUCTION, NOTES } from './cli-notes.ts';
 import { code, escaped, expectPage, table } from './markdown.ts';
 

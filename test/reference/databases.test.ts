@@ -1,16 +1,16 @@
 // Generates the reference page of the catalog from its entries.
 import { test } from 'vitest';
-import { CATALOG } from '../../src/catalog/plan/catalog.ts';
-import type { Database, Versions } from '../../src/catalog/plan/database.ts';
+import { CATALOG } from '../../src/tools/catalog/plan/catalog.ts';
+import type { Database, Versions } from '../../src/tools/catalog/plan/database.ts';
 import {
   REJECTS,
   type Condition,
   type Operator,
   type Reaction,
-} from '../../src/catalog/plan/operator.ts';
+} from '../../src/tools/catalog/plan/operator.ts';
 import { code, escaped, expectPage, table } from './markdown.ts';
 
-const INTRODUCTION = `\`ordinal lint\`, \`check\` and \`why\` share [one catalog](../../src/catalog/plan/databases) of
+const INTRODUCTION = `\`ordinal lint\`, \`check\` and \`why\` share [one catalog](../../src/tools/catalog/plan/databases) of
 databases, which are recognized by the names of their images. The rows for operators follow their
 source code. Neither the operators nor the upgrades of the databases were run.
 [Contributing](../../CONTRIBUTING.md#adding-a-database) describes how to add one.`;

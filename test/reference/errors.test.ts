@@ -1,8 +1,8 @@
 // Checks the table of error codes against the source, and generates the error reference from it.
 import { expect, test } from 'vitest';
-import { ERRORS_BY_TOPIC } from '../../src/base/error-codes.ts';
-import { OrdinalError as InternalError } from '../../src/base/errors.ts';
-import { OrdinalError } from '../../src/base/public-error.ts';
+import { ERRORS_BY_TOPIC } from '../../src/core/base/error-codes.ts';
+import { OrdinalError as InternalError } from '../../src/core/base/errors.ts';
+import { OrdinalError } from '../../src/core/base/public-error.ts';
 import { sourceFiles } from '../source-files.ts';
 import { code, escaped, expectPage, table } from './markdown.ts';
 
@@ -19,7 +19,7 @@ const listed = Object.values(ERRORS_BY_TOPIC).flatMap((errors) => Object.keys(er
 const used = new Set(
   sourceFiles()
     .filter(({ path, isTest }) => /^(src|operators|bin)\//.test(path) && !isTest)
-    .filter(({ path }) => path !== 'src/base/error-codes.ts')
+    .filter(({ path }) => path !== 'src/core/base/error-codes.ts')
     .flatMap(({ text }) => text.match(/(?<=')ORD_[A-Z0-9_]+(?=')/g) ?? []),
 );
 

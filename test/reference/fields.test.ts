@@ -2,8 +2,8 @@
 import { describe, expect, test } from 'vitest';
 import { cassandras } from '../../operators/cassandra/cassandra-kind.ts';
 import { mongodbs } from '../../operators/mongodb/mongodb-kind.ts';
-import type { JSONSchemaProps } from '../../src/api/generated/types.ts';
-import { ordinalSetDefinition } from '../../src/api/ordinal/ordinalset-definition.ts';
+import type { JSONSchemaProps } from '../../src/core/api/generated/types.ts';
+import { ordinalSetDefinition } from '../../src/core/api/ordinal/ordinalset-definition.ts';
 import { code, escaped, expectPage, table } from './markdown.ts';
 
 /** The Kubernetes documentation describes the fields below these. */

@@ -1,6 +1,6 @@
 // `ordinal audit` names eight planted risks, and nothing once its advice has been followed.
 import { expect } from 'vitest';
-import type { AuditReport } from '../../src/audit/report/report.ts';
+import type { AuditReport } from '../../src/tools/audit/report/report.ts';
 import { ON_POOL, onNode } from './profiles.ts';
 import type { Scenario } from './scenario.ts';
 import type { TestNamespace } from './test-namespace.ts';

@@ -1,6 +1,6 @@
 // The three recoveries of docs/guides/recovery.md. Each restore is killed midway and repeated.
 import { expect } from 'vitest';
-import { jobs } from '../../src/api/other-resources.ts';
+import { jobs } from '../../src/core/api/other-resources.ts';
 import { follow } from '../e2e/kubectl.ts';
 import { ordinalWords } from '../e2e/server.ts';
 import { TIMEOUT } from './backups.ts';

@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { storageClasses } from '../../src/api/resources.ts';
-import { objectsOf } from '../../src/client/manifest-objects.ts';
+import { storageClasses } from '../../src/core/api/resources.ts';
+import { objectsOf } from '../../src/core/client/manifest-objects.ts';
 import { TIMEOUT } from './backups.ts';
 import { Api, type Cluster } from './cluster.ts';
 import type { Scenario } from './scenario.ts';

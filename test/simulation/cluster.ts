@@ -1,8 +1,8 @@
 // The simulated machines and what runs on them: one place that joins them.
-import { uidOf } from '../../src/api/meta/object.ts';
-import { loadEngines } from '../../src/apiserver/custom-resources/load-engines.ts';
-import { seededRandom, type Random } from '../../src/base/random.ts';
-import { ordinalSetKind, STATEFUL_SETS } from '../../src/controllers/statefulset/set-kind.ts';
+import { uidOf } from '../../src/core/api/meta/object.ts';
+import { loadEngines } from '../../src/cluster/apiserver/custom-resources/load-engines.ts';
+import { seededRandom, type Random } from '../../src/core/base/random.ts';
+import { ordinalSetKind, STATEFUL_SETS } from '../../src/statefulset/controller/set-kind.ts';
 import { Apps } from './apps/apps.ts';
 import { appsProgram } from './apps/apps-process.ts';
 import { runJobPrograms } from './apps/job-programs.ts';

@@ -1,10 +1,10 @@
 // Whether a database is as its users have asked for, or its set says why not.
-import type { Pod } from '../../src/api/generated/types.ts';
-import { findCondition } from '../../src/api/meta/conditions.ts';
-import { controllerOf, isTerminating, nameOf, uidOf } from '../../src/api/meta/object.ts';
-import { type AnySet, ordinalSets } from '../../src/api/ordinal/any-set.ts';
-import { persistentVolumeClaims, pods } from '../../src/api/resources.ts';
-import { isExtra } from '../../src/controllers/statefulset/plan/surge.ts';
+import type { Pod } from '../../src/core/api/generated/types.ts';
+import { findCondition } from '../../src/core/api/meta/conditions.ts';
+import { controllerOf, isTerminating, nameOf, uidOf } from '../../src/core/api/meta/object.ts';
+import { type AnySet, ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
+import { persistentVolumeClaims, pods } from '../../src/core/api/resources.ts';
+import { isExtra } from '../../src/statefulset/controller/plan/surge.ts';
 import type { Cluster } from './cluster.ts';
 import { isReady, ordinalOf } from './plan-rules.ts';
 import { runningOrdinals } from './random-database.ts';

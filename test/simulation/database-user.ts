@@ -1,11 +1,11 @@
 // What the user of a database remembers from watching the API. The user never knows which volume
 // has the last writes: an oracle's help would hide a controller that has forgotten its leader.
-import type { Pod } from '../../src/api/generated/types.ts';
-import { nameOf } from '../../src/api/meta/object.ts';
-import { type AnySet, ordinalSets } from '../../src/api/ordinal/any-set.ts';
-import { pods } from '../../src/api/resources.ts';
-import { viewOf } from '../../src/apiserver/registry/stored-view.ts';
-import { isExtra } from '../../src/controllers/statefulset/plan/surge.ts';
+import type { Pod } from '../../src/core/api/generated/types.ts';
+import { nameOf } from '../../src/core/api/meta/object.ts';
+import { type AnySet, ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
+import { pods } from '../../src/core/api/resources.ts';
+import { viewOf } from '../../src/cluster/apiserver/registry/stored-view.ts';
+import { isExtra } from '../../src/statefulset/controller/plan/surge.ts';
 import type { History } from './history.ts';
 import { ordinalOf } from './plan-rules.ts';
 import { runningOrdinals } from './random-database.ts';

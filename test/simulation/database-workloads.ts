@@ -1,12 +1,12 @@
 // What users, and chance, do to a database: each with its name as a switch.
-import type { Pod } from '../../src/api/generated/types.ts';
-import { findCondition } from '../../src/api/meta/conditions.ts';
-import { controllerOf, isTerminating, nameOf, uidOf } from '../../src/api/meta/object.ts';
-import { ordinalSets } from '../../src/api/ordinal/any-set.ts';
-import { persistentVolumeClaims, pods } from '../../src/api/resources.ts';
-import { seededRandom } from '../../src/base/random.ts';
-import { leads, LEAVING } from '../../src/controllers/statefulset/plan/hooks.ts';
-import { isExtra } from '../../src/controllers/statefulset/plan/surge.ts';
+import type { Pod } from '../../src/core/api/generated/types.ts';
+import { findCondition } from '../../src/core/api/meta/conditions.ts';
+import { controllerOf, isTerminating, nameOf, uidOf } from '../../src/core/api/meta/object.ts';
+import { ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
+import { persistentVolumeClaims, pods } from '../../src/core/api/resources.ts';
+import { seededRandom } from '../../src/core/base/random.ts';
+import { leads, LEAVING } from '../../src/statefulset/controller/plan/hooks.ts';
+import { isExtra } from '../../src/statefulset/controller/plan/surge.ts';
 import type { Cluster } from './cluster.ts';
 import { isPrimary } from './database-user.ts';
 import { ordinalOf } from './plan-rules.ts';

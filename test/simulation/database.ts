@@ -1,19 +1,19 @@
 // A replicated database in the pods of an OrdinalSet, as a model: data in every volume, a leader, a
 // standby that has each write before it is acknowledged, others that come later. It does as
 // Patroni: only who has all that was acknowledged may lead.
-import type { PersistentVolumeClaim, Pod } from '../../src/api/generated/types.ts';
-import { quantityToNumber, parseQuantity } from '../../src/api/meta/quantity.ts';
+import type { PersistentVolumeClaim, Pod } from '../../src/core/api/generated/types.ts';
+import { quantityToNumber, parseQuantity } from '../../src/core/api/meta/quantity.ts';
 import {
   controllerOf,
   isTerminating,
   nameOf,
   namespaceOf,
   uidOf,
-} from '../../src/api/meta/object.ts';
-import { ordinalSets, type SetHook } from '../../src/api/ordinal/any-set.ts';
-import { persistentVolumeClaims, persistentVolumes, pods } from '../../src/api/resources.ts';
-import type { FillLevel } from '../../src/controllers/statefulset/plan/fill-level.ts';
-import type { HookOutcome } from '../../src/workload/run-hook.ts';
+} from '../../src/core/api/meta/object.ts';
+import { ordinalSets, type SetHook } from '../../src/core/api/ordinal/any-set.ts';
+import { persistentVolumeClaims, persistentVolumes, pods } from '../../src/core/api/resources.ts';
+import type { FillLevel } from '../../src/statefulset/controller/plan/fill-level.ts';
+import type { HookOutcome } from '../../src/core/workload/run-hook.ts';
 import type { Cluster } from './cluster.ts';
 import { isReady } from './plan-rules.ts';
 

@@ -1,10 +1,10 @@
 // Audits one process of the StatefulSet controller: every decision, every write, every response.
-import type { PersistentVolumeClaim, StatefulSet } from '../../src/api/generated/types.ts';
-import { findCondition } from '../../src/api/meta/conditions.ts';
-import type { Json, KubernetesObject } from '../../src/api/meta/object.ts';
-import { controllerOf, keyOf, nameOf, uidOf } from '../../src/api/meta/object.ts';
-import type { TransportRequest } from '../../src/client/transport.ts';
-import type { Plan, Snapshot } from '../../src/controllers/statefulset/plan/snapshot.ts';
+import type { PersistentVolumeClaim, StatefulSet } from '../../src/core/api/generated/types.ts';
+import { findCondition } from '../../src/core/api/meta/conditions.ts';
+import type { Json, KubernetesObject } from '../../src/core/api/meta/object.ts';
+import { controllerOf, keyOf, nameOf, uidOf } from '../../src/core/api/meta/object.ts';
+import type { TransportRequest } from '../../src/core/client/transport.ts';
+import type { Plan, Snapshot } from '../../src/statefulset/controller/plan/snapshot.ts';
 import { brokenRule, isReady, isUp, revisionOf } from './plan-rules.ts';
 import type { RolloutBudget } from './rollout-budget.ts';
 import type { World } from './world.ts';

@@ -1,11 +1,11 @@
 // The StatefulSet controller as a process, with the real informers and leader election, and an
 // audit.
-import { controllerRevisions, persistentVolumeClaims, pods } from '../../src/api/resources.ts';
-import { createInformerFactory } from '../../src/client/informer-factory.ts';
-import { createManager } from '../../src/client/manager.ts';
-import type { EngineOptions } from '../../src/controllers/statefulset/plan/snapshot.ts';
-import type { SetKind } from '../../src/controllers/statefulset/set-kind.ts';
-import { createStatefulSetController } from '../../src/controllers/statefulset/statefulset-controller.ts';
+import { controllerRevisions, persistentVolumeClaims, pods } from '../../src/core/api/resources.ts';
+import { createInformerFactory } from '../../src/core/client/informer-factory.ts';
+import { createManager } from '../../src/core/client/manager.ts';
+import type { EngineOptions } from '../../src/statefulset/controller/plan/snapshot.ts';
+import type { SetKind } from '../../src/statefulset/controller/set-kind.ts';
+import { createStatefulSetController } from '../../src/statefulset/controller/statefulset-controller.ts';
 import { followCache } from './cache-check.ts';
 import type { EngineAudit } from './engine-audit.ts';
 import type { History } from './history.ts';

@@ -1,7 +1,7 @@
 // What goes wrong, each with its name as a switch. A fault lasts for its duration; all end before
 // the run is judged by whether everything comes right.
-import { isTerminating, nameOf, uidOf } from '../../src/api/meta/object.ts';
-import { nodes, pods } from '../../src/api/resources.ts';
+import { isTerminating, nameOf, uidOf } from '../../src/core/api/meta/object.ts';
+import { nodes, pods } from '../../src/core/api/resources.ts';
 import type { Cluster } from './cluster.ts';
 import type { Link, RequestFault } from './link.ts';
 import type { Step } from './scenario.ts';

@@ -1,6 +1,6 @@
 // A logger that listens for mistakes of ours: whatever the world does to a component, it must never
 // trip over its own feet.
-import type { LogFields, Logger } from '../../src/base/logger.ts';
+import type { LogFields, Logger } from '../../src/core/base/logger.ts';
 import type { World } from './world.ts';
 
 const MISTAKE =

@@ -1,16 +1,16 @@
 // The network between one process and the API server: delays, errors, lost answers, broken and
 // lagging watches. What is delivered keeps the promises of a real connection: a watch is in order,
 // and nothing is missing from it unless it breaks.
-import type { Json } from '../../src/api/meta/object.ts';
-import { statusError } from '../../src/api/meta/status-error.ts';
-import type { Random } from '../../src/base/random.ts';
+import type { Json } from '../../src/core/api/meta/object.ts';
+import { statusError } from '../../src/core/api/meta/status-error.ts';
+import type { Random } from '../../src/core/base/random.ts';
 import type {
   Transport,
   TransportRequest,
   WatchEvent,
   WatchHandler,
   WatchStream,
-} from '../../src/client/transport.ts';
+} from '../../src/core/client/transport.ts';
 import type { SimulatedProcess } from './simulated-process.ts';
 import { ConnectionError, type SimulatedServer } from './simulated-server.ts';
 import type { World } from './world.ts';

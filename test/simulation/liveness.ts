@@ -1,6 +1,11 @@
 // Whether everything is as users have asked for: the sets, their pods, claims and status.
-import type { OwnerReference, Pod, PodSpec, StatefulSet } from '../../src/api/generated/types.ts';
-import { matches, selectorFromObject } from '../../src/api/meta/labels.ts';
+import type {
+  OwnerReference,
+  Pod,
+  PodSpec,
+  StatefulSet,
+} from '../../src/core/api/generated/types.ts';
+import { matches, selectorFromObject } from '../../src/core/api/meta/labels.ts';
 import {
   controllerOf,
   isTerminating,
@@ -8,9 +13,9 @@ import {
   nameOf,
   namespaceOf,
   uidOf,
-} from '../../src/api/meta/object.ts';
-import { persistentVolumeClaims, pods } from '../../src/api/resources.ts';
-import { viewOf } from '../../src/apiserver/registry/stored-view.ts';
+} from '../../src/core/api/meta/object.ts';
+import { persistentVolumeClaims, pods } from '../../src/core/api/resources.ts';
+import { viewOf } from '../../src/cluster/apiserver/registry/stored-view.ts';
 import type { Cluster } from './cluster.ts';
 import type { History } from './history.ts';
 import { setResource } from './scenario.ts';

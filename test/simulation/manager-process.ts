@@ -1,12 +1,12 @@
 // The real controllers other than the StatefulSet controller, as one process.
-import { NODE_MONITOR_PERIODS } from '../../src/controllers/nodelifecycle/nodelifecycle-controller.ts';
+import { NODE_MONITOR_PERIODS } from '../../src/cluster/controllers/nodelifecycle/nodelifecycle-controller.ts';
 import {
   noVolumeBackend,
   type VolumeBackend,
-} from '../../src/controllers/persistentvolume/volume-backend.ts';
-import { selectControllers } from '../../src/embedded/controller-names.ts';
-import { createControllers } from '../../src/embedded/controllers.ts';
-import { createInformerFactory } from '../../src/client/informer-factory.ts';
+} from '../../src/cluster/controllers/persistentvolume/volume-backend.ts';
+import { selectControllers } from '../../src/cluster/embedded/controller-names.ts';
+import { createControllers } from '../../src/cluster/embedded/controllers.ts';
+import { createInformerFactory } from '../../src/core/client/informer-factory.ts';
 import type { Database } from './database.ts';
 import { internalErrors } from './internal-errors.ts';
 import type { Program } from './supervised-process.ts';

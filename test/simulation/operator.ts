@@ -1,14 +1,14 @@
 // The help that some situations need from a human, with upstream's controller as with ours. It does
 // nothing that would hide a controller that is stuck.
-import type { Pod, StatefulSet } from '../../src/api/generated/types.ts';
+import type { Pod, StatefulSet } from '../../src/core/api/generated/types.ts';
 import {
   controllerOf,
   isTerminating,
   nameOf,
   namespaceOf,
   uidOf,
-} from '../../src/api/meta/object.ts';
-import { persistentVolumeClaims, pods } from '../../src/api/resources.ts';
+} from '../../src/core/api/meta/object.ts';
+import { persistentVolumeClaims, pods } from '../../src/core/api/resources.ts';
 import type { Cluster } from './cluster.ts';
 import { ordinalOf } from './plan-rules.ts';
 import { IMAGES, NAMESPACE } from './random-set.ts';

@@ -1,17 +1,17 @@
 // The rules by which the simulation judges decisions can be broken, one by one, and a sound plan
 // keeps to all of them.
 import { expect, test } from 'vitest';
-import type { Pod, StatefulSet } from '../../src/api/generated/types.ts';
-import { controllerReference } from '../../src/api/meta/object.ts';
-import type { Action, Plan, Snapshot } from '../../src/controllers/statefulset/plan/snapshot.ts';
-import { plan } from '../../src/controllers/statefulset/plan/plan.ts';
+import type { Pod, StatefulSet } from '../../src/core/api/generated/types.ts';
+import { controllerReference } from '../../src/core/api/meta/object.ts';
+import type { Action, Plan, Snapshot } from '../../src/statefulset/controller/plan/snapshot.ts';
+import { plan } from '../../src/statefulset/controller/plan/plan.ts';
 import {
   buildMember,
   buildSet,
   buildSnapshot,
   NEW,
   OLD,
-} from '../../src/controllers/statefulset/plan/testing/set-builder.ts';
+} from '../../src/statefulset/controller/plan/testing/set-builder.ts';
 import { brokenRule, planRules } from './plan-rules.ts';
 
 const set = buildSet();

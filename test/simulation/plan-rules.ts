@@ -1,10 +1,14 @@
 // What every decision of the controller must keep to, whatever it sees: written from the rules, not
 // from the planner. Pure: a snapshot and a plan go in, the broken rule comes out.
-import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../src/api/generated/types.ts';
-import { controllerOf, nameOf, uidOf } from '../../src/api/meta/object.ts';
-import type { AnySet } from '../../src/api/ordinal/any-set.ts';
-import { parseTime } from '../../src/base/pure/time.ts';
-import type { Action, Plan, Snapshot } from '../../src/controllers/statefulset/plan/snapshot.ts';
+import type {
+  PersistentVolumeClaim,
+  Pod,
+  StatefulSet,
+} from '../../src/core/api/generated/types.ts';
+import { controllerOf, nameOf, uidOf } from '../../src/core/api/meta/object.ts';
+import type { AnySet } from '../../src/core/api/ordinal/any-set.ts';
+import { parseTime } from '../../src/core/base/pure/time.ts';
+import type { Action, Plan, Snapshot } from '../../src/statefulset/controller/plan/snapshot.ts';
 
 interface Seen {
   readonly snapshot: Snapshot;

@@ -1,8 +1,8 @@
 // Safeties that a test can switch off, to see that the simulation notices.
-import type { KubernetesObject } from '../../src/api/meta/object.ts';
-import type { AnySet } from '../../src/api/ordinal/any-set.ts';
-import type { Informer, InformerFactory } from '../../src/client/informer.ts';
-import type { TransportRequest } from '../../src/client/transport.ts';
+import type { KubernetesObject } from '../../src/core/api/meta/object.ts';
+import type { AnySet } from '../../src/core/api/ordinal/any-set.ts';
+import type { Informer, InformerFactory } from '../../src/core/client/informer.ts';
+import type { TransportRequest } from '../../src/core/client/transport.ts';
 
 /**
  * `ignores-freshness`: the controller takes every cache for new enough (SS-801).

@@ -1,8 +1,8 @@
 // OrdinalSets that run a database, with any combination of what they can do, and changes of it.
-import type { PersistentVolumeClaim } from '../../src/api/generated/types.ts';
-import { type AnySet, type AnySetSpec, ordinalSets } from '../../src/api/ordinal/any-set.ts';
-import { groupVersion } from '../../src/api/resource-definition.ts';
-import type { Random } from '../../src/base/random.ts';
+import type { PersistentVolumeClaim } from '../../src/core/api/generated/types.ts';
+import { type AnySet, type AnySetSpec, ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
+import { groupVersion } from '../../src/core/api/resource-definition.ts';
+import type { Random } from '../../src/core/base/random.ts';
 import { IMAGES, NAMESPACE, randomPolicy } from './random-set.ts';
 
 const NAME = 'db';

@@ -1,6 +1,6 @@
 // The sets that users create, in all the variety that matters to the controller.
-import type { PersistentVolumeClaim, StatefulSet } from '../../src/api/generated/types.ts';
-import type { Random } from '../../src/base/random.ts';
+import type { PersistentVolumeClaim, StatefulSet } from '../../src/core/api/generated/types.ts';
+import type { Random } from '../../src/core/base/random.ts';
 
 /** Some collide: `web-0` looks like a pod of `web`; `a-b` and `b` can name the same claims. */
 export const SET_NAMES = ['web', 'web-0', 'a-b', 'b', 'db'] as const;

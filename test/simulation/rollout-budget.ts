@@ -1,10 +1,10 @@
 // Rollouts as users experience them: how many pods are really down at once because the controller
 // has deleted them for an update. Decisions are judged by what the controller saw; this is judged
 // by the actual state.
-import type { Pod, StatefulSet } from '../../src/api/generated/types.ts';
-import { viewOf } from '../../src/apiserver/registry/stored-view.ts';
-import { keyOf, nameOf, uidOf, type KubernetesObject } from '../../src/api/meta/object.ts';
-import { pods } from '../../src/api/resources.ts';
+import type { Pod, StatefulSet } from '../../src/core/api/generated/types.ts';
+import { viewOf } from '../../src/cluster/apiserver/registry/stored-view.ts';
+import { keyOf, nameOf, uidOf, type KubernetesObject } from '../../src/core/api/meta/object.ts';
+import { pods } from '../../src/core/api/resources.ts';
 import type { Decision } from './engine-audit.ts';
 import type { History } from './history.ts';
 import { isUp, maxUnavailable, ordinalOf } from './plan-rules.ts';

@@ -1,6 +1,6 @@
 // One run of one scenario: a time of faults, then a time in which everything must come right.
 import { createHash } from 'node:crypto';
-import { seededRandom } from '../../src/base/random.ts';
+import { seededRandom } from '../../src/core/base/random.ts';
 import { appsWorkloads, createApps, healApps } from './apps/apps-workloads.ts';
 import { Cluster } from './cluster.ts';
 import { unfinishedDatabase } from './database-liveness.ts';

@@ -1,11 +1,11 @@
 // What a seed means: the machines, the sets, and a schedule of what users and faults do. All of it
 // is data, drawn before the run, so that single steps can be left out to find the short schedule
 // of a failure.
-import type { StatefulSet } from '../../src/api/generated/types.ts';
-import { ordinalSets } from '../../src/api/ordinal/any-set.ts';
-import { groupVersion, type ResourceDefinition } from '../../src/api/resource-definition.ts';
-import { statefulSets } from '../../src/api/resources.ts';
-import { seededRandom, type Random } from '../../src/base/random.ts';
+import type { StatefulSet } from '../../src/core/api/generated/types.ts';
+import { ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
+import { groupVersion, type ResourceDefinition } from '../../src/core/api/resource-definition.ts';
+import { statefulSets } from '../../src/core/api/resources.ts';
+import { seededRandom, type Random } from '../../src/core/base/random.ts';
 import { appsWorkloads } from './apps/apps-workloads.ts';
 import { DATABASE_FAULTS, databaseWorkloads } from './database-workloads.ts';
 import { faults } from './faults.ts';

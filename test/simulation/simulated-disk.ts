@@ -1,16 +1,16 @@
 // A disk under the store: one file that is written in steps, synced, torn by crashes and sometimes
 // full. It keeps what the real engine keeps, in the real encoding, so that the store above it can
 // be killed between any two steps.
-import type { Random } from '../../src/base/random.ts';
-import { KeptRecords } from '../../src/storage/kept-records.ts';
-import { FrameEncoder, MARK_BYTES, readFrame } from '../../src/storage/log-format.ts';
+import type { Random } from '../../src/core/base/random.ts';
+import { KeptRecords } from '../../src/cluster/storage/kept-records.ts';
+import { FrameEncoder, MARK_BYTES, readFrame } from '../../src/cluster/storage/log-format.ts';
 import {
   EMPTY_HEAD,
   type CommitGroup,
   type StoreContents,
   type StoreEngine,
   type StoreHead,
-} from '../../src/storage/store-engine.ts';
+} from '../../src/cluster/storage/store-engine.ts';
 import type { World } from './world.ts';
 
 const MARK = Buffer.alloc(MARK_BYTES, 'sim');

@@ -1,16 +1,22 @@
 // A node and its agent, as a model: real informer and client, made-up containers. It starts what is
 // bound to it, tells the API, ends what is to end, and finds its processes again after a restart.
-import type { Node, Pod, PodCondition } from '../../src/api/generated/types.ts';
-import { isConditionTrue } from '../../src/api/meta/conditions.ts';
-import { isTerminating, keyOf, nameOf, namespaceOf, uidOf } from '../../src/api/meta/object.ts';
-import { isConflict, isNotFound } from '../../src/api/meta/status-error.ts';
-import { leases, nodes, persistentVolumeClaims, pods } from '../../src/api/resources.ts';
-import { sleep } from '../../src/base/clock.ts';
-import type { Random } from '../../src/base/random.ts';
-import { formatMicroTime, formatTime } from '../../src/base/pure/time.ts';
-import type { Client } from '../../src/client/client.ts';
-import { createInformerFactory } from '../../src/client/informer-factory.ts';
-import type { Informer } from '../../src/client/informer.ts';
+import type { Node, Pod, PodCondition } from '../../src/core/api/generated/types.ts';
+import { isConditionTrue } from '../../src/core/api/meta/conditions.ts';
+import {
+  isTerminating,
+  keyOf,
+  nameOf,
+  namespaceOf,
+  uidOf,
+} from '../../src/core/api/meta/object.ts';
+import { isConflict, isNotFound } from '../../src/core/api/meta/status-error.ts';
+import { leases, nodes, persistentVolumeClaims, pods } from '../../src/core/api/resources.ts';
+import { sleep } from '../../src/core/base/clock.ts';
+import type { Random } from '../../src/core/base/random.ts';
+import { formatMicroTime, formatTime } from '../../src/core/base/pure/time.ts';
+import type { Client } from '../../src/core/client/client.ts';
+import { createInformerFactory } from '../../src/core/client/informer-factory.ts';
+import type { Informer } from '../../src/core/client/informer.ts';
 import { internalErrors } from './internal-errors.ts';
 import type { Reality } from './reality.ts';
 import type { SimulatedProcess } from './simulated-process.ts';

@@ -1,6 +1,6 @@
 // A process of the simulated world: it has a clock of its own and can be killed, after which
 // nothing that it has set in motion comes back to it, or frozen, after which everything comes late.
-import type { Clock } from '../../src/base/clock.ts';
+import type { Clock } from '../../src/core/base/clock.ts';
 import type { World } from './world.ts';
 
 export class SimulatedProcess {

@@ -1,20 +1,20 @@
 // The API server as a process that can die: the real store over the simulated disk, and the real
 // handlers. Requests that are under way when it dies are answered by a broken connection.
-import { StatusError } from '../../src/api/meta/status-error.ts';
-import { createApiHandler } from '../../src/apiserver/api-handler.ts';
-import type { ApiHandler } from '../../src/apiserver/api-request.ts';
-import { MASTERS_GROUP } from '../../src/apiserver/api-request.ts';
-import { bootstrapObjects } from '../../src/apiserver/bootstrap.ts';
-import type { Random } from '../../src/base/random.ts';
+import { StatusError } from '../../src/core/api/meta/status-error.ts';
+import { createApiHandler } from '../../src/cluster/apiserver/api-handler.ts';
+import type { ApiHandler } from '../../src/cluster/apiserver/api-request.ts';
+import { MASTERS_GROUP } from '../../src/cluster/apiserver/api-request.ts';
+import { bootstrapObjects } from '../../src/cluster/apiserver/bootstrap.ts';
+import type { Random } from '../../src/core/base/random.ts';
 import type {
   Transport,
   TransportRequest,
   WatchHandler,
   WatchStream,
-} from '../../src/client/transport.ts';
-import { createInProcessTransport } from '../../src/embedded/in-process-transport.ts';
-import { RevisionedStore } from '../../src/storage/revisioned-store.ts';
-import type { Json } from '../../src/api/meta/object.ts';
+} from '../../src/core/client/transport.ts';
+import { createInProcessTransport } from '../../src/cluster/embedded/in-process-transport.ts';
+import { RevisionedStore } from '../../src/cluster/storage/revisioned-store.ts';
+import type { Json } from '../../src/core/api/meta/object.ts';
 import type { History } from './history.ts';
 import type { SimulatedDisk } from './simulated-disk.ts';
 import { SimulatedProcess } from './simulated-process.ts';

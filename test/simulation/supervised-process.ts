@@ -1,9 +1,9 @@
 // A program that is started again whenever it dies.
-import type { Timer } from '../../src/base/clock.ts';
-import type { Random } from '../../src/base/random.ts';
-import { seededRandom } from '../../src/base/random.ts';
-import type { Client } from '../../src/client/client.ts';
-import { createClient } from '../../src/client/create-client.ts';
+import type { Timer } from '../../src/core/base/clock.ts';
+import type { Random } from '../../src/core/base/random.ts';
+import { seededRandom } from '../../src/core/base/random.ts';
+import type { Client } from '../../src/core/client/client.ts';
+import { createClient } from '../../src/core/client/create-client.ts';
 import type { Link } from './link.ts';
 import { SimulatedProcess } from './simulated-process.ts';
 import type { World } from './world.ts';

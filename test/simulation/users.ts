@@ -1,5 +1,5 @@
 // Users: they reach the server over a quiet network, and try again when it is not there.
-import type { StatefulSet } from '../../src/api/generated/types.ts';
+import type { StatefulSet } from '../../src/core/api/generated/types.ts';
 import {
   isJsonObject,
   type Json,
@@ -7,24 +7,24 @@ import {
   nameOf,
   namespaceOf,
   type KubernetesObject,
-} from '../../src/api/meta/object.ts';
-import { applyStrategicMerge } from '../../src/api/meta/patch/strategic-merge.ts';
-import { builtinTypes } from '../../src/api/meta/type-model.ts';
-import { type AnySet, ordinalSets } from '../../src/api/ordinal/any-set.ts';
-import { ordinalSetDefinition } from '../../src/api/ordinal/ordinalset-definition.ts';
-import { customResourceDefinitions } from '../../src/api/other-resources.ts';
-import { StatusError } from '../../src/api/meta/status-error.ts';
-import type { ResourceDefinition } from '../../src/api/resource-definition.ts';
+} from '../../src/core/api/meta/object.ts';
+import { applyStrategicMerge } from '../../src/core/api/meta/patch/strategic-merge.ts';
+import { builtinTypes } from '../../src/core/api/meta/type-model.ts';
+import { type AnySet, ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
+import { ordinalSetDefinition } from '../../src/core/api/ordinal/ordinalset-definition.ts';
+import { customResourceDefinitions } from '../../src/core/api/other-resources.ts';
+import { StatusError } from '../../src/core/api/meta/status-error.ts';
+import type { ResourceDefinition } from '../../src/core/api/resource-definition.ts';
 import {
   configMaps,
   serviceAccounts,
   statefulSets,
   storageClasses,
-} from '../../src/api/resources.ts';
-import { sleep } from '../../src/base/clock.ts';
-import type { Client } from '../../src/client/client.ts';
-import { createClient } from '../../src/client/create-client.ts';
-import type { Transport } from '../../src/client/transport.ts';
+} from '../../src/core/api/resources.ts';
+import { sleep } from '../../src/core/base/clock.ts';
+import type { Client } from '../../src/core/client/client.ts';
+import { createClient } from '../../src/core/client/create-client.ts';
+import type { Transport } from '../../src/core/client/transport.ts';
 import type { Link } from './link.ts';
 import { NAMESPACE } from './random-set.ts';
 import { type Scenario, setResource } from './scenario.ts';

@@ -1,14 +1,14 @@
 // What users do, each with its name as a switch. What it applies to is picked from what is there.
-import type { Pod, StatefulSet } from '../../src/api/generated/types.ts';
+import type { Pod, StatefulSet } from '../../src/core/api/generated/types.ts';
 import {
   keyOf,
   nameOf,
   namespaceOf,
   uidOf,
   type KubernetesObject,
-} from '../../src/api/meta/object.ts';
-import { controllerRevisions, persistentVolumeClaims, pods } from '../../src/api/resources.ts';
-import { seededRandom } from '../../src/base/random.ts';
+} from '../../src/core/api/meta/object.ts';
+import { controllerRevisions, persistentVolumeClaims, pods } from '../../src/core/api/resources.ts';
+import { seededRandom } from '../../src/core/base/random.ts';
 import type { Cluster } from './cluster.ts';
 import { IMAGES, NAMESPACE, randomPolicy, randomStrategy } from './random-set.ts';
 import { setResource, type Step } from './scenario.ts';

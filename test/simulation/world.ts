@@ -1,6 +1,6 @@
 // Virtual time and the trace: everything that happens in a simulation is an event of this queue.
 // Between two events all promises run dry, so a run is one thread and decided by its seed alone.
-import type { Timer } from '../../src/base/clock.ts';
+import type { Timer } from '../../src/core/base/clock.ts';
 
 interface Entry {
   readonly dueMs: number;

@@ -4,8 +4,8 @@
 // controllers, and today's controller and operators then run against it.
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
-import { defineResource } from '../../src/api/define-resource.ts';
-import type { Deployment } from '../../src/api/generated/types.ts';
+import { defineResource } from '../../src/core/api/define-resource.ts';
+import type { Deployment } from '../../src/core/api/generated/types.ts';
 import {
   controllerOf,
   controllerReference,
@@ -14,10 +14,10 @@ import {
   namespaceOf,
   uidOf,
   type KubernetesObject,
-} from '../../src/api/meta/object.ts';
-import { ordinalSets, type AnySet } from '../../src/api/ordinal/any-set.ts';
-import { OPERATOR_NAMES } from '../../src/api/ordinal/operator-names.ts';
-import type { ResourceDefinition } from '../../src/api/resource-definition.ts';
+} from '../../src/core/api/meta/object.ts';
+import { ordinalSets, type AnySet } from '../../src/core/api/ordinal/any-set.ts';
+import { OPERATOR_NAMES } from '../../src/core/api/ordinal/operator-names.ts';
+import type { ResourceDefinition } from '../../src/core/api/resource-definition.ts';
 import {
   builtinResources,
   namespaces,
@@ -25,11 +25,11 @@ import {
   pods,
   secrets,
   statefulSets,
-} from '../../src/api/resources.ts';
-import type { Client } from '../../src/client/client.ts';
-import { applyManifests } from '../../src/client/apply-manifests.ts';
-import { installationObjects } from '../../src/set-controller/installation.ts';
-import { openCluster } from '../../src/host/cluster/open-cluster.ts';
+} from '../../src/core/api/resources.ts';
+import type { Client } from '../../src/core/client/client.ts';
+import { applyManifests } from '../../src/core/client/apply-manifests.ts';
+import { installationObjects } from '../../src/operator/install/installation.ts';
+import { openCluster } from '../../src/cluster/host/connection/open-cluster.ts';
 import { ordinalWords, TestServer } from '../e2e/server.ts';
 import { follow } from '../e2e/kubectl.ts';
 import { at } from '../source-files.ts';

@@ -4,11 +4,11 @@ import {
   withSettings,
   type ChartSettings,
   type WantedChange,
-} from '../../catalog/plan/wanted-change.ts';
-import type { EvidenceGap } from '../../check/plan/unverified.ts';
-import type { ApplicationSource, Tools } from '../../host/application/application-source.ts';
-import { findSettings } from '../../host/application/find-settings.ts';
-import { word } from '../../host/shell/printed-commands.ts';
+} from '../../tools/catalog/plan/wanted-change.ts';
+import type { EvidenceGap } from '../../tools/check/plan/unverified.ts';
+import type { ApplicationSource, Tools } from '../../tools/lint/render/application-source.ts';
+import { findSettings } from '../../tools/lint/render/find-settings.ts';
+import { word } from '../../core/shell/printed-commands.ts';
 import { showMilestone, showProgress } from './progress.ts';
 
 /** It never throws, because the report must be printed also after Ctrl-C. */

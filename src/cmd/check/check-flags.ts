@@ -1,9 +1,9 @@
 // The flags of `ordinal check`, and the command line that repeats them.
 import type { Command } from 'commander';
-import { goDurationText } from '../../api/meta/go-duration.ts';
-import { withoutLogin } from '../../catalog/plan/hide-secrets.ts';
-import type { ScenarioName } from '../../check/plan/report.ts';
-import type { WorkloadChoice } from '../../check/plan/workloads/find-databases.ts';
+import { goDurationText } from '../../core/api/meta/go-duration.ts';
+import { withoutLogin } from '../../tools/catalog/plan/hide-secrets.ts';
+import type { ScenarioName } from '../../tools/check/plan/report.ts';
+import type { WorkloadChoice } from '../../tools/check/plan/workloads/find-databases.ts';
 import type { RepositoryFlags } from '../repository-options.ts';
 
 export interface CheckFlags extends RepositoryFlags {

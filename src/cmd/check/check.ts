@@ -3,44 +3,44 @@ import { setMaxListeners } from 'node:events';
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import type { Secret } from '../../api/generated/types.ts';
-import { errorMessage } from '../../base/errors.ts';
-import { terminalLine } from '../../base/terminal-text.ts';
-import { canBeHidden, secretsInSecrets } from '../../catalog/plan/hide-secrets.ts';
-import { secretsInRequests } from '../../catalog/plan/http-secrets.ts';
-import type { CheckOptions } from '../../check/check-options.ts';
-import { installerOf, renderingInstaller } from '../../check/cluster/installers.ts';
+import type { Secret } from '../../core/api/generated/types.ts';
+import { errorMessage } from '../../core/base/errors.ts';
+import { terminalLine } from '../../core/base/terminal-text.ts';
+import { canBeHidden, secretsInSecrets } from '../../tools/catalog/plan/hide-secrets.ts';
+import { secretsInRequests } from '../../tools/catalog/plan/http-secrets.ts';
+import type { CheckOptions } from '../../tools/check/check-options.ts';
+import { installerOf, renderingInstaller } from '../../tools/check/cluster/installers.ts';
 import {
   reportOf,
   wantedChangesOf,
   withChartSettings,
   type CheckRecord,
-} from '../../check/plan/check-report.ts';
-import { skippedHistory, type History, type Limits } from '../../check/plan/history.ts';
-import { judge } from '../../check/plan/judge.ts';
-import { exitCodeOf, toSeconds, type RunName } from '../../check/plan/report.ts';
-import type { HttpEntry } from '../../check/plan/workloads/http-entries.ts';
-import type { Explored } from '../../check/run/explore.ts';
-import { runCheck, type CheckWork } from '../../check/run-check.ts';
-import { hiding } from '../../check/run/run.ts';
-import type { ToolsWithFolder } from '../../host/application/application-source.ts';
-import { lintSources } from '../../host/application/lint-sources.ts';
-import { renderSource } from '../../host/application/render-source.ts';
-import { settingsInSecrets } from '../../host/application/report-secrets.ts';
-import { isPlainWord } from '../../lint/plan/without-secrets.ts';
+} from '../../tools/check/plan/check-report.ts';
+import { skippedHistory, type History, type Limits } from '../../tools/check/plan/history.ts';
+import { judge } from '../../tools/check/plan/judge.ts';
+import { exitCodeOf, toSeconds, type RunName } from '../../tools/check/plan/report.ts';
+import type { HttpEntry } from '../../tools/check/plan/workloads/http-entries.ts';
+import type { Explored } from '../../tools/check/run/explore.ts';
+import { runCheck, type CheckWork } from '../../tools/check/run-check.ts';
+import { hiding } from '../../tools/check/run/run.ts';
+import type { ToolsWithFolder } from '../../tools/lint/render/application-source.ts';
+import { lintSources } from '../../tools/lint/render/lint-sources.ts';
+import { renderSource } from '../../tools/lint/render/render-source.ts';
+import { settingsInSecrets } from '../../tools/lint/render/report-secrets.ts';
+import { isPlainWord } from '../../tools/lint/plan/without-secrets.ts';
 import {
   allSettings,
   refuseArguments,
   type Sources,
-} from '../../host/application/resolve-sources.ts';
-import { secretTextsOf } from '../../host/application/secret-texts.ts';
-import { writeFindings } from '../../host/application/write-findings.ts';
-import { tiedFolder } from '../../host/lifecycle/tied-folder.ts';
-import { unreadDeclarations } from '../../host/repository/unread-declarations.ts';
-import { ordinalCommand, word } from '../../host/shell/printed-commands.ts';
-import type { Acceptance } from '../../lint/plan/finding.ts';
-import type { LintReport } from '../../lint/report/report.ts';
-import { lintText } from '../../lint/report/text.ts';
+} from '../../tools/lint/render/resolve-sources.ts';
+import { secretTextsOf } from '../../tools/lint/render/secret-texts.ts';
+import { writeFindings } from '../../tools/lint/render/write-findings.ts';
+import { tiedFolder } from '../../cluster/host/lifecycle/tied-folder.ts';
+import { unreadDeclarations } from '../../tools/lint/repository/unread-declarations.ts';
+import { ordinalCommand, word } from '../../core/shell/printed-commands.ts';
+import type { Acceptance } from '../../tools/lint/plan/finding.ts';
+import type { LintReport } from '../../tools/lint/report/report.ts';
+import { lintText } from '../../tools/lint/report/text.ts';
 import { errorText } from '../command-line.ts';
 import { applyOptionsFile } from '../options-file.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';

@@ -1,10 +1,10 @@
 // Chooses the clusters of `ordinal check`, and how many of them run at a time.
 import { availableParallelism, freemem } from 'node:os';
-import type { ClusterSource } from '../../check/checked-cluster.ts';
-import { throwAwayClusters } from '../../check/cluster/throw-away-clusters.ts';
-import { inputError, type ToolsWithFolder } from '../../host/application/application-source.ts';
-import type { Sources } from '../../host/application/resolve-sources.ts';
-import { IS_LINUX } from '../../host/process/known-process.ts';
+import type { ClusterSource } from '../../tools/check/checked-cluster.ts';
+import { throwAwayClusters } from '../../tools/check/cluster/throw-away-clusters.ts';
+import { inputError, type ToolsWithFolder } from '../../tools/lint/render/application-source.ts';
+import type { Sources } from '../../tools/lint/render/resolve-sources.ts';
+import { IS_LINUX } from '../../cluster/host/process/known-process.ts';
 import type { CheckFlags } from './check-flags.ts';
 import { ownCluster } from './own-cluster.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { httpEntriesOf } from '../../check/plan/workloads/http-entries.ts';
+import { httpEntriesOf } from '../../tools/check/plan/workloads/http-entries.ts';
 import { dryRunStores } from './dry-run.ts';
 
 const spec = {

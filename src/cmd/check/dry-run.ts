@@ -1,16 +1,16 @@
 // What `ordinal check --dry-run` would check, from the manifests alone.
-import { hookEventsOf } from '../../api/helm-hooks.ts';
-import type { KubernetesObject } from '../../api/meta/object.ts';
-import { OrdinalError } from '../../base/errors.ts';
-import { terminalLine } from '../../base/terminal-text.ts';
-import type { StoreSummary } from '../../check/plan/report.ts';
-import { plannedStores } from '../../check/plan/stores.ts';
-import { subjectOf } from '../../check/plan/subject.ts';
+import { hookEventsOf } from '../../core/api/helm-hooks.ts';
+import type { KubernetesObject } from '../../core/api/meta/object.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
+import { terminalLine } from '../../core/base/terminal-text.ts';
+import type { StoreSummary } from '../../tools/check/plan/report.ts';
+import { plannedStores } from '../../tools/check/plan/stores.ts';
+import { subjectOf } from '../../tools/check/plan/subject.ts';
 import {
   customResourceStores,
   httpProblemOf,
   type WorkloadChoice,
-} from '../../check/plan/workloads/find-databases.ts';
+} from '../../tools/check/plan/workloads/find-databases.ts';
 import { warn } from '../until-interrupted.ts';
 import type { CheckFlags } from './check-flags.ts';
 

@@ -2,27 +2,27 @@
 import { existsSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
-import { isJsonObject, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
-import { ignoring, isNotFound } from '../../api/meta/status-error.ts';
-import { namespaces } from '../../api/resources.ts';
-import { foregroundClock } from '../../base/clock.ts';
-import { errorMessage } from '../../base/errors.ts';
-import { nameSuffix, systemRandom } from '../../base/random.ts';
-import type { CheckedCluster, ClusterSource } from '../../check/checked-cluster.ts';
-import { deleteObjects, pathOf } from '../../check/cluster/apply-objects.ts';
-import { labelOf } from '../../check/plan/subject.ts';
-import type { Client } from '../../client/client.ts';
-import { KindFinder } from '../../client/kind-finder.ts';
-import { openCluster } from '../../host/cluster/open-cluster.ts';
-import { poll } from '../../client/until-seen.ts';
+import { isJsonObject, namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
+import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
+import { namespaces } from '../../core/api/resources.ts';
+import { foregroundClock } from '../../core/base/clock.ts';
+import { errorMessage } from '../../core/base/errors.ts';
+import { nameSuffix, systemRandom } from '../../core/base/random.ts';
+import type { CheckedCluster, ClusterSource } from '../../tools/check/checked-cluster.ts';
+import { deleteObjects, pathOf } from '../../tools/check/cluster/apply-objects.ts';
+import { labelOf } from '../../tools/check/plan/subject.ts';
+import type { Client } from '../../core/client/client.ts';
+import { KindFinder } from '../../core/client/kind-finder.ts';
+import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
+import { poll } from '../../core/client/until-seen.ts';
 import {
   inputError,
   type ApplicationSource,
   type ToolsWithFolder,
-} from '../../host/application/application-source.ts';
-import { renderSource } from '../../host/application/render-source.ts';
-import { readYamlMapping } from '../../host/application/user-file.ts';
-import { word } from '../../host/shell/printed-commands.ts';
+} from '../../tools/lint/render/application-source.ts';
+import { renderSource } from '../../tools/lint/render/render-source.ts';
+import { readYamlMapping } from '../../core/user-files/user-file.ts';
+import { word } from '../../core/shell/printed-commands.ts';
 import { warn } from '../until-interrupted.ts';
 import type { CheckFlags } from './check-flags.ts';
 

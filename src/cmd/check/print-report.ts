@@ -1,10 +1,10 @@
 // Prints the report of `ordinal check`, and writes its files.
 import { writeFileSync } from 'node:fs';
 import { styleText } from 'node:util';
-import { terminalLine } from '../../base/terminal-text.ts';
-import type { CheckReport, StoreSummary } from '../../check/plan/report.ts';
-import { htmlReport } from '../../check/report/html.ts';
-import { junitReport } from '../../check/report/junit.ts';
+import { terminalLine } from '../../core/base/terminal-text.ts';
+import type { CheckReport, StoreSummary } from '../../tools/check/plan/report.ts';
+import { htmlReport } from '../../tools/check/report/html.ts';
+import { junitReport } from '../../tools/check/report/junit.ts';
 import {
   conclusionOf,
   detailsText,
@@ -12,8 +12,8 @@ import {
   nextStepLines,
   storeLine,
   summaryRows,
-} from '../../check/report/text.ts';
-import type { LintReport, WrittenApplication } from '../../lint/report/report.ts';
+} from '../../tools/check/report/text.ts';
+import type { LintReport, WrittenApplication } from '../../tools/lint/report/report.ts';
 import { textTable } from '../text-table.ts';
 import type { CheckFlags } from './check-flags.ts';
 

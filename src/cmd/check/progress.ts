@@ -1,6 +1,6 @@
 // Shows on standard error what `ordinal check` is doing.
-import { terminalLine } from '../../base/terminal-text.ts';
-import type { ScenarioResult } from '../../check/plan/report.ts';
+import { terminalLine } from '../../core/base/terminal-text.ts';
+import type { ScenarioResult } from '../../tools/check/plan/report.ts';
 
 const CLEAR_LINE = '\r\u001b[K';
 /** A log gets a line only for a step that takes so long that it could be taken for a hang. */

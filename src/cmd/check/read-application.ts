@@ -1,8 +1,8 @@
 // The application of `ordinal check`: from its flags, or with --app from the repository.
 import type { Command } from 'commander';
-import { terminalLine } from '../../base/terminal-text.ts';
-import { inputError, type ToolsWithFolder } from '../../host/application/application-source.ts';
-import { resolveSources, type Sources } from '../../host/application/resolve-sources.ts';
+import { terminalLine } from '../../core/base/terminal-text.ts';
+import { inputError, type ToolsWithFolder } from '../../tools/lint/render/application-source.ts';
+import { resolveSources, type Sources } from '../../tools/lint/render/resolve-sources.ts';
 import { usesRepository } from '../repository-options.ts';
 import { warn } from '../until-interrupted.ts';
 import type { CheckFlags } from './check-flags.ts';
@@ -19,8 +19,8 @@ export async function readApplication(command: Command, tools: ToolsWithFolder):
     );
   }
   const [{ readRepository }, { sourcesOfApplication }] = await Promise.all([
-    import('../../host/repository/read-repository.ts'),
-    import('../../host/repository/application-sources.ts'),
+    import('../../tools/lint/repository/read-repository.ts'),
+    import('../../tools/lint/repository/application-sources.ts'),
   ]);
   const repository = await readRepository({ ...flags, cwd: process.cwd() }, tools);
   const { leftOut, ...sources } = await sourcesOfApplication(flags.app, repository);

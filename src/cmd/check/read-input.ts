@@ -2,20 +2,20 @@
 // before a cluster starts.
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { errorMessage, systemErrorCode } from '../../base/errors.ts';
-import { systemRandom } from '../../base/random.ts';
+import { errorMessage, systemErrorCode } from '../../core/base/errors.ts';
+import { systemRandom } from '../../core/base/random.ts';
 import {
   commandPreparation,
   installerOf,
   type Preparation,
-} from '../../check/cluster/installers.ts';
-import { DEFAULT_SCENARIOS, SCENARIO_NAMES } from '../../check/plan/report.ts';
-import type { WorkloadChoice } from '../../check/plan/workloads/find-databases.ts';
-import { httpEntriesOf, type HttpEntry } from '../../check/plan/workloads/http-entries.ts';
-import type { CheckWork } from '../../check/run-check.ts';
-import { inputError, type ToolsWithFolder } from '../../host/application/application-source.ts';
-import { buildKustomization } from '../../host/application/resolve-sources.ts';
-import { readManifests } from '../../host/cluster/read-manifests.ts';
+} from '../../tools/check/cluster/installers.ts';
+import { DEFAULT_SCENARIOS, SCENARIO_NAMES } from '../../tools/check/plan/report.ts';
+import type { WorkloadChoice } from '../../tools/check/plan/workloads/find-databases.ts';
+import { httpEntriesOf, type HttpEntry } from '../../tools/check/plan/workloads/http-entries.ts';
+import type { CheckWork } from '../../tools/check/run-check.ts';
+import { inputError, type ToolsWithFolder } from '../../tools/lint/render/application-source.ts';
+import { buildKustomization } from '../../tools/lint/render/resolve-sources.ts';
+import { readManifests } from '../../core/user-files/read-manifests.ts';
 import type { OptionsFile } from '../options-file.ts';
 import type { CheckFlags } from './check-flags.ts';
 import { readSchedule } from './saved-files.ts';

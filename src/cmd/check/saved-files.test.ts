@@ -2,8 +2,8 @@
 // others from the rebuilt bugs.
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { reportOf } from '../../check/plan/check-report.ts';
-import { exitCodeOf } from '../../check/plan/report.ts';
+import { reportOf } from '../../tools/check/plan/check-report.ts';
+import { exitCodeOf } from '../../tools/check/plan/report.ts';
 import { readRecord } from './saved-files.ts';
 
 function judged(name: string) {

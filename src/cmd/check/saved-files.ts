@@ -1,13 +1,13 @@
 // Writes and reads the schedules and the histories that `ordinal check` saves.
 import { existsSync, writeFileSync } from 'node:fs';
-import { isJsonObject } from '../../api/meta/object.ts';
-import { errorMessage } from '../../base/errors.ts';
-import { reportOf, type CheckRecord } from '../../check/plan/check-report.ts';
-import { HISTORY_FORMATS } from '../../check/plan/history.ts';
-import { RUNS } from '../../check/plan/report.ts';
-import { scheduleProblem, type Schedule } from '../../check/plan/schedules/schedule.ts';
-import { inputError } from '../../host/application/application-source.ts';
-import { readUserFile, readYamlMapping } from '../../host/application/user-file.ts';
+import { isJsonObject } from '../../core/api/meta/object.ts';
+import { errorMessage } from '../../core/base/errors.ts';
+import { reportOf, type CheckRecord } from '../../tools/check/plan/check-report.ts';
+import { HISTORY_FORMATS } from '../../tools/check/plan/history.ts';
+import { RUNS } from '../../tools/check/plan/report.ts';
+import { scheduleProblem, type Schedule } from '../../tools/check/plan/schedules/schedule.ts';
+import { inputError } from '../../tools/lint/render/application-source.ts';
+import { readUserFile, readYamlMapping } from '../../core/user-files/user-file.ts';
 
 const SCHEDULE_FORMAT = 1;
 const [SCHEDULE_MIB_MAX, HISTORY_MIB_MAX] = [1, 256];

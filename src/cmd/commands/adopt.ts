@@ -1,6 +1,6 @@
 // Declares the arguments and options of `ordinal adopt`.
 import { Command } from 'commander';
-import type { ClusterOptions } from '../../client/open-cluster.ts';
+import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { addClusterOptions } from '../options.ts';
 
 export function adoptCommand(): Command {

@@ -1,6 +1,6 @@
 // Declares the options of `ordinal audit`.
 import { Command, Option } from 'commander';
-import { MAX_AGE_HOURS } from '../../audit/plan/max-age.ts';
+import { MAX_AGE_HOURS } from '../../tools/audit/plan/max-age.ts';
 import type { AuditFlags } from '../audit.ts';
 import { durationOption, KUBECONFIG_HELP, nonEmpty } from '../options.ts';
 

@@ -1,7 +1,7 @@
 // Declares the options of `ordinal check`.
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { WORKLOAD_NAMES } from '../../catalog/plan/workload-names.ts';
-import { SCENARIO_NAMES } from '../../check/plan/report.ts';
+import { WORKLOAD_NAMES } from '../../tools/catalog/plan/workload-names.ts';
+import { SCENARIO_NAMES } from '../../tools/check/plan/report.ts';
 import { addApplicationOptions } from '../application-options.ts';
 import {
   baseImageOption,

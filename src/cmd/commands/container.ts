@@ -1,10 +1,10 @@
 // Declares the arguments and options of `ordinal container …`.
 import { Command, Option } from 'commander';
-import { VERSION } from '../../base/version.ts';
-import type { EngineCommand } from '../../host/container/engine.ts';
-import { dataDirectory } from '../../host/directory/data-directory.ts';
+import { VERSION } from '../../core/base/version.ts';
+import type { EngineCommand } from '../../cluster/host/container/engine.ts';
+import { dataDirectory } from '../../cluster/host/directory/data-directory.ts';
 import { baseImageOption, engineOption, nonEmpty } from '../options.ts';
-import { ROOT } from '../../host/shell/printed-commands.ts';
+import { ROOT } from '../../core/shell/printed-commands.ts';
 
 export function containerCommand(): Command {
   return new Command('container')
@@ -22,8 +22,8 @@ function build(): Command {
     .addOption(baseImageOption())
     .option('--tag <name>', 'name of the image', nonEmpty, `ordinal-cluster:${VERSION}`)
     .action(async (options: { in?: EngineCommand; baseImage?: string; tag: string }) => {
-      const { findEngine } = await import('../../host/container/engine.ts');
-      const { buildImage } = await import('../../host/container/own-image.ts');
+      const { findEngine } = await import('../../cluster/host/container/engine.ts');
+      const { buildImage } = await import('../../cluster/host/container/own-image.ts');
       const engine = await findEngine(options.in && [options.in]);
       await buildImage(engine, { root: ROOT, baseImage: options.baseImage }, options.tag);
       process.stdout.write(`${options.tag}\n`, () => process.exit());
@@ -46,7 +46,7 @@ function serve(): Command {
     .allowUnknownOption()
     .addOption(handOut)
     .action(async (words: string[], options: { handOut: string }) => {
-      const { serveInContainer } = await import('../../host/container/serve.ts');
+      const { serveInContainer } = await import('../../cluster/host/container/serve.ts');
       process.exit(await serveInContainer(words, options.handOut === 'anybody'));
     });
 }
@@ -54,7 +54,7 @@ function serve(): Command {
 /** In the container, for the next one. */
 function offerPorts(): Command {
   return new Command('offer-ports').action(async () => {
-    const { offerOwnPorts } = await import('../../host/container/serve.ts');
+    const { offerOwnPorts } = await import('../../cluster/host/container/serve.ts');
     await offerOwnPorts();
     process.exit();
   });
@@ -63,7 +63,7 @@ function offerPorts(): Command {
 /** On the machine; `up` starts it. */
 function carryPorts(): Command {
   return new Command('carry-ports').argument('<dir>').action(async (dataDir: string) => {
-    const carrier = await import('../../host/container/port-carrier.ts');
+    const carrier = await import('../../cluster/host/container/port-carrier.ts');
     await carrier.carryPorts(dataDirectory(dataDir));
     process.exit();
   });

@@ -10,7 +10,7 @@ export function doctorCommand(): Command {
     )
     .action(async ({ apparmor }: { apparmor?: true }) => {
       if (apparmor) {
-        const { appArmorScript } = await import('../../host/machine/apparmor-profile.ts');
+        const { appArmorScript } = await import('../../cluster/host/machine/apparmor-profile.ts');
         process.stdout.write(appArmorScript(), () => process.exit());
         return;
       }

@@ -1,8 +1,8 @@
 // Declares the arguments and options of `ordinal down`.
 import { Command } from 'commander';
-import type { DownOptions } from '../../host/lifecycle/down.ts';
+import type { DownOptions } from '../../cluster/host/lifecycle/down.ts';
 import { dataDirOption, nameOption } from '../options.ts';
-import { resolvePlace, type PlaceOptions } from '../../host/lifecycle/cluster-location.ts';
+import { resolvePlace, type PlaceOptions } from '../../cluster/host/lifecycle/cluster-location.ts';
 
 export function downCommand(): Command {
   return new Command('down')
@@ -12,7 +12,7 @@ export function downCommand(): Command {
     .option('--now', 'kill the pods without waiting for their grace periods', false)
     .option('--wipe', "also delete the cluster's objects and volumes", false)
     .action(async (options: PlaceOptions & DownOptions) => {
-      const { down } = await import('../../host/lifecycle/down.ts');
+      const { down } = await import('../../cluster/host/lifecycle/down.ts');
       const { wasRunning, isWiped } = await down({ ...options, ...resolvePlace(options) });
       const state = wasRunning ? 'stopped' : 'was not running';
       // Without its name, the line would seem to be about the default cluster.

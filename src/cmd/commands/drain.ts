@@ -7,7 +7,7 @@ export function drainCommand(): Command {
     .addOption(dataDirOption())
     .option('--now', 'without grace periods', false)
     .action(async (options: { dataDir: string; now: boolean }) => {
-      const { drainCommand: drain } = await import('../../host/lifecycle/drain.ts');
+      const { drainCommand: drain } = await import('../../cluster/host/lifecycle/drain.ts');
       await drain(options.dataDir, options.now);
       process.exit();
     });

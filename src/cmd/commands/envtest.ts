@@ -1,6 +1,6 @@
 // `ordinal envtest`: its options. The folder and its programs are in envtest/.
 import { Command } from 'commander';
-import type { ProgramHost } from '../../host/run-program.ts';
+import type { ProgramHost } from '../../cluster/host/run-program.ts';
 import { nonEmpty } from '../options.ts';
 
 const VARIABLES = `
@@ -21,10 +21,10 @@ export function envtestCommand(host: ProgramHost | undefined): Command {
     )
     .addHelpText('after', VARIABLES)
     .action(async ({ dir }: { dir?: string }) => {
-      const { writeAssets } = await import('../../envtest/write-assets.ts');
+      const { writeAssets } = await import('../../cluster/envtest/write-assets.ts');
       const folder = await writeAssets(dir);
       await host?.precompile('envtest-api-server', async () => {
-        await (await import('../../envtest/warm-up.ts')).warmUp();
+        await (await import('../../cluster/envtest/warm-up.ts')).warmUp();
       });
       process.stdout.write(`${folder}\n`, () => process.exit());
     });

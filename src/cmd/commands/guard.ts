@@ -1,7 +1,7 @@
 // `ordinal guard`, which runs beside the containers of fenced members: see set-controller/guard.ts.
 import { Command } from 'commander';
 import { durationOption, wholeNumber } from '../options.ts';
-import type { GuardOptions } from '../../set-controller/fencing/guard.ts';
+import type { GuardOptions } from '../../operator/install/fencing/guard.ts';
 
 export function guardCommand(): Command {
   return new Command('guard')
@@ -12,7 +12,7 @@ export function guardCommand(): Command {
       wholeNumber(65_535),
     )
     .action(async (options: GuardOptions) => {
-      const { guard } = await import('../../set-controller/fencing/guard.ts');
+      const { guard } = await import('../../operator/install/fencing/guard.ts');
       process.exit(await guard(options));
     });
 }

@@ -1,8 +1,8 @@
 // Declares the arguments and options of `ordinal image …`.
 import { Command, Option } from 'commander';
-import { formatBytes } from '../../api/meta/byte-size.ts';
-import { VERSION } from '../../base/version.ts';
-import type { ControllerImageOptions } from '../../host/image/controller-image.ts';
+import { formatBytes } from '../../core/api/meta/byte-size.ts';
+import { VERSION } from '../../core/base/version.ts';
+import type { ControllerImageOptions } from '../../cluster/host/image/controller-image.ts';
 import {
   baseImageOption,
   dataDirOption,
@@ -11,8 +11,8 @@ import {
   nonEmpty,
   outputOption,
 } from '../options.ts';
-import { ROOT } from '../../host/shell/printed-commands.ts';
-import { resolvePlace, type PlaceOptions } from '../../host/lifecycle/cluster-location.ts';
+import { ROOT } from '../../core/shell/printed-commands.ts';
+import { resolvePlace, type PlaceOptions } from '../../cluster/host/lifecycle/cluster-location.ts';
 
 export function imageCommand(): Command {
   const command = new Command('image').description(
@@ -27,7 +27,7 @@ export function imageCommand(): Command {
 
 /** Does not return if the cluster is in a container. */
 async function runInContainer(options: PlaceOptions, words: readonly string[]): Promise<void> {
-  const container = await import('../../host/container/run-in-container.ts');
+  const container = await import('../../cluster/host/container/run-in-container.ts');
   await container.runInContainer(resolvePlace(options).dataDir, ['image', ...words]);
 }
 
@@ -67,7 +67,7 @@ function load(): Command {
     .action(async (sources: string[], options: PlaceOptions & { tag?: string }) => {
       const { loadImages } = await import('../image/image-load.ts');
       const { dataDir } = resolvePlace(options);
-      const { passImagesOn } = await import('../../host/container/run-in-container.ts');
+      const { passImagesOn } = await import('../../cluster/host/container/run-in-container.ts');
       await passImagesOn(dataDir, { sources, tag: options.tag });
       process.exit(await loadImages({ dataDir, sources, tag: options.tag }));
     });
@@ -112,7 +112,7 @@ function controller(): Command {
       engineOption('container engine that fetches the base image (default: any that runs)'),
     )
     .action(async (options: ControllerImageOptions) => {
-      const { writeControllerImage } = await import('../../host/image/controller-image.ts');
+      const { writeControllerImage } = await import('../../cluster/host/image/controller-image.ts');
       const { bytes, platform: built } = await writeControllerImage(ROOT, options);
       const line = `${options.output}: ${options.tag}, ${built}, ${formatBytes(bytes)}\n`;
       process.stdout.write(line, () => process.exit());

@@ -1,6 +1,6 @@
 // Declares the arguments and options of `ordinal install`.
 import { Command } from 'commander';
-import type { InstallOptions } from '../../set-controller/installation.ts';
+import type { InstallOptions } from '../../operator/install/installation.ts';
 import { kindsOption, nonEmpty, operatorsOption, wholeNumber } from '../options.ts';
 
 export function installCommand(): Command {

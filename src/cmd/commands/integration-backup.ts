@@ -1,6 +1,6 @@
 // Declares the arguments and options of `ordinal integration backup`.
 import { Command, Option } from 'commander';
-import type { BackupSchedule } from '../../integrations/backup-schedule.ts';
+import type { BackupSchedule } from '../../operator/integrations/backup-schedule.ts';
 import { duration, nonEmpty } from '../options.ts';
 import { addRetentionOptions } from './backup.ts';
 
@@ -70,7 +70,8 @@ export function backupScheduleCommand(print: (...objects: object[]) => Promise<v
       `\nThe Jobs use ${KEEP_RECENT} unless you specify another duration. Without any other --keep option, they also use ${DEFAULT_RETENTION.join(' ')}.`,
     )
     .action(async (target: string, set: string, options: Options) => {
-      const { backupScheduleObjects } = await import('../../integrations/backup-schedule.ts');
+      const { backupScheduleObjects } =
+        await import('../../operator/integrations/backup-schedule.ts');
       await print(...backupScheduleObjects({ ...options, target, set, flags: flagsOf(options) }));
     });
 }

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { Command } from 'commander';
 import { nonEmpty } from '../options.ts';
-import { ROOT, word } from '../../host/shell/printed-commands.ts';
+import { ROOT, word } from '../../core/shell/printed-commands.ts';
 import { backupScheduleCommand } from './integration-backup.ts';
 
 export function integrationCommand(): Command {
@@ -26,7 +26,7 @@ function kustomize(): Command {
     .description('write a component that makes kustomize treat OrdinalSets like StatefulSets')
     .argument('<dir>', 'folder to create', nonEmpty)
     .action(async (folder: string) => {
-      const { kustomizeComponent } = await import('../../integrations/kustomize.ts');
+      const { kustomizeComponent } = await import('../../operator/integrations/kustomize.ts');
       await write(folder, await kustomizeComponent());
       print(
         `Add ${word(folder)} to \`components\` in the kustomization that has the OrdinalSet.\n`,
@@ -39,7 +39,7 @@ function helm(): Command {
     .description('write the Helm 4 plugin for `--post-renderer ordinal`')
     .argument('<dir>', 'folder to create', nonEmpty)
     .action(async (folder: string) => {
-      const { helmPlugin } = await import('../../integrations/helm.ts');
+      const { helmPlugin } = await import('../../operator/integrations/helm.ts');
       await write(folder, helmPlugin(join(ROOT, 'bin/ordinal.js')));
       process.stderr.write('Wrote the plugin. Install it with:\n');
       print(`helm plugin install ${word(folder)}\n`);
@@ -50,7 +50,7 @@ function argoCd(): Command {
   return new Command('argocd')
     .description('print health checks as a merge patch for the ConfigMap argocd-cm')
     .action(async () => {
-      const { argoCdPatch } = await import('../../integrations/argo-cd.ts');
+      const { argoCdPatch } = await import('../../operator/integrations/argo-cd.ts');
       await printYaml(argoCdPatch());
     });
 }
@@ -62,19 +62,19 @@ function prometheus(): Command {
     .option('-n, --namespace <name>', 'namespace of the controller', nonEmpty, 'ordinal-system')
     .action(async ({ operator, namespace }: { operator: boolean; namespace: string }) => {
       const { alertRules, prometheusOperatorObjects } =
-        await import('../../integrations/prometheus.ts');
+        await import('../../operator/integrations/prometheus.ts');
       await printYaml(...(operator ? prometheusOperatorObjects(namespace) : [alertRules()]));
     });
 }
 
 async function write(folder: string, files: Readonly<Record<string, string>>): Promise<void> {
-  const { writeNewFolder } = await import('../../host/project/new-folder.ts');
+  const { writeNewFolder } = await import('../../operator/scaffold/new-folder.ts');
   const action = 'name a new folder, or delete this one to generate it again';
   writeNewFolder(folder, files, { code: 'ORD_INTEGRATION', action });
 }
 
 async function printYaml(...objects: readonly object[]): Promise<void> {
-  const { manifestText } = await import('../../operator/manifest-text.ts');
+  const { manifestText } = await import('../../operator/framework/manifest-text.ts');
   print(manifestText(...objects));
 }
 

@@ -1,16 +1,19 @@
 // Declares the arguments and options of `ordinal kubeconfig`.
 import { readFileSync } from 'node:fs';
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { OrdinalError, systemErrorCode } from '../../base/errors.ts';
-import { addressedKubeconfig, isAddress } from '../../host/container/addressed-kubeconfig.ts';
-import { dataDirectory } from '../../host/directory/data-directory.ts';
+import { OrdinalError, systemErrorCode } from '../../core/base/errors.ts';
+import {
+  addressedKubeconfig,
+  isAddress,
+} from '../../cluster/host/container/addressed-kubeconfig.ts';
+import { dataDirectory } from '../../cluster/host/directory/data-directory.ts';
 import { dataDirOption, nameOption } from '../options.ts';
-import { ordinalCommand } from '../../host/shell/printed-commands.ts';
+import { ordinalCommand } from '../../core/shell/printed-commands.ts';
 import {
   placeArguments,
   resolvePlace,
   type PlaceOptions,
-} from '../../host/lifecycle/cluster-location.ts';
+} from '../../cluster/host/lifecycle/cluster-location.ts';
 
 export function kubeconfigCommand(): Command {
   return new Command('kubeconfig')

@@ -1,6 +1,6 @@
 // Declares the arguments and options of `ordinal link`.
 import { Command, InvalidArgumentError, Option } from 'commander';
-import type { TunnelAddress } from '../../api/multicluster/link-tunnel.ts';
+import type { TunnelAddress } from '../../core/api/multicluster/link-tunnel.ts';
 import type { LinkOptions } from '../link.ts';
 import { KUBECONFIG_HELP, nonEmpty } from '../options.ts';
 

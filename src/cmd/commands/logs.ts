@@ -1,7 +1,7 @@
 // Declares the arguments and options of `ordinal logs`.
 import { Command, Option } from 'commander';
 import { dataDirOption, nameOption, wholeNumber } from '../options.ts';
-import { resolvePlace, type PlaceOptions } from '../../host/lifecycle/cluster-location.ts';
+import { resolvePlace, type PlaceOptions } from '../../cluster/host/lifecycle/cluster-location.ts';
 
 export function logsCommand(): Command {
   return new Command('logs')
@@ -13,9 +13,9 @@ export function logsCommand(): Command {
       new Option('--tail <n>', 'print only the last n lines').argParser(wholeNumber(1_000_000_000)),
     )
     .action(async (options: PlaceOptions & { follow: boolean; tail?: number }) => {
-      const { passLogsOn } = await import('../../host/container/run-in-container.ts');
+      const { passLogsOn } = await import('../../cluster/host/container/run-in-container.ts');
       await passLogsOn(resolvePlace(options).dataDir, options);
-      const { logs } = await import('../../host/lifecycle/read-log.ts');
+      const { logs } = await import('../../cluster/host/lifecycle/read-log.ts');
       process.exit(await logs({ ...options, ...resolvePlace(options) }));
     });
 }

@@ -1,6 +1,6 @@
 // Declares the arguments and options of `ordinal ls`.
 import { Command } from 'commander';
-import type { Cluster } from '../../host/lifecycle/list-clusters.ts';
+import type { Cluster } from '../../cluster/host/lifecycle/list-clusters.ts';
 import { outputOption } from '../options.ts';
 import { textTable } from '../text-table.ts';
 
@@ -9,7 +9,7 @@ export function lsCommand(): Command {
     .description('list your local clusters')
     .addOption(outputOption())
     .action(async (options: { output: 'text' | 'json' }) => {
-      const { listClusters } = await import('../../host/lifecycle/list-clusters.ts');
+      const { listClusters } = await import('../../cluster/host/lifecycle/list-clusters.ts');
       const clusters = await listClusters();
       const text = clusters.length === 0 ? 'no clusters found\n' : table(clusters);
       process.stdout.write(options.output === 'json' ? `${JSON.stringify(clusters)}\n` : text);

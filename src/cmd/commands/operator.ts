@@ -1,6 +1,6 @@
 // Declares the arguments and options of `ordinal operator`.
 import { Command } from 'commander';
-import type { NewOperatorOptions } from '../../host/project/new-operator.ts';
+import type { NewOperatorOptions } from '../../operator/scaffold/new-operator.ts';
 import { nonEmpty } from '../options.ts';
 
 export function operatorCommand(): Command {
@@ -11,7 +11,7 @@ export function operatorCommand(): Command {
       .option('--group <domain>', 'API group of the custom resource', nonEmpty, 'example.com')
       .option('--dir <dir>', 'folder to create (default: NAME-operator)', nonEmpty)
       .action(async (name: string, options: NewOperatorOptions) => {
-        const { newOperator } = await import('../../host/project/new-operator.ts');
+        const { newOperator } = await import('../../operator/scaffold/new-operator.ts');
         process.stdout.write(newOperator(name, options), () => process.exit());
       }),
   );

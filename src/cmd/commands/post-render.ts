@@ -1,6 +1,6 @@
 // `ordinal post-render`: standard input to standard output. The rest is in integrations/helm.ts.
 import { Command } from 'commander';
-import { OrdinalError } from '../../base/errors.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
 
 /** Far more than the compressed 1 MiB that Helm can store as a release. */
 const INPUT_BYTES_MAX = 32 * 1024 * 1024;
@@ -15,7 +15,7 @@ export function postRenderCommand(): Command {
         '`--post-renderer ordinal` to every `helm install` and `helm upgrade`.',
     )
     .action(async (names: string[]) => {
-      const { postRender } = await import('../../integrations/helm.ts');
+      const { postRender } = await import('../../operator/integrations/helm.ts');
       process.stdout.write(postRender(await readInput(), names), () => process.exit());
     });
 }
@@ -31,6 +31,6 @@ async function readInput(): Promise<string> {
       throw new OrdinalError('ORD_MANIFEST', message);
     }
   }
-  const { decodeUserFile } = await import('../../host/application/user-file.ts');
+  const { decodeUserFile } = await import('../../core/user-files/user-file.ts');
   return decodeUserFile(Buffer.concat(chunks), { name: 'the input', code: 'ORD_MANIFEST' });
 }

@@ -1,6 +1,6 @@
 // Declares the arguments and options of `ordinal reset`.
 import { Command } from 'commander';
-import { resolvePlace, type PlaceOptions } from '../../host/lifecycle/cluster-location.ts';
+import { resolvePlace, type PlaceOptions } from '../../cluster/host/lifecycle/cluster-location.ts';
 import { printFirstLine } from '../first-line.ts';
 import { dataDirOption, nameOption, nonEmpty, outputOption } from '../options.ts';
 import { warn } from '../until-interrupted.ts';
@@ -15,7 +15,7 @@ export function resetCommand(): Command {
     .addOption(outputOption())
     .action(async (options: PlaceOptions & { to: string; output: string }) => {
       if (options.output !== 'json') printFirstLine(`resetting the cluster to ${options.to}`);
-      const { resetCluster } = await import('../../checkpoint/reset.ts');
+      const { resetCluster } = await import('../../cluster/checkpoint/reset.ts');
       const { kubeconfig } = await resetCluster(options.to, { ...resolvePlace(options), warn });
       const given = {
         name: options.name,

@@ -1,7 +1,7 @@
 // Declares the arguments and options of `ordinal run`.
 import { Command } from 'commander';
 import { dataDirOption, nameOption } from '../options.ts';
-import { resolvePlace, type PlaceOptions } from '../../host/lifecycle/cluster-location.ts';
+import { resolvePlace, type PlaceOptions } from '../../cluster/host/lifecycle/cluster-location.ts';
 
 export function runCommand(): Command {
   return new Command('run')
@@ -12,10 +12,10 @@ export function runCommand(): Command {
     .addOption(dataDirOption())
     .option('-n, --namespace <name>', 'namespace in which short DNS names are resolved', 'default')
     .action(async (argv: string[], options: PlaceOptions & { namespace: string }) => {
-      const { runInContainer } = await import('../../host/container/run-in-container.ts');
+      const { runInContainer } = await import('../../cluster/host/container/run-in-container.ts');
       const words = ['run', `--namespace=${options.namespace}`, '--', ...argv];
       await runInContainer(resolvePlace(options).dataDir, words);
-      const { run } = await import('../../host/network/run-in-network.ts');
+      const { run } = await import('../../cluster/host/network/run-in-network.ts');
       await run({ ...options, ...resolvePlace(options), argv });
     });
 }

@@ -1,8 +1,8 @@
 // Declares the arguments and options of `ordinal save`, and prints its result.
 import { Command } from 'commander';
-import { formatBytes } from '../../api/meta/byte-size.ts';
-import { terminalLine } from '../../base/terminal-text.ts';
-import { resolvePlace, type PlaceOptions } from '../../host/lifecycle/cluster-location.ts';
+import { formatBytes } from '../../core/api/meta/byte-size.ts';
+import { terminalLine } from '../../core/base/terminal-text.ts';
+import { resolvePlace, type PlaceOptions } from '../../cluster/host/lifecycle/cluster-location.ts';
 import { printFirstLine } from '../first-line.ts';
 import { dataDirOption, nameOption, nonEmpty } from '../options.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
@@ -21,7 +21,7 @@ export function saveCommand(): Command {
     .addOption(dataDirOption())
     .option('--images', 'include the images of the pods', false)
     .action(async (file: string, options: PlaceOptions & { images: boolean }) => {
-      const { saveCheckpoint } = await import('../../checkpoint/save.ts');
+      const { saveCheckpoint } = await import('../../cluster/checkpoint/save.ts');
       const { dataDir } = resolvePlace(options);
       printFirstLine(`saving the cluster to ${file}`);
       const how = { dataDir, withImages: options.images, signal: untilInterrupted(), warn };

@@ -4,7 +4,7 @@ import { Command } from 'commander';
 
 export function seeRootClusterCommand(): Command {
   return new Command('see-root-cluster').action(async () => {
-    const { seeRootCluster } = await import('../../host/lifecycle/sudo-handover.ts');
+    const { seeRootCluster } = await import('../../cluster/host/lifecycle/sudo-handover.ts');
     const seen = await seeRootCluster(await text(process.stdin));
     process.stdout.write(JSON.stringify(seen), () => process.exit());
   });

@@ -1,7 +1,7 @@
 // Declares the arguments and options of `ordinal status`.
 import { Command } from 'commander';
 import { dataDirOption, nameOption, outputOption } from '../options.ts';
-import { resolvePlace, type PlaceOptions } from '../../host/lifecycle/cluster-location.ts';
+import { resolvePlace, type PlaceOptions } from '../../cluster/host/lifecycle/cluster-location.ts';
 
 export function statusCommand(): Command {
   return new Command('status')

@@ -1,7 +1,7 @@
 // Declares the arguments and options of `ordinal uninstall`.
 import { Command } from 'commander';
-import { systemClock } from '../../base/clock.ts';
-import type { ClusterOptions } from '../../client/open-cluster.ts';
+import { systemClock } from '../../core/base/clock.ts';
+import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { durationOption, KUBECONFIG_HELP, nonEmpty } from '../options.ts';
 
 interface Options extends ClusterOptions {
@@ -18,8 +18,8 @@ export function uninstallCommand(): Command {
     .option('--crds', 'also remove the CRDs; fails if objects of their kinds exist', false)
     .addOption(durationOption('--timeout', 'how long to wait for the deletions', '2m'))
     .action(async (options: Options) => {
-      const { openCluster } = await import('../../host/cluster/open-cluster.ts');
-      const { uninstall } = await import('../../set-controller/uninstall.ts');
+      const { openCluster } = await import('../../cluster/host/connection/open-cluster.ts');
+      const { uninstall } = await import('../../operator/install/uninstall.ts');
       const { namespace, crds, timeout: timeoutMs } = options;
       let summary = 'Found nothing to remove.';
       await uninstall({

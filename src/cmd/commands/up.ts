@@ -1,13 +1,13 @@
 // Declares the arguments and options of `ordinal up`.
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { goDurationMs } from '../../api/meta/go-duration.ts';
+import { goDurationMs } from '../../core/api/meta/go-duration.ts';
 import {
   isPodNetwork,
   POD_NETWORK_RULE,
   USUAL_POD_NETWORK,
-} from '../../api/core/node/pod-network.ts';
-import { loggerAt } from '../../base/console-logger.ts';
-import { NODES_MAX, type UpOptions } from '../../host/lifecycle/up-options.ts';
+} from '../../core/api/core/node/pod-network.ts';
+import { loggerAt } from '../../core/base/console-logger.ts';
+import { NODES_MAX, type UpOptions } from '../../cluster/host/lifecycle/up-options.ts';
 import {
   baseImageOption,
   dataDirOption,
@@ -21,7 +21,7 @@ import {
   versionOption,
   wholeNumber,
 } from '../options.ts';
-import { resolvePlace, type PlaceOptions } from '../../host/lifecycle/cluster-location.ts';
+import { resolvePlace, type PlaceOptions } from '../../cluster/host/lifecycle/cluster-location.ts';
 import { printFirstLine } from '../first-line.ts';
 import { warn } from '../until-interrupted.ts';
 import { announce } from '../up/announce.ts';
@@ -47,26 +47,27 @@ export function upCommand(): Command {
     const given = new Set(Object.keys(typed).filter(isGiven));
     const { config } = typed;
     const filed =
-      config && (await import('../../host/config/config-file.ts')).optionsOfFile(config, given);
+      config &&
+      (await import('../../cluster/host/config/config-file.ts')).optionsOfFile(config, given);
     const options = { ...typed, ...filed };
     const [detach, takeOver] = [isOn(command, 'detach'), isOn(command, 'takeOver')];
     const atLogin = given.has('atLogin') ? { atLogin: isOn(command, 'atLogin') } : {};
     const place = resolvePlace(options);
     const asked = { ...options, ...place, ...atLogin, detach, takeOver, given, announce };
-    const { wantsContainer } = await import('../../host/container/wants-container.ts');
+    const { wantsContainer } = await import('../../cluster/host/container/wants-container.ts');
     if (typed.from !== undefined) await seedFrom(typed.from, asked);
     if (wantsContainer(asked)) {
-      const { upInContainer } = await import('../../host/container/up.ts');
+      const { upInContainer } = await import('../../cluster/host/container/up.ts');
       process.exit(await upInContainer(asked));
     }
-    const { up } = await import('../../host/lifecycle/up.ts');
+    const { up } = await import('../../cluster/host/lifecycle/up.ts');
     process.exit(await up(asked, logger));
   });
 }
 
 async function seedFrom(file: string, asked: UpOptions): Promise<void> {
   if (asked.output !== 'json') printFirstLine(`unpacking the checkpoint ${file}`);
-  const { seedCluster } = await import('../../checkpoint/load.ts');
+  const { seedCluster } = await import('../../cluster/checkpoint/load.ts');
   await seedCluster(file, { ...asked, warn });
 }
 

@@ -1,14 +1,21 @@
 // `ordinal controller`: runs the set controller, or one of the database operators, against any
 // Kubernetes API.
-import type { OperatorName } from '../../api/ordinal/operator-names.ts';
-import { OrdinalError } from '../../base/errors.ts';
-import type { Logger } from '../../base/logger.ts';
-import { loadOperators } from '../../host/bundled-operators.ts';
-import { openCluster } from '../../host/cluster/open-cluster.ts';
-import { untilStopped } from '../../base/until-stopped.ts';
-import { createOperator, durationsFit, RETRY_JITTER } from '../../operator/create-operator.ts';
-import type { OperatorDefinition } from '../../operator/define-operator.ts';
-import { setController, type SetControllerSettings } from '../../set-controller/set-controller.ts';
+import type { OperatorName } from '../../core/api/ordinal/operator-names.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
+import type { Logger } from '../../core/base/logger.ts';
+import { loadOperators } from '../../cluster/host/bundled-operators.ts';
+import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
+import { untilStopped } from '../../core/base/until-stopped.ts';
+import {
+  createOperator,
+  durationsFit,
+  RETRY_JITTER,
+} from '../../operator/framework/create-operator.ts';
+import type { OperatorDefinition } from '../../operator/framework/define-operator.ts';
+import {
+  setController,
+  type SetControllerSettings,
+} from '../../operator/install/set-controller.ts';
 
 export interface ControllerCommandOptions extends SetControllerSettings {
   /** Runs instead of the set controller. */

@@ -1,18 +1,18 @@
 // `ordinal ui`: serves the page for a cluster, prints its link, and ends with Ctrl-C.
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
-import { systemClock } from '../../base/clock.ts';
-import { systemRandom } from '../../base/random.ts';
-import type { KubeconfigConnection } from '../../client/connection/kubeconfig.ts';
-import type { ClusterOptions } from '../../client/open-cluster.ts';
-import { openCluster } from '../../host/cluster/open-cluster.ts';
-import { startPageServer } from '../../dashboard/server/page-server.ts';
-import type { LessonOnPage } from '../../dashboard/topics/lesson-topics.ts';
-import { openBrowser } from '../../host/dashboard/open-browser.ts';
-import { isInForeground, isListening, readPageFile } from '../../host/dashboard/page-host.ts';
-import { stepWriter } from '../../host/shell/write-step.ts';
+import { systemClock } from '../../core/base/clock.ts';
+import { systemRandom } from '../../core/base/random.ts';
+import type { KubeconfigConnection } from '../../core/client/connection/kubeconfig.ts';
+import type { ClusterOptions } from '../../core/client/open-cluster.ts';
+import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
+import { startPageServer } from '../../tools/dashboard/server/page-server.ts';
+import type { LessonOnPage } from '../../tools/dashboard/topics/lesson-topics.ts';
+import { openBrowser } from '../../tools/dashboard/host/open-browser.ts';
+import { isInForeground, isListening, readPageFile } from '../../tools/dashboard/host/page-host.ts';
+import { stepWriter } from '../../tools/explain/write-step.ts';
 import { untilInterrupted } from '../until-interrupted.ts';
-import { clusterPrograms } from '../../host/dashboard/cluster-programs.ts';
+import { clusterPrograms } from '../../tools/dashboard/host/cluster-programs.ts';
 
 export interface PageOptions {
   readonly port: number;
@@ -46,7 +46,7 @@ export async function servePage(
   const invite = () => `${server.invite()}${place}`;
   // Loading the rest and the first request take twice as long as all before them.
   let link = (await isListening(cluster.connection)) ? printLink(invite) : undefined;
-  const { startDashboard } = await import('../../dashboard/dashboard.ts');
+  const { startDashboard } = await import('../../tools/dashboard/dashboard.ts');
   const starting = startDashboard({
     server,
     first: lesson ? { ...first, context: 'your lesson' } : first,

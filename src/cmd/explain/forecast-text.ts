@@ -1,11 +1,11 @@
 // Forecasts for a terminal: what changes, then the pods in the order in which they are touched.
-import type { Json } from '../../api/meta/object.ts';
-import { terminalLine } from '../../base/terminal-text.ts';
-import type { Forecast } from '../../explain/forecast.ts';
-import type { FieldChange } from '../../api/meta/changed-fields.ts';
-import type { Rollout } from '../../explain/plan/forecast-set.ts';
-import type { ForecastStep } from '../../explain/plan/foresee.ts';
-import { durationText } from '../../explain/explanation-text.ts';
+import type { Json } from '../../core/api/meta/object.ts';
+import { terminalLine } from '../../core/base/terminal-text.ts';
+import type { Forecast } from '../../tools/explain/forecast.ts';
+import type { FieldChange } from '../../core/api/meta/changed-fields.ts';
+import type { Rollout } from '../../tools/explain/plan/forecast-set.ts';
+import type { ForecastStep } from '../../tools/explain/plan/foresee.ts';
+import { durationText } from '../../tools/explain/explanation-text.ts';
 
 export function forecastText(forecasts: readonly Forecast[]): string {
   return forecasts.map(textOf).join('');

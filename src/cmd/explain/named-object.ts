@@ -1,12 +1,12 @@
 // What the words after `ordinal why` and `ordinal watch` name.
-import { isHidden } from '../../api/meta/status-error.ts';
-import type { ResourceDefinition } from '../../api/resource-definition.ts';
-import { OrdinalError } from '../../base/errors.ts';
-import type { Client } from '../../client/client.ts';
-import { isNamed } from '../../client/object-words.ts';
-import { findCustomKind } from '../../client/served-kinds.ts';
-import { EXPLAINED_KINDS, type ExplainedKind } from '../../explain/plan/explain-any.ts';
-import type { WhyOptions } from '../../explain/why.ts';
+import { isHidden } from '../../core/api/meta/status-error.ts';
+import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
+import type { Client } from '../../core/client/client.ts';
+import { isNamed } from '../../core/client/object-words.ts';
+import { findCustomKind } from '../../core/client/served-kinds.ts';
+import { EXPLAINED_KINDS, type ExplainedKind } from '../../tools/explain/plan/explain-any.ts';
+import type { WhyOptions } from '../../tools/explain/why.ts';
 
 const KINDS = Object.keys(EXPLAINED_KINDS) as ExplainedKind[];
 

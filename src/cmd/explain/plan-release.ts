@@ -1,21 +1,21 @@
 // `ordinal plan --release`: what upgrading an installed Helm release to a chart would do.
-import { nameOf, namespaceOf, type KubernetesObject } from '../../api/meta/object.ts';
-import type { FieldChange } from '../../api/meta/changed-fields.ts';
-import { redact } from '../../catalog/plan/hide-secrets.ts';
-import type { OpenCluster } from '../../client/open-cluster.ts';
-import { forecast, type Forecast, type ForecastOptions } from '../../explain/forecast.ts';
-import { inputError } from '../../host/application/application-source.ts';
-import { lintRelease } from '../../host/application/lint-in-cluster.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
+import type { FieldChange } from '../../core/api/meta/changed-fields.ts';
+import { redact } from '../../tools/catalog/plan/hide-secrets.ts';
+import type { OpenCluster } from '../../core/client/open-cluster.ts';
+import { forecast, type Forecast, type ForecastOptions } from '../../tools/explain/forecast.ts';
+import { inputError } from '../../tools/lint/render/application-source.ts';
+import { lintRelease } from '../../tools/lint/render/lint-in-cluster.ts';
 import {
   hasValues,
   resolveSources,
   type ApplicationFlags,
-} from '../../host/application/resolve-sources.ts';
-import { tiedFolder } from '../../host/lifecycle/tied-folder.ts';
-import { isHook } from '../../lint/plan/application.ts';
-import type { Effect } from '../../lint/plan/effect/effect.ts';
-import type { Acceptance } from '../../lint/plan/finding.ts';
-import { identityOf } from '../../lint/plan/object-names.ts';
+} from '../../tools/lint/render/resolve-sources.ts';
+import { tiedFolder } from '../../cluster/host/lifecycle/tied-folder.ts';
+import { isHook } from '../../tools/lint/plan/application.ts';
+import type { Effect } from '../../tools/lint/plan/effect/effect.ts';
+import type { Acceptance } from '../../tools/lint/plan/finding.ts';
+import { identityOf } from '../../tools/lint/plan/object-names.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 
 export interface Leaving extends Pick<Forecast, 'object' | 'namespace' | 'fields'> {

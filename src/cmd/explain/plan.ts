@@ -1,29 +1,29 @@
 // `ordinal plan`: says what applying manifests would do, before anything is applied.
 import { stringify } from 'yaml';
-import { DATABASES_GROUP } from '../../api/ordinal/operator-names.ts';
-import { systemClock } from '../../base/clock.ts';
-import { errorMessage, OrdinalError } from '../../base/errors.ts';
-import { terminalLine } from '../../base/terminal-text.ts';
-import { forecast, type Forecast, type ForecastOptions } from '../../explain/forecast.ts';
+import { DATABASES_GROUP } from '../../core/api/ordinal/operator-names.ts';
+import { systemClock } from '../../core/base/clock.ts';
+import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
+import { terminalLine } from '../../core/base/terminal-text.ts';
+import { forecast, type Forecast, type ForecastOptions } from '../../tools/explain/forecast.ts';
 import { forecastText } from './forecast-text.ts';
-import type { ClusterOptions } from '../../client/open-cluster.ts';
-import { inputError } from '../../host/application/application-source.ts';
-import { lintApply } from '../../host/application/lint-in-cluster.ts';
+import type { ClusterOptions } from '../../core/client/open-cluster.ts';
+import { inputError } from '../../tools/lint/render/application-source.ts';
+import { lintApply } from '../../tools/lint/render/lint-in-cluster.ts';
 import {
   buildKustomization,
   hasValues,
   readManifestsBesideOptions,
   type ApplicationFlags,
-} from '../../host/application/resolve-sources.ts';
-import { writeFindings } from '../../host/application/write-findings.ts';
-import { loadOperators } from '../../host/bundled-operators.ts';
-import { openCluster } from '../../host/cluster/open-cluster.ts';
-import { tiedFolder } from '../../host/lifecycle/tied-folder.ts';
-import { unreadDeclarations } from '../../host/repository/unread-declarations.ts';
-import { stepWriter } from '../../host/shell/write-step.ts';
-import type { Finding } from '../../lint/plan/finding.ts';
-import type { WrittenFinding } from '../../lint/report/report.ts';
-import { lintText } from '../../lint/report/text.ts';
+} from '../../tools/lint/render/resolve-sources.ts';
+import { writeFindings } from '../../tools/lint/render/write-findings.ts';
+import { loadOperators } from '../../cluster/host/bundled-operators.ts';
+import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
+import { tiedFolder } from '../../cluster/host/lifecycle/tied-folder.ts';
+import { unreadDeclarations } from '../../tools/lint/repository/unread-declarations.ts';
+import { stepWriter } from '../../tools/explain/write-step.ts';
+import type { Finding } from '../../tools/lint/plan/finding.ts';
+import type { WrittenFinding } from '../../tools/lint/report/report.ts';
+import { lintText } from '../../tools/lint/report/text.ts';
 import { readAcceptances } from '../options-file.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 import { leavingLine, planRelease, type Leaving } from './plan-release.ts';

@@ -1,12 +1,12 @@
 // `ordinal watch`: a line for each thing that happens, until Ctrl-C.
-import { systemClock } from '../../base/clock.ts';
-import { systemRandom } from '../../base/random.ts';
-import { terminalLine } from '../../base/terminal-text.ts';
-import type { ClusterOptions } from '../../client/open-cluster.ts';
-import type { Happening } from '../../explain/plan/happening.ts';
-import { watch as follow } from '../../explain/watch.ts';
-import type { WhyOptions } from '../../explain/why.ts';
-import { openCluster } from '../../host/cluster/open-cluster.ts';
+import { systemClock } from '../../core/base/clock.ts';
+import { systemRandom } from '../../core/base/random.ts';
+import { terminalLine } from '../../core/base/terminal-text.ts';
+import type { ClusterOptions } from '../../core/client/open-cluster.ts';
+import type { Happening } from '../../tools/explain/plan/happening.ts';
+import { watch as follow } from '../../tools/explain/watch.ts';
+import type { WhyOptions } from '../../tools/explain/why.ts';
+import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { untilInterrupted } from '../until-interrupted.ts';
 import { findObject, objectOf } from './named-object.ts';
 

@@ -1,11 +1,11 @@
 // `ordinal why pod/web-0 --to svc/db:5432`: its words, and its answer for a terminal.
-import { isDottedIpv4 } from '../../api/meta/ip-address.ts';
-import { pods, services } from '../../api/resources.ts';
-import { OrdinalError } from '../../base/errors.ts';
-import { terminalLine } from '../../base/terminal-text.ts';
-import { isNamed } from '../../client/object-words.ts';
-import type { ConnectionReport } from '../../explain/plan/explain-connection.ts';
-import type { Destination } from '../../explain/why-connection.ts';
+import { isDottedIpv4 } from '../../core/api/meta/ip-address.ts';
+import { pods, services } from '../../core/api/resources.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
+import { terminalLine } from '../../core/base/terminal-text.ts';
+import { isNamed } from '../../core/client/object-words.ts';
+import type { ConnectionReport } from '../../tools/explain/plan/explain-connection.ts';
+import type { Destination } from '../../tools/explain/why-connection.ts';
 
 const FORM = /^(?:([a-z]+)\/)?([a-z0-9][a-z0-9.-]*)(?::([a-z0-9-]+)(?:\/(tcp|udp|sctp))?)?$/;
 const PORT_MAX = 65_535;

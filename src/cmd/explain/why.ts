@@ -1,21 +1,21 @@
 // `ordinal why`: says what objects wait for, once or with every change.
 import { stringify } from 'yaml';
-import type { ResourceDefinition } from '../../api/resource-definition.ts';
-import { isNotFound } from '../../api/meta/status-error.ts';
-import { namespaces } from '../../api/resources.ts';
-import { systemClock } from '../../base/clock.ts';
-import { errorMessage, OrdinalError } from '../../base/errors.ts';
-import type { Client } from '../../client/client.ts';
-import { EXPLAINED_KINDS } from '../../explain/plan/explain-any.ts';
-import { why as explain, type WhyOptions } from '../../explain/why.ts';
-import { whyConnection } from '../../explain/why-connection.ts';
-import type { Explanation } from '../../explain/written.ts';
-import { explanationText } from '../../explain/explanation-text.ts';
-import type { ClusterOptions } from '../../client/open-cluster.ts';
-import { openCluster } from '../../host/cluster/open-cluster.ts';
+import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
+import { isNotFound } from '../../core/api/meta/status-error.ts';
+import { namespaces } from '../../core/api/resources.ts';
+import { systemClock } from '../../core/base/clock.ts';
+import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
+import type { Client } from '../../core/client/client.ts';
+import { EXPLAINED_KINDS } from '../../tools/explain/plan/explain-any.ts';
+import { why as explain, type WhyOptions } from '../../tools/explain/why.ts';
+import { whyConnection } from '../../tools/explain/why-connection.ts';
+import type { Explanation } from '../../tools/explain/written.ts';
+import { explanationText } from '../../tools/explain/explanation-text.ts';
+import type { ClusterOptions } from '../../core/client/open-cluster.ts';
+import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { customOf, exists, findObject, objectOf } from './named-object.ts';
 import { connectionText, destinationOf } from './why-to.ts';
-import { stepWriter } from '../../host/shell/write-step.ts';
+import { stepWriter } from '../../tools/explain/write-step.ts';
 
 export interface WhyCommandOptions extends ClusterOptions {
   readonly allNamespaces: boolean;

@@ -1,15 +1,15 @@
 // `ordinal image ls`, and how images are found by what a user types.
-import { formatBytes } from '../../api/meta/byte-size.ts';
-import { OrdinalError } from '../../base/errors.ts';
+import { formatBytes } from '../../core/api/meta/byte-size.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
 import {
   familiarReference,
   formatReference,
   parseImageReference,
-} from '../../node/image/reference.ts';
-import type { StoredImage } from '../../node/image/store/image-records.ts';
-import type { ImageUser } from '../../node/runtime/images-in-use.ts';
-import { dataDirectory } from '../../host/directory/data-directory.ts';
-import { openPresentImages } from '../../host/image/place-images.ts';
+} from '../../cluster/node/image/reference.ts';
+import type { StoredImage } from '../../cluster/node/image/store/image-records.ts';
+import type { ImageUser } from '../../cluster/node/runtime/images-in-use.ts';
+import { dataDirectory } from '../../cluster/host/directory/data-directory.ts';
+import { openPresentImages } from '../../cluster/host/image/place-images.ts';
 import { textTable } from '../text-table.ts';
 
 const ID_LENGTH = 12;

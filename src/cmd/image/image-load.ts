@@ -1,13 +1,13 @@
 // `ordinal image load`: images of archives and folders, and of the Docker or Podman of this
 // machine.
-import { formatBytes } from '../../api/meta/byte-size.ts';
-import { canonicalName, loadSource, type Loaded } from '../../host/image/load-source.ts';
-import { familiarReference, parseImageReference } from '../../node/image/reference.ts';
-import { dataDirectory } from '../../host/directory/data-directory.ts';
+import { formatBytes } from '../../core/api/meta/byte-size.ts';
+import { canonicalName, loadSource, type Loaded } from '../../cluster/host/image/load-source.ts';
+import { familiarReference, parseImageReference } from '../../cluster/node/image/reference.ts';
+import { dataDirectory } from '../../cluster/host/directory/data-directory.ts';
 import { printFirstLine } from '../first-line.ts';
 import { shortId } from './image-list.ts';
 import { interruptible } from './image-pull.ts';
-import { openImages } from '../../host/image/place-images.ts';
+import { openImages } from '../../cluster/host/image/place-images.ts';
 
 export interface LoadImagesOptions {
   readonly dataDir: string;

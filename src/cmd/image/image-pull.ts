@@ -1,13 +1,13 @@
 // `ordinal image pull`: the same pull as for a pod, with the user's logins.
-import { formatBytes } from '../../api/meta/byte-size.ts';
-import { errorMessage } from '../../base/errors.ts';
-import type { MachineImages } from '../../node/image/machine-images.ts';
-import { familiarReference, parseImageReference } from '../../node/image/reference.ts';
-import { dataDirectory } from '../../host/directory/data-directory.ts';
+import { formatBytes } from '../../core/api/meta/byte-size.ts';
+import { errorMessage } from '../../core/base/errors.ts';
+import type { MachineImages } from '../../cluster/node/image/machine-images.ts';
+import { familiarReference, parseImageReference } from '../../cluster/node/image/reference.ts';
+import { dataDirectory } from '../../cluster/host/directory/data-directory.ts';
 import { shortId } from './image-list.ts';
-import { openImages } from '../../host/image/place-images.ts';
+import { openImages } from '../../cluster/host/image/place-images.ts';
 import { createProgressLine } from './progress-line.ts';
-import { INTERRUPTED, onStopSignal } from '../../base/until-stopped.ts';
+import { INTERRUPTED, onStopSignal } from '../../core/base/until-stopped.ts';
 
 /** Resolves with the exit code: 1 if one can't be had; the others are pulled all the same. */
 export async function pullImages(dataDir: string, names: readonly string[]): Promise<number> {

@@ -1,16 +1,16 @@
 // `ordinal image rm` and `ordinal image prune`: what containers use stays.
 import { existsSync } from 'node:fs';
-import { formatBytes } from '../../api/meta/byte-size.ts';
-import { OrdinalError } from '../../base/errors.ts';
-import { formatReference, parseImageReference } from '../../node/image/reference.ts';
-import type { StoredImage } from '../../node/image/store/image-records.ts';
-import type { ImageUser } from '../../node/runtime/images-in-use.ts';
-import { dataDirectory } from '../../host/directory/data-directory.ts';
+import { formatBytes } from '../../core/api/meta/byte-size.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
+import { formatReference, parseImageReference } from '../../cluster/node/image/reference.ts';
+import type { StoredImage } from '../../cluster/node/image/store/image-records.ts';
+import type { ImageUser } from '../../cluster/node/runtime/images-in-use.ts';
+import { dataDirectory } from '../../cluster/host/directory/data-directory.ts';
 import { findImage } from './image-list.ts';
-import { openPresentImages } from '../../host/image/place-images.ts';
-import { sharedImages } from '../../host/image/share-images.ts';
-import { prunePushed } from '../../host/registry/prune-pushed.ts';
-import { PushedImages } from '../../host/registry/pushed-images.ts';
+import { openPresentImages } from '../../cluster/host/image/place-images.ts';
+import { sharedImages } from '../../cluster/host/image/share-images.ts';
+import { prunePushed } from '../../cluster/host/registry/prune-pushed.ts';
+import { PushedImages } from '../../cluster/host/registry/pushed-images.ts';
 
 /** Removes all of them, or none. */
 export async function removeImages(dataDir: string, names: readonly string[]): Promise<void> {

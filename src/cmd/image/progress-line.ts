@@ -1,5 +1,5 @@
 // How far something is: one line that is rewritten in a terminal, now and then a line elsewhere.
-import { formatBytes } from '../../api/meta/byte-size.ts';
+import { formatBytes } from '../../core/api/meta/byte-size.ts';
 
 export interface ProgressLine {
   update(progress: { doneBytes: number; totalBytes: number }): void;

@@ -1,14 +1,14 @@
 // `ordinal learn --terminal`: the lesson as text, with guesses from standard input.
-import { systemClock } from '../../base/clock.ts';
-import { OrdinalError } from '../../base/errors.ts';
-import { shellWord } from '../../base/pure/shell-words.ts';
-import { unlessAborted } from '../../client/abort.ts';
-import type { Lesson } from '../../lesson/lesson.ts';
-import { FAREWELL, STEPS, WELCOME } from '../../lesson/steps.ts';
-import { ordinalCommand } from '../../host/shell/printed-commands.ts';
+import { systemClock } from '../../core/base/clock.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
+import { shellWord } from '../../core/base/pure/shell-words.ts';
+import { unlessAborted } from '../../core/client/abort.ts';
+import type { Lesson } from '../../tools/lesson/lesson.ts';
+import { FAREWELL, STEPS, WELCOME } from '../../tools/lesson/steps.ts';
+import { ordinalCommand } from '../../core/shell/printed-commands.ts';
 import { untilInterrupted } from '../until-interrupted.ts';
 import { createLearner } from './learner.ts';
-import { startLessonCluster } from '../../host/lifecycle/lesson-cluster.ts';
+import { startLessonCluster } from '../../tools/lesson/lesson-cluster.ts';
 import { answerText, eventText, heading, paragraph, questionText } from './lesson-text.ts';
 
 export interface LearnOptions {

@@ -1,6 +1,6 @@
 import { PassThrough } from 'node:stream';
 import { expect, test } from 'vitest';
-import { ManualClock } from '../../base/manual-clock.ts';
+import { ManualClock } from '../../core/base/manual-clock.ts';
 import { createLearner } from './learner.ts';
 
 function learnerAt(isTTY: boolean) {

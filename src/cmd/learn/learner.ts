@@ -1,7 +1,7 @@
 // Who takes the lesson, as far as standard input tells: a person, a script, or nobody.
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
-import { sleep, type Clock } from '../../base/clock.ts';
+import { sleep, type Clock } from '../../core/base/clock.ts';
 
 /** Of a pipe that stays open, and may never bring anything. */
 const PIPE_PATIENCE_MS = 3000;

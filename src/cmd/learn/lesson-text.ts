@@ -1,12 +1,12 @@
 // The parts of the lesson as text for a terminal.
-import { terminalLine } from '../../base/terminal-text.ts';
-import type { Command } from '../../explain/plan/command.ts';
-import { commandText } from '../../explain/written.ts';
-import type { LessonEvent } from '../../lesson/bench.ts';
-import type { Experiment } from '../../lesson/experiment.ts';
-import type { Finding } from '../../lesson/lesson.ts';
-import { MANIFESTS } from '../../lesson/manifests.ts';
-import { ordinalCommand } from '../../host/shell/printed-commands.ts';
+import { terminalLine } from '../../core/base/terminal-text.ts';
+import type { Command } from '../../tools/explain/plan/command.ts';
+import { commandText } from '../../tools/explain/written.ts';
+import type { LessonEvent } from '../../tools/lesson/bench.ts';
+import type { Experiment } from '../../tools/lesson/experiment.ts';
+import type { Finding } from '../../tools/lesson/lesson.ts';
+import { MANIFESTS } from '../../tools/lesson/manifests.ts';
+import { ordinalCommand } from '../../core/shell/printed-commands.ts';
 
 /** Longer lines are hard to read. */
 const WIDTH_MAX = 88;

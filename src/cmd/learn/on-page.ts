@@ -1,8 +1,8 @@
 // `ordinal learn`: the lesson in a browser, on the page of `ordinal ui`.
-import { shellWord } from '../../base/pure/shell-words.ts';
+import { shellWord } from '../../core/base/pure/shell-words.ts';
 import { servePage, type PageOptions } from '../dashboard/serve-dashboard.ts';
 import type { LearnOptions } from './in-terminal.ts';
-import { startLessonCluster } from '../../host/lifecycle/lesson-cluster.ts';
+import { startLessonCluster } from '../../tools/lesson/lesson-cluster.ts';
 import { typed } from './lesson-text.ts';
 
 /** Resolves when it was interrupted, and its cluster is gone. Throws as `ordinal up` does. */

@@ -1,8 +1,8 @@
 // `ordinal lint` without an input: the applications of the current git repository.
-import { terminalLine } from '../../base/terminal-text.ts';
-import type { ToolsWithFolder } from '../../host/application/application-source.ts';
-import { readRepository, renderRepository } from '../../host/repository/read-repository.ts';
-import type { LintReport } from '../../lint/report/report.ts';
+import { terminalLine } from '../../core/base/terminal-text.ts';
+import type { ToolsWithFolder } from '../../tools/lint/render/application-source.ts';
+import { readRepository, renderRepository } from '../../tools/lint/repository/read-repository.ts';
+import type { LintReport } from '../../tools/lint/report/report.ts';
 import type { OptionsFile } from '../options-file.ts';
 import type { RepositoryFlags } from '../repository-options.ts';
 import { warn } from '../until-interrupted.ts';
@@ -24,7 +24,7 @@ export async function lintRepository(
   // The rules load while git and kustomize run.
   const [repository, { lintApplications }] = await Promise.all([
     readRepository({ ...flags, cwd }, tools),
-    import('../../lint/lint-applications.ts'),
+    import('../../tools/lint/lint-applications.ts'),
   ]);
   const { baseName, changedFiles } = repository;
   warn(

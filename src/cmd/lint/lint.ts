@@ -1,25 +1,25 @@
 // `ordinal lint`: prints what the rules find in an application, or in those of a repository.
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
-import { terminalLine } from '../../base/terminal-text.ts';
-import type { ToolsWithFolder } from '../../host/application/application-source.ts';
-import { placesOf } from '../../host/application/finding-places.ts';
-import { lintSources } from '../../host/application/lint-sources.ts';
+import { terminalLine } from '../../core/base/terminal-text.ts';
+import type { ToolsWithFolder } from '../../tools/lint/render/application-source.ts';
+import { placesOf } from '../../tools/lint/render/finding-places.ts';
+import { lintSources } from '../../tools/lint/render/lint-sources.ts';
 import {
   OPTIONS_FILE,
   refuseArguments,
   resolveSources,
   type Sources,
-} from '../../host/application/resolve-sources.ts';
-import { writeFindings } from '../../host/application/write-findings.ts';
-import { tiedFolder } from '../../host/lifecycle/tied-folder.ts';
-import { askGit } from '../../host/repository/git/run-git.ts';
-import { unreadDeclarations } from '../../host/repository/unread-declarations.ts';
-import { misdirected } from '../../lint/plan/acceptance.ts';
-import { lintMarkdown } from '../../lint/report/markdown.ts';
-import { exitCodeOf } from '../../lint/report/report.ts';
-import { lintSarif } from '../../lint/report/sarif.ts';
-import { lintText } from '../../lint/report/text.ts';
+} from '../../tools/lint/render/resolve-sources.ts';
+import { writeFindings } from '../../tools/lint/render/write-findings.ts';
+import { tiedFolder } from '../../cluster/host/lifecycle/tied-folder.ts';
+import { askGit } from '../../tools/lint/repository/git/run-git.ts';
+import { unreadDeclarations } from '../../tools/lint/repository/unread-declarations.ts';
+import { misdirected } from '../../tools/lint/plan/acceptance.ts';
+import { lintMarkdown } from '../../tools/lint/report/markdown.ts';
+import { exitCodeOf } from '../../tools/lint/report/report.ts';
+import { lintSarif } from '../../tools/lint/report/sarif.ts';
+import { lintText } from '../../tools/lint/report/text.ts';
 import { errorText } from '../command-line.ts';
 import { checkCommand } from '../commands/check.ts';
 import { applyOptionsFile, type OptionsFile } from '../options-file.ts';
@@ -98,7 +98,7 @@ async function ofInput(flags: LintFlags, options: OptionsFile | undefined, tools
 
 async function withDefaults(sources: Sources): Promise<Sources> {
   if (sources.current.kind === 'chart') return sources;
-  const { withoutVariables } = await import('../../host/repository/unset-variables.ts');
+  const { withoutVariables } = await import('../../tools/lint/repository/unset-variables.ts');
   const objects = new Set<string>();
   const settled = withoutVariables(sources, (object) => objects.add(object));
   for (const object of objects) {

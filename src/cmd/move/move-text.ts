@@ -1,15 +1,20 @@
 // The words of `ordinal move`.
-import { formatBytes } from '../../api/meta/byte-size.ts';
-import { nameOf } from '../../api/meta/object.ts';
-import type { ClusterOptions } from '../../client/open-cluster.ts';
-import { kubectlWords } from '../../explain/plan/command.ts';
-import { stepWriter } from '../../host/shell/write-step.ts';
-import type { MoveEvent } from '../../multicluster/move/move.ts';
-import type { MemberForecast } from '../../multicluster/move/plan/forecast.ts';
-import type { SideView } from '../../multicluster/move/plan/view.ts';
-import { annotationOf, COPY_OF, MOVED_GATE, STANDS_FOR } from '../../api/ordinal/move-record.ts';
-import type { Preview } from '../../multicluster/move/preview.ts';
-import type { Journey } from '../../multicluster/move/situation.ts';
+import { formatBytes } from '../../core/api/meta/byte-size.ts';
+import { nameOf } from '../../core/api/meta/object.ts';
+import type { ClusterOptions } from '../../core/client/open-cluster.ts';
+import { kubectlWords } from '../../tools/explain/plan/command.ts';
+import { stepWriter } from '../../tools/explain/write-step.ts';
+import type { MoveEvent } from '../../tools/move/move.ts';
+import type { MemberForecast } from '../../tools/move/plan/forecast.ts';
+import type { SideView } from '../../tools/move/plan/view.ts';
+import {
+  annotationOf,
+  COPY_OF,
+  MOVED_GATE,
+  STANDS_FOR,
+} from '../../core/api/ordinal/move-record.ts';
+import type { Preview } from '../../tools/move/preview.ts';
+import type { Journey } from '../../tools/move/situation.ts';
 import { textTable } from '../text-table.ts';
 
 /** A plan changes nothing, so it can't measure the way between the clusters. */

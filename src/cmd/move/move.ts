@@ -1,28 +1,28 @@
 // `ordinal move`: says each step, and what is left behind.
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { formatBytes } from '../../api/meta/byte-size.ts';
-import { readSetName } from '../../backup/objects/set-name.ts';
-import { systemClock } from '../../base/clock.ts';
-import { OrdinalError } from '../../base/errors.ts';
-import { nameSuffix, systemRandom } from '../../base/random.ts';
-import type { KubeconfigConnection } from '../../client/connection/kubeconfig.ts';
-import type { ClusterOptions } from '../../client/open-cluster.ts';
-import { openCluster } from '../../host/cluster/open-cluster.ts';
-import { programPath } from '../../host/program-path.ts';
-import type { PodOperations } from '../../multicluster/move/pod-operations.ts';
-import { move } from '../../multicluster/move/move.ts';
-import { forecastOf } from '../../multicluster/move/plan/forecast.ts';
-import type { Wishes } from '../../multicluster/move/plan/obstacles.ts';
-import { helperPodOperations } from '../../multicluster/move/helper-pod-operations.ts';
-import { preview } from '../../multicluster/move/preview.ts';
-import { readSide, type Site } from '../../multicluster/move/site.ts';
-import type { Journey } from '../../multicluster/move/situation.ts';
+import { formatBytes } from '../../core/api/meta/byte-size.ts';
+import { readSetName } from '../../tools/backup/objects/set-name.ts';
+import { systemClock } from '../../core/base/clock.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
+import { nameSuffix, systemRandom } from '../../core/base/random.ts';
+import type { KubeconfigConnection } from '../../core/client/connection/kubeconfig.ts';
+import type { ClusterOptions } from '../../core/client/open-cluster.ts';
+import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
+import { programPath } from '../../cluster/host/program-path.ts';
+import type { PodOperations } from '../../tools/move/pod-operations.ts';
+import { move } from '../../tools/move/move.ts';
+import { forecastOf } from '../../tools/move/plan/forecast.ts';
+import type { Wishes } from '../../tools/move/plan/obstacles.ts';
+import { helperPodOperations } from '../../tools/move/helper-pod-operations.ts';
+import { preview } from '../../tools/move/preview.ts';
+import { readSide, type Site } from '../../tools/move/site.ts';
+import type { Journey } from '../../tools/move/situation.ts';
 import { fillOf, summaries } from '../df.ts';
 import { printFirstLine } from '../first-line.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 import { arrivalText, ASSUMED_BYTES_PER_SECOND, eventText, planText } from './move-text.ts';
-import { answeringClient } from '../../multicluster/move/answering-client.ts';
+import { answeringClient } from '../../tools/move/answering-client.ts';
 
 export interface MoveCommandOptions extends ClusterOptions {
   readonly to: string;

@@ -1,19 +1,25 @@
 // The command line that every operator has: `ordinalset/program`.
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { formatBytes } from '../../api/meta/byte-size.ts';
-import { errorMessage, OrdinalError } from '../../base/errors.ts';
-import { applyManifests } from '../../client/apply-manifests.ts';
-import { openCluster } from '../../host/cluster/open-cluster.ts';
-import { type LogLevel, loggerAt } from '../../base/console-logger.ts';
-import { writeProgramImage } from '../../host/image/program-image.ts';
-import { createOperator } from '../../operator/create-operator.ts';
-import { definitionsOf, type OperatorDefinition } from '../../operator/define-operator.ts';
-import { manifestText } from '../../operator/manifest-text.ts';
-import { operatorChart } from '../../operator/operator-chart.ts';
-import { operatorManifests, type ManifestOptions } from '../../operator/operator-manifests.ts';
+import { formatBytes } from '../../core/api/meta/byte-size.ts';
+import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
+import { applyManifests } from '../../core/client/apply-manifests.ts';
+import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
+import { type LogLevel, loggerAt } from '../../core/base/console-logger.ts';
+import { writeProgramImage } from '../../cluster/host/image/program-image.ts';
+import { createOperator } from '../../operator/framework/create-operator.ts';
+import {
+  definitionsOf,
+  type OperatorDefinition,
+} from '../../operator/framework/define-operator.ts';
+import { manifestText } from '../../operator/framework/manifest-text.ts';
+import { operatorChart } from '../../operator/framework/operator-chart.ts';
+import {
+  operatorManifests,
+  type ManifestOptions,
+} from '../../operator/framework/operator-manifests.ts';
 import { durationOption, logLevelOption, nonEmpty, wholeNumber } from '../options.ts';
-import { CHART_FOLDER, writeNewFolder } from '../../host/project/new-folder.ts';
-import { projectFiles } from '../../host/project/project-files.ts';
+import { CHART_FOLDER, writeNewFolder } from '../../operator/scaffold/new-folder.ts';
+import { projectFiles } from '../../operator/scaffold/project-files.ts';
 
 /**
  * All that the main file of an operator does: the commands `run`, `manifests`, `chart` and `image`.

@@ -1,18 +1,18 @@
 // `ordinal rollout`: finds the set, bounds the command in time, and prints.
-import type { ControllerRevision } from '../../api/generated/types.ts';
-import { nameOf } from '../../api/meta/object.ts';
-import { ordinalSets, type AnySet } from '../../api/ordinal/any-set.ts';
-import type { ResourceDefinition } from '../../api/resource-definition.ts';
-import { statefulSets } from '../../api/resources.ts';
-import { systemClock } from '../../base/clock.ts';
-import { OrdinalError } from '../../base/errors.ts';
-import { terminalLine } from '../../base/terminal-text.ts';
-import { objectsOf } from '../../client/object-words.ts';
-import type { ClusterOptions } from '../../client/open-cluster.ts';
-import { templateAtRevision } from '../../controllers/statefulset/plan/revisions.ts';
-import { openCluster } from '../../host/cluster/open-cluster.ts';
-import { manifestText } from '../../operator/manifest-text.ts';
-import { checkedState } from '../../rollout/checked-state.ts';
+import type { ControllerRevision } from '../../core/api/generated/types.ts';
+import { nameOf } from '../../core/api/meta/object.ts';
+import { ordinalSets, type AnySet } from '../../core/api/ordinal/any-set.ts';
+import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
+import { statefulSets } from '../../core/api/resources.ts';
+import { systemClock } from '../../core/base/clock.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
+import { terminalLine } from '../../core/base/terminal-text.ts';
+import { objectsOf } from '../../core/client/object-words.ts';
+import type { ClusterOptions } from '../../core/client/open-cluster.ts';
+import { templateAtRevision } from '../../statefulset/controller/plan/revisions.ts';
+import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
+import { manifestText } from '../../operator/framework/manifest-text.ts';
+import { checkedState } from '../../statefulset/rollout/checked-state.ts';
 import {
   failureOf,
   followRollout,
@@ -26,7 +26,7 @@ import {
   rolloutFailed,
   undo,
   type RolloutTarget,
-} from '../../rollout/rollout.ts';
+} from '../../statefulset/rollout/rollout.ts';
 import { textTable } from '../text-table.ts';
 
 export interface RolloutOptions extends ClusterOptions {

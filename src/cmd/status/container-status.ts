@@ -1,13 +1,17 @@
 // `ordinal status` of a cluster in a container: what the server in it says, with the addresses
 // that it has on this machine.
-import { OrdinalError } from '../../base/errors.ts';
-import type { ContainerRecord } from '../../host/container/container-record.ts';
-import { lookAt } from '../../host/container/container-state.ts';
-import { type Counts, innerStatus, type InnerStatus } from '../../host/container/inner-status.ts';
-import { readCarriedPorts, type CarriedPorts } from '../../host/container/port-carrier.ts';
-import type { DataDirectory } from '../../host/directory/data-directory.ts';
-import { ordinalCommand, word } from '../../host/shell/printed-commands.ts';
-import { placeArguments } from '../../host/lifecycle/cluster-location.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
+import type { ContainerRecord } from '../../cluster/host/container/container-record.ts';
+import { lookAt } from '../../cluster/host/container/container-state.ts';
+import {
+  type Counts,
+  innerStatus,
+  type InnerStatus,
+} from '../../cluster/host/container/inner-status.ts';
+import { readCarriedPorts, type CarriedPorts } from '../../cluster/host/container/port-carrier.ts';
+import type { DataDirectory } from '../../cluster/host/directory/data-directory.ts';
+import { ordinalCommand, word } from '../../core/shell/printed-commands.ts';
+import { placeArguments } from '../../cluster/host/lifecycle/cluster-location.ts';
 import { countLines } from './status-lines.ts';
 
 /** As `status` of ../status.ts. */

@@ -1,10 +1,10 @@
 // What `ordinal status` says of the objects in a cluster, wherever that runs.
-import { terminalLine } from '../../base/terminal-text.ts';
-import type { Counts } from '../../host/container/inner-status.ts';
-import type { ListedLink } from '../../multicluster/link/list-links.ts';
-import { isInContainer } from '../../host/container/container-record.ts';
-import type { DataDirectory } from '../../host/directory/data-directory.ts';
-import { ordinalCommand } from '../../host/shell/printed-commands.ts';
+import { terminalLine } from '../../core/base/terminal-text.ts';
+import type { Counts } from '../../cluster/host/container/inner-status.ts';
+import type { ListedLink } from '../../cluster/multicluster/link/list-links.ts';
+import { isInContainer } from '../../cluster/host/container/container-record.ts';
+import type { DataDirectory } from '../../cluster/host/directory/data-directory.ts';
+import { ordinalCommand } from '../../core/shell/printed-commands.ts';
 
 export function countLines(counts: Counts, directory: DataDirectory): string[] {
   return [

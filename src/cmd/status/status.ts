@@ -1,30 +1,30 @@
 // `ordinal status`: is a server running on the data directory, and what does it hold?
 import { existsSync } from 'node:fs';
-import { findCondition } from '../../api/meta/conditions.ts';
-import { nodes, pods, statefulSets } from '../../api/resources.ts';
-import { systemClock } from '../../base/clock.ts';
-import { silentLogger } from '../../base/logger.ts';
-import { createClient } from '../../client/create-client.ts';
-import { createHttpTransport } from '../../client/connection/http-transport.ts';
-import { loadKubeconfig } from '../../client/connection/kubeconfig.ts';
-import { findBroken, textOf } from '../../faults/inject-faults.ts';
-import { listLinks } from '../../multicluster/link/list-links.ts';
-import { readContainerRecord } from '../../host/container/container-record.ts';
-import { dataDirectory, type DataDirectory } from '../../host/directory/data-directory.ts';
-import { readOwnerIfAny } from '../../host/directory/directory-owner.ts';
-import { isElsewhere } from '../../host/directory/owner-record.ts';
+import { findCondition } from '../../core/api/meta/conditions.ts';
+import { nodes, pods, statefulSets } from '../../core/api/resources.ts';
+import { systemClock } from '../../core/base/clock.ts';
+import { silentLogger } from '../../core/base/logger.ts';
+import { createClient } from '../../core/client/create-client.ts';
+import { createHttpTransport } from '../../core/client/connection/http-transport.ts';
+import { loadKubeconfig } from '../../core/client/connection/kubeconfig.ts';
+import { findBroken, textOf } from '../../cluster/faults/inject-faults.ts';
+import { listLinks } from '../../cluster/multicluster/link/list-links.ts';
+import { readContainerRecord } from '../../cluster/host/container/container-record.ts';
+import { dataDirectory, type DataDirectory } from '../../cluster/host/directory/data-directory.ts';
+import { readOwnerIfAny } from '../../cluster/host/directory/directory-owner.ts';
+import { isElsewhere } from '../../cluster/host/directory/owner-record.ts';
 import { statusInContainer } from './container-status.ts';
 import { countLines } from './status-lines.ts';
-import { ordinalCommand, word } from '../../host/shell/printed-commands.ts';
-import { httpLine, httpStatus } from '../../host/lifecycle/machine-ports.ts';
-import { placeArguments } from '../../host/lifecycle/cluster-location.ts';
-import { asRoot } from '../../host/lifecycle/root-cluster.ts';
+import { ordinalCommand, word } from '../../core/shell/printed-commands.ts';
+import { httpLine, httpStatus } from '../../cluster/host/lifecycle/machine-ports.ts';
+import { placeArguments } from '../../cluster/host/lifecycle/cluster-location.ts';
+import { asRoot } from '../../cluster/host/lifecycle/root-cluster.ts';
 import {
   readServerRecord,
   type ServerRecord,
   type StoppingReport,
-} from '../../host/directory/server-record.ts';
-import { describeWaiting } from '../../host/lifecycle/stop-report.ts';
+} from '../../cluster/host/directory/server-record.ts';
+import { describeWaiting } from '../../cluster/host/lifecycle/stop-report.ts';
 
 export interface StatusOptions {
   readonly dataDir: string;

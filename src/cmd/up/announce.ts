@@ -1,6 +1,6 @@
 // The ready line of `up`: for people, or as JSON for programs.
-import type { Announcement } from '../../host/lifecycle/announcement.ts';
-import { ordinalCommand, shell } from '../../host/shell/printed-commands.ts';
+import type { Announcement } from '../../cluster/host/lifecycle/announcement.ts';
+import { ordinalCommand, shell } from '../../core/shell/printed-commands.ts';
 
 export function announce(announcement: Announcement): void {
   const { ready, directory, context, output, isOld } = announcement;

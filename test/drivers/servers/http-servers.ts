@@ -1,5 +1,5 @@
 // The servers for which the catalog has requests, and one with requests of the user.
-import { httpEntriesOf } from '../../../src/check/plan/workloads/http-entries.ts';
+import { httpEntriesOf } from '../../../src/tools/check/plan/workloads/http-entries.ts';
 import { installed } from '../lab.ts';
 import { PASSWORD, type Server } from './server.ts';
 

@@ -1,7 +1,7 @@
 // Describes a real database against which a driver is tested.
-import type { HttpWorkload } from '../../../src/catalog/plan/http-workload.ts';
-import type { WorkloadName } from '../../../src/catalog/plan/workload-names.ts';
-import type { Login, ServerRole } from '../../../src/check/plan/workloads/agent-messages.ts';
+import type { HttpWorkload } from '../../../src/tools/catalog/plan/http-workload.ts';
+import type { WorkloadName } from '../../../src/tools/catalog/plan/workload-names.ts';
+import type { Login, ServerRole } from '../../../src/tools/check/plan/workloads/agent-messages.ts';
 import type { Lab, Script } from '../lab.ts';
 
 /** It needs quotes in a URL. */

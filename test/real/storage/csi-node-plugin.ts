@@ -9,9 +9,9 @@ import {
   NODE_PUBLISH_VOLUME,
   NODE_UNPUBLISH_VOLUME,
   NOTIFY_REGISTRATION_STATUS,
-} from '../../../src/node/csi/csi-messages.ts';
-import { handler, serveGrpc } from '../../../src/node/csi/testing/grpc-server.ts';
-import { integer, message, parts, text } from '../../../src/node/grpc/message-codec.ts';
+} from '../../../src/cluster/node/csi/csi-messages.ts';
+import { handler, serveGrpc } from '../../../src/cluster/node/csi/testing/grpc-server.ts';
+import { integer, message, parts, text } from '../../../src/cluster/node/grpc/message-codec.ts';
 import { CLOUD_DRIVER, Disks } from './disks.ts';
 
 const [directory = '', nodeId = ''] = process.argv.slice(2);

@@ -1,15 +1,15 @@
 // Takes VolumeSnapshots as a cloud does: the data are cut at once (`creationTime`), and the
 // snapshot becomes `readyToUse` some seconds later. There are no group snapshots.
-import { ignoring, isNotFound } from '../../../src/api/meta/status-error.ts';
-import { persistentVolumeClaims, persistentVolumes } from '../../../src/api/resources.ts';
+import { ignoring, isNotFound } from '../../../src/core/api/meta/status-error.ts';
+import { persistentVolumeClaims, persistentVolumes } from '../../../src/core/api/resources.ts';
 import {
   volumeSnapshotClasses,
   volumeSnapshotContents,
   volumeSnapshots,
   type VolumeSnapshot,
   type VolumeSnapshotContent,
-} from '../../../src/api/snapshot/snapshot-resources.ts';
-import { errorMessage } from '../../../src/base/errors.ts';
+} from '../../../src/core/api/snapshot/snapshot-resources.ts';
+import { errorMessage } from '../../../src/core/base/errors.ts';
 import { CLOUD_DRIVER } from './disks.ts';
 import { bytesOf, mergePatch, objectName, RETRY, type StorageContext } from './storage-context.ts';
 

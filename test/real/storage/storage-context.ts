@@ -1,9 +1,9 @@
 // What the parts of the real cluster's storage controller share.
-import type { KubernetesObject } from '../../../src/api/meta/object.ts';
-import { parseQuantity, quantityToNumber } from '../../../src/api/meta/quantity.ts';
-import type { ResourceDefinition } from '../../../src/api/resource-definition.ts';
-import type { Client, ObjectName } from '../../../src/client/client.ts';
-import type { EventRecorder } from '../../../src/client/controller-context.ts';
+import type { KubernetesObject } from '../../../src/core/api/meta/object.ts';
+import { parseQuantity, quantityToNumber } from '../../../src/core/api/meta/quantity.ts';
+import type { ResourceDefinition } from '../../../src/core/api/resource-definition.ts';
+import type { Client, ObjectName } from '../../../src/core/client/client.ts';
+import type { EventRecorder } from '../../../src/core/client/controller-context.ts';
 import type { Disks } from './disks.ts';
 
 export interface StorageContext {

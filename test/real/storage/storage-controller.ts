@@ -2,25 +2,25 @@
 // storage classes and, if SNAPSHOTS is `true`, the snapshot API, and then serves them.
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { splitKey } from '../../../src/api/meta/object.ts';
-import { ignoring, isNotFound } from '../../../src/api/meta/status-error.ts';
-import { csiDrivers, customResourceDefinitions } from '../../../src/api/other-resources.ts';
-import { storageClasses } from '../../../src/api/resources.ts';
-import { snapshotDefinitions } from '../../../src/api/snapshot/snapshot-definitions.ts';
+import { splitKey } from '../../../src/core/api/meta/object.ts';
+import { ignoring, isNotFound } from '../../../src/core/api/meta/status-error.ts';
+import { csiDrivers, customResourceDefinitions } from '../../../src/core/api/other-resources.ts';
+import { storageClasses } from '../../../src/core/api/resources.ts';
+import { snapshotDefinitions } from '../../../src/core/api/snapshot/snapshot-definitions.ts';
 import {
   SNAPSHOT_GROUP,
   volumeSnapshotClasses,
-} from '../../../src/api/snapshot/snapshot-resources.ts';
-import { systemClock } from '../../../src/base/clock.ts';
-import { errorMessage } from '../../../src/base/errors.ts';
-import { silentLogger } from '../../../src/base/logger.ts';
-import { systemRandom } from '../../../src/base/random.ts';
-import type { Runnable } from '../../../src/base/runnable.ts';
-import { createController } from '../../../src/client/controller.ts';
-import { createEventRecorder } from '../../../src/client/event-recorder.ts';
-import { createInformerFactory } from '../../../src/client/informer-factory.ts';
-import { watchObjects } from '../../../src/client/watches.ts';
-import { openCluster } from '../../../src/host/cluster/open-cluster.ts';
+} from '../../../src/core/api/snapshot/snapshot-resources.ts';
+import { systemClock } from '../../../src/core/base/clock.ts';
+import { errorMessage } from '../../../src/core/base/errors.ts';
+import { silentLogger } from '../../../src/core/base/logger.ts';
+import { systemRandom } from '../../../src/core/base/random.ts';
+import type { Runnable } from '../../../src/core/base/runnable.ts';
+import { createController } from '../../../src/core/client/controller.ts';
+import { createEventRecorder } from '../../../src/core/client/event-recorder.ts';
+import { createInformerFactory } from '../../../src/core/client/informer-factory.ts';
+import { watchObjects } from '../../../src/core/client/watches.ts';
+import { openCluster } from '../../../src/cluster/host/connection/open-cluster.ts';
 import { CLOUD_DRIVER, Disks } from './disks.ts';
 import { controlSnapshots, DEFAULT_SNAPSHOT_CLASS } from './snapshots.ts';
 import { RETRY, type StorageContext } from './storage-context.ts';

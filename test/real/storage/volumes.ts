@@ -3,19 +3,19 @@ import type {
   PersistentVolume,
   PersistentVolumeClaim,
   StorageClass,
-} from '../../../src/api/generated/types.ts';
-import { ignoring, isAlreadyExists, isNotFound } from '../../../src/api/meta/status-error.ts';
-import { volumeAttachments } from '../../../src/api/other-resources.ts';
+} from '../../../src/core/api/generated/types.ts';
+import { ignoring, isAlreadyExists, isNotFound } from '../../../src/core/api/meta/status-error.ts';
+import { volumeAttachments } from '../../../src/core/api/other-resources.ts';
 import {
   persistentVolumeClaims,
   persistentVolumes,
   storageClasses,
-} from '../../../src/api/resources.ts';
+} from '../../../src/core/api/resources.ts';
 import {
   volumeSnapshotContents,
   volumeSnapshots,
-} from '../../../src/api/snapshot/snapshot-resources.ts';
-import { errorMessage } from '../../../src/base/errors.ts';
+} from '../../../src/core/api/snapshot/snapshot-resources.ts';
+import { errorMessage } from '../../../src/core/base/errors.ts';
 import { CLOUD_DRIVER } from './disks.ts';
 import { bytesOf, mergePatch, objectName, RETRY, type StorageContext } from './storage-context.ts';
 

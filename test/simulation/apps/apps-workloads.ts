@@ -1,8 +1,8 @@
 // What users do to what runs beside a database: each with its name as a switch.
-import { nameOf } from '../../../src/api/meta/object.ts';
-import { daemonSets, jobs } from '../../../src/api/other-resources.ts';
-import { deployments, pods } from '../../../src/api/resources.ts';
-import { seededRandom, type Random } from '../../../src/base/random.ts';
+import { nameOf } from '../../../src/core/api/meta/object.ts';
+import { daemonSets, jobs } from '../../../src/core/api/other-resources.ts';
+import { deployments, pods } from '../../../src/core/api/resources.ts';
+import { seededRandom, type Random } from '../../../src/core/base/random.ts';
 import type { Cluster } from '../cluster.ts';
 import { IMAGES, NAMESPACE } from '../random-set.ts';
 import type { Step } from '../scenario.ts';

@@ -11,7 +11,7 @@ import { databaseScenario, type Scenario, type Step } from '../scenario.ts';
 
 type Change = readonly [from: string, to: string];
 
-/** Replaces text in a file of `src/controllers`. */
+/** Replaces text in a file of `src/cluster/controllers`. */
 function planted(file: string, changes: readonly Change[]): Plugin {
   return {
     name: 'planted',

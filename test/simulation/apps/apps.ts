@@ -1,10 +1,10 @@
 // Deployments, Jobs and DaemonSets beside a database: each is held to its own promise by what its
 // controllers make and delete.
-import type { Deployment, Pod } from '../../../src/api/generated/types.ts';
-import type { Json } from '../../../src/api/meta/object.ts';
-import { isTerminating, nameOf } from '../../../src/api/meta/object.ts';
-import { deployments, pods } from '../../../src/api/resources.ts';
-import type { TransportRequest } from '../../../src/client/transport.ts';
+import type { Deployment, Pod } from '../../../src/core/api/generated/types.ts';
+import type { Json } from '../../../src/core/api/meta/object.ts';
+import { isTerminating, nameOf } from '../../../src/core/api/meta/object.ts';
+import { deployments, pods } from '../../../src/core/api/resources.ts';
+import type { TransportRequest } from '../../../src/core/client/transport.ts';
 import type { History } from '../history.ts';
 import { isReady } from '../plan-rules.ts';
 import type { World } from '../world.ts';

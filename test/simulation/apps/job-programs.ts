@@ -1,7 +1,7 @@
 // What runs in the pods of Jobs: each program ends by itself, well or not.
-import { controllerOf, isTerminating, uidOf } from '../../../src/api/meta/object.ts';
-import { pods } from '../../../src/api/resources.ts';
-import { seededRandom } from '../../../src/base/random.ts';
+import { controllerOf, isTerminating, uidOf } from '../../../src/core/api/meta/object.ts';
+import { pods } from '../../../src/core/api/resources.ts';
+import { seededRandom } from '../../../src/core/base/random.ts';
 import type { PodMoods } from '../simulated-node.ts';
 import type { AppsContext } from './apps.ts';
 

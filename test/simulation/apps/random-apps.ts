@@ -4,8 +4,8 @@ import type {
   Deployment,
   Job,
   PodTemplateSpec,
-} from '../../../src/api/generated/types.ts';
-import type { Random } from '../../../src/base/random.ts';
+} from '../../../src/core/api/generated/types.ts';
+import type { Random } from '../../../src/core/base/random.ts';
 import { IMAGES, NAMESPACE } from '../random-set.ts';
 
 const oneOf = <T>(list: readonly T[], random: Random): T => list[random.integer(list.length)]!;

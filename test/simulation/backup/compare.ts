@@ -1,9 +1,14 @@
-// Compares a restored cluster with its original. It uses nothing of src/backup: what may differ is
-// written down here, from the user's point of view.
+// Compares a restored cluster with its original. It uses nothing of src/tools/backup: what may
+// differ is written down here, from the user's point of view.
 import { isDeepStrictEqual } from 'node:util';
-import type { Pod } from '../../../src/api/generated/types.ts';
-import { canonicalJson } from '../../../src/api/meta/canonical-json.ts';
-import { keyOf, nameOf, namespaceOf, type KubernetesObject } from '../../../src/api/meta/object.ts';
+import type { Pod } from '../../../src/core/api/generated/types.ts';
+import { canonicalJson } from '../../../src/core/api/meta/canonical-json.ts';
+import {
+  keyOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../src/core/api/meta/object.ts';
 import type { DrawnSet } from './random-cluster.ts';
 import { pluralOf, type Address, type Site } from './site.ts';
 import { describeVolume } from './volume-files.ts';

@@ -1,11 +1,16 @@
 // A random application, the GitOps tool that owns it, and what its containers see of their volumes.
-// It uses nothing of src/backup.
+// It uses nothing of src/tools/backup.
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { PersistentVolumeClaim, Pod } from '../../../src/api/generated/types.ts';
-import { isTerminating, nameOf, uidOf } from '../../../src/api/meta/object.ts';
-import { ignoring, isConflict, isInvalid, isNotFound } from '../../../src/api/meta/status-error.ts';
-import { LOCAL_PROVISIONER } from '../../../src/api/storage/volume-disk.ts';
+import type { PersistentVolumeClaim, Pod } from '../../../src/core/api/generated/types.ts';
+import { isTerminating, nameOf, uidOf } from '../../../src/core/api/meta/object.ts';
+import {
+  ignoring,
+  isConflict,
+  isInvalid,
+  isNotFound,
+} from '../../../src/core/api/meta/status-error.ts';
+import { LOCAL_PROVISIONER } from '../../../src/core/api/storage/volume-disk.ts';
 import type { Address, Site } from './site.ts';
 import { Violated, type Stage } from './stage.ts';
 import { describeVolume } from './volume-files.ts';

@@ -4,8 +4,8 @@ import {
   controllerReference,
   nameOf,
   type KubernetesObject,
-} from '../../../src/api/meta/object.ts';
-import type { Random } from '../../../src/base/random.ts';
+} from '../../../src/core/api/meta/object.ts';
+import type { Random } from '../../../src/core/base/random.ts';
 import { pluralOf, type Address, type Site } from './site.ts';
 import type { VirtualTime } from './virtual-time.ts';
 

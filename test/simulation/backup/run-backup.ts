@@ -2,15 +2,19 @@
 // killed or interrupted at random steps and then run again. Every difference must have been
 // reported.
 import { join } from 'node:path';
-import type { ObjectMeta, PersistentVolumeClaim, Pod } from '../../../src/api/generated/types.ts';
-import { keyOf, nameOf, namespaceOf } from '../../../src/api/meta/object.ts';
-import { statusError } from '../../../src/api/meta/status-error.ts';
-import { backup } from '../../../src/backup/create/backup.ts';
-import { openPlace } from '../../../src/backup/storage/open-place.ts';
-import { listBackups } from '../../../src/backup/format/read-backup.ts';
-import { restore } from '../../../src/backup/restore/restore.ts';
-import { errorMessage, OrdinalError } from '../../../src/base/errors.ts';
-import type { TransportRequest } from '../../../src/client/transport.ts';
+import type {
+  ObjectMeta,
+  PersistentVolumeClaim,
+  Pod,
+} from '../../../src/core/api/generated/types.ts';
+import { keyOf, nameOf, namespaceOf } from '../../../src/core/api/meta/object.ts';
+import { statusError } from '../../../src/core/api/meta/status-error.ts';
+import { backup } from '../../../src/tools/backup/create/backup.ts';
+import { openPlace } from '../../../src/tools/backup/storage/open-place.ts';
+import { listBackups } from '../../../src/tools/backup/format/read-backup.ts';
+import { restore } from '../../../src/tools/backup/restore/restore.ts';
+import { errorMessage, OrdinalError } from '../../../src/core/base/errors.ts';
+import type { TransportRequest } from '../../../src/core/client/transport.ts';
 import type { Blow, Command, CommandOptions } from './command.ts';
 import { dataSubject, differences, haveSameFiles, inventory, strays, titleOf } from './compare.ts';
 import { RandomCluster, type DrawnSet } from './random-cluster.ts';

@@ -2,10 +2,10 @@
 // scales and prunes it between any two requests. The user does what the messages say.
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Pod } from '../../../src/api/generated/types.ts';
-import { nameOf } from '../../../src/api/meta/object.ts';
-import { backup, restore } from '../../../src/backup/from-programs.ts';
-import { errorMessage, OrdinalError } from '../../../src/base/errors.ts';
+import type { Pod } from '../../../src/core/api/generated/types.ts';
+import { nameOf } from '../../../src/core/api/meta/object.ts';
+import { backup, restore } from '../../../src/tools/backup/from-programs.ts';
+import { errorMessage, OrdinalError } from '../../../src/core/base/errors.ts';
 import type { Blow, Command } from './command.ts';
 import { contentsOf, NAMESPACE, OwnedApplication, type Action } from './owned-application.ts';
 import type { Site } from './site.ts';

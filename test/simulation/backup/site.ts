@@ -2,26 +2,26 @@
 // volume is a directory of this machine.
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { DEFAULT_VERSION } from '../../../src/api/emulated-version.ts';
-import type { PersistentVolumeClaim, Pod } from '../../../src/api/generated/types.ts';
-import { isTerminating, nameOf, namespaceOf, uidOf } from '../../../src/api/meta/object.ts';
-import type { Json, KubernetesObject } from '../../../src/api/meta/object.ts';
-import { ignoring, isConflict, isNotFound } from '../../../src/api/meta/status-error.ts';
-import { persistentVolumeClaims, pods } from '../../../src/api/resources.ts';
-import { volumeSnapshots } from '../../../src/api/snapshot/snapshot-resources.ts';
-import { LOCAL_PROVISIONER } from '../../../src/api/storage/volume-disk.ts';
-import { silentLogger as logger } from '../../../src/base/logger.ts';
-import type { Random } from '../../../src/base/random.ts';
-import type { Client } from '../../../src/client/client.ts';
-import { createHttpTransport } from '../../../src/client/connection/http-transport.ts';
-import { createInformerFactory } from '../../../src/client/informer-factory.ts';
-import type { InformerFactory } from '../../../src/client/informer.ts';
-import type { Transport } from '../../../src/client/transport.ts';
-import { NODE_MONITOR_PERIODS } from '../../../src/controllers/nodelifecycle/nodelifecycle-controller.ts';
-import { noVolumeBackend } from '../../../src/controllers/persistentvolume/volume-backend.ts';
-import { selectControllers } from '../../../src/embedded/controller-names.ts';
-import { startEmbedded, type Embedded } from '../../../src/embedded/embedded.ts';
-import { createMemoryStore } from '../../../src/storage/memory-store.ts';
+import { DEFAULT_VERSION } from '../../../src/core/api/emulated-version.ts';
+import type { PersistentVolumeClaim, Pod } from '../../../src/core/api/generated/types.ts';
+import { isTerminating, nameOf, namespaceOf, uidOf } from '../../../src/core/api/meta/object.ts';
+import type { Json, KubernetesObject } from '../../../src/core/api/meta/object.ts';
+import { ignoring, isConflict, isNotFound } from '../../../src/core/api/meta/status-error.ts';
+import { persistentVolumeClaims, pods } from '../../../src/core/api/resources.ts';
+import { volumeSnapshots } from '../../../src/core/api/snapshot/snapshot-resources.ts';
+import { LOCAL_PROVISIONER } from '../../../src/core/api/storage/volume-disk.ts';
+import { silentLogger as logger } from '../../../src/core/base/logger.ts';
+import type { Random } from '../../../src/core/base/random.ts';
+import type { Client } from '../../../src/core/client/client.ts';
+import { createHttpTransport } from '../../../src/core/client/connection/http-transport.ts';
+import { createInformerFactory } from '../../../src/core/client/informer-factory.ts';
+import type { InformerFactory } from '../../../src/core/client/informer.ts';
+import type { Transport } from '../../../src/core/client/transport.ts';
+import { NODE_MONITOR_PERIODS } from '../../../src/cluster/controllers/nodelifecycle/nodelifecycle-controller.ts';
+import { noVolumeBackend } from '../../../src/cluster/controllers/persistentvolume/volume-backend.ts';
+import { selectControllers } from '../../../src/cluster/embedded/controller-names.ts';
+import { startEmbedded, type Embedded } from '../../../src/cluster/embedded/embedded.ts';
+import { createMemoryStore } from '../../../src/cluster/storage/memory-store.ts';
 import type { VirtualTime } from './virtual-time.ts';
 
 const CONTROLLERS = `scheduler, persistentvolume-binder, volumesnapshot, volumegroupsnapshot, statefulset,

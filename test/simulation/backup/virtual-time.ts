@@ -1,8 +1,8 @@
 // Virtual time for commands that also read real files and run real programs: it advances only while
 // the control planes are idle and the command is asleep.
 import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
-import { systemClock } from '../../../src/base/clock.ts';
-import { ManualClock } from '../../../src/base/manual-clock.ts';
+import { systemClock } from '../../../src/core/base/clock.ts';
+import { ManualClock } from '../../../src/core/base/manual-clock.ts';
 
 /** A shorter timer of a command is a pause between two polls; a longer one is a deadline. */
 const POLL_MS_MAX = 2000;

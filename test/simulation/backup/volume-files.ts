@@ -10,7 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import type { Random } from '../../../src/base/random.ts';
+import type { Random } from '../../../src/core/base/random.ts';
 
 const NAMES = ['rows', '.hidden', 'with space', '-option', 'zäh', 'line\nbreak', 'x'.repeat(120)];
 const SIZES = [0, 1, 511, 4096, 70_000];

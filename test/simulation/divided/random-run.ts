@@ -1,15 +1,19 @@
 // One seed: a set over two or three clusters is changed while links are cut, controllers die and
 // clusters are lost. Then all faults are healed. The set must converge, and disappear when it is
 // deleted.
-import { nameOf } from '../../../src/api/meta/object.ts';
-import { type AnySetSpec, ordinalSets, type SetCluster } from '../../../src/api/ordinal/any-set.ts';
+import { nameOf } from '../../../src/core/api/meta/object.ts';
+import {
+  type AnySetSpec,
+  ordinalSets,
+  type SetCluster,
+} from '../../../src/core/api/ordinal/any-set.ts';
 import {
   formatOrdinals,
   ordinalsIn,
   parseOrdinals,
-} from '../../../src/api/ordinal/ordinal-ranges.ts';
-import { type Random, seededRandom } from '../../../src/base/random.ts';
-import type { TransportRequest } from '../../../src/client/transport.ts';
+} from '../../../src/core/api/ordinal/ordinal-ranges.ts';
+import { type Random, seededRandom } from '../../../src/core/base/random.ts';
+import type { TransportRequest } from '../../../src/core/client/transport.ts';
 import { SET, type Site } from './site.ts';
 import { reasonOf, Sites, templateOf } from './sites.ts';
 

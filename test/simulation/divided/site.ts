@@ -1,18 +1,18 @@
 // One of several simulated clusters: the real API server, controllers, a node, and its connections
 // to the others.
-import type { Pod } from '../../../src/api/generated/types.ts';
-import { type AnySet, ordinalSets } from '../../../src/api/ordinal/any-set.ts';
-import { pods } from '../../../src/api/resources.ts';
-import { type Random, seededRandom } from '../../../src/base/random.ts';
-import { createClient } from '../../../src/client/create-client.ts';
-import { createInformerFactory } from '../../../src/client/informer-factory.ts';
-import type { LinkedClusters } from '../../../src/client/linked-clusters.ts';
-import type { Transport, TransportRequest } from '../../../src/client/transport.ts';
-import { createDividedSets } from '../../../src/controllers/statefulset/divided/divided-sets.ts';
-import { DEFAULT_OPTIONS } from '../../../src/controllers/statefulset/plan/testing/set-builder.ts';
-import { ordinalSetKind } from '../../../src/controllers/statefulset/set-kind.ts';
-import { createStatefulSetController } from '../../../src/controllers/statefulset/statefulset-controller.ts';
-import type { RunInPod } from '../../../src/workload/run-hook.ts';
+import type { Pod } from '../../../src/core/api/generated/types.ts';
+import { type AnySet, ordinalSets } from '../../../src/core/api/ordinal/any-set.ts';
+import { pods } from '../../../src/core/api/resources.ts';
+import { type Random, seededRandom } from '../../../src/core/base/random.ts';
+import { createClient } from '../../../src/core/client/create-client.ts';
+import { createInformerFactory } from '../../../src/core/client/informer-factory.ts';
+import type { LinkedClusters } from '../../../src/core/client/linked-clusters.ts';
+import type { Transport, TransportRequest } from '../../../src/core/client/transport.ts';
+import { createDividedSets } from '../../../src/statefulset/controller/divided/divided-sets.ts';
+import { DEFAULT_OPTIONS } from '../../../src/statefulset/controller/plan/testing/set-builder.ts';
+import { ordinalSetKind } from '../../../src/statefulset/controller/set-kind.ts';
+import { createStatefulSetController } from '../../../src/statefulset/controller/statefulset-controller.ts';
+import type { RunInPod } from '../../../src/core/workload/run-hook.ts';
 import { History } from '../history.ts';
 import { internalErrors } from '../internal-errors.ts';
 import { Link } from '../link.ts';

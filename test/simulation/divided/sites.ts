@@ -1,15 +1,19 @@
 // Simulated clusters that share a set, what their users do, and what must hold whatever happens.
-import type { Pod } from '../../../src/api/generated/types.ts';
-import { findCondition } from '../../../src/api/meta/conditions.ts';
-import { isTerminating, nameOf, uidOf } from '../../../src/api/meta/object.ts';
-import { isConflict } from '../../../src/api/meta/status-error.ts';
-import { type AnySet, type AnySetSpec, ordinalSets } from '../../../src/api/ordinal/any-set.ts';
-import { persistentVolumeClaims, pods } from '../../../src/api/resources.ts';
-import { loadEngines } from '../../../src/apiserver/custom-resources/load-engines.ts';
-import { seededRandom } from '../../../src/base/random.ts';
-import { createClient } from '../../../src/client/create-client.ts';
-import { isNewer } from '../../../src/controllers/statefulset/plan/divided/division.ts';
-import { isReady } from '../../../src/workload/plan/pod-state.ts';
+import type { Pod } from '../../../src/core/api/generated/types.ts';
+import { findCondition } from '../../../src/core/api/meta/conditions.ts';
+import { isTerminating, nameOf, uidOf } from '../../../src/core/api/meta/object.ts';
+import { isConflict } from '../../../src/core/api/meta/status-error.ts';
+import {
+  type AnySet,
+  type AnySetSpec,
+  ordinalSets,
+} from '../../../src/core/api/ordinal/any-set.ts';
+import { persistentVolumeClaims, pods } from '../../../src/core/api/resources.ts';
+import { loadEngines } from '../../../src/cluster/apiserver/custom-resources/load-engines.ts';
+import { seededRandom } from '../../../src/core/base/random.ts';
+import { createClient } from '../../../src/core/client/create-client.ts';
+import { isNewer } from '../../../src/statefulset/controller/plan/divided/division.ts';
+import { isReady } from '../../../src/core/workload/plan/pod-state.ts';
 import { World } from '../world.ts';
 import { SET, Site, type SiteOptions } from './site.ts';
 

@@ -1,19 +1,23 @@
 // Sets over several clusters, one story each, under simulated time. The rules of sites.ts are
 // checked all the while.
 import { afterEach, expect, test } from 'vitest';
-import { nameOf, uidOf } from '../../../src/api/meta/object.ts';
-import { type AnySet, type AnySetSpec, ordinalSets } from '../../../src/api/ordinal/any-set.ts';
+import { nameOf, uidOf } from '../../../src/core/api/meta/object.ts';
+import {
+  type AnySet,
+  type AnySetSpec,
+  ordinalSets,
+} from '../../../src/core/api/ordinal/any-set.ts';
 import {
   configMaps,
   events,
   persistentVolumeClaims,
   pods,
   secrets,
-} from '../../../src/api/resources.ts';
-import { withDefaults } from '../../../src/api/ordinal/ordinalset-defaults.ts';
-import { explainSet } from '../../../src/explain/plan/explain-set.ts';
-import { buildFacts } from '../../../src/explain/plan/facts.fixture.ts';
-import { notesOnDivided } from '../../../src/explain/plan/kinds/explain-divided.ts';
+} from '../../../src/core/api/resources.ts';
+import { withDefaults } from '../../../src/core/api/ordinal/ordinalset-defaults.ts';
+import { explainSet } from '../../../src/tools/explain/plan/explain-set.ts';
+import { buildFacts } from '../../../src/tools/explain/plan/facts.fixture.ts';
+import { notesOnDivided } from '../../../src/tools/explain/plan/kinds/explain-divided.ts';
 import { SET } from './site.ts';
 import { reasonOf, Sites, type SitesOptions, templateOf } from './sites.ts';
 

@@ -1,16 +1,12 @@
 // What the members write, and the copies of their volumes: all that happens inside pods.
-import type { PersistentVolumeClaim, Pod } from '../../../src/api/generated/types.ts';
-import { keyOf, nameOf, uidOf } from '../../../src/api/meta/object.ts';
-import { persistentVolumeClaims, pods } from '../../../src/api/resources.ts';
-import { sleep } from '../../../src/base/clock.ts';
-import { OrdinalError } from '../../../src/base/errors.ts';
-import type { Random } from '../../../src/base/random.ts';
-import type {
-  Copy,
-  CopyOrder,
-  PodOperations,
-} from '../../../src/multicluster/move/pod-operations.ts';
-import { works } from '../../../src/multicluster/move/plan/budgets.ts';
+import type { PersistentVolumeClaim, Pod } from '../../../src/core/api/generated/types.ts';
+import { keyOf, nameOf, uidOf } from '../../../src/core/api/meta/object.ts';
+import { persistentVolumeClaims, pods } from '../../../src/core/api/resources.ts';
+import { sleep } from '../../../src/core/base/clock.ts';
+import { OrdinalError } from '../../../src/core/base/errors.ts';
+import type { Random } from '../../../src/core/base/random.ts';
+import type { Copy, CopyOrder, PodOperations } from '../../../src/tools/move/pod-operations.ts';
+import { works } from '../../../src/tools/move/plan/budgets.ts';
 import type { Reality } from '../reality.ts';
 import type { SimulatedProcess } from '../simulated-process.ts';
 import type { World } from '../world.ts';

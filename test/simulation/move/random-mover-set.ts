@@ -1,7 +1,7 @@
 // The set that is moved, drawn from all that makes a difference to a move.
-import type { PodDisruptionBudget } from '../../../src/api/generated/types.ts';
-import type { AnySet } from '../../../src/api/ordinal/any-set.ts';
-import type { Random } from '../../../src/base/random.ts';
+import type { PodDisruptionBudget } from '../../../src/core/api/generated/types.ts';
+import type { AnySet } from '../../../src/core/api/ordinal/any-set.ts';
+import type { Random } from '../../../src/core/base/random.ts';
 import { NAMESPACE } from '../random-set.ts';
 
 export const PLACE = { namespace: NAMESPACE, name: 'db' };

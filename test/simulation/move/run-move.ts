@@ -1,20 +1,24 @@
 // One seed: a set whose members write all the time is moved between two clusters, by commands that
 // are killed, frozen or interrupted at any request, and that resume or turn back at random.
-import type { Pod } from '../../../src/api/generated/types.ts';
-import { semanticEqual } from '../../../src/api/meta/json-equal.ts';
-import { nameOf, uidOf } from '../../../src/api/meta/object.ts';
-import type { AnySet } from '../../../src/api/ordinal/any-set.ts';
-import { podDisruptionBudgets, pods, persistentVolumeClaims } from '../../../src/api/resources.ts';
-import { loadEngines } from '../../../src/apiserver/custom-resources/load-engines.ts';
-import { errorMessage, OrdinalError } from '../../../src/base/errors.ts';
-import { seededRandom, type Random } from '../../../src/base/random.ts';
-import { createClient } from '../../../src/client/create-client.ts';
-import type { TransportRequest } from '../../../src/client/transport.ts';
-import type { PodOperations } from '../../../src/multicluster/move/pod-operations.ts';
-import { move } from '../../../src/multicluster/move/move.ts';
-import { works } from '../../../src/multicluster/move/plan/budgets.ts';
-import { MOVE, MOVED_FROM, recordOf } from '../../../src/api/ordinal/move-record.ts';
-import { setsAt, type Site } from '../../../src/multicluster/move/site.ts';
+import type { Pod } from '../../../src/core/api/generated/types.ts';
+import { semanticEqual } from '../../../src/core/api/meta/json-equal.ts';
+import { nameOf, uidOf } from '../../../src/core/api/meta/object.ts';
+import type { AnySet } from '../../../src/core/api/ordinal/any-set.ts';
+import {
+  podDisruptionBudgets,
+  pods,
+  persistentVolumeClaims,
+} from '../../../src/core/api/resources.ts';
+import { loadEngines } from '../../../src/cluster/apiserver/custom-resources/load-engines.ts';
+import { errorMessage, OrdinalError } from '../../../src/core/base/errors.ts';
+import { seededRandom, type Random } from '../../../src/core/base/random.ts';
+import { createClient } from '../../../src/core/client/create-client.ts';
+import type { TransportRequest } from '../../../src/core/client/transport.ts';
+import type { PodOperations } from '../../../src/tools/move/pod-operations.ts';
+import { move } from '../../../src/tools/move/move.ts';
+import { works } from '../../../src/tools/move/plan/budgets.ts';
+import { MOVE, MOVED_FROM, recordOf } from '../../../src/core/api/ordinal/move-record.ts';
+import { setsAt, type Site } from '../../../src/tools/move/site.ts';
 import { Reality } from '../reality.ts';
 import { SimulatedProcess } from '../simulated-process.ts';
 import { World, type Violation } from '../world.ts';

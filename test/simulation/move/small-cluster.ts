@@ -1,11 +1,11 @@
 // One of the two clusters of a move: the real server and controllers, and simulated nodes.
-import type { AnySet } from '../../../src/api/ordinal/any-set.ts';
-import { seededRandom, type Random } from '../../../src/base/random.ts';
-import { createInformerFactory } from '../../../src/client/informer-factory.ts';
-import { createManager } from '../../../src/client/manager.ts';
-import { ordinalSetKind, STATEFUL_SETS } from '../../../src/controllers/statefulset/set-kind.ts';
-import { createStatefulSetController } from '../../../src/controllers/statefulset/statefulset-controller.ts';
-import type { RunInPod } from '../../../src/workload/run-hook.ts';
+import type { AnySet } from '../../../src/core/api/ordinal/any-set.ts';
+import { seededRandom, type Random } from '../../../src/core/base/random.ts';
+import { createInformerFactory } from '../../../src/core/client/informer-factory.ts';
+import { createManager } from '../../../src/core/client/manager.ts';
+import { ordinalSetKind, STATEFUL_SETS } from '../../../src/statefulset/controller/set-kind.ts';
+import { createStatefulSetController } from '../../../src/statefulset/controller/statefulset-controller.ts';
+import type { RunInPod } from '../../../src/core/workload/run-hook.ts';
 import { History } from '../history.ts';
 import { internalErrors } from '../internal-errors.ts';
 import { Link, type LinkOptions } from '../link.ts';

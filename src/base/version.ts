@@ -1,4 +1,0 @@
-// Our own version, as in package.json.
-import manifest from '../../package.json' with { type: 'json' };
-
-export const VERSION: string = manifest.version;

@@ -1,0 +1,142 @@
+// Built-in admission (API-931): steps that complete or refuse a write, each in its own file, in the
+// order of the lists below. They only read the store, so a write stays one turn of the event loop;
+// webhooks that are configured come after them.
+import { StatusError } from '../../../core/api/meta/status-error.ts';
+import { STARTING_SERVER } from '../api-request.ts';
+import type { AdmissionRequest, AdmissionStep } from './admission-request.ts';
+import { isEnabled, type Plugin } from './admission-settings.ts';
+import { alwaysPullImages } from './always-pull-images.ts';
+import { certificateApproval, certificateSigning, certificateSubject } from './certificates.ts';
+import { claimResize } from './claim-resize.ts';
+import { defaultIngressClass } from './default-ingress-class.ts';
+import { defaultStorageClass } from './default-storage-class.ts';
+import { defaultTolerations } from './default-tolerations.ts';
+import { deviceRights } from './device-rights.ts';
+import { checkSelectors } from './device-selectors.ts';
+import { limitBounds, limitDefaults } from './limit-ranger.ts';
+import { immortalNamespaces, namespaceLifecycle } from './namespace-lifecycle.ts';
+import { nodeRestriction } from './node-restriction.ts';
+import { nodeTaint } from './node-taint.ts';
+import { ownerPermissions } from './owner-permissions.ts';
+import { podSecurity } from './pod-security.ts';
+import { onlyDefaultPriority, priority } from './priority.ts';
+import { rbacEscalation } from './rbac-escalation.ts';
+import { resourceQuota } from './resource-quota.ts';
+import { overheadOfClass, runtimeClass } from './runtime-class.ts';
+import { secretLimits } from './secret-limits.ts';
+import { awaitDefaultAccount, serviceAccount } from './service-account.ts';
+import { checkExpressions } from './policies/check-expressions.ts';
+import { mutateByPolicies } from './policies/mutating-policies.ts';
+import { validateByPolicies } from './policies/validating-policies.ts';
+import { mutateByWebhooks } from './webhooks/mutating-webhooks.ts';
+import { validateByWebhooks } from './webhooks/validating-webhooks.ts';
+import { whenDone } from './when-done.ts';
+import { storageProtection } from './storage-protection.ts';
+
+const isOn = (name: Plugin, { context }: AdmissionRequest) => isEnabled(name, context.admission);
+
+/** For the plugins that users configure. */
+const isConsulted = (name: Plugin, request: AdmissionRequest) =>
+  request.target.request.user !== STARTING_SERVER && isOn(name, request);
+
+/** A step that runs only if its plugin is enabled. */
+const plugin =
+  (name: Plugin, step: AdmissionStep): AdmissionStep =>
+  (request) => {
+    if (isOn(name, request)) step(request);
+  };
+
+const mutatingSteps: readonly AdmissionStep[] = [
+  plugin('NamespaceLifecycle', namespaceLifecycle),
+  plugin('LimitRanger', limitDefaults),
+  plugin('AlwaysPullImages', alwaysPullImages),
+  plugin('ServiceAccount', serviceAccount),
+  plugin('ServiceAccount', secretLimits),
+  plugin('TaintNodesByCondition', nodeTaint),
+  plugin('Priority', priority),
+  plugin('DefaultTolerationSeconds', defaultTolerations),
+  plugin('DefaultStorageClass', defaultStorageClass),
+  plugin('StorageObjectInUseProtection', storageProtection),
+  plugin('RuntimeClass', runtimeClass),
+  plugin('DefaultIngressClass', defaultIngressClass),
+];
+
+const validatingSteps: readonly AdmissionStep[] = [
+  plugin('NamespaceLifecycle', immortalNamespaces),
+  plugin('LimitRanger', limitBounds),
+  plugin('ServiceAccount', secretLimits),
+  plugin('PodSecurity', podSecurity),
+  plugin('Priority', onlyDefaultPriority),
+  plugin('RuntimeClass', overheadOfClass),
+  plugin('OwnerReferencesPermissionEnforcement', ownerPermissions),
+  plugin('PersistentVolumeClaimResize', claimResize),
+  plugin('CertificateSubjectRestriction', certificateSubject),
+  plugin('CertificateApproval', certificateApproval),
+  plugin('CertificateSigning', certificateSigning),
+  deviceRights,
+];
+
+/**
+ * Runs before defaults are final and before validation. Returns a promise only if it has to wait,
+ * for example for a webhook.
+ */
+export function mutate(request: AdmissionRequest): void | Promise<void> {
+  const own = () => {
+    if (request.operation === 'delete' || request.kind) return;
+    for (const step of mutatingSteps) step(request);
+  };
+  const byPolicies = (round: { again: boolean }) =>
+    isConsulted('MutatingAdmissionPolicy', request) && mutateByPolicies(request, round);
+  const again = () => {
+    own();
+    return whenDone(byPolicies({ again: true }), () => undefined);
+  };
+  const all = () => {
+    own();
+    return whenDone(byPolicies({ again: false }), (changed) => {
+      if (changed) own();
+      if (!isConsulted('MutatingAdmissionWebhook', request)) return undefined;
+      return mutateByWebhooks(request, again);
+    });
+  };
+  return withWarnings(request, () => {
+    if (isOn('NodeRestriction', request)) nodeRestriction(request);
+    const waiting = isOn('ServiceAccount', request) ? awaitDefaultAccount(request) : undefined;
+    // The escalation check applies to the permissions that will be stored.
+    return whenDone(whenDone(waiting, all), () => rbacEscalation(request));
+  });
+}
+
+/** After validation; answers as mutate does. Quotas come last: what is charged is to be stored. */
+export function admit(request: AdmissionRequest): void | Promise<void> {
+  return withWarnings(request, () => {
+    if (!request.kind) for (const step of validatingSteps) step(request);
+    const checked = whenDone(checkExpressions(request), () => checkSelectors(request));
+    const byPolicies = whenDone(checked, () =>
+      isConsulted('ValidatingAdmissionPolicy', request) ? validateByPolicies(request) : undefined,
+    );
+    const byWebhooks = whenDone(byPolicies, () =>
+      isConsulted('ValidatingAdmissionWebhook', request) ? validateByWebhooks(request) : undefined,
+    );
+    return whenDone(byWebhooks, () => {
+      if (!request.kind && isOn('ResourceQuota', request)) resourceQuota(request);
+    });
+  });
+}
+
+/** A refusal brings the warnings along (API-114). */
+function withWarnings(
+  { warnings }: AdmissionRequest,
+  work: () => void | Promise<void>,
+): void | Promise<void> {
+  const refused = (error: unknown): never => {
+    if (error instanceof StatusError) error.warnings = [...error.warnings, ...warnings];
+    throw error;
+  };
+  try {
+    const pending = work();
+    return pending instanceof Promise ? pending.catch(refused) : undefined;
+  } catch (error) {
+    return refused(error);
+  }
+}

@@ -1,0 +1,21 @@
+// Which of the classes that are marked as default is the default one.
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import type { Store } from '../../storage/store.ts';
+import { listObjects } from '../registry/object-store.ts';
+
+/** The name of the newest class with one of the marks; of equally old ones the first by name. */
+export function defaultClass<T extends KubernetesObject>(
+  store: Store,
+  classes: ResourceDefinition<T>,
+  marks: readonly string[],
+): string | undefined {
+  const defaults = listObjects(store, classes, '').filter(({ metadata }) =>
+    marks.some((mark) => metadata.annotations?.[mark] === 'true'),
+  );
+  const created = ({ metadata }: T) => metadata.creationTimestamp ?? '';
+  return defaults.reduce<T | undefined>(
+    (best, next) => (best && created(best) >= created(next) ? best : next),
+    undefined,
+  )?.metadata.name;
+}

@@ -1,0 +1,59 @@
+// What somebody outside made of an object takes its place, decoded and with its defaults, as if a
+// client had sent it.
+import type { Json, KubernetesObject } from '../../../core/api/meta/object.ts';
+import { internalError, StatusError } from '../../../core/api/meta/status-error.ts';
+import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
+import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import { decodeBody } from '../handlers/body.ts';
+import { ruleContextAt } from '../handlers/handler-context.ts';
+import type { AdmissionRequest } from './admission-request.ts';
+import type { ObjectForm } from './object-forms.ts';
+
+/**
+ * Changes the object of the request to `body`, which is in the given form; true when that is a
+ * change. Callers hold on to the object, so it is changed and not exchanged. Throws 500.
+ */
+export async function replaceWith(
+  request: AdmissionRequest,
+  body: Json,
+  form: ObjectForm,
+): Promise<boolean> {
+  const { target, context, object } = request;
+  const changed = await inOwnForm(request, body as object, form);
+  if (!request.kind) target.rules.applyDefaults(changed, ruleContextAt(context));
+  const { resourceVersion, managedFields } = object.metadata;
+  Object.assign(changed.metadata, { resourceVersion, managedFields });
+  if (resourceVersion === undefined) delete changed.metadata.resourceVersion;
+  if (managedFields === undefined) delete changed.metadata.managedFields;
+  if (jsonEqual(changed, object)) return false;
+  for (const key of Object.keys(object)) Reflect.deleteProperty(object, key);
+  Object.assign(object, changed);
+  return true;
+}
+
+async function inOwnForm(
+  request: AdmissionRequest,
+  body: object,
+  form: ObjectForm,
+): Promise<KubernetesObject> {
+  const { resource } = request.target;
+  const object = await decoded(request, body, form.resource);
+  if (!resource.custom || request.kind || form.resource === resource) return form.from(object);
+  // Only the schema of the request's version prunes: the other version may lack some of its fields.
+  const converted = await form.from({ ...object, ...body, metadata: object.metadata });
+  return decoded(request, structuredClone(converted), resource);
+}
+
+async function decoded(
+  { target, kind }: AdmissionRequest,
+  body: object,
+  resource: ResourceDefinition,
+): Promise<KubernetesObject> {
+  const own = { ...target.request, body, contentType: '' };
+  try {
+    return (await decodeBody(own, kind ?? resource, 'Ignore')).object;
+  } catch (error) {
+    if (error instanceof StatusError) throw internalError(error.message);
+    throw error;
+  }
+}

@@ -1,0 +1,40 @@
+// For whom the tokens are that a node may need for a pod: what the pod's own volumes name, and the
+// storage drivers behind the others.
+import type {
+  CSIDriver,
+  PersistentVolume,
+  PersistentVolumeClaim,
+  Pod,
+} from '../../../core/api/generated/types.ts';
+import { podReferences } from '../../../core/api/core/pod/pod-references.ts';
+import { csiDrivers } from '../../../core/api/other-resources.ts';
+import { persistentVolumeClaims, persistentVolumes } from '../../../core/api/resources.ts';
+import type { Store } from '../../storage/store.ts';
+import { getObject } from '../registry/object-store.ts';
+
+/** The audiences; the empty one is the API server. */
+export function audiencesOf(store: Store, pod: Pod): string[] {
+  const volumes = pod.spec?.volumes ?? [];
+  const projected = volumes.flatMap((volume) => volume.projected?.sources ?? []);
+  const inline = volumes.flatMap(({ csi }) => csi?.driver ?? []);
+  const namespace = pod.metadata.namespace ?? '';
+  const claimed = [...podReferences(pod).claims].flatMap(
+    (name) => driverOfClaim(store, namespace, name) ?? [],
+  );
+  return [
+    ...projected.flatMap(({ serviceAccountToken }) =>
+      serviceAccountToken ? [serviceAccountToken.audience ?? ''] : [],
+    ),
+    ...[...inline, ...claimed].flatMap((name) => {
+      const driver = getObject<CSIDriver>(store, { resource: csiDrivers, namespace: '', name });
+      return (driver?.object.spec.tokenRequests ?? []).map(({ audience }) => audience);
+    }),
+  ];
+}
+
+function driverOfClaim(store: Store, namespace: string, name: string): string | undefined {
+  const target = { resource: persistentVolumeClaims, namespace, name };
+  const volume = getObject<PersistentVolumeClaim>(store, target)?.object.spec?.volumeName ?? '';
+  const place = { resource: persistentVolumes, namespace: '', name: volume };
+  return getObject<PersistentVolume>(store, place)?.object.spec?.csi?.driver;
+}

@@ -1,0 +1,29 @@
+// The extension API servers behind this one: which exist, how they are reached, and what they
+// serve.
+import type { Runnable } from '../../../core/base/runnable.ts';
+import { createRemoteApis, type GroupVersions, type RemoteApis } from './remote-apis.ts';
+import { createRemoteClient } from './remote-client.ts';
+import type { RemoteClient, RemoteClientOptions } from './remote-client.ts';
+import { createRemoteDiscovery, type RemoteDiscovery } from './remote-discovery.ts';
+
+/** Works before it is started, too; `stop` lets go of its connections. */
+export interface Aggregation extends Runnable {
+  readonly apis: RemoteApis;
+  readonly client: RemoteClient;
+  readonly discovery: RemoteDiscovery;
+}
+
+/** Does nothing before it is asked. `standIns`: what this server answers while no other does. */
+export function createAggregation(
+  options: RemoteClientOptions & { readonly standIns?: GroupVersions },
+): Aggregation {
+  const apis = createRemoteApis(options.store, options.standIns);
+  const client = createRemoteClient(options);
+  return {
+    apis,
+    client,
+    discovery: createRemoteDiscovery({ apis, client, clock: options.clock }),
+    start: () => Promise.resolve(),
+    stop: async () => client.close(),
+  };
+}

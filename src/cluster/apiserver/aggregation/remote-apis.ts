@@ -1,0 +1,71 @@
+// The group versions that extension API servers answer: those whose APIServices name a Service.
+import type { APIService, APIServiceSpec } from '../../../core/api/generated/types.ts';
+import { isConditionTrue } from '../../../core/api/meta/conditions.ts';
+import { apiServices } from '../../../core/api/other-resources.ts';
+import { groupVersion } from '../../../core/api/resource-definition.ts';
+import type { Store } from '../../storage/store.ts';
+import { derivedFrom } from '../registry/derived-view.ts';
+
+/** A group version that another server answers for. */
+export interface RemoteApi {
+  /** Of the API service: `v1alpha1.wardle.example.com`. */
+  readonly name: string;
+  readonly group: string;
+  readonly version: string;
+  readonly spec: APIServiceSpec;
+  /** What the last check has found. */
+  readonly isAvailable: boolean;
+  /** This server answers as long as the other one does not. */
+  readonly hasStandIn?: boolean;
+}
+
+export interface RemoteApis {
+  /** Undefined: this server answers itself. */
+  find(path: { group: string; version: string }): RemoteApi | undefined;
+  /** The same for the paths of discovery and OpenAPI documents. */
+  findByPath(path: string): RemoteApi | undefined;
+  /** The same list while nothing changes. */
+  list(): readonly RemoteApi[];
+}
+
+/** Without these nothing could be put right again, so they are never given away. */
+const OURS: readonly string[] = ['', 'apiregistration.k8s.io'];
+const DOCUMENT_PATH = /^\/(?:openapi\/v3\/)?apis\/([^/]+)\/([^/]+)\/?$/;
+
+interface Served {
+  readonly list: readonly RemoteApi[];
+  readonly byGroupVersion: ReadonlyMap<string, RemoteApi>;
+}
+
+export type GroupVersions = readonly { readonly group: string; readonly version: string }[];
+
+function servedBy(services: readonly APIService[], standIns: GroupVersions): Served {
+  const list = services.flatMap(({ metadata: { name = '' }, spec, status }): RemoteApi[] => {
+    const { group = '', version = '' } = spec ?? {};
+    if (!spec?.service || OURS.includes(group)) return [];
+    const isAvailable = isConditionTrue(status?.conditions, 'Available');
+    const hasStandIn = standIns.some((one) => one.group === group && one.version === version);
+    return [{ name, group, version, spec, isAvailable, hasStandIn }];
+  });
+  const asked = list.filter(({ isAvailable, hasStandIn }) => isAvailable || !hasStandIn);
+  return { list, byGroupVersion: new Map(asked.map((api) => [groupVersion(api), api])) };
+}
+
+/** Those of a store; it is read when they are first asked for. */
+export function createRemoteApis(store: Store, standIns: GroupVersions = []): RemoteApis {
+  const current = derivedFrom(store, apiServices, (all) => servedBy(all, standIns));
+  const find = (path: { group: string; version: string }) => {
+    const { byGroupVersion } = current();
+    // Asked with every request, and mostly there are none.
+    return byGroupVersion.size === 0 ? undefined : byGroupVersion.get(groupVersion(path));
+  };
+  return {
+    find,
+    findByPath(path) {
+      if (current().list.length === 0) return undefined;
+      const [, group, version] = DOCUMENT_PATH.exec(path) ?? [];
+      return group === undefined || version === undefined ? undefined : find({ group, version });
+    },
+    list: () => current().list,
+  };
+}

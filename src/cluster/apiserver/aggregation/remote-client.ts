@@ -1,0 +1,206 @@
+// Connections to extension API servers: TLS with the certificate of a front proxy, by which they
+// know that the user named in the headers is one that we have authenticated.
+import { Agent, request as httpRequest } from 'node:http';
+import type { ClientRequestArgs, IncomingMessage, OutgoingHttpHeaders } from 'node:http';
+import { Readable, type Duplex } from 'node:stream';
+import type { APIServiceSpec } from '../../../core/api/generated/types.ts';
+import type { Clock } from '../../../core/base/clock.ts';
+import { tls } from '../../../core/base/late-builtins.ts';
+import type { UserInfo } from '../api-request.ts';
+import type { KeyedCertificate } from '../../../core/pki/certificate-authority.ts';
+import { handshake } from '../wire/handshake.ts';
+import {
+  findServiceEndpoint,
+  type ServiceEndpoint,
+  type ServiceNetwork,
+} from '../service-endpoint.ts';
+import { createTrust, type Trust } from '../identity/trust.ts';
+import type { RemoteApi } from './remote-apis.ts';
+
+export interface RemoteCall {
+  readonly method: string;
+  /** Path and query. */
+  readonly uri: string;
+  readonly user: UserInfo;
+  readonly headers: OutgoingHttpHeaders;
+  /** Streams are forwarded as they arrive. */
+  readonly body?: Readable | Buffer | undefined;
+  readonly signal: AbortSignal;
+}
+
+/** The head of an answer; its body is still to be read. */
+export interface RemoteAnswer {
+  readonly message: IncomingMessage;
+  /** Set when both sides have left HTTP: the connection, and what came with its first bytes. */
+  readonly upgraded?: { readonly socket: Duplex; readonly head: Buffer };
+}
+
+export interface RemoteClient {
+  /** Where the server is now. Throws Error when it is nowhere. */
+  locate(api: RemoteApi): ServiceEndpoint;
+  /** Asks the server at the endpoint. Throws Error. */
+  send(api: RemoteApi, endpoint: ServiceEndpoint, call: RemoteCall): Promise<RemoteAnswer>;
+  /** Ends all connections. */
+  close(): void;
+}
+
+export interface RemoteClientOptions extends ServiceNetwork {
+  readonly clock: Clock;
+  /** Of a proxy that may speak for others. */
+  readonly identity: KeyedCertificate;
+}
+
+/** Idle connections are kept as long as Go does. */
+const IDLE_MS = 90_000;
+/** As long as Go waits for a handshake. */
+const HANDSHAKE_MS_MAX = 10_000;
+
+interface Target {
+  readonly endpoint: ServiceEndpoint;
+  readonly spec: APIServiceSpec;
+}
+
+type PooledArgs = ClientRequestArgs & { readonly target?: Target };
+
+/** Keeps connections by where they lead and whom they trust. */
+class ConnectionPool extends Agent {
+  readonly #open: (target: Target) => Promise<Duplex>;
+
+  constructor(open: (target: Target) => Promise<Duplex>) {
+    super({ keepAlive: true, timeout: IDLE_MS });
+    this.#open = open;
+  }
+
+  override getName({ target }: PooledArgs = {}): string {
+    const { endpoint, spec } = target ?? {};
+    const { caBundle, insecureSkipTLSVerify, service } = spec ?? {};
+    return JSON.stringify([endpoint, service, insecureSkipTLSVerify, caBundle]);
+  }
+
+  override createConnection(
+    { target }: PooledArgs,
+    callback?: (error: Error | null, socket: Duplex) => void,
+  ): undefined {
+    if (target && callback) opened(this.#open(target), callback);
+  }
+}
+
+/** Returns a connection through the callback that Node.js expects. */
+function opened(
+  connection: Promise<Duplex>,
+  callback: (error: Error | null, socket: Duplex) => void,
+): void {
+  connection.then(
+    (socket) => callback(null, socket),
+    // There is no connection then, whatever the type says.
+    (error: unknown) => (callback as (error: unknown) => void)(error),
+  );
+}
+
+/** A client that proves itself with the certificate of its options. */
+export function createRemoteClient(options: RemoteClientOptions): RemoteClient {
+  const { certificate: cert, key } = options.identity;
+  const trust = createTrust(options.moreAuthorities, { cert, key });
+  const open = (target: Target) => openConnection(target, { clock: options.clock, trust });
+  const pool = new ConnectionPool(open);
+  return {
+    locate({ spec: { service } }) {
+      const { name = '', namespace = '', port } = service ?? {};
+      return findServiceEndpoint({ name, namespace, port }, options);
+    },
+    async send({ spec }, endpoint, call) {
+      const target = { endpoint, spec };
+      const fresh = {
+        createConnection(_: unknown, callback: (error: Error | null, socket: Duplex) => void) {
+          opened(open(target), callback);
+          return undefined;
+        },
+      };
+      // What may not be done twice gets a connection that can't have been closed meanwhile.
+      if (call.method !== 'GET' || call.body || call.headers['upgrade']) return ask(call, fresh);
+      try {
+        return await ask(call, { agent: pool, target } as PooledArgs);
+      } catch (error) {
+        if (!(error instanceof StaleError)) throw error;
+        return ask(call, fresh);
+      }
+    },
+    close: () => pool.destroy(),
+  };
+}
+
+async function openConnection(
+  { endpoint: { host, port, dial }, spec }: Target,
+  { clock, trust }: { clock: Clock; trust: Trust },
+): Promise<Duplex> {
+  const { service, caBundle = '', insecureSkipTLSVerify } = spec;
+  const servername = `${service?.name}.${service?.namespace}.svc`;
+  const ca = Buffer.from(caBundle, 'base64').toString();
+  const where = dial ? { socket: await dial() } : { host, port };
+  const socket = tls().connect({
+    ...where,
+    ...trust(ca),
+    servername,
+    rejectUnauthorized: insecureSkipTLSVerify !== true,
+  });
+  const timer = clock.schedule(HANDSHAKE_MS_MAX, () =>
+    socket.destroy(new Error('net/http: TLS handshake timeout')),
+  );
+  return handshake(socket).finally(() => timer.cancel());
+}
+
+/** A kept connection was closed by the other side just when it was to be used again. */
+class StaleError extends Error {
+  override name = 'StaleError';
+}
+
+function ask(call: RemoteCall, connection: PooledArgs): Promise<RemoteAnswer> {
+  const { method, uri, user, headers, body, signal } = call;
+  const options = {
+    ...connection,
+    method,
+    path: uri,
+    headers: { ...headers, ...framing(call), ...identityHeaders(user) },
+    signal,
+  };
+  return new Promise((resolve, reject) => {
+    const outgoing = httpRequest(options);
+    outgoing.once('response', (message) => resolve({ message }));
+    outgoing.once('upgrade', (message, socket, head) =>
+      resolve({ message, upgraded: { socket, head } }),
+    );
+    outgoing.on('error', (error) => {
+      const isStale = outgoing.reusedSocket && !signal.aborted;
+      reject(isStale ? new StaleError(error.message, { cause: error }) : error);
+    });
+    if (body instanceof Readable) body.pipe(outgoing);
+    else outgoing.end(body);
+  });
+}
+
+/** Says where the body ends; Node.js would not for every method. */
+function framing({ body, headers }: RemoteCall): OutgoingHttpHeaders {
+  if (Buffer.isBuffer(body)) return { 'content-length': body.length };
+  return body && headers['content-length'] === undefined ? { 'transfer-encoding': 'chunked' } : {};
+}
+
+/** Bytes of UTF-8, as headers carry them. */
+const headerText = (text: string) => Buffer.from(text).toString('latin1');
+
+/** What names may not have in a header's name is escaped, as in the reference. */
+const headerKey = (key: string) =>
+  encodeURIComponent(key).replace(/[()]/g, (sign) => `%${sign.charCodeAt(0).toString(16)}`);
+
+/** For whom we ask. */
+function identityHeaders({ name, uid, groups, extra = {} }: UserInfo): OutgoingHttpHeaders {
+  const extras = Object.entries(extra).map(([key, values]) => [
+    `X-Remote-Extra-${headerKey(key)}`,
+    values.map(headerText),
+  ]);
+  return {
+    'X-Remote-User': headerText(name),
+    ...(uid === '' ? {} : { 'X-Remote-Uid': headerText(uid) }),
+    'X-Remote-Group': groups.map(headerText),
+    ...(Object.fromEntries(extras) as OutgoingHttpHeaders),
+  };
+}

@@ -1,0 +1,30 @@
+// Where the OpenAPI documents of other API servers are: each says so itself, and its documents are
+// passed on like everything else of theirs.
+import { groupVersion } from '../../../core/api/resource-definition.ts';
+import type { Clock } from '../../../core/base/clock.ts';
+import type { RemoteApis } from './remote-apis.ts';
+import type { RemoteClient } from './remote-client.ts';
+import { readRemote } from './remote-discovery.ts';
+
+/** By `apis/<group>/<version>`; undefined for those that have no document now. */
+export type RemoteDocuments = ReadonlyMap<string, { serverRelativeURL: string } | undefined>;
+
+/** Asks all servers at once. Never throws. */
+export async function remoteDocuments(options: {
+  readonly apis: RemoteApis;
+  readonly client: RemoteClient;
+  readonly clock: Clock;
+}): Promise<RemoteDocuments> {
+  const entries = options.apis.list().map(async (api) => {
+    const path = `apis/${groupVersion(api)}`;
+    const index = api.isAvailable
+      ? await readRemote(options, api, '/openapi/v3').catch(() => undefined)
+      : undefined;
+    const { paths } = Object(index) as { paths?: Record<string, { serverRelativeURL?: string }> };
+    const url = paths?.[path]?.serverRelativeURL ?? '';
+    // Only its own: what clients read there they take for the description of this group version.
+    const isOwn = url.split('?')[0] === `/openapi/v3/${path}`;
+    return [path, isOwn ? { serverRelativeURL: url } : undefined] as const;
+  });
+  return new Map(await Promise.all(entries));
+}

@@ -1,0 +1,374 @@
+// The core of the API server: from a request to the handler of its verb and (sub)resource.
+import { DEFAULT_VERSION } from '../../core/api/emulated-version.ts';
+import { isCustom } from '../../core/api/resource-definition.ts';
+import { formConversion } from '../../core/api/other-forms.ts';
+import { rulesFor } from './served-kinds.ts';
+import type { RuleContext } from '../../core/api/kind-rules.ts';
+import { goQuote } from '../../core/api/meta/go-quote.ts';
+import { validatePathSegmentName } from '../../core/api/meta/names.ts';
+import {
+  badRequest,
+  notFound,
+  statusError,
+  type StatusError,
+} from '../../core/api/meta/status-error.ts';
+import { podMetrics } from '../../core/api/metrics/metrics-resources.ts';
+import {
+  apiServices,
+  bindings,
+  componentStatuses,
+  customResourceDefinitions,
+} from '../../core/api/other-resources.ts';
+import { resourcePath } from '../../core/api/resource-definition.ts';
+import { builtinResources } from '../../core/api/resources.ts';
+import type { ResourceDefinition, Verb } from '../../core/api/resource-definition.ts';
+import { assert, present } from '../../core/base/pure/assert.ts';
+import type { Clock } from '../../core/base/clock.ts';
+import type { Logger } from '../../core/base/logger.ts';
+import type { Random } from '../../core/base/random.ts';
+import { WEBHOOK_LINE_PATH } from '../../core/base/webhook-line.ts';
+import type { Store } from '../storage/store.ts';
+import type { Aggregation } from './aggregation/aggregation.ts';
+import { askForObject } from './aggregation/ask-for-object.ts';
+import { MASTERS_GROUP } from './api-request.ts';
+import { admitConnect } from './admission/admit-part.ts';
+import type { ApiHandler, ApiRequest, ApiResponse } from './api-request.ts';
+import type { TokenReviewer } from './identity/authentication.ts';
+import { requestAttributes } from './authorization/attributes.ts';
+import { createAuthorizer, requireAllowed, type Authorizer } from './authorization/authorizer.ts';
+import { createCustomResources, type CustomResources } from './custom-resources/custom-registry.ts';
+import { loadEngines } from './custom-resources/load-engines.ts';
+import { untilRedefined } from './custom-resources/until-redefined.ts';
+import { untilConverted } from './custom-resources/webhook-store.ts';
+import { createSettling, type SettleDefinitions } from './custom-resources/settle-definitions.ts';
+import { deprecationOf } from './deprecation.ts';
+import { handleComponentStatus } from './handlers/component-status.ts';
+import { handleCreate } from './handlers/create.ts';
+import { handleDelete, handleDeleteCollection } from './handlers/delete.ts';
+import { handleGet } from './handlers/get.ts';
+import type {
+  ComponentName,
+  Handler,
+  HandlerContext,
+  ResourceRequest,
+  TokenIssuer,
+} from './handlers/handler-context.ts';
+import { handleList } from './handlers/list.ts';
+import { handleMetrics } from './handlers/metrics/metrics.ts';
+import { handlePatch } from './handlers/patch.ts';
+import { reviewHandler } from './handlers/reviews/review-table.ts';
+import { handleBindings } from './handlers/subresources/binding.ts';
+import { findSubresource } from './handlers/subresources/subresource-table.ts';
+import { handleUpdate } from './handlers/update.ts';
+import { handleWatch } from './handlers/watch.ts';
+import type { NodeDialer, OutsideDialer } from './dialers.ts';
+import { createConvertingStore } from './registry/converting-store.ts';
+import { collectionPrefix } from './registry/object-keys.ts';
+import { builtinTable, type ResourceTable } from './registry/resource-table.ts';
+import type { PageExpiry } from './registry/expire-pages.ts';
+import { createServiceAllocator } from './registry/service-allocator.ts';
+import type { MoreAuthorities } from './identity/trust.ts';
+import { createWebhookClient } from './webhooks/webhook-client.ts';
+import { createWebhookLines, type WebhookLines } from './webhooks/webhook-lines.ts';
+import { warned } from './handlers/warned.ts';
+import { methodNotAllowed, parseRequestInfo, resourceNotServed } from './request-info.ts';
+import type { RequestInfo } from './request-info.ts';
+
+export interface ApiHandlerOptions {
+  /** Started. */
+  readonly store: Store;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly dialNode: NodeDialer;
+  /** To webhooks outside of the cluster; default: directly. */
+  readonly dialOutside?: OutsideDialer | undefined;
+  /** Trusted by webhooks' clients besides those of Node.js; default: none. */
+  readonly moreAuthorities?: MoreAuthorities | undefined;
+  /** Default `10.96.0.0/12`. */
+  readonly clusterIpRange?: string;
+  readonly featureGates?: RuleContext['featureGates'];
+  readonly emulatedVersion?: RuleContext['emulatedVersion'];
+  /** Without one, `serviceaccounts/token` answers 503. */
+  readonly tokenIssuer?: TokenIssuer;
+  /** Default: one over the roles in the store. */
+  readonly authorizer?: Authorizer;
+  /** For TokenReviews; default: no token is known. */
+  readonly reviewToken?: TokenReviewer;
+  /** Serves metrics.k8s.io from what the agents of the nodes say; default: it is not served. */
+  readonly nodesHaveMetrics?: boolean;
+  /** What runs beside it, for component statuses; default: nothing. */
+  readonly components?: ReadonlySet<ComponentName>;
+  /** Who enforces NetworkPolicies; default: nobody. */
+  readonly policies?: HandlerContext['policies'];
+  readonly admission?: HandlerContext['admission'];
+  readonly removalDelayMs?: HandlerContext['removalDelayMs'];
+  /** Default: those of the definitions in the store. */
+  readonly customResources?: CustomResources;
+  /** Other API servers behind this one; default: none. */
+  readonly aggregation?: Aggregation | undefined;
+  /** When lists in pages are over; default: when the store has forgotten their revision. */
+  readonly pages?: Pick<PageExpiry, 'oldestRevision'>;
+}
+
+export const DEFAULT_CLUSTER_IP_RANGE = '10.96.0.0/12';
+
+const CONNECTIONS: readonly string[] = ['exec', 'attach', 'portforward'];
+
+const verbHandlers: Readonly<Record<Verb, Handler>> = {
+  get: handleGet,
+  list: handleList,
+  watch: handleWatch,
+  create: handleCreate,
+  update: handleUpdate,
+  patch: handlePatch,
+  delete: handleDelete,
+  deletecollection: handleDeleteCollection,
+};
+
+/**
+ * Handles requests on resource paths (`isResourcePath`), for authenticated users; it starts no
+ * timers of its own and needs no stopping. Other paths are the caller's.
+ */
+export function createApiHandler(options: ApiHandlerOptions): ApiHandler {
+  const { store, clock, random, logger, dialNode, tokenIssuer, aggregation } = options;
+  const clusterIpRange = options.clusterIpRange ?? DEFAULT_CLUSTER_IP_RANGE;
+  const customResources = options.customResources ?? createCustomResources(store);
+  const lines = createWebhookLines(clock, options.dialOutside);
+  const context: HandlerContext = {
+    store,
+    customResources,
+    clock,
+    random,
+    logger,
+    dialNode,
+    tokenIssuer,
+    pages: options.pages,
+    components: options.components ?? new Set(),
+    policies: options.policies,
+    admission: options.admission,
+    removalDelayMs: options.removalDelayMs,
+    authorizer: options.authorizer ?? createAuthorizer(store),
+    webhooks: createWebhookClient({
+      store,
+      clock,
+      dialNode,
+      dialOutside: lines.dial,
+      moreAuthorities: options.moreAuthorities,
+    }),
+    reviewToken: options.reviewToken ?? (() => ({ error: 'invalid bearer token' })),
+    ruleSettings: {
+      featureGates: options.featureGates ?? new Map(),
+      emulatedVersion: options.emulatedVersion ?? DEFAULT_VERSION,
+    },
+    serviceAllocator: createServiceAllocator({ store, random, clusterIpRange }),
+  };
+  const resourceMetrics = options.nodesHaveMetrics === true;
+  const handler: ApiHandler = (request) =>
+    handle(context, request, { resourceMetrics, customResources, settle, aggregation, lines });
+  const deleteAll = async (resource: ResourceDefinition, namespace: string) => {
+    await handler(deleteRequest(resource, namespace));
+  };
+  const settle = createSettling({ store, clock, random, logger, deleteAll });
+  return handler;
+}
+
+/** The server's own request to delete a collection. */
+function deleteRequest(resource: ResourceDefinition, namespace: string): ApiRequest {
+  return {
+    method: 'DELETE',
+    path: resourcePath(resource, { namespace }),
+    query: new URLSearchParams(),
+    user: { name: 'system:apiserver', uid: '', groups: [MASTERS_GROUP] },
+    body: undefined,
+    contentType: '',
+    userAgent: 'apiserver',
+    signal: () => new AbortController().signal,
+  };
+}
+
+interface Serving {
+  readonly resourceMetrics: boolean;
+  readonly customResources: CustomResources;
+  readonly settle: SettleDefinitions;
+  readonly lines: WebhookLines;
+  readonly aggregation: Aggregation | undefined;
+}
+
+async function handle(
+  context: HandlerContext,
+  request: ApiRequest,
+  serving: Serving,
+): Promise<ApiResponse> {
+  const { resourceMetrics, customResources } = serving;
+  const info = request.info ?? parseRequestInfo(request);
+  if (!info) return acceptLine(context, request, serving.lines);
+  authorize(context, request, info);
+  const remote = serving.aggregation?.apis.find(info);
+  if (remote && serving.aggregation) {
+    const { clock } = context;
+    return askForObject(serving.aggregation.client, remote, { request, info, clock });
+  }
+  if (resourceMetrics && info.group === podMetrics.group && info.version === podMetrics.version) {
+    return handleMetrics(context, request, info);
+  }
+  const isBuiltin = builtinTable.hasGroupVersion(info);
+  if (!isBuiltin && !customResources.hasGroupVersion(info)) return unknownVersion(info);
+  const table = isBuiltin ? builtinTable : customResources;
+  // Where definitions are served, what is not there is no path at all.
+  if (!isBuiltin && !isServed(info, table)) return unknownPath();
+  const resource = findResource(info, table);
+  if (needsEngines(resource, info)) await loadEngines();
+  requireName(info);
+  const rules = present(rulesFor(resource), `rules of ${resource.resource}`);
+  const target: ResourceRequest = { request, info, resource, rules };
+  const handler = handlerOf(target);
+  const admitted = admitConnect(context, target);
+  if (admitted) await admitted;
+  const response = await warned(
+    () => deprecationOf(resource),
+    () => runHandler(context, target, handler),
+  );
+  await afterWrite(target, serving);
+  return response;
+}
+
+/** The one path of no resource that comes here. */
+function acceptLine(
+  { authorizer }: HandlerContext,
+  { path, user }: ApiRequest,
+  lines: WebhookLines,
+): ApiResponse {
+  assert(path.startsWith(WEBHOOK_LINE_PATH), `${path} is the path of a resource`);
+  // Not `get`, which readers are given on all paths.
+  requireAllowed(authorizer, user, { verb: 'post', path });
+  return { kind: 'line', offer: (line) => lines.offer(path.slice(WEBHOOK_LINE_PATH.length), line) };
+}
+
+/** Schemas are compiled for custom objects and when definitions are checked, not to show these. */
+function needsEngines(resource: ResourceDefinition, { verb }: RequestInfo): boolean {
+  return isCustom(resource) || (resource === customResourceDefinitions && !READS.includes(verb));
+}
+
+/** Runs a handler over a store in which objects have the form of the resource. */
+async function runHandler(
+  context: HandlerContext,
+  target: ResourceRequest,
+  handler: Handler,
+): Promise<ApiResponse> {
+  const { store, customResources, webhooks: client, random } = context;
+  const { resource, info } = target;
+  if (!isCustom(resource)) {
+    const conversion = formConversion(resource);
+    if (!conversion) return handler(context, target);
+    const form = createConvertingStore(store, resource, conversion);
+    return handler({ ...context, store: form }, target);
+  }
+  const { store: shown, webhookStore } = customResources.access(resource, { client, random });
+  const run = () => handler({ ...context, store: shown }, target);
+  if (webhookStore && info.verb === 'watch') {
+    // It lists what is there when it is opened, and can't be run again then.
+    const prefix = collectionPrefix(resource, info.namespace);
+    await untilConverted(webhookStore, () => webhookStore.list(prefix));
+  }
+  const response = await (webhookStore ? untilConverted(webhookStore, run) : run());
+  return response.kind === 'watch' ? untilRedefined(store, resource, response) : response;
+}
+
+const READS: readonly Verb[] = ['get', 'list', 'watch'];
+const ENDS: readonly Verb[] = ['delete', 'deletecollection', 'update', 'patch'];
+
+/** Definitions, and the API services that are kept for them. */
+const SETTLED: readonly ResourceDefinition[] = [customResourceDefinitions, apiServices];
+
+/** Definitions take effect with the reply; the last object of a dying one ends it. */
+async function afterWrite({ resource, info }: ResourceRequest, { settle }: Serving): Promise<void> {
+  if (SETTLED.includes(resource) && !READS.includes(info.verb)) await settle();
+  if (resource.custom?.isEnding && ENDS.includes(info.verb)) void settle();
+}
+
+/** Throws 403. Connecting to a container is always a matter of creating, too (API-1105). */
+function authorize({ authorizer }: HandlerContext, request: ApiRequest, info: RequestInfo): void {
+  const attributes = requestAttributes(info, request.query);
+  requireAllowed(authorizer, request.user, attributes);
+  const connects = CONNECTIONS.includes(info.subresource) && info.resource === 'pods';
+  if (!connects || attributes.verb === 'create') return;
+  requireAllowed(authorizer, request.user, { ...attributes, verb: 'create' });
+}
+
+/** Throws 400 for names that could mean another place in a path. */
+function requireName({ name }: RequestInfo): void {
+  if (!/^\.{1,2}$|[/%]/.test(name)) return;
+  const [why] = validatePathSegmentName(name);
+  if (why !== undefined) throw badRequest(`Name parameter invalid: ${goQuote(name)}: ${why}`);
+}
+
+/** How custom resources say that they can't do something. */
+function notSupported({ group, resource }: ResourceDefinition, verb: Verb): StatusError {
+  const message = `${verb} is not supported on resources of kind "${resource}.${group}"`;
+  return statusError('MethodNotAllowed', message, { details: { group, kind: resource } });
+}
+
+const NAMED: readonly Verb[] = ['update', 'patch'];
+
+/** Custom resources have no routes that would refuse what lacks a name. */
+function checkCustom(resource: ResourceDefinition, { verb, name }: RequestInfo): void {
+  if (NAMED.includes(verb) && name === '') throw badRequest('name must be provided');
+  // Nothing is added to what is about to end (API-1007).
+  if (resource.custom?.isEnding && verb === 'create') throw notSupported(resource, verb);
+}
+
+/** API-116: a version that a built-in group doesn't have; of other groups, nothing is known. */
+function unknownVersion({ group }: RequestInfo): ApiResponse {
+  if (builtinResources.some((resource) => resource.group === group)) throw resourceNotServed();
+  return unknownPath();
+}
+
+/** API-116: what is no path at all. */
+function unknownPath(): ApiResponse {
+  const body = '404 page not found\n';
+  return { kind: 'plain', code: 404, contentType: 'text/plain; charset=utf-8', body };
+}
+
+type Table = Pick<ResourceTable, 'find'>;
+
+const ACROSS_NAMESPACES: readonly Verb[] = ['list', 'watch'];
+
+/**
+ * False also for a cluster-scoped resource below a namespace and the reverse; all namespaces
+ * together are only there to be listed.
+ */
+function isServed(info: RequestInfo, table: Table): boolean {
+  const resource = table.find(info);
+  if (!resource) return false;
+  if (!resource.namespaced) return info.namespace === '';
+  if (info.namespace !== '') return true;
+  if (resource.custom && !ACROSS_NAMESPACES.includes(info.verb)) return false;
+  return info.name === '' && resource.verbs.includes('list');
+}
+
+/** Throws 404. */
+function findResource(info: RequestInfo, table: Table): ResourceDefinition {
+  const resource = table.find(info);
+  if (!resource || !isServed(info, table)) throw resourceNotServed();
+  return resource;
+}
+
+function handlerOf(target: ResourceRequest): Handler {
+  const { resource, info } = target;
+  if (info.subresource === '') {
+    if (!resource.verbs.includes(info.verb)) throw methodNotAllowed();
+    if (resource.custom) checkCustom(resource, info);
+    if (resource === bindings) return handleBindings;
+    if (resource === componentStatuses) return handleComponentStatus;
+    return reviewHandler(resource) ?? verbHandlers[info.verb];
+  }
+  if (!resource.subresources.includes(info.subresource)) {
+    throw resource.custom ? notFound(resource, info.name) : resourceNotServed();
+  }
+  const handlers = findSubresource(resource, info.subresource);
+  if (!handlers) throw resourceNotServed();
+  const handler = handlers[info.verb];
+  if (!handler) throw resource.custom ? notSupported(resource, info.verb) : methodNotAllowed();
+  return handler;
+}

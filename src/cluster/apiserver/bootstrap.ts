@@ -1,0 +1,218 @@
+// The objects that every cluster has from its first start.
+import type {
+  ConfigMap,
+  EndpointSlice,
+  Endpoints,
+  Namespace,
+  PriorityClass,
+  Service,
+} from '../../core/api/generated/types.ts';
+import type { KubernetesObject } from '../../core/api/meta/object.ts';
+import { isAlreadyExists, isNotFound } from '../../core/api/meta/status-error.ts';
+import { priorityClasses } from '../../core/api/other-resources.ts';
+import { resourcePath } from '../../core/api/resource-definition.ts';
+import {
+  configMaps,
+  endpointSlices,
+  endpoints,
+  namespaces,
+  services,
+} from '../../core/api/resources.ts';
+import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
+import { systemPriorityClasses } from '../../core/api/scheduling/priority-class-rules.ts';
+import { type ApiHandler, type ApiRequest, STARTING_SERVER } from './api-request.ts';
+import { FRONT_PROXY } from './identity/certificates.ts';
+
+const SYSTEM_NAMESPACES: readonly string[] = [
+  'default',
+  'kube-system',
+  'kube-public',
+  'kube-node-lease',
+];
+
+export interface BootstrapOptions {
+  readonly handler: ApiHandler;
+  /** Address of the Service `kubernetes`: the first of the cluster range. */
+  readonly apiServerIp: string;
+  /** Port of the API server behind the Service. */
+  readonly targetPort: number;
+  /** Where pods reach the API server itself; absent if only by loopback, which is no endpoint. */
+  readonly endpoint?: { readonly host: string; readonly port: number } | undefined;
+  /** The CAs (PEM) that verify client certificates. If absent, they are not published. */
+  readonly authorities?: { readonly clientCa: string; readonly frontProxyCa: string };
+}
+
+/**
+ * Creates the system namespaces and priorities and the Service `kubernetes` unless they are there
+ * already.
+ */
+export async function bootstrapObjects(options: BootstrapOptions): Promise<void> {
+  const { handler, authorities } = options;
+  await bootstrapNamespaces(handler);
+  await Promise.all([
+    publishServer(options),
+    ...[...systemPriorityClasses.keys()].map((name) =>
+      ensure(handler, priorityClasses, priorityClassObject(name)),
+    ),
+    ...(authorities ? [publishAuthorities(handler, authorities)] : []),
+  ]);
+}
+
+async function bootstrapNamespaces(handler: ApiHandler): Promise<void> {
+  // At once: one group of writes costs one write to the disk.
+  await Promise.all(
+    SYSTEM_NAMESPACES.map((name) => ensure(handler, namespaces, namespaceObject(name))),
+  );
+}
+
+/** Says where the API server is: by the Service `kubernetes` and what stands behind it. */
+export async function publishServer(options: BootstrapOptions): Promise<void> {
+  const { handler, apiServerIp, targetPort, endpoint } = options;
+  await Promise.all([
+    ensure(handler, services, kubernetesService(apiServerIp, targetPort)),
+    ...(endpoint ? advertise(handler, endpoint) : withdraw(handler)),
+  ]);
+}
+
+/** What extension API servers need to identify the user of a request that we proxy. */
+function authenticationMap(
+  authorities: NonNullable<BootstrapOptions['authorities']>,
+): ConfigMap & { data: Record<string, string> } {
+  const list = (text: string) => JSON.stringify([text]);
+  return {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: 'extension-apiserver-authentication', namespace: 'kube-system' },
+    data: {
+      'client-ca-file': authorities.clientCa,
+      'requestheader-allowed-names': list(FRONT_PROXY),
+      'requestheader-client-ca-file': authorities.frontProxyCa,
+      'requestheader-extra-headers-prefix': list('X-Remote-Extra-'),
+      'requestheader-group-headers': list('X-Remote-Group'),
+      'requestheader-uid-headers': list('X-Remote-Uid'),
+      'requestheader-username-headers': list('X-Remote-User'),
+    },
+  };
+}
+
+function publishAuthorities(
+  handler: ApiHandler,
+  authorities: NonNullable<BootstrapOptions['authorities']>,
+): Promise<void> {
+  const map = authenticationMap(authorities);
+  return publish(handler, { resource: configMaps, object: map, facts: { data: map.data } });
+}
+
+/** Name of the Service and of both kinds of endpoints. */
+export const ADVERTISED = { namespace: 'default', name: 'kubernetes' };
+
+/** Says behind the Service `kubernetes` where the API server is: what watches it looks there. */
+function advertise(
+  handler: ApiHandler,
+  { host, port }: NonNullable<BootstrapOptions['endpoint']>,
+): Promise<void>[] {
+  const ports = [{ name: 'https', port, protocol: 'TCP' }];
+  const subsets = { subsets: [{ addresses: [{ ip: host }], ports }] };
+  const legacy: Endpoints = {
+    apiVersion: 'v1',
+    kind: 'Endpoints',
+    metadata: { ...ADVERTISED, labels: { 'endpointslice.kubernetes.io/skip-mirror': 'true' } },
+    ...subsets,
+  };
+  const ready = { endpoints: [{ addresses: [host], conditions: { ready: true } }], ports };
+  const slice: EndpointSlice = {
+    apiVersion: 'discovery.k8s.io/v1',
+    kind: 'EndpointSlice',
+    metadata: { ...ADVERTISED, labels: { 'kubernetes.io/service-name': ADVERTISED.name } },
+    addressType: 'IPv4',
+    ...ready,
+  };
+  return [
+    publish(handler, { resource: endpoints, object: legacy, facts: subsets }),
+    publish(handler, { resource: endpointSlices, object: slice, facts: ready }),
+  ];
+}
+
+/** Forgets what an earlier server said that pods could reach. */
+function withdraw(handler: ApiHandler): Promise<void>[] {
+  return [endpoints, endpointSlices].map(async (resource) => {
+    try {
+      await handler(request('DELETE', resourcePath(resource, ADVERTISED), undefined));
+    } catch (error) {
+      if (!isNotFound(error)) throw error;
+    }
+  });
+}
+
+/** Creates an object, or corrects `facts` of the one that is there: they change. */
+async function publish(
+  handler: ApiHandler,
+  options: { resource: ResourceDefinition; object: KubernetesObject; facts: object },
+): Promise<void> {
+  const { resource, object, facts } = options;
+  const { name = '', namespace = '' } = object.metadata;
+  if (await ensure(handler, resource, object)) return;
+  const patch = request('PATCH', resourcePath(resource, { namespace, name }), facts);
+  await handler({ ...patch, contentType: 'application/merge-patch+json' });
+}
+
+function namespaceObject(name: string): Namespace {
+  return { apiVersion: 'v1', kind: 'Namespace', metadata: { name } };
+}
+
+function priorityClassObject(name: string): PriorityClass {
+  const apiVersion = 'scheduling.k8s.io/v1';
+  const facts = systemPriorityClasses.get(name) ?? { value: 0 };
+  return { apiVersion, kind: 'PriorityClass', metadata: { name }, ...facts };
+}
+
+function kubernetesService(clusterIP: string, targetPort: number): Service {
+  return {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: {
+      name: 'kubernetes',
+      namespace: 'default',
+      labels: { component: 'apiserver', provider: 'kubernetes' },
+    },
+    spec: {
+      clusterIP,
+      ports: [{ name: 'https', port: 443, protocol: 'TCP', targetPort }],
+    },
+  };
+}
+
+/** True if it was missing, and is there now. */
+async function ensure(
+  handler: ApiHandler,
+  resource: ResourceDefinition,
+  object: KubernetesObject,
+): Promise<boolean> {
+  const { name = '', namespace = '' } = object.metadata;
+  try {
+    await handler(request('GET', resourcePath(resource, { namespace, name }), undefined));
+    return false;
+  } catch (error) {
+    if (!isNotFound(error)) throw error;
+  }
+  try {
+    await handler(request('POST', resourcePath(resource, { namespace }), object));
+    return true;
+  } catch (error) {
+    if (!isAlreadyExists(error)) throw error;
+    return false;
+  }
+}
+
+function request(method: string, path: string, body: object | undefined): ApiRequest {
+  return {
+    method,
+    path,
+    query: new URLSearchParams(),
+    user: STARTING_SERVER,
+    body,
+    contentType: '',
+    userAgent: 'ordinal-bootstrap',
+    signal: () => new AbortController().signal,
+  };
+}

@@ -1,0 +1,144 @@
+// Makes definitions take effect right after they are written (API-1006, API-1007): names are
+// accepted, endpoints established, and a deleted definition takes its objects with it. In the
+// reference this is done by controllers inside of the API server, a moment later.
+import type { CustomResourceDefinition } from '../../../core/api/generated/types.ts';
+import { namesOfDefinition } from '../../../core/api/apiextensions/custom-kind.ts';
+import {
+  CLEANUP_FINALIZER,
+  settledStatus,
+} from '../../../core/api/apiextensions/definition-status.ts';
+import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { customResourceDefinitions } from '../../../core/api/other-resources.ts';
+import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import { backoffMs } from '../../../core/base/pure/backoff.ts';
+import type { Clock, Timer } from '../../../core/base/clock.ts';
+import { errorMessage } from '../../../core/base/errors.ts';
+import type { Random } from '../../../core/base/random.ts';
+import type { Logger } from '../../../core/base/logger.ts';
+import { formatTime } from '../../../core/base/pure/time.ts';
+import type { Store } from '../../storage/store.ts';
+import { registerCustomServices } from '../api-services/register-services.ts';
+import { changeIfThere, listObjects } from '../registry/object-store.ts';
+import type { Change, Target } from '../registry/object-store.ts';
+
+export interface SettleOptions {
+  readonly store: Store;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  /** Deletes all objects of a resource in a namespace (empty: of a cluster-scoped resource). */
+  deleteAll(resource: ResourceDefinition, namespace: string): Promise<void>;
+}
+
+/** Settles all definitions. Calls run one after the other; failures are logged. */
+export type SettleDefinitions = () => Promise<void>;
+
+const targetOf = ({ metadata }: CustomResourceDefinition): Target => ({
+  resource: customResourceDefinitions,
+  namespace: '',
+  name: metadata.name ?? '',
+});
+
+/** A webhook may be back soon; after ten tries, half an hour, the next write of a definition is. */
+const TRIES_MAX = 10;
+const BACKOFF = { initialMs: 1_000, maxMs: 300_000 };
+
+/** A settling of the definitions in a store. */
+export function createSettling(options: SettleOptions): SettleDefinitions {
+  const { clock, logger } = options;
+  let last: Promise<void> = Promise.resolve();
+  let failures = 0;
+  let timer: Timer | undefined;
+  const failed = (name: string, error: unknown) => {
+    logger.warn('cannot update the status of a CustomResourceDefinition', {
+      name,
+      error: errorMessage(error),
+    });
+    if (timer || failures >= TRIES_MAX) return;
+    timer = clock.schedule(backoffMs(failures++, BACKOFF), () => void again());
+  };
+  const settle = async () => {
+    timer?.cancel();
+    timer = undefined;
+    try {
+      // What one definition lets go of, another one may take.
+      while (await settleOnce(options, failed));
+      await registerCustomServices(options);
+    } catch (error) {
+      failed('', error);
+    }
+    if (!timer) failures = 0;
+  };
+  const again = () => (last = last.then(settle));
+  return again;
+}
+
+/** True when something was written. One that can't be settled holds up no other. */
+async function settleOnce(
+  options: SettleOptions,
+  failed: (name: string, error: unknown) => void,
+): Promise<boolean> {
+  const definitions = listObjects(options.store, customResourceDefinitions, '');
+  let changed = false;
+  for (const definition of definitions) {
+    try {
+      changed = (await settleOne(options, definition, definitions)) || changed;
+    } catch (error) {
+      failed(nameOf(definition), error);
+    }
+  }
+  return changed;
+}
+
+async function settleOne(
+  options: SettleOptions,
+  definition: CustomResourceDefinition,
+  all: readonly CustomResourceDefinition[],
+): Promise<boolean> {
+  if (definition.metadata.deletionTimestamp !== undefined) return endOne(options, definition);
+  const group = all.filter(({ spec }) => spec.group === definition.spec.group);
+  const now = formatTime(options.clock.now());
+  const decide = (object: KubernetesObject): Change => {
+    const current = object as CustomResourceDefinition;
+    const status = settledStatus(current, group, now);
+    if (status === current.status || status === undefined) return { action: 'keep' };
+    return { action: 'put', object: { ...current, status } as KubernetesObject };
+  };
+  if (settledStatus(definition, group, now) === definition.status) return false;
+  await changeIfThere(options.store, targetOf(definition), decide);
+  return true;
+}
+
+/** Removes the objects of a definition, and then what holds it. */
+async function endOne(
+  options: SettleOptions,
+  definition: CustomResourceDefinition,
+): Promise<boolean> {
+  if (!definition.metadata.finalizers?.includes(CLEANUP_FINALIZER)) return false;
+  const served = namesOfDefinition(definition);
+  // As stored, objects need no webhook, which may have gone together with its definition.
+  const stored = definition.spec.versions.find(({ storage }) => storage)?.name;
+  const resource = served.find(({ version }) => version === stored) ?? served[0];
+  if (resource && resource.resource !== '') {
+    await deleteObjects(options, resource);
+    if (listObjects(options.store, resource, '').length > 0) return false;
+  }
+  const decide = (object: KubernetesObject): Change => {
+    const finalizers = object.metadata.finalizers ?? [];
+    const rest = finalizers.filter((finalizer) => finalizer !== CLEANUP_FINALIZER);
+    if (rest.length === 0) return { action: 'delete' };
+    return {
+      action: 'put',
+      object: { ...object, metadata: { ...object.metadata, finalizers: rest } },
+    };
+  };
+  await changeIfThere(options.store, targetOf(definition), decide);
+  return true;
+}
+
+async function deleteObjects(options: SettleOptions, resource: ResourceDefinition): Promise<void> {
+  const objects = listObjects(options.store, resource, '');
+  const waiting = objects.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  const namespaces = new Set(waiting.map(({ metadata }) => metadata.namespace ?? ''));
+  for (const namespace of namespaces) await options.deleteAll(resource, namespace);
+}

@@ -1,0 +1,61 @@
+// What an API server of upstream's writes into its store at each start beyond roles, namespaces and
+// services of its own: flow control, and the addresses of Services.
+import type {
+  FlowSchema,
+  PriorityLevelConfiguration,
+  ServiceCIDR,
+} from '../../../core/api/generated/types.ts';
+import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
+import { flowSchemas, priorityLevels, serviceCidrs } from '../../../core/api/other-resources.ts';
+import { formatTime } from '../../../core/base/pure/time.ts';
+import { ensureStored, type EnsureOptions } from '../registry/ensure-stored.ts';
+import { repairAddresses } from '../registry/service-addresses.ts';
+import { AUTO_UPDATE, defaultFlows, defaultLevels, MANDATORY } from './default-flows.ts';
+
+/** Creates what is missing and corrects what is to be kept up to date. */
+export async function bootstrapDefaults(
+  options: EnsureOptions,
+  clusterIpRange: string,
+): Promise<void> {
+  const now = formatTime(options.clock.now());
+  const range = defaultRange(clusterIpRange, now);
+  const levels = { resource: priorityLevels, improve: withSpec<PriorityLevelConfiguration> };
+  const flows = { resource: flowSchemas, improve: withSpec<FlowSchema> };
+  // At once: one group of writes costs one write to the disk.
+  await Promise.all([
+    ...defaultLevels().map((object) => ensureStored(options, { ...levels, object })),
+    ...defaultFlows(now).map((object) => ensureStored(options, { ...flows, object })),
+    ensureStored(options, { resource: serviceCidrs, object: range, improve: () => undefined }),
+    repairAddresses(options),
+  ]);
+}
+
+type Flowing = FlowSchema | PriorityLevelConfiguration;
+
+/** The object with the spec that it should have; undefined when it has it, or need not have it. */
+function withSpec<T extends Flowing>(stored: T, expected: T): T | undefined {
+  const { name = '', annotations = {}, generation = 1 } = stored.metadata;
+  // Without a word about it, what somebody has changed is theirs.
+  const isKept = annotations[AUTO_UPDATE] ?? (generation === 1 ? 'true' : 'false');
+  if (isKept !== 'true' && !MANDATORY.includes(name)) return undefined;
+  if (jsonEqual(stored.spec, expected.spec)) return undefined;
+  const metadata = { ...stored.metadata, generation: generation + 1 };
+  return { ...stored, metadata, spec: expected.spec };
+}
+
+function defaultRange(cidr: string, now: string): ServiceCIDR {
+  const ready = {
+    type: 'Ready',
+    status: 'True',
+    lastTransitionTime: now,
+    reason: '',
+    message: 'Kubernetes default Service CIDR is ready',
+  };
+  return {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'ServiceCIDR',
+    metadata: { name: 'kubernetes' },
+    spec: { cidrs: [cidr] },
+    status: { conditions: [ready] },
+  };
+}

@@ -1,0 +1,52 @@
+// Brings objects that we bring along into the store as a POST would, but without its checks: tests
+// have made them, and a start can't wait for so many.
+import type { CustomResourceDefinition } from '../../../core/api/generated/types.ts';
+import { settledStatus } from '../../../core/api/apiextensions/definition-status.ts';
+import type { RuleContext } from '../../../core/api/kind-rules.ts';
+import { managedByUpdate } from '../../../core/api/meta/apply/field-manager.ts';
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { customResourceDefinitions } from '../../../core/api/other-resources.ts';
+import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import { present } from '../../../core/base/pure/assert.ts';
+import { formatTime } from '../../../core/base/pure/time.ts';
+import { fieldManagement, setManagedFields } from '../handlers/field-tracking.ts';
+import type { Store } from '../../storage/store.ts';
+import { ensureStored, type EnsureOptions } from '../registry/ensure-stored.ts';
+import { getObject, listObjects } from '../registry/object-store.ts';
+import { rulesFor } from '../served-kinds.ts';
+
+export interface KnownOptions extends EnsureOptions {
+  readonly featureGates: RuleContext['featureGates'];
+  readonly emulatedVersion: RuleContext['emulatedVersion'];
+  /** Who owns the fields, unless the object says it. */
+  readonly manager: string;
+}
+
+/** Leaves an object of that name as it is. The kind must be built in. */
+export async function createKnown<T extends KubernetesObject>(
+  options: KnownOptions,
+  resource: ResourceDefinition<T>,
+  known: T,
+): Promise<void> {
+  const { store, clock, featureGates, emulatedVersion, manager } = options;
+  const { name = '', namespace = '' } = known.metadata;
+  if (getObject(store, { resource, name, namespace })) return;
+  const now = formatTime(clock.now());
+  const rules = present(rulesFor(resource), 'rules of a built-in kind');
+  const object = structuredClone(known);
+  rules.applyDefaults(object, { featureGates, emulatedVersion, now });
+  if (!known.metadata.managedFields) {
+    const management = fieldManagement(options, { resource, info: { subresource: '' }, rules });
+    setManagedFields(object, managedByUpdate(management, { live: undefined, object, manager }));
+  }
+  rules.prepareForCreate(object, { featureGates, emulatedVersion, now });
+  if (isDefinition(object)) object.status = settledStatus(object, definitionsIn(store), now);
+  await ensureStored(options, { resource, object, improve: () => undefined });
+}
+
+/** Others see it by its status. */
+function isDefinition(object: KubernetesObject): object is CustomResourceDefinition {
+  return object.kind === 'CustomResourceDefinition';
+}
+
+const definitionsIn = (store: Store) => listObjects(store, customResourceDefinitions, '');

@@ -1,0 +1,86 @@
+// The served resources, grouped as discovery documents need them.
+import { byVersionPriority } from '../../../core/api/apiextensions/version-priority.ts';
+import { groupVersion, type ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import type { RemoteVersion } from '../aggregation/remote-discovery.ts';
+import { localPriority } from '../api-services/local-services.ts';
+
+export interface ServedVersion {
+  /** `v1`, `apps/v1`. */
+  readonly groupVersion: string;
+  readonly version: string;
+  /** By name, as in the reference. */
+  readonly resources: readonly ResourceDefinition[];
+  /** Set when another server answers; it has no `resources` of ours then. */
+  readonly remote?: RemoteVersion;
+}
+
+export interface ServedGroup {
+  /** The empty string for the core group. */
+  readonly name: string;
+  /** The preferred one first (API-209). */
+  readonly versions: readonly ServedVersion[];
+}
+
+const byName = (a: ResourceDefinition, b: ResourceDefinition) => (a.resource < b.resource ? -1 : 1);
+
+/** Clients choose by the order when several groups have a name: by priority, then by name. */
+function byPriority(a: ServedGroup, b: ServedGroup): number {
+  return groupPriority(b) - groupPriority(a) || (a.name < b.name ? -1 : a.name > b.name ? 1 : 0);
+}
+
+/** As in the reference the greatest of its versions counts. */
+function groupPriority({ name, versions }: ServedGroup): number {
+  const own = versions.map(
+    ({ version, remote }) =>
+      remote?.api.spec.groupPriorityMinimum ?? localPriority({ group: name, version }).group,
+  );
+  return Math.max(...own);
+}
+
+function versionPriority(group: string, { version, remote }: ServedVersion): number {
+  return remote?.api.spec.versionPriority ?? localPriority({ group, version }).version;
+}
+
+/** What other servers answer for stands among our own versions, and instead of them. */
+function withRemote(
+  groups: readonly ServedGroup[],
+  remotes: readonly RemoteVersion[],
+): readonly ServedGroup[] {
+  const byName = new Map(groups.map((group) => [group.name, group.versions]));
+  for (const remote of remotes) {
+    const { group, version } = remote.api;
+    const others = (byName.get(group) ?? []).filter((own) => own.version !== version);
+    const added = { groupVersion: groupVersion(remote.api), version, resources: [], remote };
+    const versions = [...others, added].toSorted(
+      (a, b) =>
+        versionPriority(group, b) - versionPriority(group, a) ||
+        byVersionPriority(a.version, b.version),
+    );
+    byName.set(group, versions);
+  }
+  return Array.from(byName, ([name, versions]) => ({ name, versions }));
+}
+
+/** Groups in their order, versions in that of the resource table. */
+export function servedGroups(
+  resources: readonly ResourceDefinition[],
+  remotes: readonly RemoteVersion[] = [],
+): ServedGroup[] {
+  const groups = new Map<string, Map<string, ResourceDefinition[]>>();
+  for (const resource of resources) {
+    const versions = groups.get(resource.group) ?? new Map<string, ResourceDefinition[]>();
+    groups.set(resource.group, versions);
+    const members = versions.get(resource.version) ?? [];
+    versions.set(resource.version, members);
+    members.push(resource);
+  }
+  const served = [...groups].map(([name, versions]) => ({
+    name,
+    versions: [...versions].map(([version, members]) => ({
+      groupVersion: groupVersion({ group: name, version }),
+      version,
+      resources: members.toSorted(byName),
+    })),
+  }));
+  return withRemote(served, remotes).toSorted(byPriority);
+}

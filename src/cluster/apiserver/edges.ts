@@ -1,0 +1,88 @@
+// Joins TLS, HTTP, discovery and the handler. server.ts loads it for the first connection.
+import { builtinTypes } from '../../core/api/meta/type-model.ts';
+import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
+import { builtinResources } from '../../core/api/resources.ts';
+import { remoteDocuments } from './aggregation/remote-openapi.ts';
+import { createLiveDiscovery } from './discovery/discovery.ts';
+import { createDispatcher, type Dispatcher, type DispatcherOptions } from './dispatcher.ts';
+import { createHttpsEdge, type HttpsEdge, type Tls } from './https-edge.ts';
+import { createMetrics } from './metrics.ts';
+import { createLiveOpenApi } from './openapi/openapi.ts';
+
+export type EdgeOptions = Pick<
+  DispatcherOptions,
+  | 'handler'
+  | 'authenticator'
+  | 'authorizer'
+  | 'version'
+  | 'healthChecks'
+  | 'logger'
+  | 'clock'
+  | 'audit'
+  | 'tokenKeys'
+  | 'aggregation'
+> & {
+  readonly tls: Tls;
+  /** For the connections that are passed to `accept`; default: `tls`. */
+  readonly externalTls?: Tls | undefined;
+  /** Default: all built-in ones. */
+  readonly resources?: readonly ResourceDefinition[];
+  /** Resources of definitions; the same list while nothing changes. Default: none. */
+  readonly customResources?: () => readonly ResourceDefinition[];
+  /** Metrics of other components, shown with the server's own at /metrics. */
+  readonly componentMetrics?: { render(): string };
+};
+
+export interface Edges {
+  readonly own: HttpsEdge;
+  /** For the connections that the caller has accepted. */
+  readonly external: HttpsEdge;
+}
+
+type Listed = () => readonly ResourceDefinition[];
+
+const NONE: readonly ResourceDefinition[] = [];
+
+/** Fixed resources and those that come and go; the same list while none does. */
+function joined(fixed: readonly ResourceDefinition[], others: Listed = () => NONE): Listed {
+  let shown: readonly ResourceDefinition[] | undefined;
+  let all: readonly ResourceDefinition[] = fixed;
+  return () => {
+    const now = others();
+    if (now !== shown && (now.length > 0 || shown)) all = [...fixed, ...now];
+    shown = now;
+    return all;
+  };
+}
+
+function dispatcherOf(options: EdgeOptions): Dispatcher {
+  const { clock, aggregation } = options;
+  const resources = options.resources ?? builtinResources;
+  return createDispatcher({
+    ...options,
+    resources,
+    discovery: createLiveDiscovery(
+      joined(resources, options.customResources),
+      aggregation && (() => aggregation.discovery.versions()),
+    ),
+    // Only stored types have a schema.
+    openApi: createLiveOpenApi(
+      joined(
+        resources.filter(({ model }) => builtinTypes.type(model)),
+        options.customResources,
+      ),
+      options.version.gitVersion,
+      aggregation && (() => remoteDocuments({ ...aggregation, clock })),
+    ),
+    metrics: createMetrics(options.componentMetrics),
+  });
+}
+
+export function createEdges(options: EdgeOptions): Edges {
+  let shared: Dispatcher | undefined;
+  const dispatcher = () => (shared ??= dispatcherOf(options));
+  return {
+    own: createHttpsEdge({ ...options, dispatcher }),
+    external: createHttpsEdge({ ...options, dispatcher, tls: options.externalTls ?? options.tls }),
+  };
+}

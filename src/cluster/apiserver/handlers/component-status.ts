@@ -1,0 +1,42 @@
+// Answers `kubectl get componentstatuses`: the store and the two components beside an API server.
+import type { ComponentStatus } from '../../../core/api/generated/types.ts';
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { notFound } from '../../../core/api/meta/status-error.ts';
+import { unstored, type ApiResponse } from '../api-request.ts';
+import { objectResponse } from './get.ts';
+import type { HandlerContext, ResourceRequest } from './handler-context.ts';
+import { parseListOptions } from './list-options.ts';
+import { parseSelection } from './selection.ts';
+
+/** Lists or gets how the components are. Throws 400 and 404. */
+export function handleComponentStatus(
+  { components }: HandlerContext,
+  target: ResourceRequest,
+): ApiResponse {
+  const { request, info, resource } = target;
+  const all = [
+    statusOf('controller-manager', components.has('controller-manager')),
+    statusOf('etcd-0', true),
+    statusOf('scheduler', components.has('scheduler')),
+  ];
+  if (info.verb === 'list') {
+    const { selects } = parseSelection(target, parseListOptions(request.query, 'list'));
+    const items = all.filter(selects).map(unstored);
+    return { kind: 'list', resource, metadata: { resourceVersion: '' }, items };
+  }
+  const found = all.find(({ metadata }) => metadata.name === info.name);
+  if (!found) throw notFound({ group: '', resource: 'componentstatus' }, info.name);
+  return objectResponse(target, unstored(found));
+}
+
+function statusOf(name: string, runs: boolean): ComponentStatus & KubernetesObject {
+  const condition = runs
+    ? { type: 'Healthy', status: 'True', message: 'ok' }
+    : { type: 'Healthy', status: 'False', message: 'not running' };
+  return {
+    apiVersion: 'v1',
+    kind: 'ComponentStatus',
+    metadata: { name },
+    conditions: [condition],
+  };
+}

@@ -1,0 +1,101 @@
+// Deletes one object: runs the deletion plan against the store until it waits or is gone.
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { isNotFound } from '../../../core/api/meta/status-error.ts';
+import { sleep } from '../../../core/base/clock.ts';
+import { admit, mutate } from '../admission/admission.ts';
+import { admissionRequest } from '../admission/admission-request.ts';
+import { whenDone } from '../admission/when-done.ts';
+import type { StoredObject } from '../api-request.ts';
+import { changeObject } from '../registry/object-store.ts';
+import type { Change, ChangeResult, Target } from '../registry/object-store.ts';
+import { checkDeletePreconditions } from './delete-options.ts';
+import type { DeleteOptions, Preconditions } from './delete-options.ts';
+import { planDeletion } from './deletion.ts';
+import type { DeletionTraits } from './deletion.ts';
+import { targetOf } from './get.ts';
+import type { HandlerContext, ResourceRequest } from './handler-context.ts';
+import { behaviourOf } from '../served-kinds.ts';
+
+export interface Deletion {
+  /** The last state, or the state that waits for its end. */
+  readonly stored: StoredObject;
+  readonly gone: boolean;
+  /** Of admission. */
+  readonly warnings: readonly string[];
+}
+
+/** Throws 403, 404 and 409. */
+export async function deleteObject(
+  context: HandlerContext,
+  target: ResourceRequest,
+  options: DeleteOptions,
+): Promise<Deletion> {
+  const { store } = context;
+  const { dryRun, preconditions } = options;
+  const behaviour = behaviourOf(target.resource);
+  let thenRemove = false;
+  let warnings: string[] = [];
+  const decide = (current: KubernetesObject): Change | Promise<Change> => {
+    checkDeletePreconditions(preconditions, current);
+    const deletion = { operation: 'delete', object: current, old: undefined, dryRun } as const;
+    const request = admissionRequest(context, target, deletion);
+    ({ warnings } = request);
+    const admitted = whenDone(mutate(request), () => admit(request));
+    return whenDone(admitted, () => next(current));
+  };
+  const next = (current: KubernetesObject): Change => {
+    const ending = behaviour.beginEnd?.(current, options, context.clock);
+    if (ending) return ending;
+    const nowMs = context.clock.now();
+    const step = planDeletion(current, { options, nowMs, traits: traitsOf(target) });
+    thenRemove = step.next === 'mark' && step.thenRemove;
+    if (step.next === 'mark') return { action: 'put', object: step.object };
+    return { action: step.next === 'remove' ? 'delete' : 'keep' };
+  };
+  const result = await changeObject(store, targetOf(target), { decide, dryRun });
+  const gone = result.deleted || thenRemove;
+  if (thenRemove && !dryRun) {
+    if (context.removalDelayMs) await sleep(context.clock, context.removalDelayMs);
+    await remove(context, targetOf(target), uidOnly(result.stored, preconditions));
+  }
+  if (gone && !dryRun) await behaviour.follow?.(context, { before: result.stored.object });
+  return { stored: result.stored, gone, warnings };
+}
+
+/** The second half of a deletion in two steps; somebody else may have done it (API-907). */
+async function remove(
+  { store }: HandlerContext,
+  target: Target,
+  preconditions: Preconditions,
+): Promise<ChangeResult | undefined> {
+  const decide = (current: KubernetesObject): Change => {
+    checkDeletePreconditions(preconditions, current);
+    return { action: (current.metadata.finalizers ?? []).length > 0 ? 'keep' : 'delete' };
+  };
+  try {
+    return await changeObject(store, target, { decide, dryRun: false });
+  } catch (error) {
+    if (isNotFound(error)) return undefined;
+    throw error;
+  }
+}
+
+/** The mark has moved the resourceVersion on; the uid stays. */
+function uidOnly({ object }: StoredObject, { uid }: Preconditions): Preconditions {
+  return { uid: uid ?? object.metadata.uid, resourceVersion: undefined };
+}
+
+function traitsOf({ resource }: ResourceRequest): DeletionTraits {
+  const usual = { grace: undefined, collectsGarbage: true, orphansByDefault: false };
+  return { ...usual, ...behaviourOf(resource).deletion };
+}
+
+/** API-904: Jobs leave their pods behind, which surprises people. */
+export function deletionWarnings(
+  { resource }: ResourceRequest,
+  { propagationPolicy, orphanDependents }: DeleteOptions,
+): string[] {
+  const { deletionWarning } = behaviourOf(resource);
+  const isSaid = propagationPolicy !== undefined || orphanDependents !== undefined;
+  return deletionWarning === undefined || isSaid ? [] : [deletionWarning];
+}

@@ -1,0 +1,73 @@
+// What handlers are given, and what they have in common.
+import type { KindRules, RuleContext } from '../../../core/api/kind-rules.ts';
+import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import { formatTime } from '../../../core/base/pure/time.ts';
+import type { Clock } from '../../../core/base/clock.ts';
+import type { Logger } from '../../../core/base/logger.ts';
+import type { Random } from '../../../core/base/random.ts';
+import type { Store } from '../../storage/store.ts';
+import type { ApiRequest, ApiResponse } from '../api-request.ts';
+import type { TokenReviewer } from '../identity/authentication.ts';
+import type { AdmissionSettings } from '../admission/admission-settings.ts';
+import type { Authorizer } from '../authorization/authorizer.ts';
+import type { NodeDialer } from '../dialers.ts';
+import type { PageExpiry } from '../registry/expire-pages.ts';
+import type { ServiceAllocator } from '../registry/service-allocator.ts';
+import type { RequestInfo } from '../request-info.ts';
+import type { CustomResources } from '../custom-resources/custom-registry.ts';
+import type { WebhookClient } from '../webhooks/webhook-client.ts';
+import type { ServiceAccountTokenIssuer } from '../identity/service-account-tokens.ts';
+
+/** The part of the issuer that makes tokens (API-707). */
+export type TokenIssuer = Pick<ServiceAccountTokenIssuer, 'audiences' | 'issue'>;
+
+/** What runs beside an API server, under the reference's names. */
+export type ComponentName = 'controller-manager' | 'scheduler';
+
+export interface HandlerContext {
+  readonly store: Store;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly ruleSettings: Omit<RuleContext, 'now' | 'requestor'>;
+  readonly serviceAllocator: ServiceAllocator;
+  readonly dialNode: NodeDialer;
+  readonly authorizer: Authorizer;
+  readonly webhooks: WebhookClient;
+  readonly customResources: CustomResources;
+  readonly reviewToken: TokenReviewer;
+  /** Those that run beside the API server. */
+  readonly components: ReadonlySet<ComponentName>;
+  /** Who enforces NetworkPolicies, and says why if it can't; absent: nobody does. */
+  readonly policies?: { obstacle(): string | undefined } | undefined;
+  /** Absent: as upstream's defaults. */
+  readonly admission?: AdmissionSettings | undefined;
+  /** The pause between the two writes of a deletion without a grace period; absent: none. */
+  readonly removalDelayMs?: number | undefined;
+  /** Absent: `serviceaccounts/token` answers 503. */
+  readonly tokenIssuer: TokenIssuer | undefined;
+  /** If absent, paginated lists continue for as long as the store has their revision. */
+  readonly pages: Pick<PageExpiry, 'oldestRevision'> | undefined;
+}
+
+/** A request whose path was found and whose user may send it. */
+export interface ResourceRequest {
+  readonly request: ApiRequest;
+  readonly info: RequestInfo;
+  readonly resource: ResourceDefinition;
+  readonly rules: KindRules;
+}
+
+export type Handler = (
+  context: HandlerContext,
+  request: ResourceRequest,
+) => Promise<ApiResponse> | ApiResponse;
+
+/** The rule context with the time of now; `requestor` for a create. */
+export function ruleContextAt(
+  { clock, ruleSettings }: HandlerContext,
+  requestor?: RuleContext['requestor'],
+): RuleContext {
+  const { featureGates, emulatedVersion } = ruleSettings;
+  return { featureGates, emulatedVersion, now: formatTime(clock.now()), requestor };
+}

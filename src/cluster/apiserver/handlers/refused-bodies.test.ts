@@ -1,0 +1,72 @@
+// What the server says of bodies that are something else than the path asks for.
+import { beforeEach, expect, test } from 'vitest';
+import type { LimitRange, Status } from '../../../core/api/generated/types.ts';
+import {
+  define,
+  version,
+  WIDGETS,
+  widgets,
+  DEFINITIONS,
+} from '../custom-resources/definitions.fixture.ts';
+import { createTestApi, type TestApi } from '../testing/test-api.ts';
+
+const CONFIG_MAPS = '/api/v1/namespaces/default/configmaps';
+
+let api: TestApi;
+beforeEach(async () => {
+  api = await createTestApi();
+});
+
+const messages = ({ details }: Status) =>
+  (details?.causes ?? []).map(({ field, message }) => `${field}: ${message}`);
+
+test('API-607: an answer of the server is known, and no object', async () => {
+  const { message } = await api.fails(`POST ${CONFIG_MAPS}`, { apiVersion: 'v1', kind: 'Status' });
+  expect(message).toBe(
+    'Status in version "v1" cannot be handled as a ConfigMap: ' +
+      'converting (v1.Status) to (core.ConfigMap): unknown conversion',
+  );
+});
+
+test('API-1008: rules of the schema are checked on an object of another kind, too', async () => {
+  const rule = { rule: 'self > 3' };
+  await define(api, { size: { type: 'integer', 'x-kubernetes-validations': [rule] } });
+  const body = { apiVersion: 'example.com/v1', kind: 'Wodget', metadata: { name: 'a' } };
+  const status = await api.fails(`POST ${WIDGETS}`, { ...body, spec: { size: 1 } });
+  expect(messages(status)).toEqual([
+    'kind: Invalid value: "Wodget": must be Widget',
+    'spec.size: Invalid value: 1: failed rule: self > 3',
+  ]);
+});
+
+test('API-1006: of two versions with one name the second is not stored', async () => {
+  const twice = widgets([version({ type: 'object' }), version({ type: 'object' })]);
+  const stored = messages(await api.fails(`POST ${DEFINITIONS}`, twice)).at(-1);
+  expect(stored).toBe(
+    'status.storedVersions: Invalid value: ["v1"]: must have the storage version v1',
+  );
+});
+
+test('API-114: a question that has no answer is warned about, too', async () => {
+  const path = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
+  const { code, warnings } = await api.call(`POST ${path}`, { body: { spec: { a: 1 } } });
+  expect([code, warnings]).toEqual([422, ['unknown field "spec.a"']]);
+});
+
+test('API-314: an empty map is shown as one, an absent one as null', async () => {
+  const shown = async (labels: object | undefined) => {
+    const template = { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'i' }] } };
+    const spec = { selector: { matchLabels: { a: 'b' } }, serviceName: 's', template };
+    const path = '/apis/apps/v1/namespaces/default/statefulsets';
+    return messages(await api.fails(`POST ${path}`, { metadata: { name: 'a' }, spec }))[0];
+  };
+  const why = '`selector` does not match template `labels`';
+  expect(await shown({})).toBe(`spec.template.metadata.labels: Invalid value: {}: ${why}`);
+  expect(await shown(undefined)).toBe(`spec.template.metadata.labels: Invalid value: null: ${why}`);
+});
+
+test('API-401: a limit range needs no name', async () => {
+  const path = '/api/v1/namespaces/default/limitranges';
+  const { metadata } = await api.ok<LimitRange>(`POST ${path}`, { spec: { limits: [] } });
+  expect(metadata?.name).toMatch(/^[0-9a-f-]{36}$/);
+});

@@ -1,0 +1,40 @@
+// The frame of all reviews: decode the question, answer it, store nothing (API-1106).
+import type { Causes } from '../../../../core/api/core/field-rules.ts';
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { firstCauses } from '../../../../core/api/meta/field-errors.ts';
+import { invalid } from '../../../../core/api/meta/status-error.ts';
+import { unstored, type ObjectResponse } from '../../api-request.ts';
+import { methodNotAllowed } from '../../request-info.ts';
+import { decodeBody, matchNamespace } from '../body.ts';
+import { objectResponse } from '../get.ts';
+import { trackFields } from '../field-tracking.ts';
+import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
+import { warned } from '../warned.ts';
+import { parseWriteOptions } from '../write-options.ts';
+
+/** Replies with what `respond` makes of the question. */
+export async function answer<T extends KubernetesObject>(
+  context: HandlerContext,
+  target: ResourceRequest,
+  respond: (review: T) => T,
+): Promise<ObjectResponse> {
+  const { request, resource, info } = target;
+  if (resource.namespaced && info.namespace === '') throw methodNotAllowed();
+  const { fieldValidation } = parseWriteOptions(request.query, 'CreateOptions');
+  const { object, warnings } = await decodeBody(request, resource, fieldValidation);
+  const reply = await warned(
+    () => warnings,
+    async () => {
+      matchNamespace(object, target);
+      trackFields(context, target, { object, old: undefined });
+      return respond(object as T);
+    },
+  );
+  return objectResponse(target, unstored(reply), { code: 201, warnings });
+}
+
+/** Throws 422 when there are causes; in such errors reviews have neither kind nor name. */
+export function refuseInvalid({ resource }: ResourceRequest, causes: Causes): void {
+  const list = firstCauses(causes);
+  if (list.length > 0) throw invalid({ group: resource.group, kind: '' }, '', list);
+}

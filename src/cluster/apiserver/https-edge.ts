@@ -1,0 +1,197 @@
+// HTTP/2 with HTTP/1.1 beside it over TLS, for connections that somebody else has accepted.
+import { once } from 'node:events';
+import type { IncomingMessage } from 'node:http';
+import { createSecureServer, type Http2SecureServer, type ServerHttp2Session } from 'node:http2';
+import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+import type { TLSSocket } from 'node:tls';
+import type { Clock } from '../../core/base/clock.ts';
+import type { Logger } from '../../core/base/logger.ts';
+import type { Dispatcher, LongRunning } from './dispatcher.ts';
+import { handleUpgrade } from './streaming/upgrade.ts';
+import { spareConnections } from './wire/cancelled-requests.ts';
+import { createExchange, type Exchange } from './wire/exchange.ts';
+import { endIdleConnections } from './wire/idle-connections.ts';
+import { createLongHeaders } from './wire/long-headers.ts';
+import type { Reply } from './wire/reply.ts';
+import { answerUnreadable } from './wire/unreadable-requests.ts';
+
+/** PEM; each `ca` signs client certificates. */
+export interface Tls {
+  readonly key: string;
+  readonly cert: string;
+  readonly ca: string | string[];
+}
+
+export interface HttpsEdgeOptions {
+  readonly tls: Tls;
+  /** Called once, when it is needed. */
+  readonly dispatcher: () => Dispatcher;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+export interface HttpsEdge {
+  accept(socket: Socket): void;
+  /** Does what the first connection waits for otherwise. */
+  prepare(): void;
+  stop(): Promise<void>;
+}
+
+/** Streams a client may have open on one HTTP/2 connection; clients open another beyond. */
+const STREAMS_MAX = 250;
+/** Memory of one HTTP/2 connection in MB: replies that are queued count, and lists are large. */
+const SESSION_MEMORY_MB = 256;
+/** How long open requests may take to end when the server stops, in milliseconds. */
+const STOP_MS_MAX = 2_000;
+/** How long the first request line and its headers may take, in milliseconds, as upstream. */
+const HEADERS_MS_MAX = 32_000;
+/** Request line and headers, in bytes, as upstream: selectors can be long. */
+const HEADERS_BYTES_MAX = 1024 * 1024;
+/** Each counts 32 bytes more than it has: only their size is limited. Default: 128. */
+const HEADERS_MAX = HEADERS_BYTES_MAX / 32;
+/** Idle HTTP/1.1 connections are kept longer than clients keep theirs (90 s). */
+const KEEP_ALIVE_MS = 120_000;
+
+function createHttpServer(tls: Tls, clock: Clock): Http2SecureServer {
+  const longHeaders = createLongHeaders(clock);
+  const server = createSecureServer({
+    ...tls,
+    allowHTTP1: true,
+    ALPNCallback: ({ protocols }) => longHeaders.choose(protocols),
+    handshakeTimeout: HEADERS_MS_MAX,
+    requestCert: true,
+    // Callers without a certificate of ours may have a token.
+    rejectUnauthorized: false,
+    maxSessionMemory: SESSION_MEMORY_MB,
+    maxHeaderListPairs: HEADERS_MAX,
+    settings: { maxConcurrentStreams: STREAMS_MAX, maxHeaderListSize: HEADERS_BYTES_MAX },
+  });
+  // Of HTTP/1.1.
+  Object.assign(server, {
+    keepAliveTimeout: KEEP_ALIVE_MS,
+    maxHeaderSize: HEADERS_BYTES_MAX,
+    maxHeadersCount: HEADERS_MAX,
+  });
+  longHeaders.watch(server);
+  return server;
+}
+
+/** Resolves when nothing of `replies` is open any more. */
+async function emptied(replies: ReadonlySet<Reply>): Promise<void> {
+  const closed = Array.from(
+    replies,
+    (reply) => new Promise<void>((resolve) => reply.on('close', resolve)),
+  );
+  await Promise.all(closed);
+}
+
+/**
+ * Ends connections that say nothing, or next to nothing. Node.js would, if `http` listened itself.
+ */
+function limitHeaderTime(http: Http2SecureServer, clock: Clock): void {
+  const timers = new WeakMap<object, { cancel(): void }>();
+  http.on('secureConnection', (socket: TLSSocket) => {
+    if (socket.alpnProtocol === 'h2') return;
+    const timer = clock.schedule(HEADERS_MS_MAX, () => socket.destroy());
+    timers.set(socket, timer);
+    socket.once('close', () => timer.cancel());
+  });
+  const arrived = ({ socket }: { readonly socket: object }) => timers.get(socket)?.cancel();
+  http.on('request', arrived);
+  http.on('upgrade', arrived);
+}
+
+/** What is open and has to be ended when the server stops. */
+interface Open {
+  /** All connections, also those that have not said yet who they are. */
+  readonly connections: Set<Socket>;
+  readonly sockets: Set<TLSSocket>;
+  readonly sessions: Set<ServerHttp2Session>;
+  readonly running: Set<LongRunning>;
+  readonly replies: Set<Reply>;
+}
+
+function nothingOpen(): Open {
+  return {
+    connections: new Set(),
+    sockets: new Set(),
+    sessions: new Set(),
+    running: new Set(),
+    replies: new Set(),
+  };
+}
+
+function trackOpen(http: Http2SecureServer, open: Open): void {
+  http.on('secureConnection', (socket: TLSSocket) => {
+    open.sockets.add(socket);
+    socket.once('close', () => open.sockets.delete(socket));
+  });
+  http.on('session', (session) => {
+    open.sessions.add(session);
+    session.once('close', () => open.sessions.delete(session));
+  });
+}
+
+function serveHttp(
+  http: Http2SecureServer,
+  { dispatcher, clock, open }: { dispatcher: Dispatcher; clock: Clock; open: Open },
+): void {
+  const track = (exchange: Exchange) => (long: LongRunning) => {
+    open.running.add(long);
+    exchange.onClose(() => open.running.delete(long));
+  };
+  http.on('request', (request, reply) => {
+    const exchange = createExchange(request, reply);
+    open.replies.add(exchange.reply);
+    exchange.onClose(() => open.replies.delete(exchange.reply));
+    void dispatcher.handle(exchange, track(exchange));
+  });
+  http.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
+    handleUpgrade({ request, socket, head }, { dispatcher, clock, track });
+  });
+}
+
+/** Ends what is open in good order, and by force what has not ended in time. */
+async function endOpen(open: Open, clock: Clock): Promise<void> {
+  const { connections, sockets, sessions, running, replies } = open;
+  for (const long of running) long.stop();
+  // Tells HTTP/2 clients to go elsewhere; open streams may end.
+  for (const session of sessions) session.close();
+  const timer = clock.schedule(STOP_MS_MAX, () => {
+    for (const socket of sockets) socket.destroy();
+  });
+  await emptied(replies);
+  const gone = Array.from(sockets, (socket) => once(socket, 'close'));
+  for (const socket of sockets) socket.destroySoon();
+  await Promise.all(gone);
+  timer.cancel();
+  for (const connection of connections) connection.destroy();
+}
+
+export function createHttpsEdge({ tls, dispatcher, clock, logger }: HttpsEdgeOptions): HttpsEdge {
+  const open = nothingOpen();
+  const wire = () => {
+    const http = createHttpServer(tls, clock);
+    trackOpen(http, open);
+    limitHeaderTime(http, clock);
+    endIdleConnections(http, clock);
+    spareConnections(http, clock);
+    answerUnreadable(http, clock);
+    serveHttp(http, { dispatcher: dispatcher(), clock, open });
+    return http;
+  };
+  let http: Http2SecureServer | undefined;
+  // Done late, because Node.js first reads its hundred bundled CAs when it is given ours.
+  const wired = () => (http ??= wire());
+  return {
+    accept(socket) {
+      socket.on('error', (error) => logger.debug('connection lost', { error: error.message }));
+      open.connections.add(socket);
+      socket.once('close', () => open.connections.delete(socket));
+      wired().emit('connection', socket);
+    },
+    prepare: () => void wired(),
+    stop: () => endOpen(open, clock),
+  };
+}

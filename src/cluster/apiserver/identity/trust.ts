@@ -1,0 +1,27 @@
+// The CAs that the API server trusts when it connects to webhooks and other API servers: those in
+// their configuration, or else those of Node.js and of the machine's administrator.
+import type { ConnectionOptions, SecureContext } from 'node:tls';
+import { tls } from '../../../core/base/late-builtins.ts';
+
+/** Returns the PEM of CAs in addition to those of Node.js. Called when they are needed. */
+export type MoreAuthorities = () => string;
+
+/** Options of a connection to a server whose configuration has this bundle (PEM, or empty). */
+export type Trust = (bundle: string) => ConnectionOptions;
+
+/** `identity` is shown to the servers. */
+export function createTrust(
+  more: MoreAuthorities | undefined,
+  identity: { readonly cert?: string; readonly key?: string } = {},
+): Trust {
+  let context: SecureContext | undefined;
+  return (bundle) => {
+    // As in Go any certificate of the bundle is an anchor, be it the server's own (envtest's is).
+    if (bundle !== '') return { ...identity, ca: bundle, allowPartialTrustChain: true };
+    if (!more) return identity;
+    const { createSecureContext, rootCertificates } = tls();
+    // Made once: reading hundreds of certificates takes a while.
+    context ??= createSecureContext({ ...identity, ca: [...rootCertificates, more()] });
+    return { secureContext: context };
+  };
+}

@@ -1,0 +1,67 @@
+// Brings the Service `kubernetes` and its endpoints back when somebody has deleted or changed them:
+// `kubectl delete services --all` is a habit, and every pod finds the API server by them.
+import { endpoints, endpointSlices, services } from '../../core/api/resources.ts';
+import type { Clock, Timer } from '../../core/base/clock.ts';
+import { errorMessage } from '../../core/base/errors.ts';
+import type { Logger } from '../../core/base/logger.ts';
+import type { Runnable } from '../../core/base/runnable.ts';
+import type { Store, Watch } from '../storage/store.ts';
+import { ADVERTISED, publishServer, type BootstrapOptions } from './bootstrap.ts';
+import { objectKey } from './registry/object-keys.ts';
+
+/** The reference looks every 10 s; whoever deletes them should see first that they are gone. */
+const DELAY_MS = 1_000;
+const RETRY_MS = 5_000;
+
+export interface KeepOptions extends BootstrapOptions {
+  readonly store: Store;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** Starts after `bootstrapObjects`, with the same options. */
+export function keepPublished(options: KeepOptions): Runnable {
+  const { store, clock, logger } = options;
+  const watches = new Map<string, Watch>();
+  let timer: Timer | undefined;
+  let publishing: Promise<void> | undefined;
+  let isStopped = false;
+
+  const publish = async () => {
+    timer = undefined;
+    try {
+      await publishServer(options);
+    } catch (error) {
+      logger.warn('cannot publish the Service "kubernetes"', { error: errorMessage(error) });
+      publishIn(RETRY_MS);
+    }
+  };
+  const publishIn = (delayMs: number) => {
+    if (isStopped) return;
+    timer ??= clock.schedule(delayMs, () => {
+      publishing = publish();
+    });
+  };
+  const follow = (key: string) => {
+    const events = () => publishIn(DELAY_MS);
+    const end = (error?: Error) => {
+      if (!error || isStopped) return;
+      follow(key);
+      events();
+    };
+    watches.set(key, store.watch(key, store.revision, { events, end }));
+  };
+  return {
+    async start() {
+      for (const resource of [services, endpoints, endpointSlices]) {
+        follow(objectKey(resource, ADVERTISED));
+      }
+    },
+    async stop() {
+      isStopped = true;
+      timer?.cancel();
+      for (const watch of watches.values()) watch.stop();
+      await publishing;
+    },
+  };
+}

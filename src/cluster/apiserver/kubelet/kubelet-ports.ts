@@ -1,0 +1,76 @@
+// The port of each node at which monitoring looks for a kubelet. What answers is loaded with the
+// first connection.
+import { once } from 'node:events';
+import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
+import type { HttpsEdge } from '../https-edge.ts';
+import type { KubeletServerOptions } from './kubelet-server.ts';
+import { errorMessage } from '../../../core/base/errors.ts';
+import { KUBELET_PORT } from '../../../core/base/node-connection.ts';
+import type { Runnable } from '../../../core/base/runnable.ts';
+
+export interface KubeletPortsOptions extends Omit<KubeletServerOptions, 'node'> {
+  /** False while a node is cut off or has no power. */
+  readonly isConnected: (node: string) => boolean;
+}
+
+export class KubeletPorts implements Runnable {
+  readonly #options: KubeletPortsOptions;
+  readonly #listeners = new Map<string, Promise<Server>>();
+  readonly #servers = new Map<string, Promise<HttpsEdge>>();
+  #isStopped = false;
+
+  constructor(options: KubeletPortsOptions) {
+    this.#options = options;
+  }
+
+  /** Opens it when first asked, by when the node has its address. Undefined: there is none. */
+  async portOf(node: KubeletServerOptions['node']): Promise<number | undefined> {
+    if (this.#isStopped) return undefined;
+    const listener = this.#listeners.get(node.name) ?? this.#open(node);
+    this.#listeners.set(node.name, listener);
+    return ((await listener).address() as AddressInfo | null)?.port;
+  }
+
+  async start(): Promise<void> {}
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    for (const listener of this.#listeners.values()) (await listener).close();
+    for (const server of await Promise.allSettled(this.#servers.values())) {
+      if (server.status === 'fulfilled') await server.value.stop();
+    }
+  }
+
+  async #open(node: KubeletServerOptions['node']): Promise<Server> {
+    const listener = createServer({ noDelay: true, pauseOnConnect: true });
+    listener.on('connection', (socket) => void this.#accept(node, socket));
+    const listen = (port: number) => once(listener.listen(port, node.address), 'listening');
+    try {
+      // Nodes of plain processes share their addresses with those of other clusters.
+      await listen(KUBELET_PORT).catch(() => listen(0));
+    } catch (error) {
+      const facts = { node: node.name, error: errorMessage(error) };
+      this.#options.logger.warn('cannot open a kubelet port for a node', facts);
+    }
+    return listener;
+  }
+
+  async #accept(node: KubeletServerOptions['node'], socket: Socket): Promise<void> {
+    socket.on('error', () => {}); // its close says the rest
+    if (!this.#options.isConnected(node.name)) return void socket.resetAndDestroy();
+    const server =
+      this.#servers.get(node.name) ??
+      import('./kubelet-server.ts').then(({ createKubeletServer }) =>
+        createKubeletServer({ ...this.#options, node }),
+      );
+    this.#servers.set(node.name, server);
+    try {
+      (await server).accept(socket);
+    } catch (error) {
+      socket.destroy();
+      this.#options.logger.error('cannot start the kubelet server of a node', {
+        error: errorMessage(error),
+      });
+    }
+  }
+}

@@ -1,0 +1,65 @@
+// Objects and lists reduced to their metadata (API-105), and what a caller may not ask for.
+import { TEMPLATE_GENERATION } from '../../core/api/apps/daemonset-rules.ts';
+import { formConversion } from '../../core/api/other-forms.ts';
+import type { ObjectMeta } from '../../core/api/generated/types.ts';
+import type { KubernetesObject } from '../../core/api/meta/object.ts';
+import { statusError, type StatusError } from '../../core/api/meta/status-error.ts';
+import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
+
+const META_GROUP = 'meta.k8s.io';
+
+/** A PartialObjectMetadata of the given version of meta.k8s.io. */
+export function partialMetadata(object: KubernetesObject, version: string): object {
+  return {
+    kind: 'PartialObjectMetadata',
+    apiVersion: `${META_GROUP}/${version}`,
+    metadata: withoutTemplateGeneration(object.metadata),
+  };
+}
+
+/** Inside the reference it is no annotation but a field, which only whole objects show. */
+function withoutTemplateGeneration(metadata: ObjectMeta): ObjectMeta {
+  if (metadata.annotations?.[TEMPLATE_GENERATION] === undefined) return metadata;
+  const { annotations, ...rest } = metadata;
+  const { [TEMPLATE_GENERATION]: _, ...others } = annotations;
+  return Object.keys(others).length === 0 ? rest : { ...rest, annotations: others };
+}
+
+/** A PartialObjectMetadataList. */
+export function partialMetadataList(
+  items: readonly KubernetesObject[],
+  { metadata, version }: { metadata: object; version: string },
+): object {
+  return {
+    kind: 'PartialObjectMetadataList',
+    apiVersion: `${META_GROUP}/${version}`,
+    metadata,
+    // Go writes a list without a first element as null.
+    items: items.length === 0 ? null : items.map((item) => partialMetadata(item, version)),
+  };
+}
+
+/** `*core.ConfigMap`: how the reference calls a type. */
+function goType(resource: ResourceDefinition, suffix = ''): string {
+  if (resource.custom) return `*unstructured.Unstructured${suffix}`;
+  const { group, kind } = formConversion(resource)?.stored ?? resource;
+  return `*${group === '' ? 'core' : group.split('.', 1)[0]}.${kind}${suffix}`;
+}
+
+/** 406 for a single form asked of a list (API-324). */
+export function notSingle(resource: ResourceDefinition): StatusError {
+  const type = goType(resource, 'List');
+  return statusError(
+    'NotAcceptable',
+    `you requested PartialObjectMetadata, but the requested object is a list (${type})`,
+  );
+}
+
+/** 406 for a list form asked of a single object (API-324). */
+export function notList(resource: ResourceDefinition): StatusError {
+  const type = goType(resource);
+  return statusError(
+    'NotAcceptable',
+    `you requested PartialObjectMetadataList, but the requested object is not a list (${type})`,
+  );
+}

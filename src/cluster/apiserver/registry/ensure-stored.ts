@@ -1,0 +1,49 @@
+// Brings objects that every cluster has into the store, past the handlers: they are known to be
+// good, and a start can't wait for all checks of so many.
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { isAlreadyExists } from '../../../core/api/meta/status-error.ts';
+import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import type { Clock } from '../../../core/base/clock.ts';
+import type { Random } from '../../../core/base/random.ts';
+import { formatTime } from '../../../core/base/pure/time.ts';
+import type { Store } from '../../storage/store.ts';
+import { changeIfThere, createObject, getObject, type Target } from './object-store.ts';
+
+export interface EnsureOptions {
+  /** Started. */
+  readonly store: Store;
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+/** The stored object with what it lacks, or undefined when it lacks nothing. */
+export type Improve<T> = (stored: T, expected: T) => T | undefined;
+
+export interface Ensured<T extends KubernetesObject> {
+  readonly resource: ResourceDefinition<T>;
+  readonly object: T;
+  readonly improve: Improve<T>;
+}
+
+/** Creates the object, or improves the one that is there. */
+export async function ensureStored<T extends KubernetesObject>(
+  { store, clock, random }: EnsureOptions,
+  { resource, object, improve }: Ensured<T>,
+): Promise<void> {
+  const { name = '', namespace = '' } = object.metadata;
+  const target: Target = { resource, namespace, name };
+  const stored = getObject<T>(store, target);
+  if (!stored) {
+    const creationTimestamp = formatTime(clock.now());
+    const metadata = { ...object.metadata, uid: random.uuid(), creationTimestamp };
+    const write = { object: { ...object, metadata }, dryRun: false };
+    await createObject(store, target, write).catch((error: unknown) => {
+      if (!isAlreadyExists(error)) throw error; // somebody was faster: so be it
+    });
+  } else if (improve(stored.object, object)) {
+    await changeIfThere(store, target, (current) => {
+      const better = improve(current as T, object);
+      return better ? { action: 'put', object: better } : { action: 'keep' };
+    });
+  }
+}

@@ -1,0 +1,63 @@
+// Events are for the moment: an hour after its last change one goes, as upstream, and of very many
+// only the newest stay. Otherwise they would fill memory and disk with pods that are long gone.
+import { events } from '../../../core/api/resources.ts';
+import type { Clock } from '../../../core/base/clock.ts';
+import type { Store, StoredEntry } from '../../storage/store.ts';
+import type { UpkeepTask } from '../upkeep.ts';
+import { collectionPrefix } from './object-keys.ts';
+import { encodeObject, forgetView, viewOf } from './stored-view.ts';
+
+const EVENT_LIFE_MS = 60 * 60 * 1000;
+/** What anybody can read; a busy hour has ten times as many. */
+const EVENTS_MAX = 10_000;
+const LOOK_MS = 60_000;
+/** Removed at once; others get their turn in between. */
+const CHUNK = 250;
+
+interface Mark {
+  readonly revision: number;
+  readonly timeMs: number;
+}
+
+/** The task that removes them. A start of the server counts as a change of all events. */
+export function expireEvents({ store, clock }: { store: Store; clock: Clock }): UpkeepTask {
+  // What time it was at a revision: so no event has to say when it changed.
+  const marks: Mark[] = [];
+  return {
+    name: 'events that expire',
+    everyMs: LOOK_MS,
+    async run() {
+      const nowMs = clock.now();
+      marks.push({ revision: store.revision, timeMs: nowMs });
+      let expired = 0;
+      while (marks[0] && marks[0].timeMs <= nowMs - EVENT_LIFE_MS) {
+        expired = marks.shift()?.revision ?? 0;
+      }
+      const { entries } = store.list(collectionPrefix(events, ''));
+      await removeAll(store, outdated(entries, expired));
+    },
+  };
+}
+
+/** The events that changed last at that revision or before it, and those that are too many. */
+function outdated(entries: readonly StoredEntry[], expired: number): readonly StoredEntry[] {
+  const old = entries.filter(({ revision }) => revision <= expired);
+  const excess = entries.length - EVENTS_MAX;
+  if (old.length >= excess) return old;
+  return entries.toSorted((a, b) => a.revision - b.revision).slice(0, excess);
+}
+
+async function removeAll(store: Store, entries: readonly StoredEntry[]): Promise<void> {
+  for (let start = 0; start < entries.length; start += CHUNK) {
+    const some = entries.slice(start, start + CHUNK);
+    // One that has changed meanwhile stays, and so does one that is gone.
+    await Promise.allSettled(some.map((entry) => remove(store, entry)));
+  }
+}
+
+async function remove(store: Store, entry: StoredEntry): Promise<void> {
+  const { object } = viewOf(entry);
+  const encode = (revision: number) => encodeObject(object, revision);
+  forgetView(await store.delete(entry.key, encode, { ifRevision: entry.revision }));
+  forgetView(entry);
+}

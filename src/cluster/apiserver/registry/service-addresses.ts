@@ -1,0 +1,118 @@
+// An IPAddress object for every cluster address of a Service. The Services say what is in use;
+// these objects follow them, for clients that look there.
+import type { IPAddress, Service } from '../../../core/api/generated/types.ts';
+import { isIpv6 } from '../../../core/api/meta/ip-address.ts';
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { isAlreadyExists } from '../../../core/api/meta/status-error.ts';
+import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
+import { ipAddresses } from '../../../core/api/other-resources.ts';
+import { services } from '../../../core/api/resources.ts';
+import { formatTime } from '../../../core/base/pure/time.ts';
+import type { EnsureOptions } from './ensure-stored.ts';
+import { changeIfThere, createObject, listObjects, type Target } from './object-store.ts';
+
+const MANAGER_LABEL = 'ipaddress.kubernetes.io/managed-by';
+const MANAGER = 'ipallocator.k8s.io';
+const FAMILY_LABEL = 'ipaddress.kubernetes.io/ip-family';
+
+const targetOf = (name: string): Target => ({ resource: ipAddresses, namespace: '', name });
+
+function addressesOf(service: KubernetesObject | undefined): readonly string[] {
+  const { clusterIPs = [] } = (service as Service | undefined)?.spec ?? {};
+  return clusterIPs.filter((address) => address !== 'None' && address !== '');
+}
+
+/** Whose the address is. */
+function parentOf({ metadata }: KubernetesObject) {
+  const { namespace = '', name = '' } = metadata;
+  return { resource: services.resource, namespace, name };
+}
+
+/**
+ * Brings the objects in line with a Service that is written: absent is what is not there yet, or no
+ * more. The writes are begun before this returns, so that they can be of one group with others.
+ */
+export async function followService(
+  options: EnsureOptions,
+  {
+    before,
+    after,
+  }: { before?: KubernetesObject | undefined; after?: KubernetesObject | undefined },
+): Promise<void> {
+  const had = addressesOf(before);
+  const has = addressesOf(after);
+  await Promise.all([
+    ...has
+      .filter((address) => after && !had.includes(address))
+      .map((address) => claim(options, address, after as KubernetesObject)),
+    ...had
+      .filter((address) => before && !has.includes(address))
+      .map((address) => release(options, address, before as KubernetesObject)),
+  ]);
+}
+
+/** Repairs what a crash between two writes, or an older version, has left. */
+export async function repairAddresses(options: EnsureOptions): Promise<void> {
+  const stored = listObjects<IPAddress>(options.store, ipAddresses, '');
+  const known = new Set(stored.map(({ metadata }) => metadata.name));
+  const used = new Map(
+    listObjects<Service>(options.store, services, '').flatMap((service) =>
+      addressesOf(service).map((address) => [address, service] as const),
+    ),
+  );
+  const isLeft = ({ metadata }: IPAddress) =>
+    metadata.labels?.[MANAGER_LABEL] === MANAGER && !used.has(metadata.name ?? '');
+  await Promise.all([
+    ...[...used]
+      .filter(([address]) => !known.has(address))
+      .map(([address, service]) => claim(options, address, service)),
+    ...stored
+      .filter(isLeft)
+      .map(({ metadata: { name = '' } }) =>
+        changeIfThere(options.store, targetOf(name), () => ({ action: 'delete' })),
+      ),
+  ]);
+}
+
+async function claim(
+  options: EnsureOptions,
+  address: string,
+  service: KubernetesObject,
+): Promise<void> {
+  const { store, clock, random } = options;
+  const labels = {
+    [FAMILY_LABEL]: isIpv6(address) ? 'IPv6' : 'IPv4',
+    [MANAGER_LABEL]: MANAGER,
+  };
+  const creationTimestamp = formatTime(clock.now());
+  const object: IPAddress = {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'IPAddress',
+    metadata: { name: address, uid: random.uuid(), creationTimestamp, labels },
+    spec: { parentRef: parentOf(service) },
+  };
+  try {
+    await createObject(store, targetOf(address), { object, dryRun: false });
+  } catch (error) {
+    if (!isAlreadyExists(error)) throw error;
+    // Of a Service that is just going, or somebody's own: the address is the Service's now.
+    const { spec } = object;
+    await changeIfThere(store, targetOf(address), (current) => ({
+      action: 'put',
+      object: { ...current, spec } as KubernetesObject,
+    }));
+  }
+}
+
+/** An address that another Service has got meanwhile is that one's. */
+function release(
+  { store }: EnsureOptions,
+  address: string,
+  service: KubernetesObject,
+): Promise<void> {
+  const parent = parentOf(service);
+  return changeIfThere(store, targetOf(address), (current) => {
+    const isOurs = semanticEqual((current as IPAddress).spec?.parentRef, parent);
+    return { action: isOurs ? 'delete' : 'keep' };
+  });
+}

@@ -1,0 +1,53 @@
+// The cluster addresses and node ports that stored Services have. They are counted once and then
+// follow the events of the store: there may be thousands of Services, and each write asks.
+import type { Service } from '../../../core/api/generated/types.ts';
+import { services } from '../../../core/api/resources.ts';
+import type { Store, StoredEntry } from '../../storage/store.ts';
+import { collectionPrefix } from './object-keys.ts';
+import { viewOf } from './stored-view.ts';
+
+/** How a port is written among addresses. */
+export function portKey(port: number): string {
+  return `port ${port}`;
+}
+
+function valuesOf(entry: StoredEntry | undefined): string[] {
+  const {
+    clusterIPs = [],
+    ports = [],
+    healthCheckNodePort,
+  } = (entry && viewOf<Service>(entry).object.spec) ?? {};
+  const numbers = [...ports.map(({ nodePort }) => nodePort), healthCheckNodePort];
+  return [...clusterIPs, ...numbers.flatMap((port) => (port ? [portKey(port)] : []))];
+}
+
+/** Tells whether a stored Service has a value now. The store is read when it is first asked. */
+export function storedServiceValues(store: Store): (value: string) => boolean {
+  const prefix = collectionPrefix(services, '');
+  /** How often each value is there: ports of two protocols may share one. */
+  let counts: Map<string, number> | undefined;
+
+  const follow = () => {
+    const fresh = new Map<string, number>();
+    const add = (entry: StoredEntry | undefined, change: 1 | -1) => {
+      for (const value of valuesOf(entry)) {
+        const count = (fresh.get(value) ?? 0) + change;
+        if (count === 0) fresh.delete(value);
+        else fresh.set(value, count);
+      }
+    };
+    const { entries, revision } = store.list(prefix);
+    for (const entry of entries) add(entry, 1);
+    store.watch(prefix, revision, {
+      events(events) {
+        for (const { type, entry, previous } of events) {
+          add(previous, -1);
+          if (type === 'put') add(entry, 1);
+        }
+      },
+      end: () => (counts = undefined),
+    });
+    return fresh;
+  };
+  return (value) => (counts ??= follow()).has(value);
+}

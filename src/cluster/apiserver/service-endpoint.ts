@@ -1,0 +1,121 @@
+// Where a Service is reached from the API server: at its pods, by way of their nodes, which works
+// in every runtime and before the Service has an address.
+import { connect } from 'node:net';
+import type { Duplex } from 'node:stream';
+import {
+  answering,
+  backendsOf,
+  SERVICE_NAME_LABEL,
+  type Backend,
+} from '../../core/api/discovery/slices-of-service.ts';
+import type { EndpointSlice, Pod, Service } from '../../core/api/generated/types.ts';
+import { endpointSlices, pods, services } from '../../core/api/resources.ts';
+import type { Store } from '../storage/store.ts';
+import type { NodeDialer, OutsideDialer } from './dialers.ts';
+import { getObject, listObjects } from './registry/object-store.ts';
+import type { MoreAuthorities } from './identity/trust.ts';
+
+export interface ServiceNetwork {
+  readonly store: Store;
+  readonly dialNode: NodeDialer;
+  /** Default: everything outside is connected to directly. */
+  readonly dialOutside?: OutsideDialer | undefined;
+  /** Default: those of Node.js only. */
+  readonly moreAuthorities?: MoreAuthorities | undefined;
+}
+
+/** What listens there. */
+export interface ServiceEndpoint {
+  /** Connects to this host and port, unless there is a `dial`. */
+  readonly host: string;
+  readonly port: number;
+  /** Opens a byte stream through a node, or through the host. */
+  readonly dial?: () => Promise<Duplex>;
+}
+
+/** A Service and the port of it that is meant. */
+export interface ServiceTarget {
+  readonly namespace: string;
+  readonly name: string;
+  /** Default: 443. */
+  readonly port?: number | undefined;
+}
+
+export const HTTPS_PORT = 443;
+
+/** Something that is not in the cluster. */
+export function outsideEndpoint(
+  { host, port }: { host: string; port: number },
+  network: ServiceNetwork,
+): ServiceEndpoint {
+  const dial = network.dialOutside?.(host, port);
+  return { host, port, ...(dial ? { dial } : {}) };
+}
+
+/**
+ * Finds the first endpoint; those after it are tried when it can't be connected to. Throws Error
+ * with the words of the reference when there is none.
+ */
+export function findServiceEndpoint(
+  { namespace, name, port = HTTPS_PORT }: ServiceTarget,
+  network: ServiceNetwork,
+): ServiceEndpoint {
+  const target = { resource: services, namespace, name };
+  const found = getObject<Service>(network.store, target)?.object;
+  if (!found) throw new Error(`service ${JSON.stringify(name)} not found`);
+  const { type, externalName = '', ports = [] } = found.spec ?? {};
+  if (type === 'ExternalName') return outsideEndpoint({ host: externalName, port }, network);
+  // The same number may be there by UDP, too.
+  const wanted = ports.find((own) => own.port === port && (own.protocol ?? 'TCP') === 'TCP');
+  if (!wanted) throw new Error(`no service port ${port} found for service ${JSON.stringify(name)}`);
+  const slices = slicesOf(network.store, { namespace, name });
+  const backends = answering(backendsOf(slices, wanted.name ?? ''));
+  const [first] = backends;
+  if (!first) throw new Error(`no endpoints available for service ${JSON.stringify(name)}`);
+  const place = { namespace, network };
+  const dial = () => dialFirst(backends.map((backend) => () => dialBackend(backend, place)));
+  return { host: first.address, port: first.port, dial };
+}
+
+/** The endpoint slices of a Service. */
+export function slicesOf(
+  store: Store,
+  { namespace, name }: Pick<ServiceTarget, 'namespace' | 'name'>,
+): EndpointSlice[] {
+  const slices = listObjects<EndpointSlice>(store, endpointSlices, namespace);
+  return slices.filter(({ metadata }) => metadata.labels?.[SERVICE_NAME_LABEL] === name);
+}
+
+/** Tries one after the other. Throws what the first one failed with. */
+async function dialFirst(ways: readonly (() => Promise<Duplex>)[]): Promise<Duplex> {
+  const failures: unknown[] = [];
+  for (const dial of ways) {
+    try {
+      return await dial();
+    } catch (error) {
+      failures.push(error);
+    }
+  }
+  throw failures[0];
+}
+
+/** By way of the pod's node; endpoints that are no pods of ours are connected to directly. */
+async function dialBackend(
+  { address: host, port, endpoint: { targetRef } }: Backend,
+  { namespace, network }: { namespace: string; network: ServiceNetwork },
+): Promise<Duplex> {
+  const { kind, name = '' } = targetRef ?? {};
+  const target = { resource: pods, namespace, name };
+  const pod = kind === 'Pod' ? getObject<Pod>(network.store, target)?.object : undefined;
+  const nodeName = pod?.spec?.nodeName ?? '';
+  if (nodeName !== '') return network.dialNode(nodeName).dial({ namespace, pod: name }, port);
+  return (outsideEndpoint({ host, port }, network).dial ?? (() => open(host, port)))();
+}
+
+function open(host: string, port: number): Promise<Duplex> {
+  return new Promise((resolve, reject) => {
+    const socket = connect({ host, port });
+    socket.once('connect', () => resolve(socket.off('error', reject)));
+    socket.once('error', reject);
+  });
+}

@@ -1,0 +1,72 @@
+// Serves exec and attach on a connection, over WebSocket or SPDY (API-730 … API-739).
+import { sleep } from '../../../core/base/clock.ts';
+import type { ProcessResponse } from '../api-request.ts';
+import { chooseProtocol } from './channel-protocol.ts';
+import {
+  acceptSpdy,
+  acceptWebSocket,
+  isWebSocket,
+  listOf,
+  unsupportedProtocols,
+  type Connection,
+  type StreamingContext,
+} from './connection.ts';
+import { bridgeProcess, holdOutput, type ProcessChannels } from './process-bridge.ts';
+import { chooseSpdyProtocol, spdyChannels } from './spdy-process.ts';
+import { websocketChannels } from './websocket-process.ts';
+
+/**
+ * kubectl 1.30 to 1.33 throws away what comes before it has made its channels (kubernetes#131189):
+ * it gets the time that other servers take to start a process by then.
+ */
+const CHANNELS_MS = 20;
+
+/** Switches protocols and gives the client's channels. Throws when the client has gone. */
+type Accept = () => Promise<ProcessChannels>;
+
+function overWebSocket(
+  { request }: ProcessResponse,
+  connection: Connection,
+  context: StreamingContext,
+): Accept {
+  const offered = listOf(connection.exchange.headers['sec-websocket-protocol']);
+  const protocol = chooseProtocol(offered);
+  if (!protocol) throw unsupportedProtocols(offered);
+  return async () => {
+    const socket = await acceptWebSocket(connection, protocol.name, context);
+    const ready = sleep(context.clock, CHANNELS_MS);
+    return websocketChannels({ socket, protocol, ready }, request);
+  };
+}
+
+function overSpdy(
+  { request }: ProcessResponse,
+  connection: Connection,
+  { clock, track }: StreamingContext,
+): Accept {
+  const offered = listOf(connection.exchange.headers['x-stream-protocol-version']);
+  const protocol = chooseSpdyProtocol(offered);
+  if (!protocol) throw unsupportedProtocols(offered);
+  return async () => {
+    const transport = acceptSpdy(connection, protocol.name);
+    track({ stop: () => transport.end() });
+    return spdyChannels(transport, { wanted: request, version: protocol.version, clock });
+  };
+}
+
+/** Resolves when the process or its client has gone. Throws StatusError before the switch. */
+export async function serveProcess(
+  response: ProcessResponse,
+  connection: Connection,
+  context: StreamingContext,
+): Promise<void> {
+  const prepare = isWebSocket(connection) ? overWebSocket : overSpdy;
+  const accept = prepare(response, connection, context);
+  const process = holdOutput(await response.connect());
+  try {
+    await bridgeProcess(process, await accept(), response);
+  } catch (error) {
+    process.kill();
+    throw error;
+  }
+}

@@ -1,0 +1,84 @@
+// Requests that leave HTTP: exec, attach and port-forward (API-730 … API-754), and logs and watches
+// over WebSocket. Errors before the switch are ordinary Status replies (API-739).
+import { ServerResponse, type IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+import { badRequest } from '../../../core/api/meta/status-error.ts';
+import type { Clock } from '../../../core/base/clock.ts';
+import type { Dispatcher, LongRunning } from '../dispatcher.ts';
+import { createExchange, type Exchange } from '../wire/exchange.ts';
+import { send } from '../wire/reply.ts';
+import { isWebSocket, type Connection, type StreamingContext } from './connection.ts';
+import { acceptMessages } from './message-reply.ts';
+import { serveLog } from './serve-log.ts';
+import { servePortForward } from './serve-port-forward.ts';
+import { serveProcess } from './serve-process.ts';
+import { serveWebhookLine } from './serve-webhook-line.ts';
+
+/** What the server's `upgrade` event brings. */
+export interface UpgradeRequest {
+  readonly request: IncomingMessage;
+  readonly socket: Duplex;
+  /** What the client has sent beyond its request already. */
+  readonly head: Buffer;
+}
+
+export interface UpgradeContext {
+  readonly dispatcher: Dispatcher;
+  readonly clock: Clock;
+  /** Tracks a long-running response until the exchange is over. */
+  readonly track: (exchange: Exchange) => (running: LongRunning) => void;
+}
+
+async function serve(
+  dispatcher: Dispatcher,
+  connection: Connection,
+  context: StreamingContext,
+): Promise<void> {
+  const response = await dispatcher.ask(connection.exchange);
+  if (response.kind === 'process') return serveProcess(response, connection, context);
+  if (response.kind === 'portforward') return servePortForward(response, connection, context);
+  if (response.kind === 'line') return serveWebhookLine(response, connection, context);
+  if (response.kind === 'stream') return serveLog(response.stream, connection, context);
+  // A pod that is on no node yet has no log.
+  if (response.kind === 'plain') {
+    return await send(connection.exchange, response.code, { body: response.body, headers: {} });
+  }
+  throw badRequest('this path offers no upgrade');
+}
+
+/**
+ * Answers an upgrade. Where none is offered, the request is served as if it had asked for none;
+ * whether it is a watch shows there, too.
+ */
+export function handleUpgrade(
+  { request, socket, head }: UpgradeRequest,
+  { dispatcher, clock, track }: UpgradeContext,
+): void {
+  const reply = new ServerResponse(request);
+  reply.shouldKeepAlive = false;
+  reply.assignSocket(socket as Socket);
+  reply.once('finish', () => socket.end());
+  // The socket's close event says the rest.
+  socket.on('error', () => {});
+  const exchange = createExchange(request, reply, socket);
+  const context = { clock, track: track(exchange) };
+  let released = false;
+  const release = () => {
+    released = true;
+    reply.detachSocket(socket as Socket);
+  };
+  const connection = { request, socket, head, exchange, release };
+  if (!dispatcher.isUpgrade(exchange)) {
+    // The watch itself is notified when the server stops.
+    const messages = () => acceptMessages(connection, { clock, track: () => {} });
+    const acceptor = isWebSocket(connection) ? { acceptMessages: messages } : {};
+    const upgrade = { socket, head, release, ...acceptor };
+    void dispatcher.handle({ ...exchange, upgrade }, context.track);
+    return;
+  }
+  serve(dispatcher, connection, context).catch((error: unknown) => {
+    if (released) socket.destroy();
+    else void dispatcher.fail(exchange, error);
+  });
+}

@@ -1,0 +1,28 @@
+import { expect, test } from 'vitest';
+import { builtinResources } from '../../../core/api/resources.ts';
+import { loadTables } from './table.ts';
+
+async function textOf(resource: string, column: string): Promise<string | undefined> {
+  const print = await loadTables();
+  const request = {
+    resource: builtinResources.find((definition) => definition.resource === resource)!,
+    subresource: '',
+    version: 'v1' as const,
+    includeObject: 'Metadata' as const,
+    headers: true,
+    nowMs: 0,
+    metadata: {},
+  };
+  const { columnDefinitions } = print([], request) as {
+    columnDefinitions: { name: string; description: string }[];
+  };
+  return columnDefinitions.find(({ name }) => name === column)?.description;
+}
+
+test('API-801: a column has the text of its field, also of one that holds an object', async () => {
+  expect(await textOf('deployments', 'Selector')).toMatch(/^Label selector for pods\. Existing/);
+});
+
+test('API-801: a column has no list of enum values, which OpenAPI has', async () => {
+  expect(await textOf('services', 'Type')).toMatch(/services-service-types$/);
+});

@@ -1,0 +1,48 @@
+// Which table shows which resource.
+import { formConversion } from '../../../core/api/other-forms.ts';
+import type { FormConversion } from '../../../core/api/form-conversion.ts';
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { nodeMetrics, podMetrics } from '../../../core/api/metrics/metrics-resources.ts';
+import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import { servedKind } from '../served-kinds.ts';
+import { column, field, nameColumn, type KindTable } from './column.ts';
+import { customScaleTable, customTable } from './custom-table.ts';
+import { nodeMetricsTable, podMetricsTable } from './metrics-tables.ts';
+import { scaleTable } from './workload-tables.ts';
+
+const ZERO_TIME = '0001-01-01T00:00:00Z';
+
+/** For kinds without columns of their own. */
+export const plainTable: KindTable = {
+  columns: [
+    nameColumn,
+    column('Created At', field('ObjectMeta', 'creationTimestamp'), { type: 'date' }),
+  ],
+  cells: ({ metadata }) => [metadata.name ?? '', metadata.creationTimestamp ?? ZERO_TIME],
+};
+
+type AnyTable = KindTable<KubernetesObject>;
+
+/** Metrics are not stored objects. */
+const figures = new Map<ResourceDefinition, AnyTable>([
+  [nodeMetrics, nodeMetricsTable as unknown as AnyTable],
+  [podMetrics, podMetricsTable as unknown as AnyTable],
+]);
+
+/** Other forms of a kind are shown as the kind itself. */
+function formTable({ stored, toStored }: FormConversion): AnyTable {
+  const table = kindTable(stored, '');
+  return { ...table, cells: (object, nowMs) => table.cells(toStored(object), nowMs) };
+}
+
+/** The table of a resource, or of its scale. */
+export function kindTable(definition: ResourceDefinition, subresource: string): AnyTable {
+  const { custom } = definition;
+  if (subresource === 'scale') {
+    return custom ? customScaleTable : (scaleTable as unknown as AnyTable);
+  }
+  if (custom) return customTable(custom);
+  const conversion = formConversion(definition);
+  if (conversion) return formTable(conversion);
+  return servedKind(definition)?.table ?? figures.get(definition) ?? plainTable;
+}

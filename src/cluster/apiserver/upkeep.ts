@@ -1,0 +1,68 @@
+// What the API server does by itself from time to time: no request asks for it.
+import type { Clock, Timer } from '../../core/base/clock.ts';
+import { errorMessage } from '../../core/base/errors.ts';
+import type { Logger } from '../../core/base/logger.ts';
+import type { Runnable } from '../../core/base/runnable.ts';
+
+export interface UpkeepTask {
+  /** For the log. */
+  readonly name: string;
+  /** From the end of one run to the next; the first comes after it, too. */
+  readonly everyMs: number;
+  run(): Promise<void>;
+}
+
+export interface UpkeepOptions {
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** Runs each task again and again. What fails, on a full disk say, is tried again the next time. */
+export function createUpkeep(tasks: readonly UpkeepTask[], options: UpkeepOptions): Runnable {
+  const runners = tasks.map((task) => new TaskRunner(task, options));
+  return {
+    async start() {
+      for (const runner of runners) runner.schedule();
+    },
+    async stop() {
+      await Promise.all(runners.map((runner) => runner.stop()));
+    },
+  };
+}
+
+class TaskRunner {
+  readonly #task: UpkeepTask;
+  readonly #options: UpkeepOptions;
+  #timer: Timer | undefined;
+  #running: Promise<void> = Promise.resolve();
+  #isStopped = false;
+
+  constructor(task: UpkeepTask, options: UpkeepOptions) {
+    this.#task = task;
+    this.#options = options;
+  }
+
+  schedule(): void {
+    if (this.#isStopped) return;
+    this.#timer = this.#options.clock.schedule(this.#task.everyMs, () => {
+      this.#running = this.#run();
+    });
+  }
+
+  stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+    return this.#running;
+  }
+
+  async #run(): Promise<void> {
+    try {
+      await this.#task.run();
+    } catch (error) {
+      const fields = { task: this.#task.name, error: errorMessage(error) };
+      if (!this.#isStopped)
+        this.#options.logger.warn('a periodic maintenance task of the API server failed', fields);
+    }
+    this.schedule();
+  }
+}

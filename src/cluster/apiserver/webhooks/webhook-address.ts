@@ -1,0 +1,51 @@
+// Where a webhook is: a URL, or a Service.
+import type { AdmissionregistrationV1WebhookClientConfig } from '../../../core/api/generated/types.ts';
+import {
+  findServiceEndpoint,
+  HTTPS_PORT,
+  outsideEndpoint,
+  type ServiceEndpoint,
+  type ServiceNetwork,
+} from '../service-endpoint.ts';
+
+/** The part of a client configuration that all kinds of webhooks share. */
+export type WebhookConfig = AdmissionregistrationV1WebhookClientConfig;
+
+/**
+ * The URL of a webhook, as messages show it; that of a Service is by its name in the cluster. Its
+ * path is cleaned as upstream's client does it: envtest's configurations have two slashes in front.
+ */
+export function webhookUrl(config: WebhookConfig): URL {
+  const url = givenUrl(config);
+  url.pathname = cleanPath(url.pathname);
+  return url;
+}
+
+/** Without doubled slashes, and none at the end. */
+function cleanPath(path: string): string {
+  return `/${path.split('/').filter(Boolean).join('/')}`;
+}
+
+function givenUrl({ url, service }: WebhookConfig): URL {
+  if (!service) return new URL(url ?? '');
+  const { name, namespace, path = '/', port = HTTPS_PORT } = service;
+  const start = path.startsWith('/') ? path : `/${path}`;
+  return new URL(`https://${name}.${namespace}.svc:${port}${start}`);
+}
+
+/** `https://web.default.svc:443/path`: the text of a URL with its port, as it was written. */
+export function urlText(config: WebhookConfig, query: string): string {
+  const url = webhookUrl(config);
+  const { service } = config;
+  const host = service ? `${url.hostname}:${service.port ?? HTTPS_PORT}` : url.host;
+  return `${url.protocol}//${host}${url.pathname}${query}`;
+}
+
+/** Finds the endpoint. Throws Error with the words of the reference when there is none. */
+export function findEndpoint(config: WebhookConfig, network: ServiceNetwork): ServiceEndpoint {
+  const { service } = config;
+  if (service) return findServiceEndpoint(service, network);
+  const { hostname, port } = webhookUrl(config);
+  const host = hostname.replace(/^\[|\]$/g, '');
+  return outsideEndpoint({ host, port: port === '' ? HTTPS_PORT : Number(port) }, network);
+}

@@ -1,0 +1,53 @@
+// The lines that operators in development keep open for calls of their webhooks.
+import type { Duplex } from 'node:stream';
+import type { Clock } from '../../../core/base/clock.ts';
+import { WEBHOOK_LINE_DOMAIN } from '../../../core/base/webhook-line.ts';
+import type { OutsideDialer } from '../dialers.ts';
+
+export interface WebhookLines {
+  /** For one connection. */
+  offer(name: string, line: Duplex): void;
+  readonly dial: OutsideDialer;
+}
+
+/** An operator replaces a line that is taken, and comes back after a restart, much sooner. */
+const WAIT_MS = 5000;
+
+/** Other hosts are left to `dialOutside`. */
+export function createWebhookLines(clock: Clock, dialOutside?: OutsideDialer): WebhookLines {
+  const free = new Map<Duplex, string>();
+  const callers = new Map<(line: Duplex) => void, string>();
+  const take = (name: string) =>
+    new Promise<Duplex>((resolve, reject) => {
+      const line = takeOut(free, name);
+      if (line) return resolve(line);
+      const caller = (offered: Duplex) => {
+        timer.cancel();
+        resolve(offered);
+      };
+      const timer = clock.schedule(WAIT_MS, () => {
+        callers.delete(caller);
+        reject(new Error(`the operator ${name} does not run`));
+      });
+      callers.set(caller, name);
+    });
+  return {
+    offer(name, line) {
+      const caller = takeOut(callers, name);
+      if (caller) return caller(line);
+      free.set(line, name);
+      line.once('close', () => free.delete(line));
+    },
+    dial: (host, port) =>
+      host.endsWith(WEBHOOK_LINE_DOMAIN)
+        ? () => take(host.slice(0, -WEBHOOK_LINE_DOMAIN.length))
+        : dialOutside?.(host, port),
+  };
+}
+
+/** The newest: older ones may be of an operator that has vanished without a word. */
+function takeOut<T>(named: Map<T, string>, name: string): T | undefined {
+  const found = [...named].findLast(([, own]) => own === name)?.[0];
+  if (found !== undefined) named.delete(found);
+  return found;
+}

@@ -1,0 +1,85 @@
+import { connect, constants, type ClientHttp2Stream } from 'node:http2';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { unstored, type ApiRequest, type ApiWatchSink } from '../api-request.ts';
+import { configMaps } from '../../../core/api/resources.ts';
+import { startEdgeServer, type EdgeServer } from '../testing/edge-server.ts';
+
+const MAPS = '/api/v1/namespaces/ns/configmaps';
+const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a', namespace: 'ns' } };
+const requests: ApiRequest[] = [];
+const sinks: ApiWatchSink[] = [];
+let edge: EdgeServer;
+
+beforeAll(async () => {
+  edge = await startEdgeServer(async (request) => {
+    requests.push(request);
+    const open = (sink: ApiWatchSink) => {
+      sinks.push(sink);
+      sink.events([{ type: 'ADDED', stored: unstored(object) }]);
+      return { stop: () => {} };
+    };
+    return { kind: 'watch', resource: configMaps, open };
+  });
+});
+afterAll(() => edge.server.stop());
+
+function openSession() {
+  const { certificates, port } = edge;
+  const session = connect(`https://127.0.0.1:${port}`, {
+    ca: certificates.ca,
+    maxSendHeaderBlockLength: 1024 * 1024,
+  });
+  const watch = (headers: Record<string, string | string[]> = {}): ClientHttp2Stream => {
+    const authorization = `Bearer ${certificates.adminToken}`;
+    return session.request({ ':path': `${MAPS}?watch=true`, authorization, ...headers });
+  };
+  return { session, watch };
+}
+
+const firstData = (stream: ClientHttp2Stream): Promise<string> =>
+  new Promise((resolve, reject) => {
+    stream.once('data', (data: Buffer) => resolve(data.toString()));
+    stream.once('error', reject);
+  });
+
+async function cancelled(stream: ClientHttp2Stream): Promise<void> {
+  await firstData(stream);
+  await new Promise<void>((resolve) => {
+    stream.once('close', resolve);
+    stream.close(constants.NGHTTP2_CANCEL);
+  });
+}
+
+test('API-101: a watch outlives thousands of requests that are cancelled beside it', async () => {
+  const first = openSession();
+  const lasting = first.watch();
+  await firstData(lasting);
+  const [sink] = sinks;
+  const moves: number[] = [];
+  let { session, watch } = first;
+  for (let count = 0; count < 2_000; count += 50) {
+    // Those that come too late are refused, so that clients send them again.
+    const late = /REFUSED_STREAM/;
+    const all = Array.from({ length: 50 }, () => cancelled(watch()));
+    for (const one of await Promise.allSettled(all)) {
+      if (one.status === 'rejected') expect(String(one.reason)).toMatch(late);
+    }
+    if (!session.closed) continue;
+    moves.push(count);
+    ({ session, watch } = openSession());
+  }
+  // The client was asked to open others, and nothing of the first has ended.
+  expect(moves.length).toBeGreaterThanOrEqual(1);
+  sink?.events([{ type: 'DELETED', stored: unstored(object) }]);
+  expect(await firstData(lasting)).toContain('DELETED');
+  session.destroy();
+  first.session.destroy();
+}, 60_000);
+
+test('API-1105: whoever is in thousands of groups can be impersonated', async () => {
+  const { session, watch } = openSession();
+  const groups = Array.from({ length: 3_000 }, (_, index) => `group-${index}`);
+  await firstData(watch({ 'impersonate-user': 'jane', 'impersonate-group': groups }));
+  expect(requests.at(-1)?.user.groups).toEqual(expect.arrayContaining(groups));
+  session.destroy();
+});

@@ -1,0 +1,117 @@
+// Makes the bytes of a list out of the stored bytes of its items, without encoding any again.
+import { jsonText } from '../../../core/api/meta/exact-json.ts';
+import { groupVersion, type ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import type { ListResponse, StoredObject } from '../api-request.ts';
+
+const OPEN = Buffer.from('{');
+const COMMA = Buffer.from(',');
+const END = Buffer.from(']}\n');
+
+/** How the stored bytes of an object start; lists leave this part out of their items. */
+function typeMetaPrefix(resource: ResourceDefinition): Buffer {
+  const apiVersion = JSON.stringify(groupVersion(resource));
+  return Buffer.from(`{"apiVersion":${apiVersion},"kind":${JSON.stringify(resource.kind)},`);
+}
+
+function withoutTypeMeta({ object }: StoredObject): Buffer {
+  const { apiVersion: _apiVersion, kind: _kind, ...rest } = object;
+  return Buffer.from(jsonText(rest));
+}
+
+function listKind({ custom, kind }: ResourceDefinition): string {
+  return custom?.listKind ?? `${kind}List`;
+}
+
+/** Lists of custom resources always have a continue token, if only an empty one. */
+function listMetadata({ resource, metadata }: ListResponse): object {
+  return resource.custom ? { continue: '', ...metadata } : metadata;
+}
+
+/**
+ * The items of a list as values, without apiVersion and kind, as typed lists of the reference;
+ * those of custom resources keep them.
+ */
+export function listValue(list: ListResponse): object {
+  const { resource, items } = list;
+  return {
+    kind: listKind(resource),
+    apiVersion: groupVersion(resource),
+    metadata: listMetadata(list),
+    items: items.map(({ object }) => {
+      if (resource.custom) return object;
+      const { apiVersion: _apiVersion, kind: _kind, ...rest } = object;
+      return rest;
+    }),
+  };
+}
+
+/** Bytes that are sent piece by piece; `length` is that of all pieces together. */
+export interface Pieces {
+  readonly length: number;
+  readonly pieces: Iterable<Buffer>;
+}
+
+/** Small enough to be made from memory that is at hand, large enough to be few. */
+const PIECE_BYTES = 64 * 1024;
+
+/** The bytes of an item from `start` on, behind an opening brace if they lack theirs. */
+interface Part {
+  readonly bytes: Buffer;
+  readonly start: number;
+}
+
+function startsWith(bytes: Buffer, prefix: Buffer): boolean {
+  // Faster than a built-in function, for so few bytes of so many items.
+  for (let index = prefix.length - 1; index >= 0; index--) {
+    if (bytes[index] !== prefix[index]) return false;
+  }
+  return true;
+}
+
+const lengthOf = ({ bytes, start }: Part) => bytes.length - start + (start > 0 ? OPEN.length : 0);
+
+/** Writes items with commas between them; what is longer than a piece is one of its own. */
+function* inPieces(head: Buffer, parts: Iterable<Part>): Generator<Buffer> {
+  let piece = Buffer.allocUnsafe(PIECE_BYTES);
+  let used = head.copy(piece);
+  let isFirst = true;
+  for (const part of parts) {
+    const { bytes, start } = part;
+    const length = lengthOf(part) + (isFirst ? 0 : COMMA.length);
+    if (used + length > piece.length) {
+      yield piece.subarray(0, used);
+      piece = Buffer.allocUnsafe(Math.max(PIECE_BYTES, length));
+      used = 0;
+    }
+    if (!isFirst) used += COMMA.copy(piece, used);
+    if (start > 0) used += OPEN.copy(piece, used);
+    used += bytes.copy(piece, used, start);
+    isFirst = false;
+  }
+  yield Buffer.concat([piece.subarray(0, used), END]);
+}
+
+/**
+ * The JSON text of a list; `items` is never null (API-301). It can be as large as all objects
+ * together, so it is made while it is sent: what is stored doesn't change under it.
+ */
+export function encodeList(list: ListResponse): Pieces {
+  const { resource, items } = list;
+  const prefix = typeMetaPrefix(resource);
+  const apiVersion = groupVersion(resource);
+  const metadata = listMetadata(list);
+  const text = jsonText({ kind: listKind(resource), apiVersion, metadata });
+  const head = Buffer.from(`${text.slice(0, -1)},"items":[`);
+  const partOf = (item: StoredObject): Part => {
+    const { encoded } = item;
+    if (resource.custom) return { bytes: encoded, start: 0 };
+    if (startsWith(encoded, prefix)) return { bytes: encoded, start: prefix.length };
+    return { bytes: withoutTypeMeta(item), start: 0 };
+  };
+  let length = head.length + END.length + Math.max(items.length - 1, 0) * COMMA.length;
+  for (const item of items) length += lengthOf(partOf(item));
+  function* parts(): Generator<Part> {
+    for (const item of items) yield partOf(item);
+  }
+  return { length, pieces: inPieces(head, parts()) };
+}

@@ -1,0 +1,43 @@
+// Says why a request can't be read before its connection ends. What is left unread when a
+// connection closes takes the answer with it, so the caller gets time to read it and hang up.
+import type { Http2SecureServer } from 'node:http2';
+import type { Duplex } from 'node:stream';
+import type { Clock } from '../../../core/base/clock.ts';
+
+/** How long the caller may take to hang up, in milliseconds. */
+const READ_MS_MAX = 2_000;
+
+/** Codes of the parser that are more than a bad request. */
+const STATUS: Readonly<Record<string, string>> = {
+  HPE_HEADER_OVERFLOW: '431 Request Header Fields Too Large',
+};
+
+interface Reply {
+  readonly headersSent: boolean;
+  readonly writableEnded: boolean;
+}
+
+const isHalfSaid = (reply?: Reply) => reply?.headersSent && !reply.writableEnded;
+
+/** Answers over HTTP/1.1; HTTP/2 has answers of its own. */
+export function answerUnreadable(http: Http2SecureServer, clock: Clock): void {
+  const answered = new WeakSet<Duplex>();
+  /** Connections on which the reply to an earlier request is under way. */
+  const busy = new WeakMap<object, Reply>();
+  http.on('request', (request, reply) => {
+    if (request.httpVersionMajor === 1) busy.set(request.socket, reply);
+  });
+  http.on('clientError', (error: NodeJS.ErrnoException, socket: Duplex) => {
+    // The parser complains of all that follows too.
+    if (answered.has(socket)) return;
+    answered.add(socket);
+    if (!error.code?.startsWith('HPE_') || !socket.writable || isHalfSaid(busy.get(socket))) {
+      socket.destroy();
+      return;
+    }
+    const status = STATUS[error.code] ?? '400 Bad Request';
+    socket.end(`HTTP/1.1 ${status}\r\ncontent-length: 0\r\nconnection: close\r\n\r\n`);
+    const timer = clock.schedule(READ_MS_MAX, () => socket.destroy());
+    socket.once('close', () => timer.cancel());
+  });
+}

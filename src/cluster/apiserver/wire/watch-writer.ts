@@ -1,0 +1,113 @@
+// Writes a watch: one JSON line an event (API-508), from the bytes the store holds, as fast as the
+// caller reads.
+import type { OutgoingHttpHeaders } from 'node:http';
+import type { Clock } from '../../../core/base/clock.ts';
+import type { ApiWatchEvent, ApiWatchSink, OpenWatch } from '../api-request.ts';
+import type { StoredObject, WatchResponse } from '../api-request.ts';
+import type { Reply } from './reply.ts';
+
+/** When so many bytes wait for a caller, no more are made. */
+const WATCH_BACKLOG_BYTES_MAX = 128 * 1024;
+/** How long a caller may take to read what was sent before the end, in milliseconds. */
+const DRAIN_MS = 10_000;
+
+/** The bytes of an event's object in the form that the caller wants. */
+export type EncodeWatched = (stored: StoredObject, type: ApiWatchEvent['type']) => Buffer;
+
+const END = Buffer.from('}\n');
+const heads = new Map<string, Buffer>();
+
+function headOf(type: string): Buffer {
+  const known = heads.get(type);
+  if (known) return known;
+  const made = Buffer.from(`{"type":"${type}","object":`);
+  heads.set(type, made);
+  return made;
+}
+
+function frame(events: readonly ApiWatchEvent[], encode: EncodeWatched): Buffer {
+  return Buffer.concat(
+    events.flatMap(({ type, stored }) => [headOf(type), encode(stored, type), END]),
+  );
+}
+
+/** The last event that was sent. A thousand other watchers get the same one in the same turn. */
+let lastTold: { readonly event: ApiWatchEvent; readonly line: Buffer } | undefined;
+
+export const encodePlain: EncodeWatched = ({ encoded }) => encoded;
+
+function linesOf(events: readonly ApiWatchEvent[], encode: EncodeWatched): Buffer {
+  const [event] = events;
+  if (encode !== encodePlain || !event || events.length > 1) return frame(events, encode);
+  const { type, stored } = event;
+  if (lastTold?.event.stored.encoded === stored.encoded && lastTold.event.type === type)
+    return lastTold.line;
+  const line = frame(events, encode);
+  lastTold = { event, line };
+  return line;
+}
+
+export interface WatchWriterOptions {
+  readonly reply: Reply;
+  readonly encode: EncodeWatched;
+  readonly clock: Clock;
+  /** Each event is written by itself. Default: those that come together are. */
+  readonly oneByOne?: boolean;
+  /** Besides those of every watch. */
+  readonly headers?: OutgoingHttpHeaders;
+}
+
+/**
+ * Sends a watch until it ends, the caller goes or `stop` is called (the result): in all cases the
+ * stream is closed in good order, without an ERROR event.
+ */
+export function writeWatch(
+  response: WatchResponse,
+  { reply, encode, clock, oneByOne = false, headers = {} }: WatchWriterOptions,
+): { stop(): void } {
+  let waiting = 0;
+  let over = false;
+  let watch: OpenWatch | undefined;
+  const release = () => {
+    over = true;
+    watch?.stop();
+    watch = undefined;
+  };
+  const finish = () => {
+    if (over) return;
+    release();
+    reply.end();
+    const timer = clock.schedule(DRAIN_MS, () => reply.destroy());
+    reply.on('close', () => timer.cancel());
+  };
+  const isFull = () => waiting >= WATCH_BACKLOG_BYTES_MAX;
+  const write = (events: readonly ApiWatchEvent[]) => {
+    const bytes = linesOf(events, encode);
+    waiting += bytes.length;
+    reply.write(bytes, () => {
+      const wasFull = isFull();
+      waiting -= bytes.length;
+      if (wasFull && !isFull()) watch?.resume?.();
+    });
+  };
+  const sink: ApiWatchSink = {
+    events(events) {
+      if (over) return;
+      if (oneByOne) for (const event of events) write([event]);
+      else write(events);
+    },
+    end: finish,
+    isFull,
+  };
+  reply.writeHead(200, {
+    ...headers,
+    'content-type': 'application/json',
+    'cache-control': 'no-cache, private',
+  });
+  // Callers wait for the reply's head before they use the stream (API-508).
+  reply.flushHeaders();
+  reply.on('close', release);
+  watch = response.open(sink);
+  if (over) release();
+  return { stop: finish };
+}

@@ -1,0 +1,48 @@
+// The folder in the data directory where a checkpoint is put together or unpacked. One command at a
+// time has it, and the next one removes what a killed command has left.
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { OrdinalError } from '../../core/base/errors.ts';
+import { CHECKPOINT_STAGING, type DataDirectory } from '../host/directory/data-directory.ts';
+import { isRunning, thisProcess, type KnownProcess } from '../host/process/known-process.ts';
+import { readRecord } from '../node/runtime/disk-record.ts';
+import { ownedFiles, type OwnedFiles } from './owned-files.ts';
+
+export interface Staging {
+  readonly path: string;
+  /** This probes the machine, which a cluster without volumes does not need. */
+  files(): Promise<OwnedFiles>;
+}
+
+/** Throws OrdinalError `ORD_DATA_DIR_IN_USE`. */
+export async function withStaging<T>(
+  directory: DataDirectory,
+  use: (staging: Staging) => Promise<T>,
+): Promise<T> {
+  const path = join(directory.root, CHECKPOINT_STAGING);
+  const userFile = join(path, 'user.json');
+  if (isRunning(readRecord<KnownProcess>(userFile))) {
+    const message = `another command is saving or resetting the cluster in ${directory.root}`;
+    throw new OrdinalError('ORD_DATA_DIR_IN_USE', message, { action: 'wait for it to finish' });
+  }
+  await removeTree(directory, path);
+  mkdirSync(path, { mode: 0o700 });
+  writeFileSync(userFile, JSON.stringify(thisProcess()));
+  try {
+    // The way into the user namespace changes when the cluster stops, so it is not remembered.
+    return await use({ path, files: () => ownedFiles(directory) });
+  } finally {
+    await removeTree(directory, path);
+  }
+}
+
+/** Also where its files belong to the users of pods. */
+export async function removeTree(directory: DataDirectory, path: string): Promise<void> {
+  if (!existsSync(path)) return;
+  try {
+    rmSync(path, { recursive: true });
+  } catch {
+    await (await ownedFiles(directory)).runner.run(['rm', '-rf', '--', path]);
+    rmSync(path, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,132 @@
+// Says of each API service that names a Service whether the server behind it answers.
+import { serviceKeyOf } from '../../../core/api/discovery/slices-of-service.ts';
+import type { APIService, EndpointSlice, Service } from '../../../core/api/generated/types.ts';
+import { setCondition } from '../../../core/api/meta/conditions.ts';
+import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
+import { keyOf, nameOf } from '../../../core/api/meta/object.ts';
+import { isNotFound } from '../../../core/api/meta/status-error.ts';
+import { apiServices } from '../../../core/api/other-resources.ts';
+import { endpointSlices, services } from '../../../core/api/resources.ts';
+import { errorMessage } from '../../../core/base/errors.ts';
+import type { Runnable } from '../../../core/base/runnable.ts';
+import { formatTime } from '../../../core/base/pure/time.ts';
+import type {
+  ControllerContext,
+  ReconcileResult,
+} from '../../../core/client/controller-context.ts';
+import { createController } from '../../../core/client/controller.ts';
+import { answered, obstacle, type Surroundings, type Verdict } from './plan/availability.ts';
+
+/** Asks the server of an API service what it serves. Throws Error: why it did not say. */
+export type CheckDiscovery = (apiServiceName: string) => Promise<void>;
+
+/** A server may fall silent without anybody's telling; as often as the reference looks. */
+const LOOK_AGAIN_MS = 30_000;
+/** After the first failure; each further one doubles it. A pod is ready before its server often. */
+const RETRY_MS_MIN = 250;
+const BY_SERVICE = 'service';
+
+/** What says that an API service is worth a look; `enqueue` is given its name. */
+function lookAround({ informers }: ControllerContext, enqueue: (name: string) => void) {
+  const registered = informers.informer(apiServices);
+  const known = informers.informer(services);
+  const slices = informers.informer(endpointSlices);
+  registered.addIndex(BY_SERVICE, ({ spec }) =>
+    spec?.service ? [keyOf({ metadata: spec.service })] : [],
+  );
+  slices.addIndex(BY_SERVICE, (slice) => [serviceKeyOf(slice)]);
+
+  const look = (registration: APIService) => {
+    if (registration.spec?.service) enqueue(nameOf(registration));
+  };
+  const lookAtAll = (service: string) =>
+    registered.lister.byIndex(BY_SERVICE, service).forEach(look);
+  const ofService = (service: Service) => lookAtAll(keyOf(service));
+  const ofSlice = (slice: EndpointSlice) => lookAtAll(serviceKeyOf(slice));
+  const unsubscribe = [
+    registered.addEventHandler({
+      add: look,
+      // Statuses are our own doing.
+      update: (before, now) => void (jsonEqual(before.spec, now.spec) || look(now)),
+    }),
+    known.addEventHandler({
+      add: ofService,
+      update: (_, now) => ofService(now),
+      delete: ofService,
+    }),
+    slices.addEventHandler({ add: ofSlice, update: (_, now) => ofSlice(now), delete: ofSlice }),
+  ];
+  return {
+    informers: [registered, known, slices],
+    find: (name: string) => registered.lister.get({ name }),
+    surroundingsOf({ spec }: APIService): Surroundings {
+      const { namespace = '', name = '' } = spec?.service ?? {};
+      return {
+        service: known.lister.get({ namespace, name }),
+        slices: slices.lister.byIndex(BY_SERVICE, keyOf({ metadata: { namespace, name } })),
+      };
+    },
+    stop() {
+      for (const end of unsubscribe) end();
+    },
+  };
+}
+
+/** Upstream's part of kube-apiserver; it asks nobody while no API service names a Service. */
+export function createAvailabilityController(
+  context: ControllerContext,
+  { checkDiscovery }: { readonly checkDiscovery: CheckDiscovery },
+): Runnable {
+  const { client, clock, logger, metrics } = context;
+  const failures = new Map<string, number>();
+  const around = lookAround(context, (name) => controller.enqueue(name));
+
+  const tell = async (registration: APIService, verdict: Verdict) => {
+    const before = registration.status?.conditions ?? [];
+    const conditions = setCondition(before, verdict, formatTime(clock.now()));
+    if (conditions === before) return;
+    const status = { ...registration.status, conditions: [...conditions] };
+    try {
+      await client.resource(apiServices).updateStatus({ ...registration, status });
+    } catch (error) {
+      if (!isNotFound(error)) throw error;
+    }
+  };
+
+  const reconcile = async (name: string): Promise<ReconcileResult | void> => {
+    const registration = around.find(name);
+    if (!registration?.spec?.service) return void failures.delete(name);
+    const missing = obstacle(registration, around.surroundingsOf(registration));
+    const verdict = missing ?? answered(await failureOf(checkDiscovery(name)));
+    await tell(registration, verdict);
+    if (verdict.status === 'True' || missing) {
+      failures.delete(name);
+      // An event announces the missing object when it is created.
+      return missing ? undefined : { requeueAfterMs: LOOK_AGAIN_MS };
+    }
+    const count = failures.get(name) ?? 0;
+    failures.set(name, count + 1);
+    return { requeueAfterMs: Math.min(RETRY_MS_MIN * 2 ** count, LOOK_AGAIN_MS) };
+  };
+
+  const controller = createController({
+    name: 'apiservice-availability',
+    informers: around.informers,
+    clock,
+    logger,
+    metrics,
+    reconcile,
+  });
+  return {
+    start: () => controller.start(),
+    async stop() {
+      around.stop();
+      await controller.stop();
+    },
+  };
+}
+
+/** Why something was not done; undefined: it was. */
+function failureOf(work: Promise<void>): Promise<string | undefined> {
+  return work.then(() => undefined, errorMessage);
+}

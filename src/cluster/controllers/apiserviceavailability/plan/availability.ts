@@ -1,0 +1,50 @@
+// Whether the server behind an API service can be asked at all, in the words of the reference.
+import { answering, backendsOf } from '../../../../core/api/discovery/slices-of-service.ts';
+import type {
+  APIService,
+  APIServiceCondition,
+  EndpointSlice,
+  Service,
+} from '../../../../core/api/generated/types.ts';
+
+export type Verdict = Pick<APIServiceCondition, 'type' | 'status' | 'reason' | 'message'>;
+
+export interface Surroundings {
+  /** The Service that the API service names. */
+  readonly service: Service | undefined;
+  /** Those of that Service. */
+  readonly slices: readonly EndpointSlice[];
+}
+
+const unavailable = (reason: string, message: string): Verdict => ({
+  type: 'Available',
+  status: 'False',
+  reason,
+  message,
+});
+
+/** Why nobody needs to be asked; undefined: somebody is there, so ask. */
+export function obstacle(
+  { spec }: APIService,
+  { service, slices }: Surroundings,
+): Verdict | undefined {
+  const { namespace = '', name = '', port = 443 } = spec?.service ?? {};
+  const where = `service/${name} in ${JSON.stringify(namespace)}`;
+  if (!service) return unavailable('ServiceNotFound', `${where} is not present`);
+  if ((service.spec?.type ?? 'ClusterIP') !== 'ClusterIP') return undefined;
+  const wanted = service.spec?.ports?.find((own) => own.port === port);
+  if (!wanted) return unavailable('ServicePortError', `${where} is not listening on port ${port}`);
+  if (slices.length === 0) {
+    return unavailable('EndpointsNotFound', `cannot find endpointslices for ${where}`);
+  }
+  const portName = wanted.name ?? '';
+  if (answering(backendsOf(slices, portName)).length > 0) return undefined;
+  const what = `have no addresses with port name ${JSON.stringify(portName)}`;
+  return unavailable('MissingEndpoints', `endpointslices for ${where} ${what}`);
+}
+
+/** The result of asking; `failure`: why there was no good answer. */
+export function answered(failure: string | undefined): Verdict {
+  if (failure !== undefined) return unavailable('FailedDiscoveryCheck', failure);
+  return { type: 'Available', status: 'True', reason: 'Passed', message: 'all checks passed' };
+}

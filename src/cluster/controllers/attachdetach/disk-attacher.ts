@@ -1,0 +1,27 @@
+// The part that a CSI driver's attacher has for other volumes: it carries out the VolumeAttachments
+// of cloud disks.
+import type { PersistentVolume, VolumeAttachment } from '../../../core/api/generated/types.ts';
+import { isTerminating, nameOf } from '../../../core/api/meta/object.ts';
+import { volumeAttachments } from '../../../core/api/other-resources.ts';
+import { isExclusiveDisk } from '../../../core/api/storage/cloud-disk.ts';
+import type { Client } from '../../../core/client/client.ts';
+import type { VolumeView } from './plan/plan-attachments.ts';
+
+/** Resolves when no node other than this one can write to the disk. */
+export type DiskAttacher = (volume: PersistentVolume, nodeName: string) => Promise<void>;
+
+export async function attachCloudDisk(
+  { volume, attachments }: VolumeView,
+  { client, attachDisk }: { client: Client; attachDisk: DiskAttacher | undefined },
+): Promise<void> {
+  const isPending = ({ status }: VolumeAttachment) => status?.attached !== true;
+  if (!volume || !isExclusiveDisk(volume) || !attachments.some(isPending)) return;
+  const api = client.resource(volumeAttachments);
+  // Acting on a stale cache could take the disk away from the node that has it by now.
+  const { items } = await api.list();
+  const live = items.filter(({ spec }) => spec.source.persistentVolumeName === nameOf(volume));
+  const wanted = live.find((one) => !isTerminating(one));
+  if (!wanted || !live.every(isPending)) return;
+  await attachDisk?.(volume, wanted.spec.nodeName);
+  await api.updateStatus({ ...wanted, status: { attached: true } });
+}

@@ -1,0 +1,37 @@
+// What the controllers of certificate signing requests have in common: they look at each request
+// that has no certificate yet, whenever it changes.
+import type { CertificateSigningRequest } from '../../../core/api/generated/types.ts';
+import { isConflict, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { certificateSigningRequests } from '../../../core/api/other-resources.ts';
+import type { Runnable } from '../../../core/base/runnable.ts';
+import type { ControllerContext } from '../../../core/client/controller-context.ts';
+import { createController } from '../../../core/client/controller.ts';
+import { watchObjects } from '../../../core/client/watches.ts';
+
+/** Handles one request; a conflict, or the request's end, is no failure. */
+export type HandleRequest = (request: CertificateSigningRequest) => Promise<void>;
+
+/** A controller that calls `handle` for each request without a certificate. */
+export function createRequestController(
+  { informers, clock, logger, metrics }: ControllerContext,
+  name: string,
+  handle: HandleRequest,
+): Runnable {
+  const informer = informers.informer(certificateSigningRequests);
+  return createController({
+    name,
+    watches: [watchObjects(informer)],
+    clock,
+    logger,
+    metrics,
+    async reconcile(key) {
+      const request = informer.lister.get({ name: key });
+      if (!request || (request.status?.certificate ?? '') !== '') return;
+      try {
+        await handle(request);
+      } catch (error) {
+        if (!isConflict(error) && !isNotFound(error)) throw error;
+      }
+    },
+  });
+}

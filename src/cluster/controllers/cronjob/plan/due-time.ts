@@ -1,0 +1,65 @@
+// Which start of a cron job is due, and when to look again.
+import type { CronJob } from '../../../../core/api/generated/types.ts';
+import { cronTimes, type CronTimes } from '../../../../core/api/batch/cron-times.ts';
+import { liesAhead, parseTime } from '../../../../core/base/pure/time.ts';
+
+/** So many missed starts are worth a warning. */
+const MISSED_MAX = 100;
+/** No schedule has two starts in less. */
+const MINUTE_MS = 60_000;
+/** A timer may be a little early. */
+const MARGIN_MS = 100;
+
+export interface DueTime {
+  /** Undefined: no start is due. */
+  readonly dueMs: number | undefined;
+  readonly hasMissedMany: boolean;
+  /** Until the next start after now; undefined: there is none. */
+  readonly nextInMs: number | undefined;
+}
+
+export function dueTime(cronJob: CronJob, nowMs: number): DueTime {
+  const { timeZone, startingDeadlineSeconds } = cronJob.spec ?? {};
+  const times = cronTimes(cronJob.spec?.schedule ?? '', timeZone);
+  const notedMs =
+    parseTime(cronJob.status?.lastScheduleTime) ??
+    parseTime(cronJob.metadata.creationTimestamp) ??
+    nowMs;
+  const lastMs = liesAhead(notedMs, nowMs) ? nowMs - MINUTE_MS : notedMs;
+  const deadlineMs = (startingDeadlineSeconds ?? Infinity) * 1000;
+  const sinceMs = Math.max(lastMs, nowMs - deadlineMs);
+  const { dueMs, missed } = latest(times, sinceMs, nowMs);
+  const nextMs = times.next(Math.max(nowMs, lastMs));
+  return {
+    dueMs,
+    hasMissedMany: missed > MISSED_MAX,
+    nextInMs: nextMs === undefined ? undefined : nextMs + MARGIN_MS - nowMs,
+  };
+}
+
+/** The last time in between, and about how many there were: after a long pause nobody counts. */
+function latest(
+  times: CronTimes,
+  sinceMs: number,
+  nowMs: number,
+): { dueMs: number | undefined; missed: number } {
+  const firstMs = times.next(sinceMs) ?? Infinity;
+  const secondMs = times.next(firstMs) ?? Infinity;
+  if (firstMs > nowMs) return { dueMs: undefined, missed: 0 };
+  if (secondMs > nowMs) return { dueMs: firstMs, missed: 1 };
+  const missed = Math.floor((nowMs - firstMs) / (secondMs - firstMs)) + 1;
+  let dueMs = secondMs;
+  // Times may lie further apart lately: then the last one is looked for from further back.
+  for (let back = 2; dueMs === secondMs && back < missed; back *= 2) {
+    dueMs = lastBefore(times, firstMs + (missed - back) * (secondMs - firstMs), nowMs) ?? dueMs;
+  }
+  return { dueMs, missed };
+}
+
+/** The last time after one moment and not after another. */
+function lastBefore(times: CronTimes, afterMs: number, nowMs: number): number | undefined {
+  let last: number | undefined;
+  for (let ms = times.next(afterMs); ms !== undefined && ms <= nowMs; ms = times.next(ms))
+    last = ms;
+  return last;
+}

@@ -1,0 +1,163 @@
+// What a cron job does now: start a job, or say why not; forget jobs that are over, and clean up.
+import type {
+  CronJob,
+  CronJobStatus,
+  Job,
+  ObjectReference,
+} from '../../../../core/api/generated/types.ts';
+import { zonedTime } from '../../../../core/api/batch/cron-times.ts';
+import {
+  controllerReference,
+  isTerminating,
+  nameOf,
+  uidOf,
+} from '../../../../core/api/meta/object.ts';
+import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
+import { endOf } from '../../../../core/workload/plan/job-end.ts';
+import { dueTime } from './due-time.ts';
+
+const SCHEDULED = 'batch.kubernetes.io/cronjob-scheduled-timestamp';
+
+export interface CronEvent {
+  readonly type: 'Normal' | 'Warning';
+  readonly reason: string;
+  readonly message: string;
+}
+
+export interface CronPlan {
+  /** Before anything is removed or started. */
+  readonly status: CronJobStatus;
+  readonly events: readonly CronEvent[];
+  /** Jobs beyond the history's limits, and those that make room for the next. */
+  readonly remove: readonly Job[];
+  readonly start: { readonly job: Job; readonly dueMs: number } | undefined;
+  readonly nextInMs: number | undefined;
+}
+
+/** `jobs`: those that the cron job controls. */
+export function planCronJob(cronJob: CronJob, jobs: readonly Job[], nowMs: number): CronPlan {
+  const followed = followJobs(cronJob, jobs);
+  const idle = { ...followed, remove: outdated(cronJob, jobs), start: undefined };
+  const { suspend, startingDeadlineSeconds, concurrencyPolicy } = cronJob.spec ?? {};
+  if (isTerminating(cronJob) || suspend) return { ...idle, nextInMs: undefined };
+  const { dueMs, hasMissedMany, nextInMs } = dueTime(cronJob, nowMs);
+  const waits = { ...idle, nextInMs };
+  const skip = (event: CronEvent) => ({ ...waits, events: [...waits.events, event] });
+  if (dueMs === undefined) return waits;
+  const events = hasMissedMany ? [...idle.events, TOO_MANY_MISSED] : idle.events;
+  if (dueMs + (startingDeadlineSeconds ?? Infinity) * 1000 < nowMs) {
+    const message = `Missed scheduled time to start a job: ${new Date(dueMs).toUTCString()}`;
+    return skip({ type: 'Warning', reason: 'MissSchedule', message });
+  }
+  const job = jobFor(cronJob, dueMs);
+  const active = followed.status.active ?? [];
+  const isStarted = active.some(({ name }) => name === nameOf(job));
+  if (isStarted || parseTime(cronJob.status?.lastScheduleTime) === dueMs) return waits;
+  if (concurrencyPolicy === 'Forbid' && active.length > 0) return skip(ALREADY_ACTIVE);
+  const isActive = (one: Job) => active.some(({ uid }) => uid === uidOf(one));
+  const replaced = concurrencyPolicy === 'Replace' ? jobs.filter(isActive) : [];
+  return { ...waits, events, remove: [...idle.remove, ...replaced], start: { job, dueMs } };
+}
+
+const TOO_MANY_MISSED: CronEvent = {
+  type: 'Warning',
+  reason: 'TooManyMissedTimes',
+  message:
+    'too many missed start times. Set or decrease .spec.startingDeadlineSeconds or check clock skew',
+};
+
+const ALREADY_ACTIVE: CronEvent = {
+  type: 'Normal',
+  reason: 'JobAlreadyActive',
+  message: 'Not starting job because prior execution is running and concurrency policy is Forbid',
+};
+
+/** What the jobs that were started have come to. */
+function followJobs(
+  { status = {} }: CronJob,
+  jobs: readonly Job[],
+): { status: CronJobStatus; events: CronEvent[] } {
+  const events: CronEvent[] = [];
+  const present = new Map(jobs.map((job) => [uidOf(job), job]));
+  const active = (status.active ?? []).filter(({ uid = '', name = '' }) => {
+    const job = present.get(uid);
+    const end = job && endOf(job);
+    if (job && !end) return true;
+    events.push(
+      end
+        ? {
+            type: 'Normal',
+            reason: 'SawCompletedJob',
+            message: `Saw completed job: ${name}, condition: ${end.type}`,
+          }
+        : { type: 'Normal', reason: 'MissingJob', message: `Active job went missing: ${name}` },
+    );
+    return false;
+  });
+  for (const job of jobs) {
+    if (endOf(job) || active.some(({ uid }) => uid === uidOf(job))) continue;
+    const message = `Saw a job that the controller did not create or forgot: ${nameOf(job)}`;
+    events.push({ type: 'Warning', reason: 'UnexpectedJob', message });
+  }
+  const times = jobs.flatMap((job) =>
+    endOf(job)?.type === 'Complete' ? (job.status?.completionTime ?? []) : [],
+  );
+  const lastSuccessfulTime = [status.lastSuccessfulTime ?? '', ...times].toSorted().at(-1);
+  return {
+    events,
+    status: { ...status, active, ...(lastSuccessfulTime ? { lastSuccessfulTime } : {}) },
+  };
+}
+
+/** The oldest of the jobs that are over, successes and failures apart. */
+function outdated({ spec }: CronJob, jobs: readonly Job[]): Job[] {
+  const limits = [
+    ['Complete', spec?.successfulJobsHistoryLimit],
+    ['Failed', spec?.failedJobsHistoryLimit],
+  ] as const;
+  return limits.flatMap(([type, limit = Infinity]) => {
+    const over = jobs.filter((job) => endOf(job)?.type === type && !isTerminating(job));
+    return over.toSorted(byStart).slice(0, Math.max(over.length - limit, 0));
+  });
+}
+
+function byStart(left: Job, right: Job): number {
+  const [a, b] = [left, right].map(({ status }) => parseTime(status?.startTime) ?? Infinity);
+  return a === b ? (nameOf(left) < nameOf(right) ? -1 : 1) : (a ?? 0) - (b ?? 0);
+}
+
+/** The same start gives the same name, so that no start happens twice. */
+function jobFor(cronJob: CronJob, dueMs: number): Job {
+  const { jobTemplate, timeZone } = cronJob.spec ?? {};
+  const { labels, annotations } = jobTemplate?.metadata ?? {};
+  return {
+    apiVersion: 'batch/v1',
+    kind: 'Job',
+    metadata: {
+      name: `${nameOf(cronJob)}-${Math.floor(dueMs / 60_000)}`,
+      ...(cronJob.metadata.namespace === undefined
+        ? {}
+        : { namespace: cronJob.metadata.namespace }),
+      ...(labels ? { labels } : {}),
+      annotations: { ...annotations, [SCHEDULED]: zonedTime(dueMs, timeZone) },
+      ownerReferences: [controllerReference(cronJob)],
+    },
+    ...(jobTemplate?.spec ? { spec: jobTemplate.spec } : {}),
+  };
+}
+
+export function withStarted(status: CronJobStatus, job: Job, dueMs: number): CronJobStatus {
+  const { apiVersion, kind, metadata } = job;
+  const { name, namespace, uid, resourceVersion } = metadata;
+  const reference: ObjectReference = { apiVersion, kind, name, namespace, uid, resourceVersion };
+  return {
+    ...status,
+    active: [...(status.active ?? []), reference],
+    lastScheduleTime: formatTime(dueMs),
+  };
+}
+
+export function withoutJobs(status: CronJobStatus, jobs: readonly Job[]): CronJobStatus {
+  const gone = new Set(jobs.map(uidOf));
+  return { ...status, active: (status.active ?? []).filter(({ uid = '' }) => !gone.has(uid)) };
+}

@@ -1,0 +1,68 @@
+// Revisions of a daemon set's template, by which `kubectl rollout undo` finds the way back.
+import type { ControllerRevision, DaemonSet, Pod } from '../../../../core/api/generated/types.ts';
+import { controllerReference, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import {
+  dataText,
+  revisionHash,
+  sortRevisions,
+  templateData,
+} from '../../../../core/workload/plan/revision-data.ts';
+import { HASH_LABEL } from './daemon-pod.ts';
+
+export interface DaemonRevisions {
+  /** Of the present template; without a resourceVersion it is to be created. */
+  readonly current: ControllerRevision;
+  /** What it must be raised to; undefined: it is the newest. */
+  readonly raiseTo: number | undefined;
+  /** The oldest first. */
+  readonly old: readonly ControllerRevision[];
+}
+
+/** `owned`: the revisions of the set, in any order. */
+export function findRevisions(
+  set: DaemonSet,
+  owned: readonly ControllerRevision[],
+): DaemonRevisions {
+  const text = dataText(templateData(set.spec?.template));
+  const sorted = sortRevisions(owned);
+  const known = sorted.filter(({ data }) => dataText(data) === text).at(-1);
+  const old = sorted.filter((revision) => revision !== known);
+  const next = Math.max(0, ...old.map(({ revision }) => Number(revision))) + 1;
+  if (!known) return { current: buildRevision(set, next), raiseTo: undefined, old };
+  const isNewest = Number(known.revision) >= next;
+  return { current: known, raiseTo: isNewest ? undefined : next, old };
+}
+
+function buildRevision(set: DaemonSet, revision: number): ControllerRevision {
+  const data = templateData(set.spec?.template);
+  const hash = revisionHash(dataText(data), set.status?.collisionCount ?? 0);
+  const { annotations } = set.metadata;
+  return {
+    apiVersion: 'apps/v1',
+    kind: 'ControllerRevision',
+    metadata: {
+      name: `${nameOf(set)}-${hash}`,
+      namespace: namespaceOf(set),
+      labels: { ...set.spec?.template.metadata?.labels, [HASH_LABEL]: hash },
+      ...(annotations ? { annotations } : {}),
+      ownerReferences: [controllerReference(set)],
+    },
+    data,
+    revision,
+  };
+}
+
+export function hashOf(revision: ControllerRevision): string {
+  return revision.metadata.labels?.[HASH_LABEL] ?? nameOf(revision);
+}
+
+/** Revisions beyond the history's limit that no pod is of, the oldest first. */
+export function outdatedRevisions(
+  { spec }: DaemonSet,
+  { old }: DaemonRevisions,
+  pods: readonly Pod[],
+): readonly ControllerRevision[] {
+  const live = new Set(pods.map(({ metadata }) => metadata.labels?.[HASH_LABEL]));
+  const tooMany = Math.max(old.length - (spec?.revisionHistoryLimit ?? 10), 0);
+  return old.filter((revision) => !live.has(hashOf(revision))).slice(0, tooMany);
+}

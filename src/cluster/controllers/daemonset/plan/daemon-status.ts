@@ -1,0 +1,37 @@
+// The status of a daemon set: on how many nodes it is as it should be.
+import type { DaemonSet, DaemonSetStatus } from '../../../../core/api/generated/types.ts';
+import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
+import { availableInMs, isReady } from '../../../../core/workload/plan/pod-state.ts';
+import { isUpdated } from './daemon-pod.ts';
+import { serves, type DaemonView } from './daemon-view.ts';
+
+export function daemonStatus(view: DaemonView): DaemonSetStatus {
+  const { set, places, desired } = view;
+  const first = places.flatMap(({ runs, pods }) => (runs ? pods.slice(0, 1) : []));
+  const available = first.filter((pod) => serves(pod, view)).length;
+  const { collisionCount } = set.status ?? {};
+  return {
+    desiredNumberScheduled: desired,
+    currentNumberScheduled: first.length,
+    numberMisscheduled: places.filter(({ runs, pods }) => !runs && pods.length > 0).length,
+    numberReady: first.filter(isReady).length,
+    updatedNumberScheduled: first.filter((pod) => isUpdated(pod, view)).length,
+    numberAvailable: available,
+    numberUnavailable: desired - available,
+    observedGeneration: set.metadata.generation,
+    ...(collisionCount === undefined ? {} : { collisionCount }),
+  };
+}
+
+/** The API leaves out some counts of nothing. */
+export function statusDiffers({ status }: DaemonSet, next: DaemonSetStatus): boolean {
+  const none = { updatedNumberScheduled: 0, numberAvailable: 0, numberUnavailable: 0 };
+  return !jsonEqual({ ...none, ...status }, next);
+}
+
+/** When the next ready pod counts as available; undefined: none is waiting for that. */
+export function nextAvailabilityMs({ set, pods, nowMs }: DaemonView): number | undefined {
+  const minReadySeconds = set.spec?.minReadySeconds ?? 0;
+  const waits = pods.flatMap((pod) => availableInMs(pod, { minReadySeconds, nowMs }) ?? []);
+  return waits.length === 0 ? undefined : Math.min(...waits);
+}

@@ -1,0 +1,85 @@
+// A daemon set, its nodes and its pods on each: what all decisions are made on.
+import type { DaemonSet, Node, Pod } from '../../../../core/api/generated/types.ts';
+import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
+import { isAvailable, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
+import { shareOf } from '../../../../core/workload/plan/share.ts';
+import { fitOf, isUpdated, nodeOf, type NodeFit } from './daemon-pod.ts';
+
+export interface DaemonQuestion {
+  readonly set: DaemonSet;
+  /** Of the present template's revision. */
+  readonly hash: string;
+  readonly nodes: readonly Node[];
+  /** Those that the set owns. */
+  readonly pods: readonly Pod[];
+  readonly nowMs: number;
+}
+
+/** One node; pods that have ended and are going count as gone. */
+export interface Place extends NodeFit {
+  readonly node: string;
+  /** The oldest first, those on the node before those that are to come. */
+  readonly pods: readonly Pod[];
+}
+
+export interface DaemonView extends DaemonQuestion {
+  readonly places: readonly Place[];
+  /** Pods that wait for a node that is not there. */
+  readonly strays: readonly Pod[];
+  readonly desired: number;
+}
+
+export function viewDaemons(question: DaemonQuestion): DaemonView {
+  const byNode = new Map<string, Pod[]>();
+  for (const pod of question.pods) {
+    const node = nodeOf(pod);
+    if (node === undefined || (isTerminal(pod) && isTerminating(pod))) continue;
+    byNode.set(node, [...(byNode.get(node) ?? []), pod]);
+  }
+  const places = question.nodes
+    .map((node) => ({
+      node: nameOf(node),
+      ...fitOf(question.set, node),
+      pods: (byNode.get(nameOf(node)) ?? []).toSorted(byPlacement),
+    }))
+    .toSorted((left, right) => (left.node < right.node ? -1 : 1));
+  for (const { node } of places) byNode.delete(node);
+  const strays = [...byNode.values()].flat().filter(({ spec }) => !spec?.nodeName);
+  return { ...question, places, strays, desired: places.filter(({ runs }) => runs).length };
+}
+
+function byPlacement(left: Pod, right: Pod): number {
+  const rank = (pod: Pod) =>
+    `${pod.spec?.nodeName ? 0 : 1} ${pod.metadata.creationTimestamp ?? ''} ${nameOf(pod)}`;
+  return rank(left) < rank(right) ? -1 : 1;
+}
+
+export function serves(pod: Pod, { set, nowMs }: DaemonQuestion): boolean {
+  return isAvailable(pod, { minReadySeconds: set.spec?.minReadySeconds ?? 0, nowMs });
+}
+
+/** How many new pods may run beside old ones. */
+export function surgeOf({ set, desired }: DaemonView): number {
+  const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
+  return type === 'RollingUpdate' ? shareOf(rollingUpdate?.maxSurge, desired, 'up') : 0;
+}
+
+/** Nodes that may be without a pod that serves; one at least where there is no surge. */
+export function unavailableOf(view: DaemonView): number {
+  const { rollingUpdate } = view.set.spec?.updateStrategy ?? {};
+  const given = shareOf(rollingUpdate?.maxUnavailable, view.desired, 'up');
+  return given === 0 && surgeOf(view) === 0 ? 1 : given;
+}
+
+/** The pod of the present template and the one of an older one; undefined: there are too many. */
+export function pairOf(
+  { pods }: Place,
+  view: DaemonView,
+): { newPod: Pod | undefined; oldPod: Pod | undefined } | undefined {
+  const living = pods.filter((pod) => !isTerminating(pod));
+  const [updated, old] = [true, false].map((wanted) =>
+    living.filter((pod) => isUpdated(pod, view) === wanted),
+  );
+  if ((updated?.length ?? 0) > 1 || (old?.length ?? 0) > 1) return undefined;
+  return { newPod: updated?.[0], oldPod: old?.[0] };
+}

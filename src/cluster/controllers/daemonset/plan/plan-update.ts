@@ -1,0 +1,71 @@
+// One step of a rolling update of daemons.
+import type { Pod } from '../../../../core/api/generated/types.ts';
+import {
+  pairOf,
+  serves,
+  surgeOf,
+  unavailableOf,
+  type DaemonView,
+  type Place,
+} from './daemon-view.ts';
+
+export interface UpdateStep {
+  readonly create: readonly string[];
+  readonly remove: readonly Pod[];
+}
+
+export function planUpdate(view: DaemonView): UpdateStep {
+  return surgeOf(view) > 0 ? replaceBeside(view) : replaceInPlace(view);
+}
+
+const hasPart = ({ runs, pods }: Place) => runs || pods.length > 0;
+
+/** The old pod goes first; those that serve nobody go in any case. */
+function replaceInPlace(view: DaemonView): UpdateStep {
+  let unavailable = 0;
+  const idle: Pod[] = [];
+  const serving: Pod[] = [];
+  for (const place of view.places.filter(hasPart)) {
+    const pair = pairOf(place, view);
+    const pod = pair && (pair.newPod && pair.oldPod ? undefined : (pair.newPod ?? pair.oldPod));
+    const isServing = pod !== undefined && serves(pod, view);
+    if (!isServing) unavailable++;
+    if (pod === undefined || pod !== pair?.oldPod) continue;
+    (isServing ? serving : idle).push(pod);
+  }
+  const allowed = Math.max(unavailableOf(view) - unavailable, 0);
+  return { create: [], remove: [...idle, ...serving.slice(0, allowed)] };
+}
+
+/** The new pod comes first; the old one goes when that serves. */
+function replaceBeside(view: DaemonView): UpdateStep {
+  let surge = 0;
+  let available = 0;
+  const remove: Pod[] = [];
+  const leaving: Pod[] = [];
+  const urgent: string[] = [];
+  const candidates: string[] = [];
+  for (const place of view.places.filter(hasPart)) {
+    const pair = pairOf(place, view);
+    if (!pair) {
+      surge++;
+      continue;
+    }
+    const { newPod, oldPod } = pair;
+    const first = oldPod ?? newPod;
+    const isServing = first !== undefined && serves(first, view);
+    if (isServing) available++;
+    if (!oldPod) continue;
+    if (newPod) {
+      if (serves(newPod, view)) remove.push(oldPod);
+      else surge++;
+    } else if (!place.runs) (isServing ? leaving : remove).push(oldPod);
+    else (isServing ? candidates : urgent).push(place.node);
+  }
+  const spare = Math.max(available - view.desired, 0);
+  const allowed = Math.max(surgeOf(view) - surge, 0);
+  return {
+    create: [...urgent, ...candidates.slice(0, allowed)],
+    remove: [...remove, ...leaving.slice(0, spare)],
+  };
+}

@@ -1,0 +1,29 @@
+// The conditions of a Deployment. A changed condition moves to the end; an unchanged one stays in
+// place.
+import type { DeploymentCondition } from '../../../../core/api/generated/types.ts';
+import { findCondition, removeCondition } from '../../../../core/api/meta/conditions.ts';
+import { formatTime } from '../../../../core/base/pure/time.ts';
+
+export type Conditions = readonly DeploymentCondition[];
+
+/** What is to be said, without times. */
+export interface Statement {
+  readonly type: 'Available' | 'Progressing' | 'ReplicaFailure';
+  readonly status: 'True' | 'False' | 'Unknown';
+  readonly reason: string;
+  readonly message: string;
+}
+
+export function state(
+  conditions: Conditions,
+  statement: Statement,
+  { nowMs, again = false }: { nowMs: number; /** Also if it is said already. */ again?: boolean },
+): Conditions {
+  const now = formatTime(nowMs);
+  const known = findCondition(conditions, statement.type);
+  const isSame = known?.status === statement.status;
+  if (isSame && known.reason === statement.reason && !again) return conditions;
+  const lastTransitionTime = isSame ? known.lastTransitionTime : now;
+  const next = { ...statement, lastUpdateTime: now, lastTransitionTime };
+  return [...removeCondition(conditions, statement.type), next];
+}

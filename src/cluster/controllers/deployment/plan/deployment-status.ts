@@ -1,0 +1,142 @@
+// The status of a deployment: the sum of its replica sets, and whether its rollout gets on.
+import type {
+  Deployment,
+  DeploymentStatus,
+  ReplicaSet,
+} from '../../../../core/api/generated/types.ts';
+import { findCondition, removeCondition } from '../../../../core/api/meta/conditions.ts';
+import { nameOf } from '../../../../core/api/meta/object.ts';
+import { parseTime } from '../../../../core/base/pure/time.ts';
+import { state, type Conditions } from './deployment-conditions.ts';
+import { maxUnavailable, replicasOf } from './fenceposts.ts';
+import { allSets, availableOf, sizeOf, total, type Sets } from './replica-sets.ts';
+
+/** The largest number of seconds means: no deadline. */
+const NO_DEADLINE = 2 ** 31 - 1;
+
+export interface StatusQuestion {
+  readonly deployment: Deployment;
+  readonly sets: Sets;
+  /** Those of the deployment, with what this sync has found already. */
+  readonly conditions: Conditions;
+  readonly nowMs: number;
+}
+
+/** Counts, and whether enough pods serve. */
+export function countedStatus(question: StatusQuestion): DeploymentStatus {
+  const { deployment, sets, nowMs } = question;
+  const all = allSets(sets);
+  const available = total(all, availableOf);
+  const serves = available >= replicasOf(deployment) - maxUnavailable(deployment);
+  const { collisionCount } = deployment.status ?? {};
+  const conditions = state(
+    question.conditions,
+    {
+      type: 'Available',
+      status: serves ? 'True' : 'False',
+      reason: serves ? 'MinimumReplicasAvailable' : 'MinimumReplicasUnavailable',
+      message: `Deployment ${serves ? 'has' : 'does not have'} minimum availability.`,
+    },
+    { nowMs },
+  );
+  return {
+    observedGeneration: deployment.metadata.generation,
+    replicas: total(all, actualSize),
+    updatedReplicas: sets.newSet ? actualSize(sets.newSet) : 0,
+    readyReplicas: total(all, ({ status }) => status?.readyReplicas ?? 0),
+    availableReplicas: available,
+    unavailableReplicas: Math.max(total(all, sizeOf) - available, 0),
+    terminatingReplicas: total(all, ({ status }) => status?.terminatingReplicas ?? 0),
+    ...(collisionCount === undefined ? {} : { collisionCount }),
+    conditions: [...conditions],
+  };
+}
+
+function actualSize({ status }: ReplicaSet): number {
+  return status?.replicas ?? 0;
+}
+
+/** The same, with how the rollout gets on (`kubectl rollout status` reads that). */
+export function rolloutStatus(question: StatusQuestion): DeploymentStatus {
+  const status = countedStatus(question);
+  const progress = progressOf(question, status);
+  return { ...status, conditions: [...withFailure(question.sets, progress, question.nowMs)] };
+}
+
+export function hasDeadline({ spec }: Deployment): boolean {
+  return (spec?.progressDeadlineSeconds ?? NO_DEADLINE) !== NO_DEADLINE;
+}
+
+export function isComplete(deployment: Deployment, status: DeploymentStatus = {}): boolean {
+  const { updatedReplicas = 0, replicas = 0, availableReplicas = 0 } = status;
+  const wanted = replicasOf(deployment);
+  const isSeen = (status.observedGeneration ?? 0) >= (deployment.metadata.generation ?? 0);
+  return isSeen && [updatedReplicas, replicas, availableReplicas].every((one) => one === wanted);
+}
+
+function progressOf(question: StatusQuestion, status: DeploymentStatus): Conditions {
+  const { deployment, sets, nowMs } = question;
+  const conditions = status.conditions ?? [];
+  if (!hasDeadline(deployment)) return removeCondition(conditions, 'Progressing');
+  const current = findCondition(question.conditions, 'Progressing');
+  // Scaling after the end of a rollout is no new one.
+  const isOver = current?.reason === 'NewReplicaSetAvailable';
+  if (isOver && status.replicas === status.updatedReplicas) return conditions;
+  const { newSet } = sets;
+  const subject = newSet ? `ReplicaSet "${nameOf(newSet)}"` : `Deployment "${nameOf(deployment)}"`;
+  const type = 'Progressing';
+  if (isComplete(deployment, status)) {
+    const message = `${subject} has successfully progressed.`;
+    const reason = 'NewReplicaSetAvailable';
+    return state(conditions, { type, status: 'True', reason, message }, { nowMs });
+  }
+  if (hasProgressed(deployment, status)) {
+    const message = `${subject} is progressing.`;
+    const reason = 'ReplicaSetUpdated';
+    // The time of the last progress is what the deadline counts from.
+    return state(conditions, { type, status: 'True', reason, message }, { nowMs, again: true });
+  }
+  if ((deadlineInMs(deployment, conditions, nowMs) ?? 0) >= 0) return conditions;
+  const message = `${subject} has timed out progressing.`;
+  const reason = 'ProgressDeadlineExceeded';
+  return state(conditions, { type, status: 'False', reason, message }, { nowMs });
+}
+
+function hasProgressed({ status: before = {} }: Deployment, now: DeploymentStatus): boolean {
+  const old = ({ replicas = 0, updatedReplicas = 0 }: DeploymentStatus) =>
+    replicas - updatedReplicas;
+  return (
+    (now.updatedReplicas ?? 0) > (before.updatedReplicas ?? 0) ||
+    old(now) < old(before) ||
+    (now.readyReplicas ?? 0) > (before.readyReplicas ?? 0) ||
+    (now.availableReplicas ?? 0) > (before.availableReplicas ?? 0)
+  );
+}
+
+/**
+ * Milliseconds until a rollout without progress has failed, negative after that; undefined: none is
+ * under way, or it has failed already.
+ */
+export function deadlineInMs(
+  deployment: Deployment,
+  conditions: Conditions,
+  nowMs: number,
+): number | undefined {
+  if (!hasDeadline(deployment)) return undefined;
+  const progressing = findCondition(conditions, 'Progressing');
+  const isOver = ['NewReplicaSetAvailable', 'ProgressDeadlineExceeded'];
+  if (!progressing || isOver.includes(progressing.reason ?? '')) return undefined;
+  const sinceMs = parseTime(progressing.lastUpdateTime) ?? 0;
+  return sinceMs + (deployment.spec?.progressDeadlineSeconds ?? 0) * 1000 - nowMs;
+}
+
+/** Why pods can't be made: of the new set first, as that is what people wait for. */
+function withFailure(sets: Sets, conditions: Conditions, nowMs: number): Conditions {
+  const type = 'ReplicaFailure';
+  const ordered = sets.newSet ? [sets.newSet, ...sets.oldSets] : sets.oldSets;
+  const failures = ordered.flatMap(({ status }) => findCondition(status?.conditions, type) ?? []);
+  const [failure] = failures;
+  if (!failure) return removeCondition(conditions, type);
+  const { reason = '', message = '' } = failure;
+  return state(conditions, { type, status: 'True', reason, message }, { nowMs });
+}

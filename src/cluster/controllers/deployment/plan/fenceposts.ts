@@ -1,0 +1,27 @@
+// How far a rolling update may go beyond and below the number of replicas.
+import type { Deployment } from '../../../../core/api/generated/types.ts';
+import { shareOf } from '../../../../core/workload/plan/share.ts';
+
+export function replicasOf({ spec }: Deployment): number {
+  return spec?.replicas ?? 1;
+}
+
+export function isRolling({ spec }: Deployment): boolean {
+  return spec?.strategy?.type !== 'Recreate';
+}
+
+/** Pods above the number of replicas. */
+export function maxSurge(deployment: Deployment): number {
+  const { rollingUpdate } = deployment.spec?.strategy ?? {};
+  return isRolling(deployment) ? shareOf(rollingUpdate?.maxSurge, replicasOf(deployment), 'up') : 0;
+}
+
+/** Replicas that may be missing; one at least where there is no surge, or nothing would move. */
+export function maxUnavailable(deployment: Deployment): number {
+  const replicas = replicasOf(deployment);
+  if (!isRolling(deployment) || replicas === 0) return 0;
+  const { rollingUpdate } = deployment.spec?.strategy ?? {};
+  const given = shareOf(rollingUpdate?.maxUnavailable, replicas, 'down');
+  const needed = given === 0 && maxSurge(deployment) === 0 ? 1 : given;
+  return Math.min(needed, replicas);
+}

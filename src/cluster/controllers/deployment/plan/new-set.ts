@@ -1,0 +1,34 @@
+// The replica set for a template that had none yet.
+import type { Deployment, ReplicaSet } from '../../../../core/api/generated/types.ts';
+import { canonicalJson } from '../../../../core/api/meta/canonical-json.ts';
+import { fnv32, safeEncode } from '../../../../core/api/meta/fnv.ts';
+import { controllerReference, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import { HASH_LABEL } from './replica-sets.ts';
+
+/** Of a subdomain, as all names of objects are. */
+const NAME_LENGTH_MAX = 253;
+
+/** Without pods yet. The same template gives the same name, so that none is made twice. */
+export function buildNewSet(deployment: Deployment): ReplicaSet {
+  const { template, selector, minReadySeconds } = deployment.spec ?? {};
+  const collisions = deployment.status?.collisionCount ?? 0;
+  const hash = safeEncode(String(fnv32(canonicalJson(template) + String(collisions))));
+  const labels = { ...template?.metadata?.labels, [HASH_LABEL]: hash };
+  const start = nameOf(deployment).slice(0, NAME_LENGTH_MAX - 1 - hash.length);
+  return {
+    apiVersion: 'apps/v1',
+    kind: 'ReplicaSet',
+    metadata: {
+      name: `${start}-${hash}`,
+      namespace: namespaceOf(deployment),
+      labels,
+      ownerReferences: [controllerReference(deployment)],
+    },
+    spec: {
+      replicas: 0,
+      ...(minReadySeconds === undefined ? {} : { minReadySeconds }),
+      selector: { ...selector, matchLabels: { ...selector?.matchLabels, [HASH_LABEL]: hash } },
+      template: { ...template, metadata: { ...template?.metadata, labels } },
+    },
+  };
+}

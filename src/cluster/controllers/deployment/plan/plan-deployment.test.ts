@@ -1,0 +1,228 @@
+import { expect, test } from 'vitest';
+import { nameOf } from '../../../../core/api/meta/object.ts';
+import { seededRandom, type Random } from '../../../../core/base/random.ts';
+import { World } from './world.fixture.ts';
+
+const rolling = (maxSurge: number | string, maxUnavailable: number | string) => ({
+  strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge, maxUnavailable } },
+});
+
+test('a new deployment has one replica set, of its size, with revision 1', () => {
+  const world = new World();
+  expect(world.roll()).toEqual([{ one: 3 }]);
+  expect(world.progress()).toBe('NewReplicaSetAvailable');
+  expect(world.sets[0]?.metadata.annotations).toMatchObject({
+    'deployment.kubernetes.io/revision': '1',
+    'deployment.kubernetes.io/desired-replicas': '3',
+    'deployment.kubernetes.io/max-replicas': '4',
+  });
+});
+
+test('a rolling update goes beyond the size by maxSurge only', () => {
+  const world = new World(rolling(1, 0));
+  world.roll();
+  world.useImage('two');
+  expect(world.roll()).toEqual([
+    { one: 3, two: 1 },
+    { one: 2, two: 1 },
+    { one: 2, two: 2 },
+    { one: 1, two: 2 },
+    { one: 1, two: 3 },
+    { one: 0, two: 3 },
+  ]);
+});
+
+test('a rolling update without surge goes below the size by maxUnavailable only', () => {
+  const world = new World(rolling(0, 1));
+  world.roll();
+  world.useImage('two');
+  world.step();
+  expect(world.sizes()).toEqual({ one: 2, two: 0 });
+  world.step();
+  expect(world.sizes()).toEqual({ one: 2, two: 1 });
+  world.step();
+  expect(world.sizes(), 'the new pod does not serve yet').toEqual({ one: 2, two: 1 });
+});
+
+test('old pods that serve nobody go first', () => {
+  const world = new World(rolling(1, 1));
+  world.roll();
+  world.settle({ ready: 1 });
+  world.useImage('two');
+  world.step();
+  expect(world.sizes()).toEqual({ one: 2, two: 1 });
+});
+
+test('Recreate ends the old pods before the first new one starts', () => {
+  const world = new World({ strategy: { type: 'Recreate' } });
+  world.roll();
+  world.useImage('two');
+  world.step();
+  expect(world.sizes()).toEqual({ one: 0 });
+  world.step();
+  expect(world.sizes(), 'they are still there').toEqual({ one: 0 });
+  world.settle();
+  world.step();
+  expect(world.sizes()).toEqual({ one: 0, two: 3 });
+});
+
+test('scaling in the middle of an update keeps the proportions', () => {
+  const world = new World({ replicas: 10, ...rolling(3, 2) });
+  world.roll();
+  world.useImage('two');
+  world.step();
+  expect(world.sizes()).toEqual({ one: 8, two: 3 });
+  world.step();
+  expect(world.sizes()).toEqual({ one: 8, two: 5 });
+  world.change({ replicas: 15 });
+  world.step();
+  expect(world.sizes()).toEqual({ one: 11, two: 7 });
+});
+
+test('but not where too few pods would be left that serve', () => {
+  const world = new World({ replicas: 6, ...rolling('25%', '20%') });
+  world.roll();
+  world.useImage('two');
+  world.step();
+  world.step();
+  expect(world.sizes()).toEqual({ one: 5, two: 3 });
+  world.settle({ image: 'one' });
+  world.settle({ image: 'two', ready: 0 });
+  world.change({ replicas: 3 });
+  world.step();
+  expect(world.sizes(), 'in proportion it would be 2 and 2').toEqual({ one: 3, two: 1 });
+});
+
+test('a pause holds the update, not the scaling, and does not count against the deadline', () => {
+  const world = new World();
+  world.roll();
+  world.change({ paused: true });
+  world.useImage('two');
+  world.change({ replicas: 5 });
+  expect(world.roll()).toEqual([{ one: 5 }]);
+  expect(world.progress()).toBe('DeploymentPaused');
+  world.nowMs += 3_600_000;
+  world.change({ paused: false });
+  world.step();
+  expect(world.progress()).toBe('NewReplicaSetCreated');
+});
+
+test('going back to an earlier template uses its replica set, as the newest revision', () => {
+  const world = new World();
+  world.roll();
+  const first = world.sets.map(nameOf);
+  world.useImage('two');
+  world.roll();
+  world.useImage('one');
+  world.roll();
+  expect(world.sizes()).toEqual({ one: 3, two: 0 });
+  const back = world.sets.find((set) => first.includes(nameOf(set)));
+  expect(back?.metadata.annotations).toMatchObject({
+    'deployment.kubernetes.io/revision': '3',
+    'deployment.kubernetes.io/revision-history': '1',
+  });
+});
+
+test('a rollout without progress fails at its deadline, and is looked at then', () => {
+  const world = new World({ progressDeadlineSeconds: 10 });
+  world.step();
+  const { recheckMs = 0 } = world.step();
+  expect(recheckMs).toBe(10_001);
+  world.nowMs += recheckMs - 1;
+  world.step();
+  expect(world.progress()).toBe('NewReplicaSetCreated');
+  world.nowMs += 1;
+  expect(world.step().recheckMs).toBeUndefined();
+  expect(world.progress()).toBe('ProgressDeadlineExceeded');
+});
+
+test('a revision may be larger than a number is exact for', () => {
+  const world = new World();
+  world.roll();
+  const annotations = { 'deployment.kubernetes.io/revision': '3546343826724305832' };
+  world.sets = world.sets.map((set) => ({ ...set, metadata: { ...set.metadata, annotations } }));
+  world.useImage('two');
+  world.roll();
+  expect(world.sets.at(-1)?.metadata.annotations).toMatchObject({
+    'deployment.kubernetes.io/revision': '3546343826724305833',
+  });
+});
+
+test('history beyond its limit goes, the oldest revisions first', () => {
+  const world = new World({ revisionHistoryLimit: 1 });
+  for (const image of ['one', 'two', 'three']) {
+    world.useImage(image);
+    world.roll();
+  }
+  expect(world.sizes()).toEqual({ two: 0, three: 3 });
+});
+
+test("a ReplicaSet's failure to create pods is reported", () => {
+  const world = new World();
+  world.step();
+  const failure = { type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate', message: 'no' };
+  world.sets = world.sets.map((set) => ({
+    ...set,
+    status: { replicas: 0, conditions: [failure] },
+  }));
+  expect(world.step().status.conditions).toContainEqual(expect.objectContaining(failure));
+  world.settle();
+  const types = world.step().status.conditions?.map(({ type }) => type);
+  expect(types).toEqual(['Available', 'Progressing']);
+});
+
+/** Pods of each replica set, which its controller keeps up now and then; new ones never work. */
+class Pods {
+  readonly #world = new World({
+    replicas: 10,
+    strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: 3, maxUnavailable: 2 } },
+  });
+  readonly #random: Random;
+  readonly #ready = new Map<string, number>();
+
+  constructor(seed: number) {
+    this.#random = seededRandom(seed);
+  }
+
+  get ready(): number {
+    return [...this.#ready.values()].reduce((sum, count) => sum + count, 0);
+  }
+
+  /** The deployment is looked at whenever one of its replica sets has changed. */
+  run(change: (world: World) => void, { works }: { works: boolean }): void {
+    change(this.#world);
+    for (let turn = 0; turn < 200; turn++) {
+      if (this.#random.integer(2) === 0) this.#world.step();
+      else this.#keepUp(works);
+    }
+  }
+
+  #keepUp(works: boolean): void {
+    const { sets } = this.#world;
+    const chosen = sets[this.#random.integer(sets.length)];
+    this.#world.sets = sets.map((set) => {
+      if (set !== chosen) return set;
+      const [name, size] = [set.metadata.uid ?? '', set.spec?.replicas ?? 0];
+      // It counts first, and then removes those that are not ready before others.
+      const before = this.#ready.get(name) ?? 0;
+      const counts = { availableReplicas: before, readyReplicas: before };
+      this.#ready.set(name, works ? size : Math.min(before, size));
+      const observedGeneration = set.metadata.generation ?? 0;
+      return { ...set, status: { replicas: size, ...counts, observedGeneration } };
+    });
+  }
+}
+
+test.each([1, 2, 3, 4, 5, 6, 7, 8])(
+  'a status that is older than its size takes no pod twice: seed %i',
+  (seed) => {
+    const pods = new Pods(seed);
+    pods.run(() => {}, { works: true });
+    expect(pods.ready).toBe(10);
+    pods.run((world) => world.useImage('broken'), { works: false });
+    expect(pods.ready).toBe(8);
+    pods.run((world) => world.change({ replicas: 15 }), { works: false });
+    pods.run((world) => world.change({ replicas: 7 }), { works: false });
+    expect(pods.ready).toBeGreaterThanOrEqual(5);
+  },
+);

@@ -1,0 +1,180 @@
+// What a deployment needs now: the sizes of its replica sets, a new one, fewer old ones. One step a
+// time; the next follows when the replica sets have taken it.
+import type {
+  Deployment,
+  DeploymentStatus,
+  Pod,
+  ReplicaSet,
+} from '../../../../core/api/generated/types.ts';
+import { findCondition } from '../../../../core/api/meta/conditions.ts';
+import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
+import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
+import { state, type Conditions } from './deployment-conditions.ts';
+import {
+  countedStatus,
+  deadlineInMs,
+  hasDeadline,
+  isComplete,
+  rolloutStatus,
+  type StatusQuestion,
+} from './deployment-status.ts';
+import { isRolling } from './fenceposts.ts';
+import { buildNewSet } from './new-set.ts';
+import {
+  allSets,
+  byCreation,
+  findSets,
+  isSeen,
+  revisionOf,
+  sizeOf,
+  total,
+} from './replica-sets.ts';
+import type { Sets } from './replica-sets.ts';
+import { nextSize, rollStep } from './roll-out.ts';
+import { isScaled, resize, scaleSets } from './scale-sets.ts';
+import { asNewest, withSizes } from './set-annotations.ts';
+
+export interface DeploymentQuestion {
+  readonly deployment: Deployment;
+  /** Those that it owns. */
+  readonly replicaSets: readonly ReplicaSet[];
+  readonly podsOf: (set: ReplicaSet) => readonly Pod[];
+  readonly nowMs: number;
+}
+
+export interface DeploymentPlan {
+  /** As they are to be; one without a uid is to be created. */
+  readonly sets: Sets;
+  /** History beyond its limit. */
+  readonly remove: readonly ReplicaSet[];
+  readonly status: DeploymentStatus;
+  /** When a rollout without progress is to be looked at again, in milliseconds from now. */
+  readonly recheckMs: number | undefined;
+}
+
+export function planDeployment(question: DeploymentQuestion): DeploymentPlan {
+  const { deployment, replicaSets, nowMs } = question;
+  const sets = asRevision(deployment, findSets(deployment, replicaSets));
+  const conditions = notedConditions(deployment, sets, nowMs);
+  const known = { deployment, conditions, nowMs };
+  if (isTerminating(deployment)) return settled(sets, countedStatus({ ...known, sets }));
+  if (deployment.spec?.paused || isScaled(deployment, sets)) {
+    const remove = deployment.spec?.paused ? outdated(deployment, sets) : [];
+    const scaled = scaleSets(deployment, sets);
+    return { ...settled(scaled, countedStatus({ ...known, sets: scaled })), remove };
+  }
+  return rollOut(question, { ...known, sets });
+}
+
+function settled(sets: Sets, status: DeploymentStatus): DeploymentPlan {
+  return { sets, remove: [], status, recheckMs: undefined };
+}
+
+function rollOut(question: DeploymentQuestion, found: StatusQuestion): DeploymentPlan {
+  const { deployment, nowMs } = found;
+  const step = isRolling(deployment) ? roll(found) : recreate(question, found);
+  const status = rolloutStatus({ ...step, conditions: createdCondition(step) });
+  const remove = step.isLast && isComplete(deployment, deployment.status);
+  const waitMs = deadlineInMs(deployment, status.conditions ?? [], nowMs);
+  return {
+    sets: step.sets,
+    remove: remove ? outdated(deployment, step.sets) : [],
+    status,
+    // A deadline is over when it lies behind us.
+    recheckMs: waitMs === undefined ? undefined : Math.max(waitMs, 0) + 1,
+  };
+}
+
+interface Step extends StatusQuestion {
+  /** Nothing is left to be scaled. */
+  readonly isLast: boolean;
+}
+
+function roll(found: StatusQuestion): Step {
+  const full = withNewSet(found.deployment, found.sets);
+  const sets = rollStep(found.deployment, full);
+  return { ...found, sets, isLast: allSets(sets).every((set) => allSets(full).includes(set)) };
+}
+
+/** The old pods end before the first new one starts. */
+function recreate({ podsOf }: DeploymentQuestion, found: StatusQuestion): Step {
+  const { deployment, sets } = found;
+  const oldSets = sets.oldSets.map((set) => resize(set, 0, deployment));
+  const isShrinking = oldSets.some((set, index) => set !== sets.oldSets[index]);
+  const pods = sets.oldSets.flatMap(podsOf);
+  const isBusy = total(sets.oldSets, ({ status }) => status?.replicas ?? 0) > 0;
+  if (isShrinking || isBusy || pods.some((pod) => !isTerminal(pod))) {
+    return { ...found, sets: { ...sets, oldSets }, isLast: false };
+  }
+  const full = withNewSet(deployment, sets);
+  const newSet = resize(full.newSet, nextSize(deployment, full), deployment);
+  return { ...found, sets: { ...full, newSet }, isLast: true };
+}
+
+/** With the set of the present template, at the size that it may start with. */
+function withNewSet(deployment: Deployment, sets: Sets): Sets & { readonly newSet: ReplicaSet } {
+  if (sets.newSet) return { ...sets, newSet: sets.newSet };
+  const built = withSizes(buildNewSet(deployment), deployment);
+  const newSet = asNewest(built, { deployment, revision: nextRevision(sets) });
+  const size = nextSize(deployment, { ...sets, newSet });
+  return { ...sets, newSet: resize(newSet, size, deployment) };
+}
+
+function nextRevision({ oldSets }: Sets): bigint {
+  const revisions = oldSets.map((set) => revisionOf(set) ?? 0n);
+  return revisions.reduce((last, own) => (own > last ? own : last), 0n) + 1n;
+}
+
+/** The set of the present template has the highest revision, and the deployment's wishes. */
+function asRevision(deployment: Deployment, sets: Sets): Sets {
+  if (!sets.newSet?.spec) return sets;
+  const newSet = asNewest(sets.newSet, { deployment, revision: nextRevision(sets) });
+  const minReadySeconds = deployment.spec?.minReadySeconds ?? 0;
+  if (!newSet.spec || (newSet.spec.minReadySeconds ?? 0) === minReadySeconds) {
+    return { ...sets, newSet };
+  }
+  return { ...sets, newSet: { ...newSet, spec: { ...newSet.spec, minReadySeconds } } };
+}
+
+/** The conditions after a look at pauses, and at a template that an older set has already. */
+function notedConditions(deployment: Deployment, { newSet }: Sets, nowMs: number): Conditions {
+  const conditions = deployment.status?.conditions ?? [];
+  if (!hasDeadline(deployment)) return conditions;
+  const type = 'Progressing';
+  const reason = findCondition(conditions, type)?.reason;
+  const { paused = false } = deployment.spec ?? {};
+  const isNoted = reason === 'DeploymentPaused';
+  if (reason !== 'ProgressDeadlineExceeded' && paused !== isNoted && !isTerminating(deployment)) {
+    const word = paused ? 'paused' : 'resumed';
+    const why = paused ? 'DeploymentPaused' : 'DeploymentResumed';
+    const message = `Deployment is ${word}`;
+    return state(conditions, { type, status: 'Unknown', reason: why, message }, { nowMs });
+  }
+  if (reason !== undefined || !newSet) return conditions;
+  const message = `Found new replica set "${nameOf(newSet)}"`;
+  const why = 'FoundNewReplicaSet';
+  return state(conditions, { type, status: 'True', reason: why, message }, { nowMs });
+}
+
+/** A replica set that is about to be made is progress, from which the deadline counts. */
+function createdCondition({ deployment, sets, conditions, nowMs }: StatusQuestion): Conditions {
+  const { newSet } = sets;
+  if (!newSet || newSet.metadata.uid !== undefined || !hasDeadline(deployment)) return conditions;
+  const message = `Created new replica set "${nameOf(newSet)}"`;
+  const reason = 'NewReplicaSetCreated';
+  return state(conditions, { type: 'Progressing', status: 'True', reason, message }, { nowMs });
+}
+
+/** Old sets beyond the history's limit that have nothing left to do, the oldest revisions first. */
+function outdated({ spec }: Deployment, { oldSets }: Sets): ReplicaSet[] {
+  const living = oldSets.filter((set) => !isTerminating(set));
+  const tooMany = Math.max(living.length - (spec?.revisionHistoryLimit ?? living.length), 0);
+  const ordered = living.toSorted((left, right) => {
+    const [a, b] = [revisionOf(left), revisionOf(right)];
+    if (a === undefined || b === undefined || a === b) return byCreation(left, right);
+    return a < b ? -1 : 1;
+  });
+  return ordered.slice(0, tooMany).filter((set) => {
+    return isSeen(set) && (set.status?.replicas ?? 0) === 0 && sizeOf(set) === 0;
+  });
+}

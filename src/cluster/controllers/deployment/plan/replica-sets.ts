@@ -1,0 +1,90 @@
+// The replica sets of a deployment: one is of its present template, the others are its history.
+import type {
+  Deployment,
+  PodTemplateSpec,
+  ReplicaSet,
+} from '../../../../core/api/generated/types.ts';
+import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
+import { nameOf } from '../../../../core/api/meta/object.ts';
+
+export const HASH_LABEL = 'pod-template-hash';
+export const REVISION = 'deployment.kubernetes.io/revision';
+
+/** The replica sets as they are, or as they are to be. */
+export interface Sets {
+  /** Of the deployment's present template; absent: there is none yet. */
+  readonly newSet: ReplicaSet | undefined;
+  readonly oldSets: readonly ReplicaSet[];
+}
+
+export function allSets({ newSet, oldSets }: Sets): ReplicaSet[] {
+  return newSet ? [...oldSets, newSet] : [...oldSets];
+}
+
+export function sizeOf({ spec }: ReplicaSet): number {
+  return spec?.replicas ?? 1;
+}
+
+export function availableOf({ status }: ReplicaSet): number {
+  return status?.availableReplicas ?? 0;
+}
+
+/**
+ * The pods that are certainly available. The status can be older than the spec, and even a current
+ * one counts pods that are about to be deleted.
+ */
+export function surelyAvailableOf(set: ReplicaSet): number {
+  return Math.min(availableOf(set), sizeOf(set));
+}
+
+/** True when the status is that of a set of this size. */
+export function isSeen({ metadata, status }: ReplicaSet): boolean {
+  return (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0);
+}
+
+/** Sets with pods to run. */
+export function activeSets(sets: readonly ReplicaSet[]): ReplicaSet[] {
+  return sets.filter((set) => sizeOf(set) > 0);
+}
+
+export function total(sets: readonly ReplicaSet[], count: (set: ReplicaSet) => number): number {
+  return sets.reduce((sum, set) => sum + count(set), 0);
+}
+
+/**
+ * The number of an annotation, which may be larger than a `number` is exact for; 0 where there is
+ * none, undefined where it is none.
+ */
+export function revisionOf({ metadata }: ReplicaSet): bigint | undefined {
+  const text = metadata.annotations?.[REVISION];
+  if (text === undefined) return 0n;
+  return /^[+-]?[0-9]+$/.test(text) ? BigInt(text.replace('+', '')) : undefined;
+}
+
+export function byCreation(left: ReplicaSet, right: ReplicaSet): number {
+  const [a, b] = [left, right].map(({ metadata }) => metadata.creationTimestamp ?? '');
+  return a === b ? compareText(nameOf(left), nameOf(right)) : compareText(a ?? '', b ?? '');
+}
+
+function compareText(left: string, right: string): number {
+  return left < right ? -1 : left > right ? 1 : 0;
+}
+
+/** Of several sets with the present template the oldest is the one. */
+export function findSets(deployment: Deployment, sets: readonly ReplicaSet[]): Sets {
+  const ordered = sets.toSorted(byCreation);
+  const newSet = ordered.find((set) => isOfTemplate(set, deployment.spec?.template));
+  return { newSet, oldSets: ordered.filter((set) => set !== newSet) };
+}
+
+/** The label that a deployment adds to the template does not count. */
+export function isOfTemplate(set: ReplicaSet, template: PodTemplateSpec | undefined): boolean {
+  return semanticEqual(withoutHash(set.spec?.template), withoutHash(template));
+}
+
+function withoutHash(template: PodTemplateSpec | undefined): PodTemplateSpec | undefined {
+  const labels = template?.metadata?.labels;
+  if (labels?.[HASH_LABEL] === undefined) return template;
+  const { [HASH_LABEL]: _hash, ...others } = labels;
+  return { ...template, metadata: { ...template?.metadata, labels: others } };
+}

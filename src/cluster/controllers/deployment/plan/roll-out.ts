@@ -1,0 +1,72 @@
+// One step from the old replica sets to the new one.
+import type { Deployment, ReplicaSet } from '../../../../core/api/generated/types.ts';
+import { isRolling, maxSurge, maxUnavailable, replicasOf } from './fenceposts.ts';
+import {
+  activeSets,
+  allSets,
+  byCreation,
+  isSeen,
+  sizeOf,
+  surelyAvailableOf,
+  total,
+} from './replica-sets.ts';
+import type { Sets } from './replica-sets.ts';
+import { resize } from './scale-sets.ts';
+
+type FullSets = Sets & { readonly newSet: ReplicaSet };
+
+/** The size of the new set that the surge allows now. */
+export function nextSize(deployment: Deployment, sets: FullSets): number {
+  const replicas = replicasOf(deployment);
+  if (!isRolling(deployment)) return replicas;
+  const size = sizeOf(sets.newSet);
+  const room = replicas + maxSurge(deployment) - total(allSets(sets), sizeOf);
+  return room <= 0 ? size : size + Math.min(room, replicas - size);
+}
+
+/** The new set grows first; when it can't, the old ones shrink as far as enough pods serve. */
+export function rollStep(deployment: Deployment, sets: FullSets): Sets {
+  const { newSet } = sets;
+  const size = sizeOf(newSet);
+  const replicas = replicasOf(deployment);
+  const next = size > replicas ? replicas : size < replicas ? nextSize(deployment, sets) : size;
+  if (next !== size) return { ...sets, newSet: resize(newSet, next, deployment) };
+  return { ...sets, oldSets: shrinkOld(deployment, sets) };
+}
+
+function shrinkOld(deployment: Deployment, sets: FullSets): readonly ReplicaSet[] {
+  const { newSet, oldSets } = sets;
+  // Who decides on what was before the last step takes it once more.
+  if (!allSets(sets).every(isSeen)) return oldSets;
+  const minAvailable = replicasOf(deployment) - maxUnavailable(deployment);
+  // Pods of the new set that don't serve yet must not make old ones go that do.
+  const unavailable = sizeOf(newSet) - surelyAvailableOf(newSet);
+  const spare = total(allSets(sets), sizeOf) - minAvailable - unavailable;
+  if (activeSets(oldSets).length === 0 || spare <= 0) return oldSets;
+  const healthy = shrink(oldSets, {
+    deployment,
+    by: spare,
+    // Those that serve nobody hold up the update for nothing.
+    most: (set) => sizeOf(set) - surelyAvailableOf(set),
+  });
+  const available = total([...oldSets, newSet], surelyAvailableOf);
+  return shrink(healthy, { deployment, by: available - minAvailable, most: sizeOf });
+}
+
+/** Takes up to `by` pods in all, from the oldest set on, and `most` of each. */
+function shrink(
+  sets: readonly ReplicaSet[],
+  bounds: {
+    readonly deployment: Deployment;
+    readonly by: number;
+    readonly most: (set: ReplicaSet) => number;
+  },
+): ReplicaSet[] {
+  const { deployment, by, most } = bounds;
+  let left = by;
+  return sets.toSorted(byCreation).map((set) => {
+    const count = Math.max(Math.min(left, most(set), sizeOf(set)), 0);
+    left -= count;
+    return resize(set, sizeOf(set) - count, deployment);
+  });
+}

@@ -1,0 +1,129 @@
+// Sizes of replica sets outside a rollout's own steps: a deployment that is scaled, or paused,
+// keeps the proportions between its sets, so that scaling does not hasten an update.
+import type { Deployment, ReplicaSet } from '../../../../core/api/generated/types.ts';
+import { isRolling, maxSurge, maxUnavailable, replicasOf } from './fenceposts.ts';
+import {
+  activeSets,
+  allSets,
+  availableOf,
+  byCreation,
+  isSeen,
+  sizeOf,
+  surelyAvailableOf,
+  total,
+  type Sets,
+} from './replica-sets.ts';
+import { DESIRED_REPLICAS, MAX_REPLICAS, sizeAnnotation, withSizes } from './set-annotations.ts';
+
+/** The set with that size; itself if it has it. */
+export function resize(set: ReplicaSet, size: number, deployment: Deployment): ReplicaSet {
+  return sizeOf(set) === size ? set : resized(set, size, deployment);
+}
+
+function resized(set: ReplicaSet, size: number, deployment: Deployment): ReplicaSet {
+  const marked = withSizes(set, deployment);
+  if (sizeOf(set) === size || !marked.spec) return marked;
+  return { ...marked, spec: { ...marked.spec, replicas: size } };
+}
+
+/** True when the deployment's size is not that for which its sets have theirs. */
+export function isScaled(deployment: Deployment, sets: Sets): boolean {
+  return activeSets(allSets(sets)).some((set) => {
+    const desired = sizeAnnotation(set, DESIRED_REPLICAS);
+    return desired !== undefined && desired !== replicasOf(deployment);
+  });
+}
+
+export function scaleSets(deployment: Deployment, sets: Sets): Sets {
+  const only = activeOrLatest(sets);
+  const replicas = replicasOf(deployment);
+  if (only) return mapSets(sets, (set) => (set === only ? resize(set, replicas, deployment) : set));
+  if (isSaturated(deployment, sets.newSet)) {
+    return { ...sets, oldSets: sets.oldSets.map((set) => resize(set, 0, deployment)) };
+  }
+  return isRolling(deployment) ? scaleInProportion(deployment, sets) : sets;
+}
+
+function mapSets({ newSet, oldSets }: Sets, change: (set: ReplicaSet) => ReplicaSet): Sets {
+  return { newSet: newSet && change(newSet), oldSets: oldSets.map(change) };
+}
+
+/** The one set with pods, or where none has any the newest; undefined: several have. */
+function activeOrLatest(sets: Sets): ReplicaSet | undefined {
+  const active = activeSets(allSets(sets));
+  if (active.length > 1) return undefined;
+  return active[0] ?? sets.newSet ?? sets.oldSets.toSorted(byCreation).at(-1);
+}
+
+/** All replicas are of the present template and available. */
+function isSaturated(deployment: Deployment, set: ReplicaSet | undefined): boolean {
+  if (!set || !isSeen(set)) return false;
+  const sizes = [sizeOf(set), sizeAnnotation(set, DESIRED_REPLICAS), availableOf(set)];
+  return sizes.every((size) => size === replicasOf(deployment));
+}
+
+function scaleInProportion(deployment: Deployment, sets: Sets): Sets {
+  const replicas = replicasOf(deployment);
+  const allowed = replicas > 0 ? replicas + maxSurge(deployment) : 0;
+  const active = activeSets(allSets(sets));
+  const toAdd = allowed - total(active, sizeOf);
+  const ordered = active.toSorted(
+    (left, right) =>
+      sizeOf(right) - sizeOf(left) ||
+      (toAdd > 0 ? byCreation(right, left) : byCreation(left, right)),
+  );
+  const sizes = new Map<ReplicaSet, number>();
+  let left = toAdd;
+  for (const set of ordered) {
+    const share = toAdd === 0 ? 0 : within(fractionOf(set, deployment), left);
+    sizes.set(set, sizeOf(set) + share);
+    left -= share;
+  }
+  // What rounding has left over goes to the largest.
+  const [largest] = ordered;
+  if (largest) sizes.set(largest, Math.max((sizes.get(largest) ?? 0) + left, 0));
+  spareAvailable(deployment, sizes);
+  return mapSets(sets, (set) => {
+    const size = sizes.get(set);
+    return size === undefined ? set : resized(set, size, deployment);
+  });
+}
+
+/**
+ * Where the proportions would leave fewer pods available than the strategy allows, others go
+ * instead of those.
+ */
+function spareAvailable(deployment: Deployment, sizes: Map<ReplicaSet, number>): void {
+  const all = [...sizes].map(([set, size]) => ({ set, size, serving: surelyAvailableOf(set) }));
+  const sum = (count: (one: (typeof all)[number]) => number) =>
+    all.reduce((total, one) => total + Math.max(count(one), 0), 0);
+  const needed = replicasOf(deployment) - maxUnavailable(deployment);
+  const missing = needed - sum(({ size, serving }) => Math.min(size, serving));
+  const spared = Math.min(
+    missing,
+    sum(({ size, serving }) => serving - size),
+  );
+  if (spared <= 0) return;
+  let [more, less] = [spared, spared];
+  for (const { set, size, serving } of all) {
+    const change = within(serving - size, serving > size ? more : -less);
+    if (change > 0) more -= change;
+    else less += change;
+    sizes.set(set, size + change);
+  }
+}
+
+/** Never more than what is left, in either direction. */
+function within(share: number, left: number): number {
+  if (left === 0) return 0;
+  return left > 0 ? Math.min(share, left) : Math.max(share, left);
+}
+
+/** By how much the set grows or shrinks when the deployment does. */
+function fractionOf(set: ReplicaSet, deployment: Deployment): number {
+  const replicas = replicasOf(deployment);
+  if (replicas === 0) return -sizeOf(set);
+  const before = sizeAnnotation(set, MAX_REPLICAS) || (deployment.status?.replicas ?? 0);
+  if (before === 0) return 0;
+  return Math.round((sizeOf(set) * (replicas + maxSurge(deployment))) / before) - sizeOf(set);
+}

@@ -1,0 +1,207 @@
+// Services and the pods they select, from the informers: shared by both controllers of this folder.
+import { steadyMs } from '../../../core/base/clock.ts';
+import type { Pod, Service } from '../../../core/api/generated/types.ts';
+import { jsonEqual, semanticEqual } from '../../../core/api/meta/json-equal.ts';
+import { matches } from '../../../core/api/meta/labels.ts';
+import { keyOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { pods, services } from '../../../core/api/resources.ts';
+import type {
+  Controller,
+  ControllerContext,
+  Watch,
+} from '../../../core/client/controller-context.ts';
+import type { Informer, InformerFactory } from '../../../core/client/informer.ts';
+import { parsedLabels } from '../../../core/workload/plan/selector.ts';
+import { WritePace } from '../../../core/workload/write-pace.ts';
+import { standing } from './plan/service-endpoints.ts';
+
+export interface ServicePods {
+  readonly services: Informer<Service>;
+  readonly pods: Informer<Pod>;
+  /** Pods that the selector of `service` selects, while they are watched. */
+  selected(service: Service): Pod[];
+  /** Wakes every Service that an event may concern. */
+  readonly watch: Watch;
+  /** Queues the Service of `namespace/name`: at once, or soon after it was `written`. */
+  wake(queue: Pick<Controller, 'enqueueAfter'>, key: string): void;
+  /** What depends on the pods of the Service has just been written. */
+  written(key: string): void;
+}
+
+/** A Service without a selector has endpoints of somebody else's making. */
+export function hasSelector(service: Service): boolean {
+  return (
+    service.spec?.type !== 'ExternalName' && Object.keys(service.spec?.selector ?? {}).length > 0
+  );
+}
+
+const BY_SELECTOR = 'selector';
+/**
+ * SS-916: a change of one pod takes a look at all pods of its Service, and writes a good part of
+ * them: the more there are, the longer the next write waits for other changes.
+ */
+const PERIOD_MS_PER_POD = 2;
+const PERIOD_MS_MIN = 50;
+
+const pairText = ([label, value]: readonly [string, string]) => `${label}=${value}`;
+
+/** One pair of its selector is enough to find a Service by the labels of a pod. */
+function firstPair({ spec }: Service): string[] {
+  return Object.entries(spec?.selector ?? {})
+    .slice(0, 1)
+    .map(pairText);
+}
+
+function selects(service: Service, pod: Pod): boolean {
+  const selector = hasSelector(service) ? parsedLabels(service.spec?.selector) : undefined;
+  const isNear = namespaceOf(service) === namespaceOf(pod);
+  return isNear && selector !== undefined && matches(selector, pod.metadata.labels);
+}
+
+/** Finds the Services that select a pod. */
+function findSelecting(informer: Informer<Service>): (pod: Pod) => Service[] {
+  informer.addIndex(BY_SELECTOR, firstPair);
+  return (pod) =>
+    Object.entries(pod.metadata.labels ?? {})
+      .flatMap((pair) => informer.lister.byIndex(BY_SELECTOR, pairText(pair)))
+      .filter((service) => selects(service, pod));
+}
+
+/** One that comes has no `previous`, one that goes only that. */
+interface PodChange {
+  readonly previous?: Pod;
+  readonly pod?: Pod;
+}
+
+/** Called with a Service that is new or different, one that is gone, and one whose pods changed. */
+type Listener = (key: string, news: 'service' | 'gone' | 'pods') => void;
+
+/** Which pods each Service selects, kept up with what the informers tell. */
+class Selection {
+  readonly services: Informer<Service>;
+  readonly pods: Informer<Pod>;
+  /** Pods by key, by key of the Service that selects them. */
+  readonly #byService = new Map<string, Map<string, Pod>>();
+  readonly #selecting: (pod: Pod) => Service[];
+  readonly #listeners = new Set<Listener>();
+  #stops: readonly (() => void)[] = [];
+
+  constructor(informers: InformerFactory) {
+    this.services = informers.informer(services);
+    this.pods = informers.informer(pods);
+    this.#selecting = findSelecting(this.services);
+  }
+
+  podsOf(key: string): ReadonlyMap<string, Pod> | undefined {
+    return this.#byService.get(key);
+  }
+
+  /**
+   * The first listener receives all Services as they arrive; later ones receive the existing ones.
+   */
+  listen(listener: Listener): () => void {
+    this.#listeners.add(listener);
+    if (this.#listeners.size === 1) this.#stops = this.#follow();
+    else for (const key of this.#byService.keys()) listener(key, 'service');
+    return () => {
+      this.#listeners.delete(listener);
+      if (this.#listeners.size > 0) return;
+      for (const stop of this.#stops) stop();
+      this.#byService.clear();
+    };
+  }
+
+  #follow(): (() => void)[] {
+    return [
+      this.services.addEventHandler({
+        add: (service) => this.#onService(service),
+        update: (previous, service) =>
+          this.#onService(service, jsonEqual(previous.spec, service.spec)),
+        delete: (service) => {
+          this.#byService.delete(keyOf(service));
+          this.#tell(keyOf(service), 'gone');
+        },
+      }),
+      this.pods.addEventHandler({
+        add: (pod) => this.#onPod({ pod }),
+        update: (previous, pod) => this.#onPod({ previous, pod }),
+        delete: (previous) => this.#onPod({ previous }),
+      }),
+    ];
+  }
+
+  #tell(key: string, news: Parameters<Listener>[1]): void {
+    for (const listener of this.#listeners) listener(key, news);
+  }
+
+  #onService(service: Service, selectsTheSame = false): void {
+    if (!selectsTheSame) {
+      // One label distinguishes nearly all other pods from them.
+      const [label = '', value] = Object.entries(service.spec?.selector ?? {})[0] ?? [];
+      const found = this.pods.lister
+        .list(namespaceOf(service))
+        .filter((pod) => pod.metadata.labels?.[label] === value && selects(service, pod));
+      this.#byService.set(keyOf(service), new Map(found.map((pod) => [keyOf(pod), pod])));
+    }
+    this.#tell(keyOf(service), 'service');
+  }
+
+  /** Most changes matter to no Service. */
+  #onPod({ previous, pod }: PodChange): void {
+    const hasMoved =
+      previous && pod && !semanticEqual(previous.metadata.labels, pod.metadata.labels);
+    const left = previous && (hasMoved || !pod) ? this.#put(previous, false) : [];
+    const entered = pod ? this.#put(pod, true) : [];
+    if (!hasMoved && standing(previous) === standing(pod)) return;
+    for (const key of [...left, ...entered]) this.#tell(key, 'pods');
+  }
+
+  /** Returns the keys of the Services that select it. */
+  #put(pod: Pod, isThere: boolean): string[] {
+    const keys = this.#selecting(pod).map(keyOf);
+    for (const key of keys) {
+      if (isThere) this.#byService.get(key)?.set(keyOf(pod), pod);
+      else this.#byService.get(key)?.delete(keyOf(pod));
+    }
+    return keys;
+  }
+}
+
+/** One for all controllers that share their informers. */
+const selections = new WeakMap<InformerFactory, Selection>();
+
+function selectionOf(informers: InformerFactory): Selection {
+  const selection = selections.get(informers) ?? new Selection(informers);
+  selections.set(informers, selection);
+  return selection;
+}
+
+/** `periodMsMax`: the longest that a change of many pods waits for others. */
+export function createServicePods(
+  { informers, clock }: Pick<ControllerContext, 'informers' | 'clock'>,
+  { periodMsMax }: { periodMsMax: number },
+): ServicePods {
+  const selection = selectionOf(informers);
+  const pace = new WritePace((key) => {
+    const { size = 0 } = selection.podsOf(key) ?? {};
+    return Math.min(Math.max(size * PERIOD_MS_PER_POD, PERIOD_MS_MIN), periodMsMax);
+  });
+  const wake: ServicePods['wake'] = (queue, key) =>
+    queue.enqueueAfter(key, pace.waitMs(key, steadyMs(clock)));
+  return {
+    services: selection.services,
+    pods: selection.pods,
+    wake,
+    written: (key) => pace.written(key, steadyMs(clock)),
+    selected: (service) => [...(selection.podsOf(keyOf(service))?.values() ?? [])],
+    watch: {
+      informer: selection.services,
+      subscribe: (queue) =>
+        selection.listen((key, news) => {
+          if (news === 'pods') return wake(queue, key);
+          if (news === 'gone') pace.forget(key);
+          queue.enqueueAfter(key, 0);
+        }),
+    },
+  };
+}

@@ -1,0 +1,29 @@
+// Custom resources, which come and go with their definitions: the garbage collector watches all.
+import { isEstablished, namesOfDefinition } from '../../../core/api/apiextensions/custom-kind.ts';
+import type { CustomResourceDefinition } from '../../../core/api/generated/types.ts';
+import { nameOf } from '../../../core/api/meta/object.ts';
+import { customResourceDefinitions } from '../../../core/api/other-resources.ts';
+import type { Runnable } from '../../../core/base/runnable.ts';
+import type { ControllerContext } from '../../../core/client/controller-context.ts';
+import type { LiveInformers } from './live-informers.ts';
+
+/** Follows what the definitions in the cluster serve. */
+export function followDefinitions(context: ControllerContext, live: LiveInformers): Runnable {
+  const follow = (definition: CustomResourceDefinition) =>
+    live.follow(nameOf(definition), isEstablished(definition) ? namesOfDefinition(definition) : []);
+  let unsubscribe = () => {};
+  return {
+    async start() {
+      const definitions = context.informers.informer(customResourceDefinitions);
+      unsubscribe = definitions.addEventHandler({
+        add: follow,
+        update: (_previous, definition) => follow(definition),
+        delete: (definition) => live.follow(nameOf(definition), []),
+      });
+    },
+    async stop() {
+      unsubscribe();
+      await live.stop();
+    },
+  };
+}

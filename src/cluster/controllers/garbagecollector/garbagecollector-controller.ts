@@ -1,0 +1,124 @@
+// The garbage collector: which changes make which objects worth a look. Deciding is in plan/,
+// doing in collect-object.ts.
+import type { OwnerReference } from '../../../core/api/generated/types.ts';
+import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
+import {
+  isTerminating,
+  namespaceOf,
+  uidOf,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
+import type { Runnable } from '../../../core/base/runnable.ts';
+import type { ControllerContext, RemoteTypes } from '../../../core/client/controller-context.ts';
+import { createController } from '../../../core/client/controller.ts';
+import { createEventRecorder } from '../../../core/client/event-recorder.ts';
+import type { Informer } from '../../../core/client/informer.ts';
+import { collectObject, waitsForCollector, type CollectContext } from './collect-object.ts';
+import { followDefinitions } from './custom-informers.ts';
+import { createLiveInformers } from './live-informers.ts';
+import { followRemoteTypes } from './remote-informers.ts';
+import { OwnerGraph, nodeKey, type Node } from './owner-graph.ts';
+
+const WORKERS = 20;
+/** Caches that lag behind have caught up by then, as a rule. */
+const LOOK_AGAIN_MS = 5_000;
+
+export function createGarbageCollector(
+  context: ControllerContext,
+  { remoteTypes }: { readonly remoteTypes: RemoteTypes },
+): Runnable {
+  const { client, informers, clock, random, logger, metrics } = context;
+  const graph = new OwnerGraph(informers);
+  const component = 'garbage-collector-controller';
+  const recorder = createEventRecorder({ client, clock, random, logger, component });
+  const enqueue = (node: Node) => controller.enqueue(nodeKey(node));
+  const collect: CollectContext = {
+    client,
+    graph,
+    enqueue,
+    onUnseenOwner: (node) => controller.enqueueAfter(nodeKey(node), LOOK_AGAIN_MS),
+    onForeignOwner: ({ object }, reference) =>
+      recorder.event(object, 'Warning', {
+        reason: 'OwnerRefInvalidNamespace',
+        message: foreignOwnerMessage(object, reference),
+      }),
+  };
+  const controller = createController({
+    name: 'garbage-collector',
+    informers: [...graph.informers.values()],
+    workers: WORKERS,
+    clock,
+    logger,
+    metrics,
+    async reconcile(key) {
+      const node = graph.find(key);
+      if (node) await collectObject(node, collect);
+    },
+  });
+  const unsubscribe = [...graph.informers.values()].map((informer) =>
+    subscribe(informer, graph, enqueue),
+  );
+  /** What named owners of the kind before it was known has not been judged yet. */
+  const judgeDependents = async (informer: Informer<KubernetesObject>) => {
+    await informer.synced();
+    for (const node of graph.dependentsOfKind(informer.resource)) enqueue(node);
+  };
+  const liveInformers = () =>
+    createLiveInformers(context, graph, (informer) => {
+      void judgeDependents(informer);
+      return subscribe(informer, graph, enqueue);
+    });
+  const others = [
+    followDefinitions(context, liveInformers()),
+    followRemoteTypes(context, remoteTypes, liveInformers()),
+  ];
+  return {
+    async start() {
+      await recorder.start();
+      await controller.start();
+      for (const other of others) await other.start();
+    },
+    async stop() {
+      for (const stop of unsubscribe) stop();
+      for (const other of others) await other.stop();
+      await controller.stop();
+      await recorder.stop();
+    },
+  };
+}
+
+function foreignOwnerMessage(object: KubernetesObject, reference: OwnerReference): string {
+  const { apiVersion, kind, name, uid } = reference;
+  const namespace = namespaceOf(object);
+  const coordinates = `${apiVersion}/${kind}, namespace: ${namespace}, name: ${name}, uid: ${uid}`;
+  return `ownerRef [${coordinates}] does not exist in namespace "${namespace}"`;
+}
+
+function subscribe(
+  informer: Informer<KubernetesObject>,
+  graph: OwnerGraph,
+  enqueue: (node: Node) => void,
+): () => void {
+  const { resource } = informer;
+  const references = (object: KubernetesObject) => object.metadata.ownerReferences ?? [];
+  /** Owners that may be waiting for this object. */
+  const enqueueOwners = (object: KubernetesObject) => {
+    for (const { uid } of references(object)) {
+      for (const owner of graph.withUid(uid)) if (isTerminating(owner.object)) enqueue(owner);
+    }
+  };
+  return informer.addEventHandler({
+    add(object) {
+      if (references(object).length > 0 || waitsForCollector(object)) enqueue({ resource, object });
+    },
+    update(previous, object) {
+      const changed = !jsonEqual(references(previous), references(object));
+      if (changed) enqueueOwners(previous);
+      if (changed || waitsForCollector(object)) enqueue({ resource, object });
+    },
+    delete(object) {
+      for (const dependent of graph.dependentsOf(uidOf(object))) enqueue(dependent);
+      enqueueOwners(object);
+    },
+  });
+}

@@ -1,0 +1,33 @@
+// What several metrics together ask for: the largest number of replicas that one of them does.
+import type { MetricStatus } from '../../../../core/api/generated/types.ts';
+
+/** What one metric asks for, or why that cannot be computed. */
+export type MetricAnswer =
+  | { readonly replicas: number; readonly name: string; readonly status: MetricStatus }
+  | { readonly reason: string; readonly error: string };
+
+export interface Combined {
+  /** Undefined: nothing may be changed. */
+  readonly proposal: { readonly replicas: number; readonly name: string } | undefined;
+  readonly statuses: readonly MetricStatus[];
+  /** The first metric that cannot be computed. */
+  readonly failure: { readonly reason: string; readonly message: string } | undefined;
+}
+
+/** Metrics that cannot be computed prevent scaling down, but not scaling up. */
+export function combineMetrics(answers: readonly MetricAnswer[], replicas: number): Combined {
+  const known = answers.flatMap((answer) => ('error' in answer ? [] : [answer]));
+  const failures = answers.flatMap((answer) => ('error' in answer ? [answer] : []));
+  const [first] = failures;
+  const [best] = known.toSorted((left, right) => right.replicas - left.replicas);
+  const count = `${failures.length} invalid out of ${answers.length}`;
+  const isHeld = first !== undefined && (best?.replicas ?? 0) < replicas;
+  return {
+    proposal: isHeld ? undefined : best,
+    statuses: known.map(({ status }) => status),
+    failure: first && {
+      reason: first.reason,
+      message: `invalid metrics (${count}), first error is: ${first.error}`,
+    },
+  };
+}

@@ -1,0 +1,173 @@
+// How many replicas the use of a resource asks for. All is in thousandths, as upstream has it.
+import type { MetricTarget, MetricValueStatus, Pod } from '../../../../core/api/generated/types.ts';
+import { findCondition } from '../../../../core/api/meta/conditions.ts';
+import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
+import {
+  formatQuantity,
+  milliQuantity,
+  parseQuantity,
+  quantityMillis,
+} from '../../../../core/api/meta/quantity.ts';
+import { liesAhead, parseTime } from '../../../../core/base/pure/time.ts';
+
+/** A pod that starts uses more than it will later: what is measured then tells little. */
+const STARTING_MS = 300_000;
+/** A pod that was unready from its start on has never served. */
+const FIRST_READY_MS = 30_000;
+
+/** What a pod was seen to use. */
+export interface Sample {
+  readonly millis: number;
+  readonly atMs: number;
+  /** The time before over which it is the mean. */
+  readonly windowMs: number;
+}
+
+export interface UsageQuestion {
+  readonly resource: string;
+  /** One container of each pod; absent: all. */
+  readonly container?: string | undefined;
+  readonly target: MetricTarget;
+  readonly pods: readonly Pod[];
+  readonly samples: ReadonlyMap<string, Sample>;
+  readonly replicas: number;
+  /** How far the use may be off before anything happens, as a part of the target. */
+  readonly tolerances: { readonly down: number; readonly up: number };
+  readonly nowMs: number;
+}
+
+export interface UsageAnswer {
+  readonly replicas: number;
+  readonly current: MetricValueStatus;
+}
+
+/** Throws an Error that says what is missing. */
+export function replicasForUsage(question: UsageQuestion): UsageAnswer {
+  const { pods, replicas } = question;
+  if (pods.length === 0) {
+    throw new Error('no pods returned by selector while calculating replica count');
+  }
+  const groups = groupPods(question);
+  if (groups.measured.size === 0) {
+    throw new Error('did not receive metrics for targeted pods (pods might be unready)');
+  }
+  const measure = measureOf(question);
+  const { ratio, current } = measure(groups.measured);
+  const isWithin = (one: number) =>
+    1 - question.tolerances.down <= one && one <= 1 + question.tolerances.up;
+  const growsUnready = groups.unready.length > 0 && ratio > 1;
+  if (!growsUnready && groups.missing.length === 0) {
+    const wanted = isWithin(ratio) ? replicas : Math.ceil(ratio * groups.measured.size);
+    return { replicas: wanted, current };
+  }
+  // Who is not heard of counts against the change: as busy before shrinking, idle before growing.
+  const assumed = new Map(groups.measured);
+  if (ratio !== 1) {
+    for (const pod of groups.missing) assumed.set(pod, ratio < 1 ? measure.full(pod) : 0);
+  }
+  if (growsUnready) for (const pod of groups.unready) assumed.set(pod, 0);
+  const careful = measure(assumed).ratio;
+  const wanted = Math.ceil(careful * assumed.size);
+  const turns = (ratio < 1 && careful > 1) || (ratio > 1 && careful < 1);
+  const isWrong = (careful < 1 && wanted > replicas) || (careful > 1 && wanted < replicas);
+  return { replicas: isWithin(careful) || turns || isWrong ? replicas : wanted, current };
+}
+
+interface Groups {
+  readonly measured: ReadonlyMap<Pod, number>;
+  readonly unready: readonly Pod[];
+  readonly missing: readonly Pod[];
+}
+
+function groupPods(question: UsageQuestion): Groups {
+  const measured = new Map<Pod, number>();
+  const unready: Pod[] = [];
+  const missing: Pod[] = [];
+  for (const pod of question.pods) {
+    if (isTerminating(pod) || pod.status?.phase === 'Failed') continue;
+    const sample = question.samples.get(nameOf(pod));
+    if (pod.status?.phase === 'Pending') unready.push(pod);
+    else if (!sample) missing.push(pod);
+    else if (question.resource === 'cpu' && isStarting(pod, sample, question.nowMs)) {
+      unready.push(pod);
+    } else measured.set(pod, sample.millis);
+  }
+  return { measured, unready, missing };
+}
+
+function isStarting({ status }: Pod, { atMs, windowMs }: Sample, nowMs: number): boolean {
+  const ready = findCondition(status?.conditions, 'Ready');
+  const startMs = parseTime(status?.startTime);
+  if (!ready || startMs === undefined) return true;
+  const changedMs = parseTime(ready.lastTransitionTime) ?? 0;
+  const isUnready = ready.status === 'False';
+  if (startMs + STARTING_MS > nowMs && !liesAhead(startMs, nowMs))
+    return isUnready || atMs < changedMs + windowMs;
+  return isUnready && startMs + FIRST_READY_MS > changedMs;
+}
+
+interface Measure {
+  (usage: ReadonlyMap<Pod, number>): { ratio: number; current: MetricValueStatus };
+  /** What a pod is taken to use that is as busy as it should be. */
+  readonly full: (pod: Pod) => number;
+}
+
+function measureOf(question: UsageQuestion): Measure {
+  const { averageValue, averageUtilization } = question.target;
+  if (averageValue !== undefined) return byValue(question, millisOf(averageValue));
+  if (averageUtilization !== undefined) return byShare(question, averageUtilization);
+  throw new Error(
+    'invalid resource metric source: neither an average utilization target nor an average value ' +
+      '(usage) target was set',
+  );
+}
+
+const sumOf = (usage: ReadonlyMap<Pod, number>) =>
+  [...usage.values()].reduce((sum, one) => sum + one, 0);
+
+function byValue({ resource }: UsageQuestion, wanted: number): Measure {
+  const measure = (usage: ReadonlyMap<Pod, number>) => {
+    const average = Math.floor(sumOf(usage) / usage.size);
+    return { ratio: average / wanted, current: { averageValue: textOf(average, resource) } };
+  };
+  return Object.assign(measure, { full: () => wanted });
+}
+
+function byShare(question: UsageQuestion, wanted: number): Measure {
+  const requests = new Map(question.pods.map((pod) => [pod, requestOf(pod, question)]));
+  const measure = (usage: ReadonlyMap<Pod, number>) => {
+    const requested = [...usage.keys()].reduce((sum, pod) => sum + (requests.get(pod) ?? 0), 0);
+    if (requested === 0) throw new Error('no metrics returned matched known pods');
+    const averageUtilization = Math.floor((sumOf(usage) * 100) / requested);
+    const averageValue = textOf(Math.floor(sumOf(usage) / usage.size), question.resource);
+    return { ratio: averageUtilization / wanted, current: { averageUtilization, averageValue } };
+  };
+  const full = (pod: Pod) => ((requests.get(pod) ?? 0) * Math.max(100, wanted)) / 100;
+  return Object.assign(measure, { full });
+}
+
+function requestOf(pod: Pod, { resource, container }: UsageQuestion): number {
+  const { spec } = pod;
+  const whole = spec?.resources?.requests?.[resource];
+  if (whole !== undefined && container === undefined) return millisOf(whole);
+  const sidecars = (spec?.initContainers ?? []).filter((one) => one.restartPolicy === 'Always');
+  const all = [...(spec?.containers ?? []), ...sidecars];
+  const wanted = container === undefined ? all : all.filter(({ name }) => name === container);
+  if (wanted.length === 0)
+    throw new Error(`container ${container} not found in Pod ${nameOf(pod)}`);
+  return wanted.reduce((sum, { name, resources }) => {
+    const request = resources?.requests?.[resource];
+    if (request !== undefined) return sum + millisOf(request);
+    const where = `container ${name} of Pod ${nameOf(pod)}`;
+    throw new Error(`missing request for ${resource} in ${where}`);
+  }, 0);
+}
+
+export function millisOf(quantity: string | number): number {
+  return Number(quantityMillis(parseQuantity(quantity)));
+}
+
+function textOf(millis: number, resource: string): string {
+  const format = resource === 'memory' ? 'BinarySI' : 'DecimalSI';
+  return formatQuantity({ ...milliQuantity(millis), format });
+}

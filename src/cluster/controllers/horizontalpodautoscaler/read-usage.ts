@@ -1,0 +1,51 @@
+// What pods use now, as the resource metrics API tells.
+import { podMetrics, type PodMetrics } from '../../../core/api/metrics/metrics-resources.ts';
+import { nameOf } from '../../../core/api/meta/object.ts';
+import { errorMessage } from '../../../core/base/errors.ts';
+import { parseTime } from '../../../core/base/pure/time.ts';
+import type { Client } from '../../../core/client/client.ts';
+import { millisOf, type Sample } from './plan/pod-usage.ts';
+
+export interface UsageSelection {
+  readonly namespace: string;
+  readonly labelSelector: string;
+  readonly resource: string;
+  /** Absent: all of each pod. */
+  readonly container: string | undefined;
+}
+
+/** By name of the pod. Pods with incomplete metrics are left out. */
+export async function readUsage(
+  client: Client,
+  { namespace, labelSelector, resource, container }: UsageSelection,
+): Promise<ReadonlyMap<string, Sample>> {
+  const list = async () => {
+    try {
+      return (await client.resource(podMetrics).list({ namespace, labelSelector })).items;
+    } catch (error) {
+      const why = `unable to fetch metrics from resource metrics API: ${errorMessage(error)}`;
+      throw new Error(why, { cause: error });
+    }
+  };
+  const items = await list();
+  if (items.length === 0) throw new Error('no metrics returned from resource metrics API');
+  const samples = new Map<string, Sample>();
+  for (const item of items) {
+    const millis = usageOf(item, resource, container);
+    if (millis === undefined) continue;
+    const atMs = parseTime(item.timestamp) ?? 0;
+    samples.set(nameOf(item), { millis, atMs, windowMs: parseFloat(item.window) * 1000 });
+  }
+  return samples;
+}
+
+function usageOf(
+  { containers }: PodMetrics,
+  resource: string,
+  container: string | undefined,
+): number | undefined {
+  const wanted = containers.filter(({ name }) => container === undefined || name === container);
+  const values = wanted.map(({ usage }) => Reflect.get(usage, resource) as string | undefined);
+  if (values.length === 0 || values.includes(undefined)) return undefined;
+  return values.reduce((sum, value = '0') => sum + millisOf(value), 0);
+}

@@ -1,0 +1,70 @@
+// What a job reads off its pods: their index, their end, whether they are counted yet.
+import type { ContainerStatus, JobSpec, Pod } from '../../../../core/api/generated/types.ts';
+import { findCondition } from '../../../../core/api/meta/conditions.ts';
+import { isTerminating } from '../../../../core/api/meta/object.ts';
+import { parseTime } from '../../../../core/base/pure/time.ts';
+
+/** Keeps a pod until the job has counted it. */
+export const TRACKING = 'batch.kubernetes.io/job-tracking';
+export const INDEX = 'batch.kubernetes.io/job-completion-index';
+export const FAILURES = 'batch.kubernetes.io/job-index-failure-count';
+export const IGNORED_FAILURES = 'batch.kubernetes.io/job-index-ignored-failure-count';
+
+export function isTracked({ metadata }: Pod): boolean {
+  return metadata.finalizers?.includes(TRACKING) === true;
+}
+
+export function indexOf(pod: Pod): number | undefined {
+  return numberOf(pod, INDEX);
+}
+
+function numberOf({ metadata }: Pod, annotation: string): number | undefined {
+  const text = metadata.annotations?.[annotation] ?? '';
+  return /^[0-9]+$/.test(text) ? Number(text) : undefined;
+}
+
+/** Failures of the pod's index before this pod: those that count, and those that don't. */
+export function earlierFailures(pod: Pod): { counted: number; ignored: number } {
+  const [counted = 0, ignored = 0] = [numberOf(pod, FAILURES), numberOf(pod, IGNORED_FAILURES)];
+  return { counted, ignored };
+}
+
+/** True for jobs that replace a pod only when it has ended, not when it starts terminating. */
+export function waitsForEnd(spec: JobSpec): boolean {
+  return spec.podReplacementPolicy === 'Failed' || spec.podFailurePolicy !== undefined;
+}
+
+export function hasFailed(pod: Pod, spec: JobSpec): boolean {
+  if (pod.status?.phase === 'Failed') return true;
+  return !waitsForEnd(spec) && isTerminating(pod) && !hasSucceeded(pod);
+}
+
+export function hasSucceeded({ status }: Pod): boolean {
+  return status?.phase === 'Succeeded';
+}
+
+/** When the pod ended, in milliseconds, as far as it tells. */
+export function endedMs(pod: Pod): number {
+  const { metadata, status } = pod;
+  const ready = findCondition(status?.conditions, 'Ready');
+  const deletedMs = parseTime(metadata.deletionTimestamp);
+  return (
+    lastExitMs(pod) ??
+    (ready?.status === 'False' ? parseTime(ready.lastTransitionTime) : undefined) ??
+    (deletedMs && deletedMs - (metadata.deletionGracePeriodSeconds ?? 0) * 1000) ??
+    parseTime(metadata.creationTimestamp) ??
+    0
+  );
+}
+
+/** Undefined while a container has not ended. */
+function lastExitMs({ spec, status }: Pod): number | undefined {
+  const isSidecar = ({ name }: ContainerStatus) =>
+    spec?.initContainers?.some((one) => one.name === name && one.restartPolicy === 'Always');
+  const sidecars = (status?.initContainerStatuses ?? []).filter(isSidecar);
+  const times = [...(status?.containerStatuses ?? []), ...sidecars].map(({ state }) =>
+    parseTime(state?.terminated?.finishedAt),
+  );
+  const known = times.filter((time) => time !== undefined);
+  return known.length > 0 && known.length === times.length ? Math.max(...known) : undefined;
+}

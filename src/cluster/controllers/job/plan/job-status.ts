@@ -1,0 +1,216 @@
+// How a job counts its pods, each once, whatever fails in between: uids of ended pods are written
+// into the status first, then the pods are let go, then the uids become numbers.
+import type { Job, JobCondition, JobStatus, Pod } from '../../../../core/api/generated/types.ts';
+import { findCondition, isConditionTrue } from '../../../../core/api/meta/conditions.ts';
+import { isTerminating, uidOf } from '../../../../core/api/meta/object.ts';
+import { formatTime } from '../../../../core/base/pure/time.ts';
+import { isGoing, isReady } from '../../../../core/workload/plan/pod-state.ts';
+import { countOf, formatIndexSet, hasIndex, parseIndexSet } from './index-set.ts';
+import { hasFailed, hasSucceeded, indexOf, isTracked } from './job-pod.ts';
+import { COMPLETED, type Outcome } from './job-outcome.ts';
+import { isOfJob, type JobView } from './job-view.ts';
+import { judgeFailure } from './policies.ts';
+
+/** The most UIDs in one status. The next sync continues. */
+const UNCOUNTED_MAX = 500;
+
+/** What has become of the pod plan. */
+export interface Done {
+  readonly created: number;
+  readonly removed: readonly Pod[];
+}
+
+export interface Accounts {
+  readonly status: JobStatus;
+  /** Pods that are in the status now and may go. */
+  readonly release: readonly Pod[];
+  readonly outcome: Outcome | undefined;
+  /** More pods have ended than a status can take at once. */
+  readonly isFull: boolean;
+}
+
+/** `outcome`: as it was before the pods were dealt with. */
+export function accountFor(
+  view: JobView,
+  { outcome: before, done }: { outcome: Outcome | undefined; done: Done },
+): Accounts {
+  const { job, nowMs } = view;
+  const outcome = before ?? (isComplete(view, done) ? COMPLETED : undefined);
+  const present = countedStatus(job.status ?? {}, view.pods);
+  const { ended, release, isFull } = endedPods(view, present, outcome);
+  const times = outcome || isTerminating(job) ? startedStatus(view) : suspendedStatus(view);
+  const conditions = times.conditions ?? [];
+  const status: JobStatus = {
+    ...present,
+    ...times,
+    ...podCounts(view, done),
+    uncountedTerminatedPods: ended,
+    ...indexCounts(view),
+    conditions: outcome ? withTarget(conditions, outcome, nowMs) : conditions,
+  };
+  return { status, release, outcome, isFull };
+}
+
+function isComplete({ spec, active, succeeded }: JobView, { created, removed }: Done): boolean {
+  const isIdle = active.length + created - removed.length === 0;
+  return isIdle && (spec.completions === undefined ? succeeded > 0 : succeeded >= spec.completions);
+}
+
+function podCounts({ active, pods }: JobView, { created, removed }: Done): JobStatus {
+  return {
+    active: active.length + created - removed.length,
+    ready: active.filter(isReady).length - removed.filter(isReady).length,
+    terminating: pods.filter(isGoing).length + removed.length,
+  };
+}
+
+function indexCounts({ indexes }: JobView): JobStatus {
+  if (!indexes) return {};
+  const { succeeded, failed } = indexes;
+  return {
+    succeeded: countOf(succeeded),
+    completedIndexes: formatIndexSet(succeeded),
+    ...(failed ? { failedIndexes: formatIndexSet(failed) } : {}),
+  };
+}
+
+interface Ended {
+  readonly succeeded: readonly string[];
+  readonly failed: readonly string[];
+}
+
+/** The uids that stay to be counted, and the pods that may be let go for that. */
+function endedPods(view: JobView, status: JobStatus, outcome: Outcome | undefined) {
+  const { spec, indexes } = view;
+  const before = parseIndexSet(view.job.status?.completedIndexes, indexes?.completions ?? 0);
+  const ended = {
+    succeeded: [...(status.uncountedTerminatedPods?.succeeded ?? [])],
+    failed: [...(status.uncountedTerminatedPods?.failed ?? [])],
+  };
+  const release: Pod[] = [];
+  let newIndexes = 0;
+  let isFull = false;
+  for (const pod of view.pods) {
+    if (!isTracked(pod) || !mayGo(pod, view, outcome)) continue;
+    release.push(pod);
+    const uid = uidOf(pod);
+    if (hasSucceeded(pod) && !ended.failed.includes(uid)) {
+      // Indexes are counted by their list.
+      if (indexes)
+        newIndexes += isOfJob(pod, indexes) && !hasIndex(before, indexOf(pod) ?? 0) ? 1 : 0;
+      else if (!ended.succeeded.includes(uid)) ended.succeeded.push(uid);
+    } else if (hasFailed(pod, spec) || outcome?.succeeds === false) {
+      const counts = isOfJob(pod, indexes) && judgeFailure(spec, pod).counts;
+      if (counts && !ended.failed.includes(uid)) ended.failed.push(uid);
+    }
+    isFull = newIndexes + ended.succeeded.length + ended.failed.length >= UNCOUNTED_MAX;
+    if (isFull) break;
+  }
+  return { ended: withoutEmpty(ended), release, isFull };
+}
+
+function withoutEmpty({ succeeded, failed }: Ended) {
+  return {
+    ...(succeeded.length > 0 ? { succeeded: [...succeeded] } : {}),
+    ...(failed.length > 0 ? { failed: [...failed] } : {}),
+  };
+}
+
+/** A failed pod whose index gets another one stays: it tells how often the index has failed. */
+function mayGo(pod: Pod, view: JobView, outcome: Outcome | undefined): boolean {
+  if (isTerminating(view.job) || outcome || hasSucceeded(pod)) return true;
+  if (!hasFailed(pod, view.spec)) return false;
+  const index = indexOf(pod);
+  return index === undefined || view.indexes?.lastFailed.get(index) !== pod;
+}
+
+/** Uids whose pods are let go, or gone, become numbers. `pods`: as they are now. */
+export function countedStatus(status: JobStatus, pods: readonly Pod[]): JobStatus {
+  const tracked = new Set(pods.filter(isTracked).map(uidOf));
+  const { succeeded = [], failed = [] } = status.uncountedTerminatedPods ?? {};
+  const left = {
+    succeeded: succeeded.filter((uid) => tracked.has(uid)),
+    failed: failed.filter((uid) => tracked.has(uid)),
+  };
+  return {
+    ...status,
+    succeeded: (status.succeeded ?? 0) + succeeded.length - left.succeeded.length,
+    failed: (status.failed ?? 0) + failed.length - left.failed.length,
+    uncountedTerminatedPods: withoutEmpty(left),
+  };
+}
+
+/** The status with the job's end, once all pods are counted and gone. */
+export function endedStatus(
+  status: JobStatus,
+  { outcome, isFull }: Accounts,
+  nowMs: number,
+): JobStatus {
+  const { succeeded = [], failed = [] } = status.uncountedTerminatedPods ?? {};
+  const isBusy = succeeded.length + failed.length + (status.terminating ?? 0) > 0;
+  if (!outcome || isFull || isBusy) return status;
+  const type = outcome.succeeds ? 'Complete' : 'Failed';
+  const conditions = state(status.conditions ?? [], { ...outcome, type, status: 'True' }, nowMs);
+  return {
+    ...status,
+    conditions,
+    ...(outcome.succeeds ? { completionTime: formatTime(nowMs) } : {}),
+  };
+}
+
+/** Says what will become of the job before its pods are gone. */
+function withTarget(conditions: JobCondition[], outcome: Outcome, nowMs: number): JobCondition[] {
+  const type = outcome.succeeds ? 'SuccessCriteriaMet' : 'FailureTarget';
+  if (isConditionTrue(conditions, type)) return conditions;
+  return state(conditions, { ...outcome, type, status: 'True' }, nowMs);
+}
+
+/** Once active, a job has a start. */
+function startedStatus({ job, spec, nowMs }: JobView): JobStatus {
+  const { startTime, conditions = [] } = job.status ?? {};
+  const time = startTime ?? (spec.suspend ? undefined : formatTime(nowMs));
+  return { ...(time === undefined ? {} : { startTime: time }), conditions };
+}
+
+function suspendedStatus(view: JobView): JobStatus {
+  const { spec, nowMs } = view;
+  const { startTime, conditions = [] } = startedStatus(view);
+  const isSuspended = spec.suspend === true;
+  const word = isSuspended ? 'suspended' : 'resumed';
+  const next = state(
+    conditions,
+    {
+      type: 'Suspended',
+      status: isSuspended ? 'True' : 'False',
+      reason: isSuspended ? 'JobSuspended' : 'JobResumed',
+      message: `Job ${word}`,
+    },
+    nowMs,
+  );
+  if (next === conditions)
+    return startTime === undefined ? { conditions } : { startTime, conditions };
+  // The clock of the deadline stands still while the job does.
+  return { startTime: isSuspended ? undefined : formatTime(nowMs), conditions: next };
+}
+
+type Statement = Pick<JobCondition, 'type' | 'status' | 'reason' | 'message'>;
+
+/** What is not true is said only where it was. */
+function state(conditions: JobCondition[], wanted: Statement, nowMs: number): JobCondition[] {
+  const { type, status, reason, message } = wanted;
+  const known = findCondition(conditions, type);
+  const isSame = known?.status === status && known.reason === reason && known.message === message;
+  if (isSame || (!known && status === 'False')) return conditions;
+  const now = formatTime(nowMs);
+  const next = { type, status, reason, message, lastProbeTime: now, lastTransitionTime: now };
+  return known ? conditions.map((one) => (one === known ? next : one)) : [...conditions, next];
+}
+
+/** The condition `Suspended` after a write that has changed it. */
+export function suspensionChange(before: Job, after: Job): 'Suspended' | 'Resumed' | undefined {
+  const [old, next] = [before, after].map(({ status }) =>
+    isConditionTrue(status?.conditions, 'Suspended'),
+  );
+  if (old === next) return undefined;
+  return next ? 'Suspended' : 'Resumed';
+}

@@ -1,0 +1,63 @@
+// A pod of a job, as its template says, with its index where the job has indexes.
+import type { Container, Job, Pod } from '../../../../core/api/generated/types.ts';
+import { nameOf } from '../../../../core/api/meta/object.ts';
+import { podFromTemplate } from '../../../../core/workload/plan/pod-template.ts';
+import { earlierFailures, FAILURES, IGNORED_FAILURES, INDEX, TRACKING } from './job-pod.ts';
+import { judgeFailure } from './policies.ts';
+
+const INDEX_VARIABLE = 'JOB_COMPLETION_INDEX';
+/** What a generated name may start with. */
+const PREFIX_LENGTH_MAX = 58;
+
+export interface PodIndex {
+  readonly index: number;
+  /** The failed pod that it replaces. */
+  readonly previous: Pod | undefined;
+}
+
+export function newPod(job: Job, indexed?: PodIndex): Pod {
+  const pod = podFromTemplate(job.spec?.template, job);
+  const others = (pod.metadata.finalizers ?? []).filter((one) => one !== TRACKING);
+  const metadata = { ...pod.metadata, finalizers: [...others, TRACKING] };
+  if (!indexed) return { ...pod, metadata };
+  const { index } = indexed;
+  const end = `-${index}-`;
+  const number = { [INDEX]: String(index) };
+  return {
+    ...pod,
+    metadata: {
+      ...metadata,
+      generateName: `${nameOf(job).slice(0, PREFIX_LENGTH_MAX - end.length)}${end}`,
+      labels: { ...metadata.labels, ...number },
+      annotations: { ...metadata.annotations, ...number, ...failuresOf(job, indexed) },
+    },
+    spec: {
+      ...pod.spec,
+      hostname: `${nameOf(job)}-${index}`,
+      containers: (pod.spec?.containers ?? []).map(withIndex),
+      ...(pod.spec?.initContainers
+        ? { initContainers: pod.spec.initContainers.map(withIndex) }
+        : {}),
+    },
+  };
+}
+
+function withIndex<C extends Container>(container: C): C {
+  const { env = [] } = container;
+  if (env.some(({ name }) => name === INDEX_VARIABLE)) return container;
+  const fieldRef = { fieldPath: `metadata.labels['${INDEX}']` };
+  return { ...container, env: [...env, { name: INDEX_VARIABLE, valueFrom: { fieldRef } }] };
+}
+
+/** How often the index has failed, where it may fail only so often. */
+function failuresOf({ spec }: Job, { previous }: PodIndex): Record<string, string> {
+  if (spec?.backoffLimitPerIndex === undefined) return {};
+  if (!previous) return { [FAILURES]: '0' };
+  const { counted, ignored } = earlierFailures(previous);
+  const { counts } = judgeFailure(spec, previous);
+  const ignoredNow = ignored + (counts ? 0 : 1);
+  return {
+    [FAILURES]: String(counted + (counts ? 1 : 0)),
+    ...(ignoredNow > 0 ? { [IGNORED_FAILURES]: String(ignoredNow) } : {}),
+  };
+}

@@ -1,0 +1,81 @@
+// Which pods a job starts and which it ends.
+import type { Pod } from '../../../../core/api/generated/types.ts';
+import { isTerminating } from '../../../../core/api/meta/object.ts';
+import { inDeletionOrder } from '../../../../core/workload/plan/deletion-order.ts';
+import { isGoing } from '../../../../core/workload/plan/pod-state.ts';
+import { firstMissing, indexSetOf, unionOf } from './index-set.ts';
+import { indexOf, waitsForEnd } from './job-pod.ts';
+import type { IndexView, JobView } from './job-view.ts';
+import { newPod } from './new-pod.ts';
+import { remainingAfterMs, remainingMs, type Failures } from './pod-backoff.ts';
+
+/** The most in one sync. The next sync continues. */
+const BURST_MAX = 500;
+
+export interface PodPlan {
+  readonly create: readonly Pod[];
+  readonly remove: readonly Pod[];
+  /** Until more pods may start, in milliseconds; undefined: nothing waits for time. */
+  readonly waitMs: number | undefined;
+}
+
+const NOTHING: PodPlan = { create: [], remove: [], waitMs: undefined };
+
+/** For a job that is not decided yet. `failures`: those of the whole job since its last success. */
+export function planPods(view: JobView, failures: Failures): PodPlan {
+  const { job, spec, active, nowMs } = view;
+  if (isTerminating(job)) return NOTHING;
+  if (spec.suspend) return { ...NOTHING, remove: active };
+  const wanted = wantedPods(view);
+  const remove = surplusPods(view, Math.max(active.length - wanted, 0));
+  if (remove.length > 0) return { ...NOTHING, remove: remove.slice(0, BURST_MAX) };
+  const going = waitsForEnd(spec) ? view.pods.filter(isGoing).length : 0;
+  const missing = Math.min(wanted - going - active.length, BURST_MAX);
+  if (missing <= 0) return NOTHING;
+  const waitMs = spec.backoffLimitPerIndex === undefined ? remainingMs(failures, nowMs) : 0;
+  if (waitMs > 0) return { ...NOTHING, waitMs };
+  if (view.indexes) return planIndexes(view, view.indexes, missing);
+  const pod = newPod(job);
+  return { ...NOTHING, create: Array.from({ length: missing }, () => pod) };
+}
+
+/** How many pods are to run now. */
+function wantedPods({ spec, active, succeeded }: JobView): number {
+  const { completions, parallelism = 1 } = spec;
+  // Without a number of completions one success ends the job, as soon as the others are through.
+  if (completions === undefined) return succeeded > 0 ? active.length : parallelism;
+  return Math.min(Math.max(completions - succeeded, 0), parallelism);
+}
+
+/** `least`: so many are too many; of an indexed job also those whose index another pod has. */
+function surplusPods({ active, indexes }: JobView, least: number): readonly Pod[] {
+  const ordered = inDeletionOrder(active, {});
+  if (!indexes) return ordered.slice(0, least);
+  const kept = new Set<number>();
+  const isKept = (pod: Pod) => {
+    const index = indexOf(pod);
+    if (index === undefined || index >= indexes.completions || kept.has(index)) return false;
+    kept.add(index);
+    return true;
+  };
+  // The last ones in order are those to keep.
+  const unique = new Set(ordered.toReversed().filter(isKept));
+  const others = ordered.filter((pod) => !unique.has(pod));
+  const more = Math.max(least - others.length, 0);
+  return [...others, ...ordered.filter((pod) => unique.has(pod)).slice(0, more)];
+}
+
+function planIndexes(view: JobView, indexes: IndexView, count: number): PodPlan {
+  const { job, spec, nowMs } = view;
+  const { completions, succeeded, failed = [], lastFailed } = indexes;
+  const busy = waitsForEnd(spec) ? [...view.active, ...view.pods.filter(isGoing)] : view.active;
+  const taken = unionOf(succeeded, failed, indexSetOf(busy.flatMap((pod) => indexOf(pod) ?? [])));
+  const wanted = firstMissing(taken, { count, completions }).map((index) => {
+    const previous = lastFailed.get(index);
+    return { index, previous, waitMs: remainingAfterMs(previous, nowMs) };
+  });
+  const due = wanted.filter(({ waitMs }) => waitMs === 0);
+  const create = due.map(({ index, previous }) => newPod(job, { index, previous }));
+  const waits = wanted.map(({ waitMs }) => waitMs).filter((waitMs) => waitMs > 0);
+  return { ...NOTHING, create, waitMs: waits.length > 0 ? Math.min(...waits) : undefined };
+}

@@ -1,0 +1,43 @@
+// Pods that fail are replaced after 10 s, 20 s, 40 s …: what fails at once would fail for ever.
+// Those that ended with their node are replaced at once.
+import { isEndedByNode } from '../../../../core/api/core/node/node-shutdown.ts';
+import type { Pod } from '../../../../core/api/generated/types.ts';
+import { backoffMs } from '../../../../core/base/pure/backoff.ts';
+import { liesAhead } from '../../../../core/base/pure/time.ts';
+import { earlierFailures, endedMs } from './job-pod.ts';
+
+const BACKOFF = { initialMs: 10_000, maxMs: 600_000 };
+
+/** Failures since the last success. */
+export interface Failures {
+  readonly count: number;
+  readonly lastMs: number;
+}
+
+export const NO_FAILURES: Failures = { count: 0, lastMs: 0 };
+
+/** With the pods that have ended since. */
+export function addEnded(
+  before: Failures,
+  { succeeded, failed }: { succeeded: readonly Pod[]; failed: readonly Pod[] },
+): Failures {
+  const lastSuccessMs = Math.max(-Infinity, ...succeeded.map(endedMs));
+  const own = failed.filter((pod) => !isEndedByNode(pod));
+  const later = own.map(endedMs).filter((ms) => ms > lastSuccessMs);
+  const known = succeeded.length > 0 ? NO_FAILURES : before;
+  if (later.length === 0) return known;
+  return { count: known.count + later.length, lastMs: Math.max(...later) };
+}
+
+/** Milliseconds until the next pod may start; 0: now. */
+export function remainingMs({ count, lastMs }: Failures, nowMs: number): number {
+  if (count === 0 || liesAhead(lastMs, nowMs)) return 0;
+  return Math.max(lastMs + backoffMs(count - 1, BACKOFF) - nowMs, 0);
+}
+
+/** The same for the successor of a pod whose index has limits of its own. */
+export function remainingAfterMs(pod: Pod | undefined, nowMs: number): number {
+  if (!pod || isEndedByNode(pod)) return 0;
+  const { counted, ignored } = earlierFailures(pod);
+  return remainingMs({ count: counted + ignored + 1, lastMs: endedMs(pod) }, nowMs);
+}

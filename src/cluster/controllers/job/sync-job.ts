@@ -1,0 +1,198 @@
+// One sync of one job: pods are started and ended, then counted, then let go, then the job ends.
+import type { Job, JobStatus, Pod } from '../../../core/api/generated/types.ts';
+import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
+import { keyOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import {
+  isConflict,
+  isNamespaceTerminating,
+  isNotFound,
+} from '../../../core/api/meta/status-error.ts';
+import { jobs } from '../../../core/api/other-resources.ts';
+import { pods as podResource } from '../../../core/api/resources.ts';
+import type { Clock } from '../../../core/base/clock.ts';
+import type { Client } from '../../../core/client/client.ts';
+import type { EventRecorder, ReconcileResult } from '../../../core/client/controller-context.ts';
+import type { Dependents } from '../../../core/workload/dependents.ts';
+import { claimDependents } from '../../../core/workload/ownership.ts';
+import type { OwnWrites } from '../../../core/workload/own-writes.ts';
+import { endOf } from '../../../core/workload/plan/job-end.ts';
+import { parsedSelector } from '../../../core/workload/plan/selector.ts';
+import type { PodControl } from '../../../core/workload/pod-control.ts';
+import { slowStart } from '../../../core/workload/slow-start.ts';
+import { deadlineInMs, outcomeOf, type Outcome } from './plan/job-outcome.ts';
+import { isTracked, TRACKING } from './plan/job-pod.ts';
+import {
+  accountFor,
+  countedStatus,
+  endedStatus,
+  suspensionChange,
+  type Accounts,
+  type Done,
+} from './plan/job-status.ts';
+import { viewJob, type JobView } from './plan/job-view.ts';
+import { planPods, type PodPlan } from './plan/plan-pods.ts';
+import { addEnded, NO_FAILURES, type Failures } from './plan/pod-backoff.ts';
+
+export interface JobContext {
+  readonly client: Client;
+  readonly clock: Clock;
+  readonly recorder: EventRecorder;
+  readonly control: PodControl;
+  readonly writes: OwnWrites;
+  readonly pods: Dependents<Pod>;
+  /** Failures since the last success, by key of the job. */
+  readonly failures: Map<string, Failures>;
+}
+
+export async function syncJob(job: Job, context: JobContext): Promise<ReconcileResult | void> {
+  const { clock, failures } = context;
+  const key = keyOf(job);
+  const owned = await claimPods(job, context);
+  const view = viewJob(job, owned, clock.now());
+  const failed = addEnded(failures.get(key) ?? NO_FAILURES, view.newlyEnded);
+  const outcome = outcomeOf(view);
+  const plan = outcome ? { ...NO_PODS, remove: view.active } : planPods(view, failed);
+  const { done, error } = await carryOut(view, plan, { ...context, isOver: outcome !== undefined });
+  // A Job is finished only when all of its pods are terminating.
+  const isDecided = outcome && done.removed.length === view.active.length;
+  const accounts = accountFor(view, { outcome: isDecided ? outcome : undefined, done });
+  const written = await writeStatus(job, accounts.status, context);
+  failures.set(key, failed);
+  await finish(written, { owned, accounts }, context);
+  if (error !== undefined) throw error;
+  const waits = [plan.waitMs, outcome ? undefined : deadlineInMs(view)];
+  const known = waits.filter((waitMs) => waitMs !== undefined);
+  return known.length === 0 ? undefined : { requeueAfterMs: Math.max(Math.min(...known), 0) };
+}
+
+const NO_PODS: PodPlan = { create: [], remove: [], waitMs: undefined };
+
+async function claimPods(job: Job, { client, pods, writes }: JobContext): Promise<Pod[]> {
+  const selector = parsedSelector(job.spec?.selector);
+  if (!selector) return [];
+  return await claimDependents(pods.candidates(job), {
+    client,
+    owner: job,
+    ownerResource: jobs,
+    resource: podResource,
+    selector,
+    finalizer: TRACKING,
+    onAdopted: (pod) => writes.record(job, pod),
+  });
+}
+
+/** `isOver`: the pods are still to be counted; others that are surplus count for nothing. */
+async function carryOut(
+  { job }: JobView,
+  { create, remove }: PodPlan,
+  context: JobContext & { readonly isOver: boolean },
+): Promise<{ done: Done; error: unknown }> {
+  const { control, isOver } = context;
+  const removed: Pod[] = [];
+  let created = 0;
+  const results = await Promise.allSettled(
+    remove.map(async (pod) => {
+      if (!isOver) await letGo(job, pod, context);
+      await control.delete(job, pod);
+      removed.push(pod);
+    }),
+  );
+  let error: unknown = results.find((one) => one.status === 'rejected')?.reason;
+  try {
+    await slowStart(create, async (pod) => {
+      await control.create(job, pod);
+      created++;
+    });
+  } catch (failure) {
+    // Nothing can be made there any more.
+    if (!isNamespaceTerminating(failure)) error ??= failure;
+  }
+  return { done: { created, removed }, error };
+}
+
+/**
+ * Takes the mark by which the job keeps the pod. Without a job only if nothing has changed since:
+ * one may just have adopted it.
+ */
+export async function letGo(
+  job: Job | undefined,
+  pod: Pod,
+  { client, writes }: Pick<JobContext, 'client' | 'writes'>,
+): Promise<void> {
+  if (!isTracked(pod)) return;
+  const name = { namespace: namespaceOf(pod), name: nameOf(pod) };
+  const metadata = {
+    uid: uidOf(pod),
+    ...(job ? {} : { resourceVersion: pod.metadata.resourceVersion }),
+    '$deleteFromPrimitiveList/finalizers': [TRACKING],
+  };
+  try {
+    const body = { metadata };
+    const free = await client.resource(podResource).patch(name, { type: 'strategic', body });
+    if (job) writes.record(job, free);
+  } catch (error) {
+    // After a conflict it may still have the mark, and its job would count it once more.
+    if (!isNotFound(error) && (job || !isConflict(error))) throw error;
+  }
+}
+
+async function writeStatus(job: Job, status: JobStatus, context: JobContext): Promise<Job> {
+  if (jsonEqual(withCounts(job.status), withCounts(status))) return job;
+  const { client, writes, recorder } = context;
+  const written = await client.resource(jobs).updateStatus({ ...job, status });
+  writes.record(job, written);
+  const reason = suspensionChange(job, written);
+  if (reason) recorder.event(job, 'Normal', { reason, message: `Job ${reason.toLowerCase()}` });
+  return written;
+}
+
+/** The API leaves out counts of nothing. */
+function withCounts(status: JobStatus = {}): JobStatus {
+  const none = { active: 0, succeeded: 0, failed: 0, completedIndexes: '', conditions: [] };
+  return { ...none, uncountedTerminatedPods: {}, ...status };
+}
+
+/** Lets the counted pods go, and ends the job when nothing is left of it. */
+async function finish(
+  job: Job,
+  { owned, accounts }: { owned: readonly Pod[]; accounts: Accounts },
+  context: JobContext,
+): Promise<void> {
+  const { release, outcome } = accounts;
+  const results = await Promise.allSettled(release.map((pod) => letGo(job, pod, context)));
+  const released = release.filter((_pod, index) => results[index]?.status === 'fulfilled');
+  const left = owned.filter((pod) => !released.includes(pod));
+  const counted = countedStatus(job.status ?? {}, left);
+  const status = endedStatus(withSucceeded(counted, accounts), accounts, context.clock.now());
+  const ended = await writeStatus(job, status, context);
+  if (outcome && endOf(ended)) tellEnd(ended, outcome, context);
+  for (const result of results) if (result.status === 'rejected') throw result.reason;
+}
+
+/** Of indexed jobs the list of indexes has the number already. */
+function withSucceeded(counted: JobStatus, { status }: Accounts): JobStatus {
+  const isIndexed = (status.completedIndexes ?? '') !== '';
+  return isIndexed ? { ...counted, succeeded: status.succeeded } : counted;
+}
+
+function tellEnd(job: Job, { succeeds, reason, message }: Outcome, { recorder }: JobContext): void {
+  if (!succeeds) return recorder.event(job, 'Warning', { reason, message });
+  const { completions = Infinity } = job.spec ?? {};
+  if ((job.status?.succeeded ?? 0) > completions) {
+    const surplus = 'Too many succeeded pods running after completion count reached';
+    recorder.event(job, 'Warning', { reason: 'TooManySucceededPods', message: surplus });
+  }
+  recorder.event(job, 'Normal', { reason: 'Completed', message: 'Job completed' });
+}
+
+/** True for a job that is somebody else's business. */
+export function isManagedElsewhere({ spec }: Job): boolean {
+  return (spec?.managedBy ?? OWN_NAME) !== OWN_NAME;
+}
+
+const OWN_NAME = 'kubernetes.io/job-controller';
+
+/** True when the job will look after its pods itself. */
+export function keepsPods(job: Job | undefined): boolean {
+  return job !== undefined && (isManagedElsewhere(job) || !endOf(job));
+}

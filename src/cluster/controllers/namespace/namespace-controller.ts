@@ -1,0 +1,78 @@
+// Empties namespaces that are being deleted, then lets them go.
+import type { Namespace, NamespaceCondition } from '../../../core/api/generated/types.ts';
+import { setCondition } from '../../../core/api/meta/conditions.ts';
+import { isTerminating, nameOf } from '../../../core/api/meta/object.ts';
+import { isConflict, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { resourcePath } from '../../../core/api/resource-definition.ts';
+import { namespaces } from '../../../core/api/resources.ts';
+import type { Runnable } from '../../../core/base/runnable.ts';
+import { formatTime } from '../../../core/base/pure/time.ts';
+import type {
+  ControllerContext,
+  ReconcileResult,
+  RemoteTypes,
+} from '../../../core/client/controller-context.ts';
+import { createController } from '../../../core/client/controller.ts';
+import { watchObjects } from '../../../core/client/watches.ts';
+import { deleteContent, isEmpty } from './delete-content.ts';
+import { deletionConditions, type RemainingContent } from './plan/deletion-conditions.ts';
+
+const FINALIZER = 'kubernetes';
+/** Nothing tells us when content has gone, so we look again. */
+const LOOK_AGAIN_MS = 500;
+
+export function createNamespaceController(
+  context: ControllerContext,
+  { remoteTypes }: { readonly remoteTypes: RemoteTypes },
+): Runnable {
+  const { client, informers, clock, logger, metrics } = context;
+  const informer = informers.informer(namespaces);
+
+  const finalize = async (namespace: Namespace) => {
+    const name = nameOf(namespace);
+    const finalizers = (namespace.spec?.finalizers ?? []).filter((entry) => entry !== FINALIZER);
+    const path = resourcePath(namespaces, { name, subresource: 'finalize' });
+    const body = { ...namespace, spec: { ...namespace.spec, finalizers } };
+    await client.transport.request({ method: 'PUT', path, body });
+  };
+
+  const tell = async (namespace: Namespace, content: RemainingContent) => {
+    const now = formatTime(clock.now());
+    const before = namespace.status?.conditions ?? [];
+    let conditions: readonly NamespaceCondition[] = before;
+    for (const condition of deletionConditions(content)) {
+      conditions = setCondition(conditions, condition, now);
+    }
+    if (conditions === before) return;
+    const status = { ...namespace.status, conditions: [...conditions] };
+    await client.resource(namespaces).updateStatus({ ...namespace, status });
+  };
+
+  const reconcile = async (name: string): Promise<ReconcileResult | void> => {
+    const namespace = informer.lister.get({ name });
+    if (!namespace || !isTerminating(namespace)) return;
+    if (!namespace.spec?.finalizers?.includes(FINALIZER)) return;
+    const nowMs = clock.now();
+    const content = await deleteContent(client, namespace, { nowMs, remoteTypes });
+    // Its objects in extension API servers must not be forgotten, however long those are
+    // unreachable.
+    const isDone = isEmpty(content) && content.silent.length === 0;
+    try {
+      if (isDone) await finalize(namespace);
+      else await tell(namespace, content);
+    } catch (error) {
+      if (!isNotFound(error) && !isConflict(error)) throw error;
+    }
+    return isDone ? undefined : { requeueAfterMs: LOOK_AGAIN_MS };
+  };
+
+  return createController({
+    name: 'namespace',
+    reconcile,
+    watches: [watchObjects(informer)],
+    workers: 10,
+    clock,
+    logger,
+    metrics,
+  });
+}

@@ -1,0 +1,101 @@
+// A bound claim that asks for more than it has: its volume grows, or the claim says why not.
+import type { PersistentVolume, PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import { nameOf } from '../../../core/api/meta/object.ts';
+import { hasOwnDisk, isBlock, isOurs } from '../../../core/api/storage/volume-disk.ts';
+import { errorMessage } from '../../../core/base/errors.ts';
+import { formatTime } from '../../../core/base/pure/time.ts';
+import {
+  resized,
+  resizeFailed,
+  resizePending,
+  resizeTakenBack,
+  resizing,
+} from './plan/growth-status.ts';
+import { grownSize, isLess } from './plan/local-volume.ts';
+import type { ProvisionContext } from './provision.ts';
+import { GrowthRefusedError } from './volume-backend.ts';
+
+/** A growth that waits for a pod to end is looked at so often. */
+const GROWTH_CHECK_MS = 2000;
+/** One that the machine has no room for: it may get a larger disk. */
+const REFUSED_CHECK_MS = 60_000;
+
+/**
+ * SS-874: our volumes grow at once, on a disk of their own where the kernel lets them. Third-party
+ * volumes are grown by their provisioners. Returns when to look again; undefined: it is done.
+ */
+export async function growClaim(
+  claim: PersistentVolumeClaim,
+  volume: PersistentVolume,
+  { store, events, backend, clock }: ProvisionContext,
+): Promise<number | undefined> {
+  const storage = grownSize(claim);
+  if (!isOurs(volume)) {
+    const message = 'waiting for an external controller to expand this PVC';
+    if (storage) events.tell(claim, { type: 'Normal', reason: 'ExternalExpanding', message });
+    return undefined;
+  }
+  if (storage === undefined) {
+    const settled = resizeTakenBack(claim);
+    if (settled) await store.updateClaimStatus(settled);
+    return undefined;
+  }
+  const started = resizing(claim, formatTime(clock.now()));
+  const current = started ? await store.updateClaimStatus(started) : claim;
+  let isGrown: boolean;
+  try {
+    isGrown = await backend.grow(volume, storage);
+  } catch (error) {
+    return await noteFailure(current, error, { store, events, clock });
+  }
+  return await noteGrowth(current, { volume, storage, isGrown }, { store, events, clock });
+}
+
+type NoteContext = Pick<ProvisionContext, 'store' | 'events' | 'clock'>;
+
+/** Throws what may go better at the next try. */
+async function noteFailure(
+  claim: PersistentVolumeClaim,
+  error: unknown,
+  { store, events, clock }: NoteContext,
+): Promise<number> {
+  const isFeasible = !(error instanceof GrowthRefusedError);
+  const message = errorMessage(error);
+  const failed = resizeFailed(claim, { message, isFeasible, now: formatTime(clock.now()) });
+  if (failed) {
+    await store.updateClaimStatus(failed);
+    events.tell(claim, { type: 'Warning', reason: 'VolumeResizeFailed', message });
+  }
+  if (isFeasible) throw error;
+  return REFUSED_CHECK_MS;
+}
+
+async function noteGrowth(
+  claim: PersistentVolumeClaim,
+  growth: { volume: PersistentVolume; storage: string; isGrown: boolean },
+  { store, events, clock }: NoteContext,
+): Promise<number | undefined> {
+  const { volume, storage, isGrown } = growth;
+  const tell = (reason: string, message: string) =>
+    events.tell(claim, { type: 'Normal', reason, message });
+  // It may have grown already, for a claim that wanted more then.
+  const present = volume.spec?.capacity?.['storage'] ?? '0';
+  if (isLess(present, storage)) {
+    const capacity = { ...volume.spec?.capacity, storage };
+    await store.updateVolume({ ...volume, spec: { ...volume.spec, capacity } });
+  }
+  if (!isGrown) {
+    const pending = resizePending(claim, formatTime(clock.now()));
+    if (!pending) return GROWTH_CHECK_MS;
+    await store.updateClaimStatus(pending);
+    tell('FileSystemResizeRequired', 'Require file system resize of volume on node');
+    return GROWTH_CHECK_MS;
+  }
+  await store.updateClaimStatus(resized(claim, isLess(storage, present) ? present : storage));
+  if (hasOwnDisk(volume)) {
+    const operation = isBlock(volume) ? 'MapVolume' : 'MountVolume';
+    const what = `${operation}.NodeExpandVolume succeeded for volume "${nameOf(volume)}"`;
+    tell('FileSystemResizeSuccessful', what);
+  } else tell('VolumeResizeSuccessful', 'Resize volume succeeded');
+  return undefined;
+}

@@ -1,0 +1,74 @@
+// Volumes of the class `local`: what is made for a claim, and of which size.
+import type {
+  Node,
+  PersistentVolume,
+  PersistentVolumeClaim,
+  StorageClass,
+} from '../../../../core/api/generated/types.ts';
+import { nameOf, namespaceOf, uidOf } from '../../../../core/api/meta/object.ts';
+import { compareQuantities, parseQuantity } from '../../../../core/api/meta/quantity.ts';
+import { CLOUD, DISK_TYPE, isCloudClass } from '../../../../core/api/storage/cloud-disk.ts';
+import { LOCAL_PROVISIONER, PROVISIONED_BY } from '../../../../core/api/storage/volume-disk.ts';
+
+const HOST_NAME = 'kubernetes.io/hostname';
+
+/** A volume for the claim on the node, at a directory of the volume's name. */
+export function localVolume(
+  claim: PersistentVolumeClaim,
+  options: { storageClass: StorageClass; node: Node; directory: string },
+): PersistentVolume {
+  const { storageClass, node, directory } = options;
+  const name = `pvc-${uidOf(claim)}`;
+  const hostName = node.metadata.labels?.[HOST_NAME] ?? nameOf(node);
+  const isCloud = isCloudClass(storageClass);
+  // The API requires a node affinity for a `local` volume. That of a cloud disk matches every node.
+  const nodes = isCloud ? { operator: 'Exists' } : { operator: 'In', values: [hostName] };
+  const type = isCloud ? { [DISK_TYPE]: CLOUD } : {};
+  return {
+    apiVersion: 'v1',
+    kind: 'PersistentVolume',
+    metadata: { name, annotations: { [PROVISIONED_BY]: LOCAL_PROVISIONER, ...type } },
+    spec: {
+      capacity: { storage: requestedStorage(claim) },
+      accessModes: claim.spec?.accessModes,
+      persistentVolumeReclaimPolicy: storageClass.reclaimPolicy ?? 'Delete',
+      storageClassName: nameOf(storageClass),
+      volumeMode: claim.spec?.volumeMode ?? 'Filesystem',
+      ...(storageClass.mountOptions ? { mountOptions: storageClass.mountOptions } : {}),
+      claimRef: {
+        kind: 'PersistentVolumeClaim',
+        apiVersion: 'v1',
+        namespace: namespaceOf(claim),
+        name: nameOf(claim),
+        uid: uidOf(claim),
+      },
+      local: { path: `${directory}/${name}` },
+      nodeAffinity: {
+        required: {
+          nodeSelectorTerms: [{ matchExpressions: [{ key: HOST_NAME, ...nodes }] }],
+        },
+      },
+    },
+  };
+}
+
+/** The volume with a file system of its own (volume-disk.ts). */
+export function onDisk(volume: PersistentVolume, fsType: string): PersistentVolume {
+  const path = volume.spec?.local?.path ?? '';
+  return { ...volume, spec: { ...volume.spec, local: { path, fsType } } };
+}
+
+export function requestedStorage({ spec }: PersistentVolumeClaim): string {
+  return spec?.resources?.requests?.['storage'] ?? '0';
+}
+
+/** The size that a bound claim asks for, when it is more than it has (SS-874). */
+export function grownSize(claim: PersistentVolumeClaim): string | undefined {
+  const wanted = requestedStorage(claim);
+  const present = claim.status?.capacity?.['storage'] ?? '0';
+  return isLess(present, wanted) ? wanted : undefined;
+}
+
+export function isLess(left: string, right: string): boolean {
+  return compareQuantities(parseQuantity(left), parseQuantity(right)) < 0;
+}

@@ -1,0 +1,42 @@
+// The interface to the data of volumes. Controllers do not access the disk themselves.
+import type { PersistentVolume } from '../../../core/api/generated/types.ts';
+
+/** What became of a new volume. */
+export interface MadeVolume {
+  /** The file system on a disk of its own; absent: it is a directory. */
+  readonly fsType?: string;
+  /** Why its size is not enforced, when somebody should know. */
+  readonly sizeNote?: string;
+}
+
+/** What a new volume begins with. */
+export type VolumeOrigin =
+  | { readonly snapshotHandle: string }
+  | { readonly volume: PersistentVolume };
+
+/** A size that no volume of ours gets on this machine, however often it is tried. */
+export class GrowthRefusedError extends Error {
+  override name = 'GrowthRefusedError';
+}
+
+export interface VolumeBackend {
+  /**
+   * Prepares the place of a new volume of the local class; may leave it to the first mount, unless
+   * it has an origin.
+   */
+  create(volume: PersistentVolume, origin?: VolumeOrigin): Promise<MadeVolume>;
+  /**
+   * Gives a volume of ours the size `storage` (SS-874). False: its file system has to wait until
+   * no pod uses it. Throws GrowthRefusedError with the volume as it was, or another Error.
+   */
+  grow(volume: PersistentVolume, storage: string): Promise<boolean>;
+  /** Removes the data of a released volume (SS-869); nothing to remove is fine. Throws Error. */
+  delete(volume: PersistentVolume): Promise<void>;
+}
+
+/** Of a cluster whose volumes nobody mounts. */
+export const noVolumeBackend: VolumeBackend = {
+  create: () => Promise.resolve({}),
+  grow: () => Promise.resolve(true),
+  delete: () => Promise.resolve(),
+};

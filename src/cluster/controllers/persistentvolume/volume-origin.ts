@@ -1,0 +1,112 @@
+// What a claim's volume is to begin with: a snapshot, or the volume of another claim.
+import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import { keyOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { isNotFound } from '../../../core/api/meta/status-error.ts';
+import { parseQuantity, quantityToNumber } from '../../../core/api/meta/quantity.ts';
+import type { VolumeSnapshot } from '../../../core/api/snapshot/snapshot-resources.ts';
+import {
+  isOurs,
+  LOCAL_PROVISIONER,
+  omitsUnchangedSince,
+} from '../../../core/api/storage/volume-disk.ts';
+import { errorMessage } from '../../../core/base/errors.ts';
+import { requestedStorage } from './plan/local-volume.ts';
+import type { VolumeOrigin } from './volume-backend.ts';
+import type { VolumeStore } from './volume-store.ts';
+
+/** Why it can't be had now, for the claim's events. */
+export class OriginError extends Error {
+  override name = 'OriginError';
+}
+
+type Sources = Pick<
+  VolumeStore,
+  'liveSnapshot' | 'liveSnapshotContent' | 'liveClaim' | 'liveVolume'
+>;
+
+/** Undefined for a claim that asks for none. Throws OriginError. */
+export async function originOf(
+  claim: PersistentVolumeClaim,
+  store: Sources,
+): Promise<VolumeOrigin | undefined> {
+  const source = claim.spec?.dataSource ?? claim.spec?.dataSourceRef;
+  if (!source) return undefined;
+  const { kind, name } = source;
+  try {
+    if (kind === 'VolumeSnapshot') return await fromSnapshot(claim, name, store);
+    if (kind === 'PersistentVolumeClaim') return await fromClaim(claim, name, store);
+    throw new OriginError('volumes of this class cannot be created from it');
+  } catch (error) {
+    if (!(error instanceof OriginError) && !isNotFound(error)) throw error;
+    const what = `error getting handle for DataSource Type ${kind} by Name ${name}`;
+    throw new OriginError(`${what}: ${errorMessage(error)}`);
+  }
+}
+
+async function fromSnapshot(
+  claim: PersistentVolumeClaim,
+  name: string,
+  store: Sources,
+): Promise<VolumeOrigin> {
+  const snapshot: VolumeSnapshot = await store.liveSnapshot({
+    namespace: namespaceOf(claim),
+    name,
+  });
+  const { readyToUse, boundVolumeSnapshotContentName = '' } = snapshot.status ?? {};
+  if (readyToUse !== true) throw new OriginError(`snapshot ${name} is not Ready`);
+  const content = await store.liveSnapshotContent(boundVolumeSnapshotContentName);
+  const { metadata, spec, status } = content;
+  const { snapshotHandle, restoreSize = 0 } = status ?? {};
+  if (spec.volumeSnapshotRef.uid !== snapshot.metadata.uid || snapshotHandle === undefined) {
+    throw new OriginError(`snapshot ${name} is not bound`);
+  }
+  if (spec.driver !== LOCAL_PROVISIONER) {
+    throw new OriginError(`it belongs to the driver ${spec.driver}`);
+  }
+  const omittedSince = omitsUnchangedSince(snapshot.metadata);
+  if (omittedSince !== undefined && omittedSince !== omitsUnchangedSince(claim.metadata)) {
+    throw new OriginError(
+      `snapshot ${name} is an incomplete copy for a backup; restore the backup`,
+    );
+  }
+  requireRoom(claim, restoreSize, `snapshot ${name}`);
+  const mode = modeOf(claim);
+  const mayChange = metadata.annotations?.[MODE_CHANGE] === 'true';
+  if (!mayChange && mode !== (spec.sourceVolumeMode ?? mode)) {
+    const what = `requested volume ${keyOf(claim)} modifies the mode of the source volume`;
+    const why = `annotation is not present on snapshotcontent ${boundVolumeSnapshotContentName}`;
+    throw new OriginError(`${what} but does not have permission to do so. ${MODE_CHANGE} ${why}`);
+  }
+  return { snapshotHandle };
+}
+
+async function fromClaim(
+  claim: PersistentVolumeClaim,
+  name: string,
+  store: Sources,
+): Promise<VolumeOrigin> {
+  const source = await store.liveClaim({ namespace: namespaceOf(claim), name });
+  if (source.status?.phase !== 'Bound') throw new OriginError(`claim ${name} is not bound`);
+  const volume = await store.liveVolume(source.spec?.volumeName ?? '');
+  if (!isOurs(volume)) throw new OriginError('its volume belongs to another driver');
+  const storage = volume.spec?.capacity?.['storage'] ?? '0';
+  requireRoom(claim, bytesOf(storage), `PVC ${name}`);
+  if (modeOf(claim) !== modeOf(source)) {
+    throw new OriginError('the source PVC and destination PVCs must have the same volume mode');
+  }
+  return { volume };
+}
+
+/** On a content whose data an administrator lets be used in the other mode. */
+const MODE_CHANGE = 'snapshot.storage.kubernetes.io/allow-volume-mode-change';
+
+const modeOf = ({ spec }: PersistentVolumeClaim) => spec?.volumeMode ?? 'Filesystem';
+
+const bytesOf = (storage: string) => quantityToNumber(parseQuantity(storage));
+
+function requireRoom(claim: PersistentVolumeClaim, least: number, source: string): void {
+  const bytes = bytesOf(requestedStorage(claim));
+  if (bytes >= least) return;
+  const what = `requested volume size ${bytes} is less than the size ${least}`;
+  throw new OriginError(`${what} for the source ${source}`);
+}

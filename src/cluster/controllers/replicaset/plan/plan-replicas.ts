@@ -1,0 +1,38 @@
+// How many pods a replica set lacks, or which of them are too many.
+import type { Pod } from '../../../../core/api/generated/types.ts';
+import { inDeletionOrder } from '../../../../core/workload/plan/deletion-order.ts';
+import { isActive } from '../../../../core/workload/plan/pod-state.ts';
+
+/** The most in one sync. The next sync continues. */
+const BURST_MAX = 500;
+
+export interface ReplicaQuestion {
+  readonly replicas: number;
+  readonly active: readonly Pod[];
+  /** Pods of all replica sets of the same owner: an old one makes room where new ones are. */
+  readonly related: readonly Pod[];
+  readonly minReadySeconds?: number | undefined;
+  readonly nowMs: number;
+}
+
+export interface ReplicaPlan {
+  readonly create: number;
+  readonly remove: readonly Pod[];
+}
+
+export function planReplicas(question: ReplicaQuestion): ReplicaPlan {
+  const { replicas, active, related, minReadySeconds, nowMs } = question;
+  const missing = replicas - active.length;
+  if (missing >= 0) return { create: Math.min(missing, BURST_MAX), remove: [] };
+  const onNode = new Map<string, number>();
+  for (const pod of related.filter(isActive)) {
+    onNode.set(nodeOf(pod), (onNode.get(nodeOf(pod)) ?? 0) + 1);
+  }
+  const neighbours = (pod: Pod) => onNode.get(nodeOf(pod)) ?? 0;
+  const ordered = inDeletionOrder(active, { nowMs, minReadySeconds, neighbours });
+  return { create: 0, remove: ordered.slice(0, Math.min(-missing, BURST_MAX)) };
+}
+
+function nodeOf(pod: Pod): string {
+  return pod.spec?.nodeName ?? '';
+}

@@ -1,0 +1,95 @@
+// Maintains the status of ResourceQuotas: copies their limits, and counts the usage. Admission
+// charges new objects; this controller releases those that were deleted, have ended or were never
+// created.
+import { isEstablished, namesOfDefinition } from '../../../core/api/apiextensions/custom-kind.ts';
+import type { CustomResourceDefinition, ResourceQuota } from '../../../core/api/generated/types.ts';
+import { keyOf, namespaceOf, splitKey } from '../../../core/api/meta/object.ts';
+import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { customResourceDefinitions, resourceQuotas } from '../../../core/api/other-resources.ts';
+import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
+import { quotaEvaluator } from '../../../core/api/quota/quota-evaluators.ts';
+import type { CountedObjects } from '../../../core/api/quota/sum-usage.ts';
+import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import type { Runnable } from '../../../core/base/runnable.ts';
+import type { Client } from '../../../core/client/client.ts';
+import type { ControllerContext } from '../../../core/client/controller-context.ts';
+import { createController } from '../../../core/client/controller.ts';
+import { watchEvents } from '../../../core/client/watches.ts';
+import { listAll } from '../../../core/client/list-all.ts';
+import { planStatus, trackedResources } from './plan/plan-status.ts';
+import { countedKinds, createQuotaWatches } from './quota-watches.ts';
+
+/** As the reference: nothing that went unseen stays unseen for longer. */
+const RESYNC_MS = 5 * 60_000;
+/** After a charge: a write that failed later is found out, and many writes are counted once. */
+const RECOUNT_MS = 1000;
+
+/** Upstream's resource-quota-controller. */
+export function createResourceQuotaController(context: ControllerContext): Runnable {
+  const { client, informers, clock, logger, metrics } = context;
+  const quotas = informers.informer(resourceQuotas);
+  const definitions = informers.informer(customResourceDefinitions);
+
+  const controller = createController({
+    name: 'resourcequota',
+    watches: [
+      watchEvents(quotas, ({ enqueue, enqueueAfter }) => ({
+        add: (quota) => enqueue(keyOf(quota)),
+        update(previous, quota) {
+          const sameSpec = semanticEqual(previous.spec, quota.spec);
+          if (sameSpec) enqueueAfter(keyOf(quota), RECOUNT_MS);
+          else enqueue(keyOf(quota));
+        },
+      })),
+    ],
+    informers: [definitions],
+    clock,
+    logger,
+    metrics,
+    async reconcile(key) {
+      const quota = await findQuota(client, key);
+      if (!quota) return;
+      const custom = definitions.lister.list().flatMap(servedBy);
+      const tracked = trackedResources(quota, [...countedKinds, ...custom]);
+      for (const resource of tracked) await watches.watch(resource);
+      const counted = await countedObjects(client, tracked, namespaceOf(quota));
+      const status = planStatus(quota, counted, clock.now());
+      // The version of the quota guards against charges since it was read.
+      if (status) await client.resource(resourceQuotas).updateStatus({ ...quota, status });
+      return { requeueAfterMs: RESYNC_MS };
+    },
+  });
+
+  const watches = createQuotaWatches(context, (quota) => controller.enqueue(keyOf(quota)));
+  return {
+    start: () => controller.start(),
+    async stop() {
+      await controller.stop();
+      await watches.stop();
+    },
+  };
+}
+
+/** The kind that a definition serves, in one of its versions. */
+function servedBy(definition: CustomResourceDefinition): ResourceDefinition[] {
+  return isEstablished(definition) ? namesOfDefinition(definition).slice(0, 1) : [];
+}
+
+/** Not from the cache, which may be older than what was charged. */
+async function findQuota(client: Client, key: string): Promise<ResourceQuota | undefined> {
+  return await client.resource(resourceQuotas).get(splitKey(key)).catch(ignoring(isNotFound));
+}
+
+function countedObjects(
+  client: Client,
+  tracked: readonly ResourceDefinition[],
+  namespace: string,
+): Promise<CountedObjects[]> {
+  const counts = tracked.flatMap((resource) => {
+    const evaluator = quotaEvaluator(resource);
+    if (!evaluator) return [];
+    const listed = listAll(client.resource(resource), { namespace });
+    return [listed.then(({ items }) => ({ evaluator, objects: items }))];
+  });
+  return Promise.all(counts);
+}

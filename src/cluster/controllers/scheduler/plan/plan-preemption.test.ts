@@ -1,0 +1,50 @@
+import { expect, it } from 'vitest';
+import type { Pod } from '../../../../core/api/generated/types.ts';
+import { nameOf } from '../../../../core/api/meta/object.ts';
+import { buildCluster, buildNode, buildPod } from './cluster.fixture.ts';
+import { planPreemption } from './plan-preemption.ts';
+import { podFacts } from './pod-facts.ts';
+
+/** A pod on a node; those called `db…` are protected by a disruption budget. */
+function placed(name: string, priority: number, cpu: string): Pod {
+  return buildPod(name, { requests: { cpu }, spec: { priority, nodeName: 'somewhere' } });
+}
+
+const going = (pod: Pod): Pod => ({
+  ...pod,
+  metadata: { ...pod.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' },
+});
+
+const high = buildPod('high', { requests: { cpu: '2' }, spec: { priority: 100 } });
+
+/** `node: victims`, for nodes of four cores called a, b … */
+function plan(pod: Pod, ...nodes: readonly Pod[][]): string | undefined {
+  const cluster = buildCluster(
+    nodes.map((pods, index) => [buildNode('abc'.charAt(index)), pods] as [never, Pod[]]),
+  );
+  const isProtected = (other: Pod) => nameOf(other).startsWith('db');
+  const found = planPreemption(podFacts(pod), cluster, isProtected);
+  return found && `${found.node}: ${found.victims.map(nameOf).join(' ')}`.trim();
+}
+
+it('takes as few pods as it must, those of low priority first', () => {
+  const pods = [placed('x', 5, '1'), placed('y', 1, '1'), placed('z', 3, '2')];
+  expect(plan(high, pods)).toBe('a: z');
+  expect(plan(high, [placed('x', 5, '2'), placed('y', 1, '2')])).toBe('a: y');
+});
+
+it('takes no pod of the same priority, none that is about to come, and none if it may not', () => {
+  expect(plan(high, [placed('x', 100, '4')])).toBeUndefined();
+  expect(plan(high, [buildPod('x', { requests: { cpu: '4' } })])).toBeUndefined();
+  const polite = { ...high, spec: { ...high.spec, preemptionPolicy: 'Never' } } as Pod;
+  expect(plan(polite, [placed('x', 1, '4')])).toBeUndefined();
+});
+
+it('prefers nodes without protected pods, then those with pods of low priority', () => {
+  expect(plan(high, [placed('db', 1, '4')], [placed('x', 9, '4')])).toBe('b: x');
+  expect(plan(high, [placed('x', 9, '4')], [placed('y', 5, '4')])).toBe('b: y');
+});
+
+it('waits for pods that go already', () => {
+  expect(plan(high, [placed('x', 1, '4')], [going(placed('y', 5, '4'))])).toBe('b:');
+});

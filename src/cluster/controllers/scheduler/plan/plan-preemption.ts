@@ -1,0 +1,99 @@
+// Where a pod that fits nowhere could run if pods of lower priority made room for it, and which
+// (upstream: DefaultPreemption).
+import type { Pod } from '../../../../core/api/generated/types.ts';
+import { isTerminating } from '../../../../core/api/meta/object.ts';
+import { chooseNode, type ClusterView } from './choose-node.ts';
+import { countByController, sumOfRequests, type NodeFacts } from './node-facts.ts';
+import type { PodFacts } from './pod-facts.ts';
+
+export interface Preemption {
+  readonly node: string;
+  /** Pods that have to go; none when enough of them are going already. */
+  readonly victims: readonly Pod[];
+}
+
+/** Nodes that are compared, of those where it is possible at all. */
+const CANDIDATES_MAX = 100;
+
+const priorityOf = ({ spec }: Pod) => spec?.priority ?? 0;
+
+/** Undefined: no pods of lower priority are in the way. `isProtected`: by a disruption budget. */
+export function planPreemption(
+  facts: PodFacts,
+  cluster: ClusterView,
+  isProtected: (pod: Pod) => boolean,
+): Preemption | undefined {
+  if (facts.pod.spec?.preemptionPolicy === 'Never') return undefined;
+  const fits = fitsWithout(facts, cluster);
+  const candidates: { node: string; victims: readonly Pod[]; costs: number[] }[] = [];
+  for (const node of cluster.nodes) {
+    // Those without a node in their spec are about to come: they have nothing to give yet.
+    const lower = [...node.pods.values()].filter(
+      ({ pod }) => pod.spec?.nodeName && priorityOf(pod) < priorityOf(facts.pod),
+    );
+    const going = lower.filter(({ pod }) => isTerminating(pod));
+    if (going.length > 0 && fits(node, going)) return { node: node.name, victims: [] };
+    if (lower.length === 0 || !fits(node, lower)) continue;
+    const guarded = new Set(lower.map(({ pod }) => pod).filter(isProtected));
+    const victims = spare(lower, guarded, (rest) => fits(node, rest));
+    candidates.push({ node: node.name, victims, costs: costsOf(victims, guarded) });
+    if (candidates.length === CANDIDATES_MAX) break;
+  }
+  return candidates.toSorted((a, b) => compareCosts(a.costs, b.costs))[0];
+}
+
+/** Would the pod be placed on `node` if those pods were not there? */
+function fitsWithout(facts: PodFacts, cluster: ClusterView) {
+  return (node: NodeFacts, leaving: readonly PodFacts[]): boolean => {
+    const gone = new Set(leaving);
+    const pods = new Map([...node.pods].filter(([, other]) => !gone.has(other)));
+    const freed = {
+      ...node,
+      pods,
+      requested: sumOfRequests(pods.values()),
+      controlled: countByController(pods.values()),
+    };
+    const nodes = cluster.nodes.map((other) => (other === node ? freed : other));
+    const avoiding = cluster.avoiding.filter((other) => !gone.has(other.facts));
+    return chooseNode(facts, { ...cluster, nodes, avoiding }).node?.name === node.name;
+  };
+}
+
+/** Lets stay whom it can, the protected first, then those of high priority; the others go. */
+function spare(
+  lower: readonly PodFacts[],
+  guarded: ReadonlySet<Pod>,
+  fits: (leaving: readonly PodFacts[]) => boolean,
+): Pod[] {
+  const order = lower.toSorted(
+    (a, b) =>
+      Number(guarded.has(b.pod)) - Number(guarded.has(a.pod)) ||
+      priorityOf(b.pod) - priorityOf(a.pod) ||
+      (startOf(a.pod) < startOf(b.pod) ? -1 : 1),
+  );
+  let leaving = order;
+  for (const pod of order) {
+    const rest = leaving.filter((other) => other !== pod);
+    if (fits(rest)) leaving = rest;
+  }
+  return leaving.map(({ pod }) => pod);
+}
+
+const startOf = ({ status }: Pod) => status?.startTime ?? '';
+
+/** What counts when nodes are compared, the most important first. */
+function costsOf(victims: readonly Pod[], guarded: ReadonlySet<Pod>): number[] {
+  const priorities = victims.map(priorityOf);
+  const sum = priorities.reduce((total, priority) => total + priority, 0);
+  return [
+    victims.filter((pod) => guarded.has(pod)).length,
+    Math.max(...priorities),
+    sum,
+    victims.length,
+  ];
+}
+
+function compareCosts(left: readonly number[], right: readonly number[]): number {
+  const index = left.findIndex((cost, at) => cost !== right[at]);
+  return (left[index] ?? 0) - (right[index] ?? 0);
+}

@@ -1,0 +1,68 @@
+// What the CSI drivers of a node mean for a pod: its volumes need theirs there, and each takes so
+// many volumes as it says itself.
+import { namespaceOf } from '../../../../core/api/meta/object.ts';
+import { uniqueVolumeName } from '../../../../core/api/storage/csi-volume.ts';
+import { classOf } from '../../../../core/api/storage/match-volume.ts';
+import type { NodeFacts } from './node-facts.ts';
+import type { NodeCheck } from './pod-affinity.ts';
+import type { PodFacts } from './pod-facts.ts';
+import type { VolumeView } from './pod-volumes.ts';
+
+const TOO_MANY = 'node(s) exceed max volume count';
+
+/** Names of volumes by driver; one that is still to be made has the name of its claim. */
+type Volumes = ReadonlyMap<string, ReadonlySet<string>>;
+
+/** Says no to nodes that would have more volumes of a driver than it can attach there. */
+export function volumeLimitCheck(facts: PodFacts, view: VolumeView): NodeCheck {
+  const wanted = volumesOf([facts], view);
+  if (wanted.size === 0) return () => undefined;
+  return ({ name, pods }) => {
+    const limits = view.drivers(name);
+    const isLimited = [...wanted.keys()].some(
+      (driver) => (limits.get(driver) ?? Infinity) < Infinity,
+    );
+    if (!isLimited) return undefined;
+    const present = volumesOf([...pods.values(), facts], view);
+    const isFull = [...wanted.keys()].some(
+      (driver) => (present.get(driver)?.size ?? 0) > (limits.get(driver) ?? Infinity),
+    );
+    return isFull ? TOO_MANY : undefined;
+  };
+}
+
+/**
+ * The candidates that have the pod's CSI drivers. If none has a driver, it may still be installed
+ * on any of them. Otherwise the pod or its new volume would wait forever on a node without it.
+ */
+export function whereDriversAre<C extends { readonly node: NodeFacts }>(
+  candidates: readonly C[],
+  facts: PodFacts,
+  view: VolumeView,
+): readonly C[] {
+  if (candidates.length < 2) return candidates;
+  const inline = (facts.pod.spec?.volumes ?? []).flatMap(({ csi }) => (csi ? [csi.driver] : []));
+  let left = candidates;
+  for (const driver of new Set([...volumesOf([facts], view).keys(), ...inline])) {
+    const having = left.filter(({ node }) => view.drivers(node.name).has(driver));
+    if (having.length > 0) left = having;
+  }
+  return left;
+}
+
+function volumesOf(pods: readonly PodFacts[], view: VolumeView): Volumes {
+  const found = new Map<string, Set<string>>();
+  const add = (driver: string, name: string) =>
+    found.set(driver, (found.get(driver) ?? new Set()).add(name));
+  for (const { pod, claims } of pods) {
+    for (const name of claims) {
+      const key = `${namespaceOf(pod)}/${name}`;
+      const claim = view.claim(key);
+      const csi = view.volume(claim?.spec?.volumeName ?? '')?.spec?.csi;
+      const provisioner = claim && view.storageClass(classOf(claim))?.provisioner;
+      if (csi) add(csi.driver, uniqueVolumeName(csi));
+      else if (provisioner && !claim.spec?.volumeName) add(provisioner, key);
+    }
+  }
+  return found;
+}

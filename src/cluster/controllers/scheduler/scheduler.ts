@@ -1,0 +1,105 @@
+// The scheduler: gives every pod without a node the best of those that fit it. Deciding is
+// synchronous, so pods are decided on one after the other; the writes run in parallel.
+import type { Pod, PodDisruptionBudget } from '../../../core/api/generated/types.ts';
+import { matches, selectorFromObject } from '../../../core/api/meta/labels.ts';
+import { keyOf, splitKey } from '../../../core/api/meta/object.ts';
+import { namespaces, nodes, podDisruptionBudgets, pods } from '../../../core/api/resources.ts';
+import type { Runnable } from '../../../core/base/runnable.ts';
+import type { ControllerContext } from '../../../core/client/controller-context.ts';
+import { createController } from '../../../core/client/controller.ts';
+import { createEventRecorder } from '../../../core/client/event-recorder.ts';
+import { ClusterState, isWaiting, mayGetLateClaims, SCHEDULER_NAME } from './plan/cluster-state.ts';
+import { PendingPods } from './pending-pods.ts';
+import { claimKeys } from '../../../core/api/core/volume/claims-of-pod.ts';
+import { schedulePod, type SchedulingContext } from './schedule-pod.ts';
+import { nodeEvents, podEvents, watchVolumes } from './scheduler-events.ts';
+import {
+  createVolumeInformers,
+  createVolumeView,
+  VolumeReservations,
+} from './volume-reservations.ts';
+
+/** Bindings under way at once. */
+const WORKERS = 32;
+const WAITING_BY_CLAIM = 'claim of pod that waits';
+
+/** A status that is older than what the budget asks for allows nothing. */
+function allowedBy({ metadata, status }: PodDisruptionBudget): number {
+  const isSeen = (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0);
+  return isSeen ? (status?.disruptionsAllowed ?? 0) : 0;
+}
+
+const claimsWaitedFor = (pod: Pod) =>
+  isWaiting(pod) || mayGetLateClaims(pod) ? claimKeys(pod) : [];
+
+/** Serves pods whose schedulerName is `default-scheduler`. */
+export function createScheduler(context: ControllerContext): Runnable {
+  const { client, clock, logger, metrics, informers } = context;
+  const podInformer = informers.informer(pods);
+  podInformer.addIndex(WAITING_BY_CLAIM, claimsWaitedFor);
+  const nodeInformer = informers.informer(nodes);
+  const namespaceInformer = informers.informer(namespaces);
+  const budgetInformer = informers.informer(podDisruptionBudgets);
+  const volumes = createVolumeInformers(informers);
+  const state = new ClusterState();
+  const reservations = new VolumeReservations();
+  const pending = new PendingPods();
+  const recorder = createEventRecorder({ ...context, component: SCHEDULER_NAME });
+  const volumeView = createVolumeView(volumes, state, reservations);
+  const scheduling: SchedulingContext = {
+    client,
+    clock,
+    recorder,
+    state,
+    reservations,
+    pending,
+    pod: (key) => podInformer.lister.get(splitKey(key)),
+    view: () => ({
+      nodes: state.nodes(),
+      avoiding: state.avoiding(),
+      namespaceLabels: (name) => namespaceInformer.lister.get({ name })?.metadata.labels,
+      volumes: volumeView,
+    }),
+    isProtected: ({ metadata }) =>
+      budgetInformer.lister
+        .list(metadata.namespace)
+        .filter((budget) => allowedBy(budget) === 0)
+        .some(({ spec }) => matches(selectorFromObject(spec?.selector), metadata.labels)),
+  };
+  const controller = createController({
+    name: 'scheduler',
+    reconcile: (key) => schedulePod(key, scheduling),
+    informers: [
+      podInformer,
+      nodeInformer,
+      namespaceInformer,
+      budgetInformer,
+      ...Object.values(volumes),
+    ],
+    workers: WORKERS,
+    clock,
+    logger,
+    metrics,
+  });
+  const enqueue = (key: string) => controller.enqueue(key);
+  const wake = () => pending.wake((key, delayMs) => controller.enqueueAfter(key, delayMs));
+  const wakeUsers = (claimKey: string) => {
+    for (const pod of podInformer.lister.byIndex(WAITING_BY_CLAIM, claimKey)) enqueue(keyOf(pod));
+  };
+  const unsubscribe = [
+    podInformer.addEventHandler(podEvents({ enqueue, state, pending, wake })),
+    nodeInformer.addEventHandler(nodeEvents(state, wake)),
+    ...watchVolumes(volumes, { reservations, wake, wakeUsers }),
+  ];
+  return {
+    async start() {
+      await recorder.start();
+      await controller.start();
+    },
+    async stop() {
+      for (const stop of unsubscribe) stop();
+      await controller.stop();
+      await recorder.stop();
+    },
+  };
+}

@@ -1,0 +1,76 @@
+// Volumes promised to claims while the promise is on its way through the API server, and the
+// scheduler's view of volumes that takes them into account.
+import type { CSINodeDriver, PersistentVolume } from '../../../core/api/generated/types.ts';
+import { nameOf, splitKey } from '../../../core/api/meta/object.ts';
+import { csiNodes } from '../../../core/api/other-resources.ts';
+import {
+  persistentVolumeClaims,
+  persistentVolumes,
+  storageClasses,
+} from '../../../core/api/resources.ts';
+import { classOf } from '../../../core/api/storage/match-volume.ts';
+import type { InformerFactory } from '../../../core/client/informer.ts';
+import type { ClusterState } from './plan/cluster-state.ts';
+import type { VolumeView } from './plan/pod-volumes.ts';
+
+const BY_CLASS = 'storage class';
+
+export type VolumeInformers = ReturnType<typeof createVolumeInformers>;
+
+export function createVolumeInformers(factory: InformerFactory) {
+  const volumes = factory.informer(persistentVolumes);
+  volumes.addIndex(BY_CLASS, (volume) => [classOf(volume)]);
+  return {
+    claims: factory.informer(persistentVolumeClaims),
+    volumes,
+    classes: factory.informer(storageClasses),
+    csiNodes: factory.informer(csiNodes),
+  };
+}
+
+export class VolumeReservations {
+  /** Claim key by volume name. */
+  readonly #promised = new Map<string, string>();
+
+  reserve(volumeName: string, claimKey: string): void {
+    this.#promised.set(volumeName, claimKey);
+  }
+
+  release(volumeName: string): void {
+    this.#promised.delete(volumeName);
+  }
+
+  /** The informer's word is enough once it shows the promise, or the end of the volume. */
+  onVolume(volume: PersistentVolume): void {
+    if (volume.spec?.claimRef) this.release(nameOf(volume));
+  }
+
+  claimOf(volumeName: string): string | undefined {
+    return this.#promised.get(volumeName);
+  }
+}
+
+export function createVolumeView(
+  { claims, volumes, classes, csiNodes: driversOfNodes }: VolumeInformers,
+  state: ClusterState,
+  reservations: VolumeReservations,
+): VolumeView {
+  return {
+    claim: (key) => claims.lister.get(splitKey(key)),
+    volume: (name) => volumes.lister.get({ name }),
+    volumesOf: (storageClass) => volumes.lister.byIndex(BY_CLASS, storageClass),
+    storageClass: (name) => classes.lister.get({ name }),
+    drivers(name) {
+      // Null after the last one has gone, as Go writes it.
+      const drivers = driversOfNodes.lister.get({ name })?.spec.drivers as CSINodeDriver[] | null;
+      return new Map(
+        (drivers ?? []).map(({ name: driver, allocatable }) => [
+          driver,
+          allocatable?.count ?? Infinity,
+        ]),
+      );
+    },
+    reservation: (name) => reservations.claimOf(name),
+    isUsedByOther: (claimKey, podKey) => state.isUsedByOther(claimKey, podKey),
+  };
+}

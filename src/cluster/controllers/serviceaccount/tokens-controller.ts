@@ -1,0 +1,123 @@
+// Fills Secrets of type kubernetes.io/service-account-token with a token of the account they name,
+// and removes those whose account has gone. Upstream's serviceaccount-token-controller.
+import type { Secret, ServiceAccount } from '../../../core/api/generated/types.ts';
+import { keyOf, nameOf, namespaceOf, splitKey, uidOf } from '../../../core/api/meta/object.ts';
+import { ignoring, isConflict, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { secrets, serviceAccounts } from '../../../core/api/resources.ts';
+import type { Runnable } from '../../../core/base/runnable.ts';
+import type { ControllerContext } from '../../../core/client/controller-context.ts';
+import { createController } from '../../../core/client/controller.ts';
+import { watchEvents, watchMapped } from '../../../core/client/watches.ts';
+import type { Lister } from '../../../core/client/informer.ts';
+
+const TYPE = 'kubernetes.io/service-account-token';
+const ACCOUNT_NAME = 'kubernetes.io/service-account.name';
+const ACCOUNT_UID = 'kubernetes.io/service-account.uid';
+
+export interface TokensControllerOptions {
+  /** PEM, for clients to verify the server with. */
+  readonly rootCa: string;
+  /** A token that is good as long as the Secret holds it. */
+  readonly issueToken: (options: {
+    readonly namespace: string;
+    readonly serviceAccount: { readonly name: string; readonly uid: string };
+    readonly secretName: string;
+  }) => string;
+}
+
+const base64 = (text: string) => Buffer.from(text).toString('base64');
+
+export function createTokensController(
+  context: ControllerContext,
+  { rootCa, issueToken }: TokensControllerOptions,
+): Runnable {
+  const { client, informers, clock, logger, metrics } = context;
+  const secretInformer = informers.informer(secrets);
+  const accountInformer = informers.informer(serviceAccounts);
+  const api = client.resource(secrets);
+
+  const accountOf = createAccountFinder(context, accountInformer.lister);
+  const fill = async (secret: Secret, account: ServiceAccount): Promise<void> => {
+    const filled = filledSecret(secret, account, { rootCa, issueToken });
+    if (filled) await api.update(filled);
+  };
+
+  const tokensIn = (some: readonly Secret[]) =>
+    some.filter(({ type }) => type === TYPE).map((secret) => keyOf(secret));
+
+  return createController({
+    name: 'serviceaccount-token',
+    watches: [
+      watchMapped(secretInformer, (secret) => tokensIn([secret])),
+      watchEvents(accountInformer, ({ enqueue }) => ({
+        delete: (account) =>
+          tokensIn(secretInformer.lister.list(namespaceOf(account))).forEach(enqueue),
+      })),
+    ],
+    clock,
+    logger,
+    metrics,
+    async reconcile(key) {
+      const { namespace, name } = splitKey(key);
+      const secret = secretInformer.lister.get({ namespace, name });
+      if (!secret || secret.type !== TYPE) return;
+      const account = await accountOf(secret);
+      try {
+        if (account) await fill(secret, account);
+        else await api.delete({ namespace, name }, { preconditions: { uid: uidOf(secret) } });
+      } catch (error) {
+        if (!isNotFound(error) && !isConflict(error)) throw error;
+      }
+    },
+  });
+}
+
+type FindAccount = (secret: Secret) => Promise<ServiceAccount | undefined>;
+
+/** Finds the account that a Secret names; undefined when there is none, or another of its name. */
+function createAccountFinder(
+  { client }: ControllerContext,
+  cache: Lister<ServiceAccount>,
+): FindAccount {
+  return async (secret) => {
+    const { annotations = {} } = secret.metadata;
+    const { [ACCOUNT_NAME]: name = '', [ACCOUNT_UID]: uid = '' } = annotations;
+    const key = { namespace: namespaceOf(secret), name };
+    const isIt = (account: ServiceAccount | undefined) =>
+      account !== undefined && (uid === '' || uidOf(account) === uid);
+    const cached = cache.get(key);
+    if (isIt(cached)) return cached;
+    // The cache may be behind; what is deleted on its word is gone.
+    const found = await client.resource(serviceAccounts).get(key).catch(ignoring(isNotFound));
+    return isIt(found) ? found : undefined;
+  };
+}
+
+/** The Secret with what it lacks, or undefined when it lacks nothing. */
+function filledSecret(
+  secret: Secret,
+  account: ServiceAccount,
+  { rootCa, issueToken }: TokensControllerOptions,
+): Secret | undefined {
+  const { data = {}, metadata } = secret;
+  const namespace = namespaceOf(secret);
+  const ca = base64(rootCa);
+  if (data['ca.crt'] === ca && data['namespace'] && data['token']) return undefined;
+  const serviceAccount = { name: nameOf(account), uid: uidOf(account) };
+  const issue = () => issueToken({ namespace, serviceAccount, secretName: nameOf(secret) });
+  const annotations = {
+    ...metadata.annotations,
+    [ACCOUNT_NAME]: serviceAccount.name,
+    [ACCOUNT_UID]: serviceAccount.uid,
+  };
+  return {
+    ...secret,
+    metadata: { ...metadata, annotations },
+    data: {
+      ...data,
+      'ca.crt': ca,
+      namespace: data['namespace'] || base64(namespace),
+      token: data['token'] || base64(issue()),
+    },
+  };
+}

@@ -1,0 +1,13 @@
+// When a finished job goes by itself.
+import type { Job } from '../../../../core/api/generated/types.ts';
+import { isTerminating } from '../../../../core/api/meta/object.ts';
+import { parseTime } from '../../../../core/base/pure/time.ts';
+import { endOf } from '../../../../core/workload/plan/job-end.ts';
+
+/** Milliseconds since the epoch; undefined: not at all, or it goes already. */
+export function expiryMs(job: Job): number | undefined {
+  const seconds = job.spec?.ttlSecondsAfterFinished;
+  const endMs = parseTime(endOf(job)?.lastTransitionTime);
+  if (seconds === undefined || endMs === undefined || isTerminating(job)) return undefined;
+  return endMs + seconds * 1000;
+}

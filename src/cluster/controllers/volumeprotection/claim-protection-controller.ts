@@ -1,0 +1,52 @@
+// A claim that a scheduled pod names is not removed before that pod is gone (SS-871).
+import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
+import { claimKeys } from '../../../core/api/core/volume/claims-of-pod.ts';
+import { keyOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import { persistentVolumeClaims, pods } from '../../../core/api/resources.ts';
+import type { Runnable } from '../../../core/base/runnable.ts';
+import type { ControllerContext } from '../../../core/client/controller-context.ts';
+import { createProtectionController, usersIn } from './protection-controller.ts';
+
+const BY_CLAIM = 'protected-claim';
+
+/** The kubelet has ended it, or somebody has said so by force. */
+function isShutDown({ metadata }: Pod): boolean {
+  return metadata.deletionTimestamp !== undefined && metadata.deletionGracePeriodSeconds === 0;
+}
+
+/**
+ * True while a scheduled pod holds a claim that it names. A pod that is shut down does not hold a
+ * claim of its own: deleted in the foreground it waits for the claim in its turn. The reference
+ * makes this exception for ephemeral volumes, and for good leaves claims alone that a StatefulSet
+ * has given to a condemned pod (SS-253) when the set is deleted in the foreground (SS-608).
+ */
+function holds(pod: Pod, claim: PersistentVolumeClaim): boolean {
+  if ((pod.spec?.nodeName ?? '') === '') return false;
+  const isOwner = claim.metadata.ownerReferences?.some(({ uid }) => uid === uidOf(pod)) ?? false;
+  return !(isOwner && isShutDown(pod));
+}
+
+export function createClaimProtectionController(context: ControllerContext): Runnable {
+  const informer = context.informers.informer(pods);
+  informer.addIndex(BY_CLAIM, claimKeys);
+
+  /** In the cache first, then live: the cache may not show a pod that was just scheduled. */
+  const isInUse = async (claim: PersistentVolumeClaim): Promise<boolean> => {
+    const key = keyOf(claim);
+    if (informer.lister.byIndex(BY_CLAIM, key).some((pod) => holds(pod, claim))) return true;
+    const live = await context.client.resource(pods).list({ namespace: namespaceOf(claim) });
+    return live.items.some((pod) => claimKeys(pod).includes(key) && holds(pod, claim));
+  };
+
+  return createProtectionController(context, {
+    name: 'persistentvolumeclaim-protection',
+    resource: persistentVolumeClaims,
+    finalizer: 'kubernetes.io/pvc-protection',
+    isInUse,
+    users: [
+      usersIn(informer, (previous, pod) =>
+        !pod || (isShutDown(pod) && !isShutDown(previous)) ? claimKeys(previous) : [],
+      ),
+    ],
+  });
+}

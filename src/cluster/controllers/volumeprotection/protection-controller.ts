@@ -1,0 +1,80 @@
+// Keeps objects of one kind from being removed while others use them, by a finalizer.
+import {
+  isTerminating,
+  type KubernetesObject,
+  nameOf,
+  namespaceOf,
+  splitKey,
+} from '../../../core/api/meta/object.ts';
+import { isNotFound } from '../../../core/api/meta/status-error.ts';
+import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import type { Runnable } from '../../../core/base/runnable.ts';
+import type { ControllerContext, Watch } from '../../../core/client/controller-context.ts';
+import { createController } from '../../../core/client/controller.ts';
+import { watchEvents, watchObjects } from '../../../core/client/watches.ts';
+import type { Informer } from '../../../core/client/informer.ts';
+
+export interface Protection<T extends KubernetesObject> {
+  /** Of the controller. */
+  readonly name: string;
+  readonly resource: ResourceDefinition<T>;
+  readonly finalizer: string;
+  /** Asked only for objects that somebody wants to delete. */
+  readonly isInUse: (object: T) => boolean | Promise<boolean>;
+  /** Objects that use protected ones; made by `usersIn`. */
+  readonly users: readonly Watch[];
+}
+
+/**
+ * `letGo` says which objects a user that has changed may have let go, as keys; `current` is absent
+ * for one that has been deleted.
+ */
+export function usersIn<T extends KubernetesObject>(
+  informer: Informer<T>,
+  letGo: (previous: T, current?: T) => readonly string[],
+): Watch {
+  return watchEvents(informer, ({ enqueue }) => ({
+    update: (previous, current) => letGo(previous, current).forEach(enqueue),
+    delete: (previous) => letGo(previous).forEach(enqueue),
+  }));
+}
+
+export function createProtectionController<T extends KubernetesObject>(
+  { client, informers, clock, logger, metrics }: ControllerContext,
+  { name, resource, finalizer, isInUse, users }: Protection<T>,
+): Runnable {
+  const informer = informers.informer(resource);
+
+  /** An object that has gone meanwhile is no error. */
+  const writeFinalizers = async (object: T, finalizers: readonly string[]) => {
+    const { resourceVersion, uid } = object.metadata;
+    const namespace = namespaceOf(object);
+    const target = { name: nameOf(object), ...(namespace === '' ? {} : { namespace }) };
+    const body = { metadata: { finalizers: [...finalizers], resourceVersion, uid } };
+    try {
+      await client.resource(resource).patch(target, { type: 'merge', body });
+    } catch (error) {
+      if (!isNotFound(error)) throw error;
+    }
+  };
+
+  return createController({
+    name,
+    watches: [watchObjects(informer), ...users],
+    clock,
+    logger,
+    metrics,
+    async reconcile(key) {
+      const object = informer.lister.get(splitKey(key));
+      if (!object) return;
+      const { finalizers = [] } = object.metadata;
+      const isProtected = finalizers.includes(finalizer);
+      if (isTerminating(object) && isProtected && !(await isInUse(object))) {
+        const others = finalizers.filter((entry) => entry !== finalizer);
+        await writeFinalizers(object, others);
+      } else if (!isTerminating(object) && !isProtected) {
+        await writeFinalizers(object, [...finalizers, finalizer]);
+      }
+    },
+  });
+}

@@ -1,0 +1,124 @@
+// Names and small questions about groups of snapshots, and the objects that are made for them.
+import type { PersistentVolume } from '../../../../core/api/generated/types.ts';
+import { nameOf, namespaceOf, uidOf } from '../../../../core/api/meta/object.ts';
+import type {
+  VolumeGroupSnapshot,
+  VolumeGroupSnapshotClass,
+  VolumeGroupSnapshotContent,
+  VolumeSnapshotInfo,
+} from '../../../../core/api/snapshot/group-snapshot-resources.ts';
+import type {
+  VolumeSnapshot,
+  VolumeSnapshotContent,
+} from '../../../../core/api/snapshot/snapshot-resources.ts';
+import { withOmissionOf } from '../../../../core/api/storage/volume-disk.ts';
+import { CONTENT_FINALIZER, MEMBER_FINALIZER, SNAPSHOT_FINALIZERS } from './snapshot-facts.ts';
+
+export const GROUP_FINALIZER =
+  'groupsnapshot.storage.kubernetes.io/volumegroupsnapshot-bound-protection';
+export const GROUP_CONTENT_FINALIZER =
+  'groupsnapshot.storage.kubernetes.io/volumegroupsnapshotcontent-bound-protection';
+const GROUP_HANDLE = 'groupsnapshot.storage.k8s.io/volumeGroupSnapshotHandle';
+
+/** Name of the content that is made for a group. */
+export const groupContentName = (group: VolumeGroupSnapshot) => `groupsnapcontent-${uidOf(group)}`;
+
+const UID_LENGTH = 36;
+const MEMBER = 'snapshot-';
+
+/** By which the snapshot of one volume is found again, by its volume's name too. */
+export const memberHandle = (groupUid: string, volumeName: string) =>
+  `${MEMBER}${groupUid}-${volumeName}`;
+
+/** The volume that a snapshot of a group was taken of. */
+export const volumeOfHandle = (handle: string) => handle.slice(MEMBER.length + UID_LENGTH + 1);
+
+export function groupContentFor(
+  group: VolumeGroupSnapshot,
+  {
+    volumes,
+    snapshotClass,
+  }: { volumes: readonly PersistentVolume[]; snapshotClass: VolumeGroupSnapshotClass },
+): VolumeGroupSnapshotContent {
+  return {
+    apiVersion: group.apiVersion,
+    kind: 'VolumeGroupSnapshotContent',
+    metadata: { name: groupContentName(group), finalizers: [GROUP_CONTENT_FINALIZER] },
+    spec: {
+      deletionPolicy: snapshotClass.deletionPolicy,
+      driver: snapshotClass.driver,
+      source: { volumeHandles: volumes.map((volume) => nameOf(volume)) },
+      volumeGroupSnapshotClassName: nameOf(snapshotClass),
+      volumeGroupSnapshotRef: {
+        apiVersion: group.apiVersion,
+        kind: 'VolumeGroupSnapshot',
+        namespace: namespaceOf(group),
+        name: nameOf(group),
+        uid: uidOf(group),
+      },
+    },
+  };
+}
+
+export interface Member {
+  readonly group: VolumeGroupSnapshot;
+  readonly content: VolumeGroupSnapshotContent;
+  readonly info: VolumeSnapshotInfo;
+}
+
+/** Name of the snapshot of one volume. */
+const memberName = ({ info }: Pick<Member, 'info'>) => info.snapshotHandle ?? '';
+
+export const memberContentName = (handle: string) => handle.replace(MEMBER, 'snapcontent-');
+
+/** Whose status comes with `memberContentStatus`, before it is bound to its snapshot. */
+export function memberContent(
+  { group, content, info }: Member,
+  volume: PersistentVolume | undefined,
+): VolumeSnapshotContent {
+  const { volumeGroupSnapshotHandle = '' } = content.status ?? {};
+  return {
+    apiVersion: 'snapshot.storage.k8s.io/v1',
+    kind: 'VolumeSnapshotContent',
+    metadata: {
+      name: memberContentName(memberName({ info })),
+      annotations: { [GROUP_HANDLE]: volumeGroupSnapshotHandle },
+      finalizers: [CONTENT_FINALIZER],
+    },
+    spec: {
+      deletionPolicy: content.spec.deletionPolicy,
+      driver: content.spec.driver,
+      source: { volumeHandle: info.volumeHandle ?? '' },
+      sourceVolumeMode: volume?.spec?.volumeMode ?? 'Filesystem',
+      volumeSnapshotRef: {
+        kind: 'VolumeSnapshot',
+        namespace: namespaceOf(group),
+        name: memberName({ info }),
+      },
+    },
+  };
+}
+
+export function memberContentStatus({
+  content,
+  info: { volumeHandle: _volume, ...known },
+}: Member): NonNullable<VolumeSnapshotContent['status']> {
+  const { volumeGroupSnapshotHandle } = content.status ?? {};
+  return { ...known, ...(volumeGroupSnapshotHandle ? { volumeGroupSnapshotHandle } : {}) };
+}
+
+/** `claimName` is empty when the volume is gone. */
+export function memberSnapshot({ group, info }: Member, claimName: string): VolumeSnapshot {
+  const { apiVersion, kind } = group;
+  return {
+    apiVersion: 'snapshot.storage.k8s.io/v1',
+    kind: 'VolumeSnapshot',
+    metadata: withOmissionOf(group.metadata, {
+      namespace: namespaceOf(group),
+      name: memberName({ info }),
+      ownerReferences: [{ apiVersion, kind, name: nameOf(group), uid: uidOf(group) }],
+      finalizers: [MEMBER_FINALIZER, ...SNAPSHOT_FINALIZERS],
+    }),
+    spec: { source: { persistentVolumeClaimName: claimName } },
+  };
+}

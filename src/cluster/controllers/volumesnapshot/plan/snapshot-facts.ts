@@ -1,0 +1,155 @@
+// Names and small questions about snapshots and their contents.
+import type {
+  PersistentVolume,
+  PersistentVolumeClaim,
+} from '../../../../core/api/generated/types.ts';
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { nameOf, namespaceOf, uidOf } from '../../../../core/api/meta/object.ts';
+import {
+  formatQuantity,
+  parseQuantity,
+  quantityToNumber,
+} from '../../../../core/api/meta/quantity.ts';
+import {
+  type SnapshotReference,
+  type VolumeSnapshot,
+  type VolumeSnapshotClass,
+  type VolumeSnapshotContent,
+  isDefaultClass,
+} from '../../../../core/api/snapshot/snapshot-resources.ts';
+import { LOCAL_PROVISIONER } from '../../../../core/api/storage/volume-disk.ts';
+import { assert } from '../../../../core/base/pure/assert.ts';
+import { formatTime } from '../../../../core/base/pure/time.ts';
+
+/** On a claim while a snapshot is taken of it. */
+export const CLAIM_FINALIZER = 'snapshot.storage.kubernetes.io/pvc-as-source-protection';
+export const SNAPSHOT_FINALIZERS = [
+  'snapshot.storage.kubernetes.io/volumesnapshot-as-source-protection',
+  'snapshot.storage.kubernetes.io/volumesnapshot-bound-protection',
+];
+export const CONTENT_FINALIZER =
+  'snapshot.storage.kubernetes.io/volumesnapshotcontent-bound-protection';
+/** On a snapshot that a group has made. */
+export const MEMBER_FINALIZER = 'snapshot.storage.kubernetes.io/volumesnapshot-in-group-protection';
+
+export const isReady = ({ status }: { status?: { readyToUse?: boolean } }) =>
+  status?.readyToUse === true;
+
+export const isMember = ({ metadata }: VolumeSnapshot) =>
+  metadata.finalizers?.includes(MEMBER_FINALIZER) === true;
+
+/** Name of the content that is made for a snapshot. */
+export const contentName = (snapshot: VolumeSnapshot) => `snapcontent-${uidOf(snapshot)}`;
+
+/** The class that is asked for, or the default one of our driver; undefined: it is not there. */
+export function classOf(
+  name: string | undefined,
+  classes: readonly VolumeSnapshotClass[],
+): VolumeSnapshotClass | undefined {
+  if (name !== undefined) return classes.find((one) => nameOf(one) === name);
+  return classes.find((one) => one.driver === LOCAL_PROVISIONER && isDefaultClass(one));
+}
+
+/** Whether another controller handles it, which is installed with third-party drivers. */
+export function isOfOthers(
+  content: { readonly spec: { readonly driver: string } } | undefined,
+  snapshotClass: VolumeSnapshotClass | undefined,
+): boolean {
+  return (
+    (content?.spec ?? snapshotClass ?? { driver: LOCAL_PROVISIONER }).driver !== LOCAL_PROVISIONER
+  );
+}
+
+/** What there is to say while nothing can be taken. */
+export const waitingMessage = (why: string) => `${WAITING}${why}`;
+const WAITING = 'No snapshot yet: ';
+
+/**
+ * The other controller may say the same in its own words: then these stay, or both would write
+ * forever.
+ */
+export const isToBeTold = (message: string, present: string | undefined) =>
+  present === undefined || (present !== message && present.startsWith(WAITING));
+
+export function contentFor(
+  snapshot: VolumeSnapshot,
+  {
+    volumes: [volume],
+    snapshotClass,
+  }: { volumes: readonly PersistentVolume[]; snapshotClass: VolumeSnapshotClass },
+): VolumeSnapshotContent {
+  assert(volume, 'a snapshot is of a volume');
+  return {
+    apiVersion: 'snapshot.storage.k8s.io/v1',
+    kind: 'VolumeSnapshotContent',
+    metadata: { name: contentName(snapshot), finalizers: [CONTENT_FINALIZER] },
+    spec: {
+      deletionPolicy: snapshotClass.deletionPolicy,
+      driver: snapshotClass.driver,
+      source: { volumeHandle: nameOf(volume) },
+      sourceVolumeMode: volume.spec?.volumeMode ?? 'Filesystem',
+      volumeSnapshotClassName: nameOf(snapshotClass),
+      volumeSnapshotRef: {
+        apiVersion: 'snapshot.storage.k8s.io/v1',
+        kind: 'VolumeSnapshot',
+        namespace: namespaceOf(snapshot),
+        name: nameOf(snapshot),
+        uid: uidOf(snapshot),
+      },
+    },
+  };
+}
+
+/** Is it made for the object of this name, whoever that is? */
+export const isNamed = ({ namespace, name }: SnapshotReference, snapshot: KubernetesObject) =>
+  namespace === namespaceOf(snapshot) && name === nameOf(snapshot);
+
+/** Do both point at each other? Only then may either be trusted. */
+export const isBound = (reference: SnapshotReference, snapshot: KubernetesObject) =>
+  isNamed(reference, snapshot) && reference.uid === uidOf(snapshot);
+
+/** The status of a snapshot, which is that of its content. */
+export function statusFrom(content: VolumeSnapshotContent): NonNullable<VolumeSnapshot['status']> {
+  const { readyToUse = false, creationTime, restoreSize, error } = content.status ?? {};
+  const time = creationTime === undefined ? undefined : formatTime(Number(creationTime) / 1e6);
+  return {
+    boundVolumeSnapshotContentName: nameOf(content),
+    readyToUse,
+    ...(time === undefined ? {} : { creationTime: time }),
+    ...(restoreSize === undefined ? {} : { restoreSize: sizeText(restoreSize) }),
+    ...(error === undefined ? {} : { error }),
+  };
+}
+
+/** `1Gi`. */
+const sizeText = (bytes: number) => formatQuantity({ ...parseQuantity(bytes), format: 'BinarySI' });
+
+export const bytesOf = ({ spec }: PersistentVolume) =>
+  quantityToNumber(parseQuantity(spec?.capacity?.['storage'] ?? '0'));
+
+/** Is the claim still being made from the snapshot? */
+export function restores(claim: PersistentVolumeClaim, snapshot: VolumeSnapshot): boolean {
+  const source = claim.spec?.dataSource;
+  const isMeant = source?.kind === 'VolumeSnapshot' && source.name === nameOf(snapshot);
+  return isMeant && namespaceOf(claim) === namespaceOf(snapshot) && claim.status?.phase !== 'Bound';
+}
+
+export function withFinalizers<T extends KubernetesObject>(
+  object: T,
+  finalizers: readonly string[],
+): T | undefined {
+  const present = object.metadata.finalizers ?? [];
+  const missing = finalizers.filter((one) => !present.includes(one));
+  if (missing.length === 0) return undefined;
+  return { ...object, metadata: { ...object.metadata, finalizers: [...present, ...missing] } };
+}
+
+export function withoutFinalizers<T extends KubernetesObject>(
+  object: T,
+  finalizers: readonly string[],
+): T | undefined {
+  const present = object.metadata.finalizers ?? [];
+  const left = present.filter((one) => !finalizers.includes(one));
+  if (left.length === present.length) return undefined;
+  return { ...object, metadata: { ...object.metadata, finalizers: left } };
+}

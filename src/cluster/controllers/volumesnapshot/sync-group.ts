@@ -1,0 +1,177 @@
+// What is particular to a group of snapshots; the rest is in snapshot-kind.ts. Once the data of all
+// volumes are there, each gets a snapshot of its own.
+import type { PersistentVolume, PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import { formatSelector, selectorFromObject } from '../../../core/api/meta/labels.ts';
+import { isTerminating, keyOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import { persistentVolumeClaims } from '../../../core/api/resources.ts';
+import {
+  volumeGroupSnapshotClasses,
+  volumeGroupSnapshotContents,
+  volumeGroupSnapshots,
+  type VolumeGroupSnapshot,
+  type VolumeGroupSnapshotContent,
+} from '../../../core/api/snapshot/group-snapshot-resources.ts';
+import {
+  volumeSnapshotContents,
+  volumeSnapshots,
+  type VolumeSnapshot,
+} from '../../../core/api/snapshot/snapshot-resources.ts';
+import type { ReconcileResult } from '../../../core/client/controller-context.ts';
+import { isHeld, releaseClaim } from './claim-protection.ts';
+import {
+  GROUP_CONTENT_FINALIZER,
+  GROUP_FINALIZER,
+  groupContentFor,
+  groupContentName,
+  memberContent,
+  memberContentStatus,
+  memberSnapshot,
+  type Member,
+} from './plan/group-facts.ts';
+import { isBound, isReady, statusFrom } from './plan/snapshot-facts.ts';
+import {
+  syncSnapshotKind,
+  type SnapshotContext,
+  type SnapshotKind,
+  type Sources,
+} from './snapshot-kind.ts';
+import type { SnapshotStore } from './snapshot-store.ts';
+
+/** Throws StatusError. */
+export async function syncGroup(key: string, context: SnapshotContext): Promise<ReconcileResult> {
+  return await syncSnapshotKind(groupSnapshots, key, context);
+}
+
+const groupSnapshots: SnapshotKind<VolumeGroupSnapshot, VolumeGroupSnapshotContent> = {
+  snapshots: volumeGroupSnapshots,
+  contents: volumeGroupSnapshotContents,
+  classes: volumeGroupSnapshotClasses,
+  finalizers: [GROUP_FINALIZER],
+  finalizersAtEnd: [GROUP_FINALIZER],
+  contentFinalizer: GROUP_CONTENT_FINALIZER,
+  words: { noun: 'group snapshot', title: 'GroupSnapshot' },
+  namesOf: (group) => ({
+    bound: group.status?.boundVolumeGroupSnapshotContentName,
+    given: group.spec.source.volumeGroupSnapshotContentName,
+    made: groupContentName(group),
+    className: group.spec.volumeGroupSnapshotClassName,
+  }),
+  referenceOf: ({ spec }) => spec.volumeGroupSnapshotRef,
+  withClass: (group, volumeGroupSnapshotClassName) => ({
+    ...group,
+    spec: { volumeGroupSnapshotClassName, ...group.spec },
+  }),
+  withReference: (content, volumeGroupSnapshotRef) => ({
+    ...content,
+    spec: { ...content.spec, volumeGroupSnapshotRef },
+  }),
+  sourcesOf,
+  contentFor: groupContentFor,
+  statusFrom: groupStatusFrom,
+  async complete(group, content, store) {
+    for (const info of content.status?.volumeSnapshotInfoList ?? []) {
+      await provideMember({ group, content, info }, store);
+    }
+  },
+  isHeldBack,
+  releaseClaims,
+};
+
+async function sourcesOf(group: VolumeGroupSnapshot, store: SnapshotStore): Promise<Sources> {
+  const claims = await claimsOf(group, store);
+  if (claims.length === 0) {
+    const selector = formatSelector(selectorFromObject(group.spec.source.selector));
+    const missing = `label selector ${selector} for group snapshot not applied to any PVC`;
+    return { missing };
+  }
+  const volumes: PersistentVolume[] = [];
+  for (const claim of claims) {
+    const volume = await store.volumeOf(claim);
+    if (!volume) {
+      const what = `the PVC ${nameOf(claim)} is not yet bound to a PV`;
+      return { missing: `${what}, will not attempt to take a group snapshot` };
+    }
+    volumes.push(volume);
+  }
+  return { claims, volumes };
+}
+
+async function claimsOf(
+  group: VolumeGroupSnapshot,
+  store: SnapshotStore,
+): Promise<readonly PersistentVolumeClaim[]> {
+  const { selector } = group.spec.source;
+  if (!selector) return [];
+  const labelSelector = formatSelector(selectorFromObject(selector));
+  return await store.list(persistentVolumeClaims, { namespace: namespaceOf(group), labelSelector });
+}
+
+function groupStatusFrom(
+  content: VolumeGroupSnapshotContent,
+): NonNullable<VolumeGroupSnapshot['status']> {
+  const { readyToUse = false, creationTime, error } = content.status ?? {};
+  return {
+    boundVolumeGroupSnapshotContentName: nameOf(content),
+    readyToUse,
+    ...(creationTime === undefined ? {} : { creationTime }),
+    ...(error === undefined ? {} : { error }),
+  };
+}
+
+/** The snapshot of one volume; each step repeats safely, and data come before what names them. */
+async function provideMember(member: Member, store: SnapshotStore): Promise<void> {
+  const volume = await store.volume(member.info.volumeHandle ?? '');
+  let content = await store.createOnce(volumeSnapshotContents, memberContent(member, volume));
+  if (!isReady(content)) {
+    const status = memberContentStatus(member);
+    content = await store.updateStatus(volumeSnapshotContents, { ...content, status });
+  }
+  const wanted = memberSnapshot(member, volume?.spec?.claimRef?.name ?? '');
+  const snapshot = await store.createOnce(volumeSnapshots, wanted);
+  if (!isBound(content.spec.volumeSnapshotRef, snapshot)) {
+    const volumeSnapshotRef = { ...content.spec.volumeSnapshotRef, uid: uidOf(snapshot) };
+    const spec = { ...content.spec, volumeSnapshotRef };
+    content = await store.update(volumeSnapshotContents, { ...content, spec });
+  }
+  if (isReady(snapshot)) return;
+  const status = { ...statusFrom(content), volumeGroupSnapshotName: nameOf(member.group) };
+  await store.updateStatus(volumeSnapshots, { ...snapshot, status });
+}
+
+/** By its snapshots, which are deleted here unless one is in use. */
+async function isHeldBack(
+  group: VolumeGroupSnapshot,
+  _own: VolumeGroupSnapshotContent | undefined,
+  { store, recorder }: SnapshotContext,
+): Promise<boolean> {
+  const members = await membersOf(group, store);
+  const used = members.find((one) => store.isInUse(one));
+  if (used) {
+    const what = `Snapshot ${keyOf(used)} belonging to VolumeGroupSnapshot ${keyOf(group)}`;
+    const message = `${what} is being used to restore a PVC`;
+    recorder.event(group, 'Warning', { reason: 'SnapshotDeletePending', message });
+    return true;
+  }
+  for (const one of members.filter((member) => !isTerminating(member))) {
+    await store.remove(volumeSnapshots, { namespace: namespaceOf(one), name: nameOf(one) });
+  }
+  return members.length > 0;
+}
+
+/** Its own may have other labels by now. */
+async function releaseClaims(group: VolumeGroupSnapshot, store: SnapshotStore): Promise<void> {
+  const namespace = namespaceOf(group);
+  for (const claim of await store.list(persistentVolumeClaims, { namespace })) {
+    if (isHeld(claim)) await releaseClaim({ namespace, name: nameOf(claim) }, group, store);
+  }
+}
+
+async function membersOf(
+  group: VolumeGroupSnapshot,
+  store: SnapshotStore,
+): Promise<readonly VolumeSnapshot[]> {
+  const snapshots = await store.list(volumeSnapshots, { namespace: namespaceOf(group) });
+  return snapshots.filter(({ metadata }) =>
+    metadata.ownerReferences?.some(({ uid }) => uid === uidOf(group)),
+  );
+}

@@ -1,0 +1,41 @@
+// What the flags of kube-apiserver can change when Ordinal runs in its place, as plain data.
+import type { ApiHandler, UserInfo } from '../apiserver/api-request.ts';
+import type { AuthorizationMode } from '../apiserver/authorization/authorizer.ts';
+import type { KeyedCertificate } from '../../core/pki/certificate-authority.ts';
+
+export interface ApiServerSettings {
+  /**
+   * Of the secure port. The caller listens there, and passes the connections to `Embedded.accept`.
+   */
+  readonly address: { readonly host: string; readonly port: number };
+  /** The certificate of that port. Pods still get the cluster's own. */
+  readonly serving: KeyedCertificate;
+  /** Trusted for client certificates besides the cluster's CA; PEM. */
+  readonly clientCa: string | undefined;
+  readonly tokens: readonly (readonly [token: string, user: UserInfo])[];
+  readonly allowsAnonymous: boolean;
+  readonly authorizationModes: readonly AuthorizationMode[];
+  /** What is undefined is as usual. */
+  readonly serviceAccounts: {
+    readonly issuer: string | undefined;
+    readonly key: string | undefined;
+    readonly audiences: readonly string[] | undefined;
+  };
+  readonly clusterIpRange: string;
+  /** Sent with the first object that a client gets. */
+  readonly warnings: readonly string[];
+}
+
+/**
+ * envtest discards the output of the API server, but logs the warnings in responses. Its first
+ * request gets the namespace `default`, so no test sees them.
+ */
+export function warnOnce(handler: ApiHandler, warnings: readonly string[] = []): ApiHandler {
+  if (warnings.length === 0) return handler;
+  const unsent = [...warnings];
+  return async (request) => {
+    const response = await handler(request);
+    if (unsent.length === 0 || response.kind !== 'object') return response;
+    return { ...response, warnings: [...response.warnings, ...unsent.splice(0)] };
+  };
+}

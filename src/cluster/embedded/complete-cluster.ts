@@ -1,0 +1,182 @@
+// Adds the default objects, the bundled CRDs, the controllers and the kubelets to a started API
+// server. Part of the composition root.
+import { builtinResources } from '../../core/api/resources.ts';
+import { bootstrapPolicy } from '../apiserver/authorization/bootstrap-policy.ts';
+import {
+  registerBuiltinServices,
+  registerCustomServices,
+} from '../apiserver/api-services/register-services.ts';
+import { loadEngines } from '../apiserver/custom-resources/load-engines.ts';
+import { bootstrapDefaults } from '../apiserver/defaults/bootstrap-defaults.ts';
+import { bootstrapObjects, type BootstrapOptions } from '../apiserver/bootstrap.ts';
+import type { Certificates } from '../apiserver/identity/certificates.ts';
+import { createCertificateSigner } from '../apiserver/identity/certificate-signer.ts';
+import { keepPublished } from '../apiserver/keep-published.ts';
+import { KubeletPorts } from '../apiserver/kubelet/kubelet-ports.ts';
+import type { NodeConnection } from '../../core/base/node-connection.ts';
+import { firstAddressOf } from '../apiserver/registry/ip-range.ts';
+import type { Runnable } from '../../core/base/runnable.ts';
+import type { Client } from '../../core/client/client.ts';
+import { createAvailabilityController } from '../controllers/apiserviceavailability/availability-controller.ts';
+import { clusterIpRangeOf, type Api } from './create-api.ts';
+import { createControllers } from './controllers.ts';
+import { createDefaultObjects, definitionsFor, updateDefinition } from './defaults.ts';
+import type { EmbeddedOptions } from './embedded-options.ts';
+import { createIngress } from './http-routing.ts';
+import { measureOnNodes, runThroughNodes } from './hooks.ts';
+import { layOutNodes } from './lay-out-nodes.ts';
+import { createLinks } from './links.ts';
+import { createTraffic, createPolicies } from './network.ts';
+import {
+  attachToMachines,
+  breakMachines,
+  type Machine,
+  createMachines,
+  type MachineParts,
+} from './machines.ts';
+import { settleNodes, labelControlPlane } from './nodes.ts';
+import { createOperators } from './operators.ts';
+import { settleVolumes } from '../apiserver/registry/settle-volumes.ts';
+
+import type { ControllerContext } from '../../core/client/controller-context.ts';
+
+/** What embedded.ts has created. */
+export interface ClusterCore {
+  readonly isNew: boolean;
+  readonly api: Api;
+  readonly certificates: Certificates;
+  readonly server: { readonly url: string; readonly port: number };
+  readonly admin: Client;
+  /** For the writes of a start, which no webhook can reject. */
+  readonly starter: Client;
+  /** With the client of the controller manager. Its informers have not been started. */
+  readonly context: ControllerContext;
+  /** The nodes that the API server reaches, by name. */
+  readonly connections: Map<string, NodeConnection>;
+  /** Starts a part, and has it stopped with the cluster. */
+  readonly start: (part: Runnable) => Promise<unknown>;
+  readonly onSynced: () => void;
+}
+
+/** Calls `onDefaults` when the default objects exist. */
+export async function completeCluster(
+  options: EmbeddedOptions,
+  core: ClusterCore,
+  onDefaults: () => void,
+): Promise<void> {
+  const { isNew, api, certificates, admin, starter, start } = core;
+  const context = { ...options, client: admin, informers: core.context.informers };
+  const policies = await createPolicies(options, context);
+  const machines = await createKubelets(options, core, policies);
+  const published = publishedBy(options, api, certificates);
+  await Promise.all([
+    bootstrapObjects(published).then(() => options.createMoreDefaults?.(starter)),
+    bootstrapPolicy(options),
+    bootstrapServices(options),
+    bootstrapDefaults(options, clusterIpRangeOf(options)),
+  ]);
+  if (isNew) await options.store.compact(options.store.revision);
+  await start(keepPublished({ ...options, ...published }));
+  onDefaults();
+  if (!isNew) await settleOldData(options, starter);
+
+  const controllers = [
+    ...createComponents(options, core, machines),
+    ...createOperators(options, context, { url: core.server.url, certificates }),
+  ];
+  const traffic = await createTraffic(options, context);
+  const ingress = createIngress(options, context, certificates);
+  await start(context.informers);
+  core.onSynced();
+  for (const part of [traffic, policies, ingress]) if (part) await start(part);
+  await Promise.all([...controllers, ...machines.values()].map(start));
+  await markNodes(options, starter);
+}
+
+async function createKubelets(
+  options: EmbeddedOptions,
+  { api, certificates, admin, connections, start }: ClusterCore,
+  policies: MachineParts['policies'],
+): Promise<ReadonlyMap<string, Machine>> {
+  const isConnected = (node: string) => connections.has(node);
+  const ports = new KubeletPorts({ ...options, ...api, certificates, isConnected });
+  await start(ports);
+  return await createMachines(options, { ...api, admin, connections, policies, ports });
+}
+
+async function bootstrapServices(options: EmbeddedOptions): Promise<void> {
+  await Promise.all([
+    registerBuiltinServices(options, builtinResources),
+    createDefaultObjects(options).then(() => registerCustomServices(options)),
+  ]);
+}
+
+/** What another server has left: definitions of its version, nodes and places that are gone. */
+async function settleOldData(options: EmbeddedOptions, client: Client): Promise<void> {
+  await settleVolumes(options);
+  const definitions = definitionsFor(options);
+  await Promise.all(definitions.map((definition) => updateDefinition(client, definition)));
+  const started = new Set(options.nodes.map(({ name }) => name));
+  await settleNodes({ client, clock: options.clock, started });
+}
+
+function publishedBy(
+  options: EmbeddedOptions,
+  { handler }: Api,
+  { ca, frontProxyCa }: Certificates,
+): BootstrapOptions {
+  const { podListen, apiServer } = options;
+  return {
+    handler,
+    apiServerIp: firstAddressOf(clusterIpRangeOf(options)),
+    targetPort: podListen?.port ?? apiServer?.address.port ?? 443,
+    endpoint: podListen,
+    authorities: { clientCa: ca + (apiServer?.clientCa ?? ''), frontProxyCa },
+  };
+}
+
+function createComponents(
+  options: EmbeddedOptions,
+  core: ClusterCore,
+  machines: ReadonlyMap<string, Machine>,
+): Runnable[] {
+  const { api, certificates, connections, context, server } = core;
+  const { issuer, customResources, aggregation } = api;
+  const { clock } = options;
+  const availability = createAvailabilityController(context, {
+    checkDiscovery: (name) => aggregation.discovery.check(name),
+  });
+  const ownApi = options.podListen ?? { host: '127.0.0.1', port: server.port };
+  const { links, parts } = createLinks(options, context, ownApi);
+  const controllers = createControllers(options.controllers, context, {
+    ...options,
+    links,
+    snapshotBackend: options.snapshotBackend,
+    runInPod: runThroughNodes(connections),
+    measureVolumes: measureOnNodes(connections),
+    breakageBackend: breakMachines(machines, options.volumeDisks),
+    attachDisk: attachToMachines(machines),
+    rootCa: certificates.ca,
+    signCertificate: createCertificateSigner(
+      { certificate: certificates.ca, key: certificates.caKey },
+      clock,
+    ),
+    issueToken: (wanted) => issuer.issueLasting(wanted),
+    remoteTypes: aggregation.discovery,
+    servedTypes: {
+      resources: () => [...builtinResources, ...customResources.resources()],
+      async schemaOf(resource) {
+        const { kindSchema } = await import('../apiserver/openapi/kind-schemas.ts');
+        return kindSchema(resource);
+      },
+      loadExpressions: loadEngines,
+    },
+  });
+  return [aggregation, availability, ...parts, ...controllers];
+}
+
+async function markNodes({ nodes: all, layout, clock }: EmbeddedOptions, client: Client) {
+  const names = all.map(({ name }) => name);
+  if (layout) await layOutNodes({ client, clock }, names, layout);
+  if (names[0]) await labelControlPlane(client, names[0]);
+}

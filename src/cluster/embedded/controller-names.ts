@@ -1,0 +1,92 @@
+// The names of the controllers, and which of them a `--controllers` list selects.
+import { OPERATOR_NAMES } from '../../core/api/ordinal/operator-names.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
+
+/** Those of controllers.ts, named as in the Kubernetes controller manager without `-controller`. */
+export const OWN_CONTROLLERS = [
+  'scheduler',
+  'persistentvolume-binder',
+  'persistentvolume-attach-detach',
+  'volumesnapshot',
+  'volumegroupsnapshot',
+  'statefulset',
+  'ordinalset',
+  'deployment',
+  'replicaset',
+  'replicationcontroller',
+  'job',
+  'ttl-after-finished',
+  'cronjob',
+  'daemonset',
+  'horizontal-pod-autoscaler',
+  'breakage',
+  'ephemeral-volume',
+  'endpoints',
+  'endpointslice-mirroring',
+  'endpointslice',
+  'garbage-collector',
+  'namespace',
+  'persistentvolumeclaim-protection',
+  'persistentvolume-protection',
+  'volumeattributesclass-protection',
+  'node-lifecycle',
+  'taint-eviction',
+  'disruption',
+  'pod-garbage-collector',
+  'resourcequota',
+  'serviceaccount',
+  'serviceaccount-token',
+  'certificatesigningrequest-approving',
+  'certificatesigningrequest-cleaner',
+  'certificatesigningrequest-signing',
+  'clusterrole-aggregation',
+  'root-ca-certificate-publisher',
+  'validatingadmissionpolicy-status',
+] as const;
+
+/** They carry requests too: http-routing.ts starts them. */
+const WAYS_IN = ['ingress', 'gateway'];
+
+/** Operators are started by operators.ts, and imports are made by links.ts. */
+export const OF_OTHERS: readonly string[] = [...WAYS_IN, 'serviceimport', ...OPERATOR_NAMES];
+
+const controllerNames: readonly string[] = [...OWN_CONTROLLERS, ...OF_OTHERS];
+
+/**
+ * Without our nodes, the client that simulates the nodes also binds the pods, so `*` omits these.
+ */
+const FOR_NODES: ReadonlySet<string> = new Set([
+  'scheduler',
+  'volumesnapshot',
+  'volumegroupsnapshot',
+  'breakage',
+  'serviceimport',
+  ...WAYS_IN,
+  ...OPERATOR_NAMES,
+]);
+
+/**
+ * Reads a list in Kubernetes' form: `*` all, `name` that one, `-name` not that one; the empty list
+ * runs none. Throws OrdinalError `ORD_CONTROLLERS` for an unknown name.
+ */
+export function selectControllers(
+  list: string,
+  { hasNodes }: { hasNodes: boolean },
+): ReadonlySet<string> {
+  const entries = list
+    .split(',')
+    .map((entry) => entry.trim().replace(/-controller$/, ''))
+    .filter((entry) => entry !== '');
+  for (const entry of entries) {
+    const name = entry.replace(/^-/, '');
+    if (name === '*' || controllerNames.includes(name)) continue;
+    throw new OrdinalError('ORD_CONTROLLERS', `there is no controller named "${name}"`, {
+      action: `the known controllers are *, ${controllerNames.join(', ')}`,
+    });
+  }
+  const everything = controllerNames.filter((name) => hasNodes || !FOR_NODES.has(name));
+  const all = entries.includes('*') ? everything : [];
+  const selected = new Set([...all, ...entries.filter((entry) => controllerNames.includes(entry))]);
+  for (const entry of entries) if (entry.startsWith('-')) selected.delete(entry.slice(1));
+  return selected;
+}

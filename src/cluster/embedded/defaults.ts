@@ -1,0 +1,239 @@
+// What users expect to be there when `ordinal up` says that it is ready, and upstream leaves to
+// others. Part of the composition root.
+import { crc32 } from 'node:zlib';
+import type {
+  ClusterRole,
+  CustomResourceDefinition,
+  ServiceAccount,
+  StorageClass,
+} from '../../core/api/generated/types.ts';
+import { keyOf, type KubernetesObject } from '../../core/api/meta/object.ts';
+import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
+import { gatewayDefinitions } from '../../core/api/gateway/gateway-definitions.ts';
+import { GATEWAY_GROUP, gatewayClasses } from '../../core/api/gateway/gateway-resources.ts';
+import { multiClusterDefinitions } from '../../core/api/multicluster/service-definitions.ts';
+import { MULTICLUSTER_GROUP } from '../../core/api/multicluster/service-resources.ts';
+import { OWN_INGRESS_CLASS, ownGatewayClass } from '../../core/api/networking/own-classes.ts';
+import { customResourceDefinitions, ingressClasses } from '../../core/api/other-resources.ts';
+import { aggregatedRoles } from '../../core/api/ordinal/aggregated-roles.ts';
+import { ordinalSetDefinition } from '../../core/api/ordinal/ordinalset-definition.ts';
+import {
+  clusterRoles,
+  endpointSlices,
+  serviceAccounts,
+  services,
+  storageClasses,
+} from '../../core/api/resources.ts';
+import { groupSnapshotDefinitions } from '../../core/api/snapshot/group-snapshot-definitions.ts';
+import { volumeGroupSnapshotClasses } from '../../core/api/snapshot/group-snapshot-resources.ts';
+import { snapshotDefinitions } from '../../core/api/snapshot/snapshot-definitions.ts';
+import {
+  volumeSnapshotClasses,
+  type VolumeSnapshotClass,
+} from '../../core/api/snapshot/snapshot-resources.ts';
+import { LOCAL_PROVISIONER } from '../../core/api/storage/volume-disk.ts';
+import { createKnown, type KnownOptions } from '../apiserver/defaults/create-known.ts';
+import { ensureStored } from '../apiserver/registry/ensure-stored.ts';
+import { listObjects } from '../apiserver/registry/object-store.ts';
+import { formatTime } from '../../core/base/pure/time.ts';
+import type { Client } from '../../core/client/client.ts';
+import { OUR_AGENT } from './in-process-transport.ts';
+import { dnsObjects } from './network.ts';
+
+/** Tells one version of a definition from another. */
+const DEFINITION = 'apps.ordinal.dev/definition';
+
+/** The upstream project has its definitions applied server-side: no field of ours is in the way. */
+const ONLY_THE_MARK = [
+  {
+    manager: OUR_AGENT,
+    operation: 'Update',
+    apiVersion: 'apiextensions.k8s.io/v1',
+    fieldsType: 'FieldsV1',
+    fieldsV1: { 'f:metadata': { 'f:annotations': { [`f:${DEFINITION}`]: {} } } },
+  },
+];
+
+export interface DefaultObjects extends Omit<KnownOptions, 'manager'> {
+  readonly controllers: ReadonlySet<string>;
+  readonly nodes: readonly unknown[];
+  /** Undefined: pods have no network of their own. */
+  readonly podListen?: object | undefined;
+  /** Undefined: nobody takes snapshots. */
+  readonly snapshotBackend?: object | undefined;
+  readonly operators?: readonly { readonly definition: CustomResourceDefinition }[];
+}
+
+/** Creates what is missing of the default account, the classes of storage and the definitions. */
+export async function createDefaultObjects(options: DefaultObjects): Promise<void> {
+  const known = { ...options, manager: OUR_AGENT };
+  const create = <T extends KubernetesObject>(resource: ResourceDefinition<T>, objects: T[]) =>
+    objects.map((object) => createKnown(known, resource, object));
+  // A controller makes service accounts: the first is there at once.
+  const hasAccounts = options.controllers.has('serviceaccount');
+  const hasNodes = options.nodes.length > 0;
+  const dns = options.podListen && lacksDnsService(options) ? [dnsObjects()] : [];
+  const definitions = definitionsFor(options);
+  // At once: one group of writes costs one write to the disk.
+  await Promise.all([
+    ...create(customResourceDefinitions, definitions),
+    ...create(clusterRoles, definitions.filter(isForTenants).flatMap(aggregatedRoles)),
+    ...create(ingressClasses, options.controllers.has('ingress') ? [OWN_INGRESS_CLASS] : []),
+    options.controllers.has('gateway') &&
+      ensureStored(options, {
+        resource: gatewayClasses,
+        object: ownGatewayClass(formatTime(options.clock.now())),
+        improve: () => undefined,
+      }),
+    ...create(serviceAccounts, hasAccounts ? [DEFAULT_ACCOUNT] : []),
+    ...create(storageClasses, hasNodes ? STORAGE_CLASSES : []),
+    ...create(
+      services,
+      dns.map(({ service }) => service),
+    ),
+    ...create(
+      endpointSlices,
+      dns.map(({ slice }) => slice),
+    ),
+    ...create(clusterRoles, hasNodes ? [metricsReader()] : []),
+    ...(options.snapshotBackend ? SNAPSHOT_CLASSES : []).map((resource) =>
+      ensureStored(options, {
+        resource,
+        object: snapshotClass(resource),
+        improve: () => undefined,
+      }),
+    ),
+  ]);
+}
+
+/** The administrator of a namespace needs snapshots for a backup, and ServiceExports for a move. */
+const TENANT_KINDS = ['VolumeSnapshot', 'VolumeGroupSnapshot', 'ServiceExport'];
+
+const isForTenants = ({ spec }: CustomResourceDefinition) =>
+  spec.group.endsWith('.ordinal.dev') || TENANT_KINDS.includes(spec.names.kind);
+
+/** Users of earlier releases may have made one themselves, of that name or with that address. */
+function lacksDnsService({ store }: DefaultObjects): boolean {
+  const { metadata, spec } = dnsObjects().service;
+  return !listObjects(store, services, '').some(
+    (one) => keyOf(one) === keyOf({ metadata }) || one.spec?.clusterIP === spec?.clusterIP,
+  );
+}
+
+/** The definitions that we bring along, each with its mark. */
+export function definitionsFor({
+  controllers,
+  snapshotBackend,
+  operators = [],
+}: Pick<
+  DefaultObjects,
+  'controllers' | 'snapshotBackend' | 'operators'
+>): CustomResourceDefinition[] {
+  const definitions = [
+    ...(snapshotBackend ? [...snapshotDefinitions, ...groupSnapshotDefinitions] : []),
+    ...(controllers.has('ordinalset') ? [ordinalSetDefinition()] : []),
+    ...(controllers.has('gateway') ? gatewayDefinitions : []),
+    ...(controllers.has('serviceimport') ? multiClusterDefinitions() : []),
+    ...operators.map(({ definition }) => definition),
+  ];
+  return definitions.map((definition) => {
+    const mark = { [DEFINITION]: crc32(JSON.stringify(definition.spec)).toString(16) };
+    const annotations = { ...definition.metadata.annotations, ...mark };
+    const isOfUpstream = [GATEWAY_GROUP, MULTICLUSTER_GROUP].includes(definition.spec.group);
+    const owners = isOfUpstream ? { managedFields: ONLY_THE_MARK } : {};
+    return { ...definition, metadata: { ...definition.metadata, annotations, ...owners } };
+  });
+}
+
+/**
+ * A store may have the definition of another version, without the fields of this one. What somebody
+ * else has installed or changed stays as it is.
+ */
+export async function updateDefinition(
+  client: Client,
+  { metadata, spec }: CustomResourceDefinition,
+): Promise<void> {
+  const api = client.resource(customResourceDefinitions);
+  const name = { name: metadata.name ?? '' };
+  const stored = await api.get(name);
+  const isCurrent =
+    stored.metadata.annotations?.[DEFINITION] === metadata.annotations?.[DEFINITION];
+  if (isCurrent || !isOursAlone(stored)) return;
+  const body = { metadata: { annotations: metadata.annotations }, spec };
+  await api.patch(name, { type: 'merge', body });
+  const { managedFields } = metadata;
+  if (managedFields)
+    await api.patch(name, { type: 'merge', body: { metadata: { managedFields } } });
+}
+
+/** By its managed fields: nobody else has written what it defines. */
+function isOursAlone({ metadata }: CustomResourceDefinition): boolean {
+  const writers = metadata.managedFields?.filter(({ fieldsV1 }) =>
+    Object.hasOwn(Object(fieldsV1), 'f:spec'),
+  );
+  return writers?.every(({ manager }) => manager === OUR_AGENT) ?? true;
+}
+
+const SNAPSHOT_CLASSES = [volumeSnapshotClasses, volumeGroupSnapshotClasses];
+
+function snapshotClass({
+  group,
+  version,
+  kind,
+}: ResourceDefinition<VolumeSnapshotClass>): VolumeSnapshotClass {
+  const mark = `${group.replace('.k8s.io', '.kubernetes.io')}/is-default-class`;
+  return {
+    apiVersion: `${group}/${version}`,
+    kind,
+    metadata: { name: 'local', generation: 1, annotations: { [mark]: 'true' } },
+    driver: LOCAL_PROVISIONER,
+    deletionPolicy: 'Delete',
+  };
+}
+
+const DEFAULT_ACCOUNT: ServiceAccount = {
+  apiVersion: 'v1',
+  kind: 'ServiceAccount',
+  metadata: { name: 'default', namespace: 'default' },
+};
+
+/** Lets users who may view pods read their metrics too, as metrics-server does. */
+function metricsReader(): ClusterRole {
+  const aggregate = 'rbac.authorization.k8s.io/aggregate-to-';
+  const labels = Object.fromEntries(
+    ['admin', 'edit', 'view'].map((role) => [`${aggregate}${role}`, 'true']),
+  );
+  return {
+    apiVersion: 'rbac.authorization.k8s.io/v1',
+    kind: 'ClusterRole',
+    metadata: { name: 'system:aggregated-metrics-reader', labels },
+    rules: [
+      {
+        apiGroups: ['metrics.k8s.io'],
+        resources: ['pods', 'nodes'],
+        verbs: ['get', 'list', 'watch'],
+      },
+    ],
+  };
+}
+
+/** What the default class is called elsewhere (kind, minikube, Docker Desktop, k3s). */
+const OTHER_CLASSES = ['standard', 'hostpath', 'local-path'];
+
+function storageClass(name: string, { isDefault }: { isDefault: boolean }): StorageClass {
+  const annotations = { 'storageclass.kubernetes.io/is-default-class': 'true' };
+  return {
+    apiVersion: 'storage.k8s.io/v1',
+    kind: 'StorageClass',
+    metadata: { name, ...(isDefault ? { annotations } : {}) },
+    provisioner: LOCAL_PROVISIONER,
+    reclaimPolicy: 'Delete',
+    volumeBindingMode: 'WaitForFirstConsumer',
+    allowVolumeExpansion: true,
+  };
+}
+
+const STORAGE_CLASSES: StorageClass[] = [
+  storageClass('local', { isDefault: true }),
+  ...OTHER_CLASSES.map((name) => storageClass(name, { isDefault: false })),
+];

@@ -1,0 +1,31 @@
+// What the embedded cluster is started with.
+import type { CertificateFiles } from '../apiserver/identity/certificates.ts';
+import type { Client } from '../../core/client/client.ts';
+import type { VolumeBackend } from '../controllers/persistentvolume/volume-backend.ts';
+import type { SnapshotBackend } from '../controllers/volumesnapshot/snapshot-backend.ts';
+import type { GuardProgram } from '../../statefulset/controller/plan/snapshot.ts';
+import type { ApiOptions } from './create-api.ts';
+import { type HttpSettings } from './http-routing.ts';
+import { type LinkSettings } from './links.ts';
+import { type EmbeddedOperator } from './operators.ts';
+
+export interface EmbeddedOptions extends ApiOptions, Pick<LinkSettings, 'tunnels'> {
+  readonly certificateFiles: CertificateFiles;
+  /** Names of the machine that the server's certificate carries besides the standard ones. */
+  readonly hostNames: readonly string[];
+  /** Directory of the `local` storage class. */
+  readonly volumesDirectory: string;
+  /** Makes a directory of a volume's disk; absent: disks are mounted here, or stay as they are. */
+  readonly unpackVolume?: ((path: string) => Promise<boolean>) | undefined;
+  /** Makes, grows and removes the data of volumes. */
+  readonly volumeBackend: VolumeBackend;
+  /** Takes and removes snapshots of volumes; absent: there are none. */
+  readonly snapshotBackend?: SnapshotBackend | undefined;
+  readonly operators?: readonly EmbeddedOperator[];
+  /** Runs beside fenced members; absent: there can be none. */
+  readonly guard?: GuardProgram | undefined;
+  /** For Ingresses and Gateways; absent: nobody serves them. */
+  readonly http?: HttpSettings | undefined;
+  /** Called when the namespaces exist, and before any client is served. */
+  readonly createMoreDefaults?: (admin: Client) => Promise<void>;
+}

@@ -1,0 +1,62 @@
+// Gives nodes the labels and taints of the cluster's file, which no agent may give itself. Part of
+// the composition root.
+import { isSameTaint } from '../../core/api/core/node/taint.ts';
+import type { Node } from '../../core/api/generated/types.ts';
+import { nameOf } from '../../core/api/meta/object.ts';
+import { nodes } from '../../core/api/resources.ts';
+import { withNewest, type NodeWriter } from '../controllers/nodelifecycle/change-node.ts';
+import type { Layout, NodeLayout } from './layout.ts';
+
+/** Has what the file said the last time: that goes when it no longer does, and all else stays. */
+const LAID_OUT = 'ordinal.dev/layout';
+
+type Marks = Pick<NodeLayout, 'labels' | 'taints'>;
+
+/** Call it when the nodes, whose names these are in order, are registered. */
+export async function layOutNodes(
+  writer: NodeWriter,
+  names: readonly string[],
+  layout: Layout,
+): Promise<void> {
+  const api = writer.client.resource(nodes);
+  const { items } = await api.list();
+  const layOut = async (node: Node) => {
+    const { labels = {}, taints = [] } = layout.nodes[names.indexOf(nameOf(node))] ?? {};
+    const changed = withMarks(node, { labels, taints });
+    if (changed) await api.update(changed);
+  };
+  const ours = items.filter((node) => names.includes(nameOf(node)));
+  await Promise.all(ours.map((node) => withNewest(writer, node, layOut)));
+}
+
+/** Undefined: it has got these before; what the user has changed since is left so. */
+export function withMarks({ metadata, spec, ...rest }: Node, marks: Marks): Node | undefined {
+  const [text, told] = [JSON.stringify(marks), metadata.annotations?.[LAID_OUT]];
+  if (text === told) return undefined;
+  const before = readMarks(told);
+  const labels = Object.entries(metadata.labels ?? {}).filter(
+    ([name]) => !Object.hasOwn(before.labels, name),
+  );
+  const replaced = [...before.taints, ...marks.taints];
+  const taints = (spec?.taints ?? []).filter(
+    (one) => !replaced.some((other) => isSameTaint(one, other)),
+  );
+  return {
+    ...rest,
+    metadata: {
+      ...metadata,
+      labels: { ...Object.fromEntries(labels), ...marks.labels },
+      annotations: { ...metadata.annotations, [LAID_OUT]: text },
+    },
+    spec: { ...spec, taints: [...taints, ...marks.taints] },
+  };
+}
+
+function readMarks(text = '{}'): Marks {
+  try {
+    const { labels, taints = [] } = JSON.parse(text) as Partial<Marks>;
+    return { labels: { ...labels }, taints: taints.filter(Boolean) };
+  } catch {
+    return { labels: {}, taints: [] }; // somebody has edited it
+  }
+}

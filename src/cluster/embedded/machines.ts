@@ -1,0 +1,410 @@
+// Nodes as machines of their own, each with an agent, a cable and a switch: users cut them off and
+// turn them off on purpose. Part of the composition root.
+import { gitVersion } from '../../core/api/emulated-version.ts';
+import type { PersistentVolume, Pod } from '../../core/api/generated/types.ts';
+import { breakagesOf, NOT_RUNNING } from '../../core/api/ordinal/breakage.ts';
+import { uidOf } from '../../core/api/meta/object.ts';
+import type { RuleContext } from '../../core/api/kind-rules.ts';
+import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
+import { nodes } from '../../core/api/resources.ts';
+import type { ApiHandler } from '../apiserver/api-request.ts';
+import { nodeUser } from '../apiserver/authorization/node-identity.ts';
+import type { NodeConnection } from '../../core/base/node-connection.ts';
+import type { Clock } from '../../core/base/clock.ts';
+import { errorMessage } from '../../core/base/errors.ts';
+import type { Logger } from '../../core/base/logger.ts';
+import type { Random } from '../../core/base/random.ts';
+import type { Runnable } from '../../core/base/runnable.ts';
+import { createCable, type Cable } from '../../core/client/cable.ts';
+import type { Client } from '../../core/client/client.ts';
+import { createClient } from '../../core/client/create-client.ts';
+import { createInformerFactory } from '../../core/client/informer-factory.ts';
+import type { InformerFactory } from '../../core/client/informer.ts';
+import type { Transport } from '../../core/client/transport.ts';
+import type { NodeMonitorPeriods } from '../controllers/nodelifecycle/nodelifecycle-controller.ts';
+import type { DiskAttacher } from '../controllers/attachdetach/disk-attacher.ts';
+import type { BreakageBackend, NodeBreakage } from '../faults/breakage-backend.ts';
+import { requireOwnDisks } from '../faults/require-own-disks.ts';
+import { CLUSTER_DOMAIN, type ClusterNetworkOptions } from './network.ts';
+import { createInProcessTransport } from './in-process-transport.ts';
+import { connectionUntil } from '../node/connection-until.ts';
+import type { ImageService } from '../node/image/image-service.ts';
+import type { KubeletSettings, NodeAgent, NodeAgentOptions } from '../node/kubelet.ts';
+import { podDirectories } from '../node/pod-directories.ts';
+import type { ContainerRuntime } from '../node/runtime/runtime.ts';
+import { holdersOf } from '../node/volume/disk-holders.ts';
+import type { VolumeDisks } from '../node/volume/volume-disks.ts';
+import { linkedVolumes } from '../node/volume/volume-users.ts';
+
+export interface EmbeddedNode {
+  readonly name: string;
+  readonly runtime: ContainerRuntime;
+  readonly stateDir: string;
+  /** The node's own address. */
+  readonly address: string;
+  /** Absent: its pods are in the machine's own network. */
+  readonly podCable?: PodCable | undefined;
+}
+
+/** What connects the pods of a node with all others. */
+export interface PodCable {
+  /** From here the node's agent reaches its pods also while it is cut. */
+  readonly agentAddress: string;
+  /** Throws OrdinalError when it can't be done. */
+  cut(): Promise<void>;
+  plugIn(): Promise<void>;
+}
+
+/** What all machines have in common. */
+export interface MachineSettings extends ClusterNetworkOptions {
+  readonly random: Random;
+  readonly nodes: readonly EmbeddedNode[];
+  /** Where pods find the API server, which listens there too; undefined: as everybody. */
+  readonly podListen: { readonly host: string; readonly port: number } | undefined;
+  /** Where the nodes have the images of containers from; absent: there are none. */
+  readonly images?: ImageService | undefined;
+  readonly imageMode?: 'images' | 'only-images' | 'machine' | undefined;
+  /** Of volumes whose size is enforced; absent: none is. */
+  readonly volumeDisks?: VolumeDisks | undefined;
+  readonly emulatedVersion: RuleContext['emulatedVersion'];
+  /** When silent nodes are given up. */
+  readonly nodeMonitor: NodeMonitorPeriods;
+  readonly kubelet?: KubeletSettings | undefined;
+}
+
+interface MachineOptions {
+  readonly node: EmbeddedNode;
+  /** Of its agent, to the API server. */
+  readonly transport: Transport;
+  /** Of the user, who stands beside it. */
+  readonly admin: Client;
+  /** By name of the node, for the API server: those that it reaches. */
+  readonly connections: Map<string, NodeConnection>;
+  readonly disks: VolumeDisks | undefined;
+  readonly createAgent: (parts: AgentParts) => NodeAgent;
+  readonly createInformers: (client: Client) => InformerFactory;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** What an agent has as long as its machine has power. */
+type AgentParts = Pick<NodeAgentOptions, 'client' | 'informers' | 'agentAddress'>;
+
+type PowerFault = Exclude<NodeBreakage, 'cut'>;
+
+/** As upstream's defaults have it: a Lease is renewed every 10 s, and a node given up after 50. */
+const HEARTBEATS_PER_GRACE_PERIOD = 5;
+
+export class Machine implements Runnable {
+  readonly #options: MachineOptions;
+  #cable: Cable;
+  #running: { readonly agent: NodeAgent; readonly informers: InformerFactory } | undefined;
+  #isCut = false;
+  /** The machine is off while it has any of them. */
+  readonly #powerFaults = new Set<PowerFault>();
+  #started: Promise<void> | undefined;
+  /** Aborted when the API server loses its connection to the agent. */
+  #connected = new AbortController();
+  /** One change after the other. */
+  #turn: Promise<unknown> = Promise.resolve();
+
+  constructor(options: MachineOptions) {
+    this.#options = options;
+    this.#cable = createCable(options.transport, options.clock);
+  }
+
+  /** Restores the previous state: injected faults stay until they are healed. */
+  start(): Promise<void> {
+    return (this.#started = this.#start());
+  }
+
+  async #start(): Promise<void> {
+    const { admin, node } = this.#options;
+    const object = await admin.resource(nodes).get({ name: node.name }).catch(ignoring(isNotFound));
+    for (const { breakage, phase } of object ? breakagesOf(object) : []) {
+      if (breakage === 'cut') await this.break('cut', true);
+      // A power loss that the previous server did not finish is carried out again.
+      else if (breakage === 'stop' || (breakage === 'power-loss' && phase === 'broken')) {
+        this.#powerFaults.add(breakage);
+      }
+    }
+    if (!this.#isOff) await this.#inTurn(() => this.#turnOn());
+  }
+
+  async stop(): Promise<void> {
+    await this.#inTurn(() => this.#letGo());
+  }
+
+  /** Throws Error when it can't be done. */
+  async break(breakage: NodeBreakage, isBroken: boolean): Promise<void> {
+    await this.#inTurn(() =>
+      breakage === 'cut' ? this.#setCable(isBroken) : this.#setPowerFault(breakage, isBroken),
+    );
+  }
+
+  /**
+   * Freezes the containers of the pod that started before this time, and resumes all others.
+   * Returns whether any is frozen, as far as is known.
+   */
+  async freeze(pod: Pod, sinceMs: number | undefined): Promise<boolean> {
+    const { runtime } = this.#options.node;
+    if (runtime.listPodSandboxes(uidOf(pod)).length === 0) return sinceMs !== undefined;
+    const containers = runtime
+      .listContainers(uidOf(pod))
+      .filter(({ state }) => state === 'running');
+    const isOld = (startedAtMs = 0) => sinceMs !== undefined && startedAtMs <= sinceMs;
+    for (const { id, startedAtMs } of containers) {
+      await runtime.freezeContainer(id, isOld(startedAtMs));
+    }
+    return containers.some(({ startedAtMs }) => isOld(startedAtMs));
+  }
+
+  /** Throws Error if none of its containers is running. */
+  async kill(pod: Pod): Promise<void> {
+    if ((await this.#killContainers(uidOf(pod))) > 0) return;
+    throw new Error(NOT_RUNNING);
+  }
+
+  /**
+   * Takes a cloud disk away from the pods that still have it, because the node was unreachable when
+   * it was detached. Their containers are killed, and cannot start again without the disk.
+   */
+  async revokeDisk(volume: PersistentVolume): Promise<void> {
+    const { node, disks } = this.#options;
+    for (const { podUid, revoke } of await holdersOf(podDirectories(node.stateDir), volume)) {
+      // A server that is starting does not know yet which containers are running.
+      if (!this.#started) throw new Error(`node ${node.name} has not started yet`);
+      await this.#started;
+      await this.#inTurn(async () => {
+        await this.#running?.agent.adopted;
+        await revoke(async () => {
+          await this.#killContainers(podUid);
+          await disks?.release(podUid, volume.spec?.local?.path);
+        });
+      });
+    }
+  }
+
+  get #isOff(): boolean {
+    return this.#powerFaults.size > 0;
+  }
+
+  /** Resolves with their number, once they have ended. */
+  async #killContainers(podUid: string): Promise<number> {
+    const { runtime } = this.#options.node;
+    const alive = runtime.listContainers(podUid).filter(({ state }) => state !== 'exited');
+    await Promise.all(alive.map(({ id }) => runtime.stopContainer(id, 0)));
+    return alive.length;
+  }
+
+  #inTurn(work: () => Promise<void>): Promise<void> {
+    const turn = this.#turn.then(work, work);
+    this.#turn = turn.catch(() => {});
+    return turn;
+  }
+
+  async #setCable(isCut: boolean): Promise<void> {
+    const { node } = this.#options;
+    if (isCut === this.#isCut) return;
+    if (!node.podCable) throw new Error(PLAIN_PROCESSES);
+    await (isCut ? node.podCable.cut() : node.podCable.plugIn());
+    this.#isCut = isCut;
+    if (isCut) {
+      this.#cable.cut();
+      this.#disconnect();
+    } else {
+      this.#cable.plugIn();
+      if (this.#running) this.#connect(this.#running.agent);
+    }
+  }
+
+  async #setPowerFault(fault: PowerFault, isBroken: boolean): Promise<void> {
+    const { admin, node } = this.#options;
+    if (isBroken === this.#powerFaults.has(fault)) return;
+    if (!isBroken) {
+      this.#powerFaults.delete(fault);
+      if (!this.#isOff) await this.#turnOn();
+      return;
+    }
+    if (fault === 'power-loss') await requireOwnDisks(admin, node.name);
+    this.#powerFaults.add(fault);
+    // The agent takes a moment to stop, in which nodes that fail together could still flush.
+    if (fault === 'power-loss' && this.#running) await this.#suspendContainers();
+    await this.#letGo();
+    await node.runtime.start();
+    try {
+      await (fault === 'power-loss' ? this.#losePower() : this.#stopPods());
+    } finally {
+      await node.runtime.stop();
+    }
+  }
+
+  async #suspendContainers(): Promise<void> {
+    const { runtime } = this.#options.node;
+    const running = runtime.listContainers().filter(({ state }) => state === 'running');
+    // One that has just ended cannot be suspended, and need not be.
+    await Promise.allSettled(running.map(({ id }) => runtime.freezeContainer(id, true)));
+  }
+
+  async #stopPods(): Promise<void> {
+    const { runtime } = this.#options.node;
+    await Promise.all(runtime.listPodSandboxes().map(({ id }) => runtime.stopPodSandbox(id)));
+  }
+
+  /**
+   * The processes are suspended first, so that none acknowledges a write after the cut. They are
+   * killed after it, because closing a file can flush it.
+   */
+  async #losePower(): Promise<void> {
+    const { node, disks } = this.#options;
+    const linked = await linkedVolumes(podDirectories(node.stateDir).podsDirectory);
+    const paths = [...new Set(linked.map(({ path }) => path))];
+    await this.#suspendContainers();
+    const cuts = await Promise.allSettled(paths.map(async (path) => disks?.cutPower(path)));
+    await this.#stopPods();
+    await Promise.all(paths.map(async (path) => disks?.recover(path)));
+    for (const cut of cuts) if (cut.status === 'rejected') throw cut.reason;
+  }
+
+  async #turnOn(): Promise<void> {
+    const { node, transport, clock, logger } = this.#options;
+    this.#cable = createCable(transport, clock);
+    if (this.#isCut) this.#cable.cut();
+    const client = createClient(this.#cable.transport);
+    const informers = this.#options.createInformers(client);
+    const agentAddress = () => (this.#isCut ? node.podCable?.agentAddress : undefined);
+    const agent = this.#options.createAgent({ client, informers, agentAddress });
+    this.#running = { agent, informers };
+    await informers.start();
+    const started = agent.start();
+    if (!this.#isCut) {
+      this.#connect(agent);
+      return await started;
+    }
+    // The kubelet cannot register until the network fault is healed.
+    started.catch((error: unknown) =>
+      logger.error('the kubelet of a node did not start', { error: errorMessage(error) }),
+    );
+  }
+
+  #connect({ connection }: NodeAgent): void {
+    const { connections, node } = this.#options;
+    this.#connected = new AbortController();
+    connections.set(node.name, connectionUntil(this.#connected.signal, connection));
+  }
+
+  #disconnect(): void {
+    const { connections, node } = this.#options;
+    connections.delete(node.name);
+    this.#connected.abort(new Error(`the connection to node ${node.name} is lost`));
+  }
+
+  /** Ends the agent; containers run on. */
+  async #letGo(): Promise<void> {
+    const running = this.#running;
+    this.#running = undefined;
+    if (!running) return;
+    this.#disconnect();
+    if (this.#isCut || this.#isOff) {
+      this.#cable.cut();
+      this.#cable.end();
+    }
+    await running.agent.stop();
+    await running.informers.stop();
+  }
+}
+
+const PLAIN_PROCESSES = 'its pods run as plain processes in the host network';
+
+export interface MachineParts {
+  readonly handler: ApiHandler;
+  readonly admin: Client;
+  readonly connections: Map<string, NodeConnection>;
+  readonly ports: { portOf(node: EmbeddedNode): Promise<number | undefined> };
+  readonly policies: Pick<NodeAgentOptions, 'guardPod'> | undefined;
+}
+
+/** By name. Their code is loaded with the first: tests seldom have any. */
+export async function createMachines(
+  options: MachineSettings,
+  parts: MachineParts,
+): Promise<ReadonlyMap<string, Machine>> {
+  const machines = new Map<string, Machine>();
+  if (options.nodes.length === 0) return machines;
+  const { createNodeAgent } = await import('../node/kubelet.ts');
+  const { handler, policies, ports, ...others } = parts;
+  const { clock, random } = options;
+  for (const [index, node] of options.nodes.entries()) {
+    const logger = options.logger.child({ node: node.name });
+    const user = nodeUser(node.name);
+    const machine = new Machine({
+      ...others,
+      node,
+      clock,
+      logger,
+      disks: options.volumeDisks,
+      transport: createInProcessTransport({ handler, user, userAgent: 'kubelet' }),
+      createInformers: (client) => createInformerFactory({ client, clock, random, logger }),
+      createAgent: (own) =>
+        createNodeAgent({
+          ...own,
+          ...options.kubelet,
+          heartbeatMs: options.nodeMonitor.graceMs / HEARTBEATS_PER_GRACE_PERIOD,
+          nodeName: node.name,
+          runtime: node.runtime,
+          clock,
+          random,
+          logger,
+          stateDir: node.stateDir,
+          clusterDns: { ip: options.dns.podAddress, domain: CLUSTER_DOMAIN },
+          hostDns: options.dns.machine,
+          apiServerAddress: options.podListen ?? { host: '127.0.0.1', port: 443 },
+          address: node.address,
+          port: () => ports.portOf(node),
+          version: gitVersion(options.emulatedVersion),
+          images: options.images,
+          imageMode: options.imageMode ?? 'images',
+          disks: options.volumeDisks,
+          mounts: options.layout?.nodes[index]?.mounts,
+          guardPod: policies?.guardPod,
+        }),
+    });
+    machines.set(node.name, machine);
+  }
+  return machines;
+}
+
+/** The hands of the controller of breakage. */
+export function breakMachines(
+  machines: ReadonlyMap<string, Machine>,
+  disks: VolumeDisks | undefined,
+): BreakageBackend {
+  const machineOf = (name: string) => {
+    const machine = machines.get(name);
+    if (machine) return machine;
+    throw new Error(`node ${name} does not run on this server`);
+  };
+  return {
+    async breakNode(name, breakage, isBroken) {
+      if (isBroken || machines.has(name)) await machineOf(name).break(breakage, isBroken);
+    },
+    killPod: async (pod) => await machineOf(pod.spec?.nodeName ?? '').kill(pod),
+    async freezePod(pod, sinceMs) {
+      const name = pod.spec?.nodeName ?? '';
+      if (sinceMs === undefined && !machines.has(name)) return false;
+      return await machineOf(name).freeze(pod, sinceMs);
+    },
+    async fillVolume({ spec }, isFull) {
+      if (!disks) throw new Error('volumes on this machine are directories without a size limit');
+      const { path = '', fsType = '' } = spec?.local ?? {};
+      await disks.fill(path, fsType, isFull);
+    },
+  };
+}
+
+/** Whatever the API shows, only one node at a time has a cloud disk. */
+export function attachToMachines(machines: ReadonlyMap<string, Machine>): DiskAttacher {
+  return async (volume, nodeName) => {
+    for (const [name, machine] of machines) if (name !== nodeName) await machine.revokeDisk(volume);
+  };
+}

@@ -1,0 +1,90 @@
+// Nodes of ours that ran once and do not run now: after `--nodes 2`, `--nodes 1`. Others find out
+// by waiting for heartbeats; we know from the first moment which nodes there are. Part of the
+// composition root.
+import { TAINT } from '../../core/api/core/node/taint.ts';
+import type { Node, Taint } from '../../core/api/generated/types.ts';
+import { nameOf } from '../../core/api/meta/object.ts';
+import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
+import { nodes, pods } from '../../core/api/resources.ts';
+import type { Clock } from '../../core/base/clock.ts';
+import { formatTime } from '../../core/base/pure/time.ts';
+import type { Client } from '../../core/client/client.ts';
+import { changeTaints, withNewest } from '../controllers/nodelifecycle/change-node.ts';
+import { markPodsNotReady } from '../controllers/nodelifecycle/mark-pods-not-ready.ts';
+import { silentConditions } from '../controllers/nodelifecycle/plan/node-health.ts';
+
+export interface NodeSettlement {
+  readonly client: Client;
+  readonly clock: Clock;
+  /** Names of the nodes that this server starts. */
+  readonly started: ReadonlySet<string>;
+}
+
+/** What our agents say of themselves; nodes that somebody made by hand are left alone. */
+const OUR_VERSION = /\+ordinal$/;
+
+/** So that nothing new is scheduled there. */
+const UNREACHABLE: Taint = { key: TAINT.unreachable, effect: 'NoSchedule' };
+/**
+ * Says that nothing runs there: pods that are deleted go at once. With the effect NoExecute, which
+ * people use, it would delete all of them, and the node may come back.
+ */
+const OUT_OF_SERVICE: Taint = { key: TAINT.outOfService, effect: 'NoSchedule' };
+
+/** Resolves when absent nodes and their pods are not ready. Call it before anybody schedules. */
+export async function settleNodes(settlement: NodeSettlement): Promise<void> {
+  const { client, clock, started } = settlement;
+  const { items } = await client.resource(nodes).list();
+  const back = items.filter((node) => started.has(nameOf(node)));
+  const absent = items.filter((node) => isOurs(node) && !started.has(nameOf(node)));
+  await Promise.all([
+    ...back.map((node) =>
+      changeTaints(settlement, node, () => ({ add: [], remove: [OUT_OF_SERVICE] })),
+    ),
+    ...absent.map(async (node) => {
+      await changeTaints(settlement, node, () => ({ add: [UNREACHABLE], remove: [] }));
+      await withNewest(settlement, node, async (newest) => {
+        const conditions = silentConditions(newest, formatTime(clock.now()));
+        const status = { ...newest.status, conditions };
+        await client.resource(nodes).updateStatus({ ...newest, status });
+      });
+    }),
+  ]);
+  if (absent.length === 0) return;
+  const names = new Set(absent.map(nameOf));
+  const all = await client.resource(pods).list();
+  const lost = all.items.filter(({ spec }) => names.has(spec?.nodeName ?? ''));
+  // Nobody could read events yet.
+  await markPodsNotReady({ client, clock, recorder: { event() {} } }, lost);
+}
+
+/** To be called when no container of an absent node is left. */
+export async function closeAbsentNodes(settlement: NodeSettlement): Promise<void> {
+  const { items } = await settlement.client.resource(nodes).list();
+  const absent = items.filter((node) => isOurs(node) && !settlement.started.has(nameOf(node)));
+  await Promise.all(
+    absent.map((node) =>
+      changeTaints(settlement, node, () => ({ add: [OUT_OF_SERVICE], remove: [] })),
+    ),
+  );
+}
+
+function isOurs({ status }: Node): boolean {
+  return OUR_VERSION.test(status?.nodeInfo?.kubeletVersion ?? '');
+}
+
+const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
+
+/**
+ * Manifests made for kind select the first node by this label, which no agent may give itself. Call
+ * it when the node is registered; one that is cut off may not be yet.
+ */
+export async function labelControlPlane(client: Client, name: string): Promise<void> {
+  const api = client.resource(nodes);
+  const node = await api.get({ name }).catch(ignoring(isNotFound));
+  if (!node || node.metadata.labels?.[CONTROL_PLANE] !== undefined) return;
+  await api.patch(
+    { name },
+    { type: 'merge', body: { metadata: { labels: { [CONTROL_PLANE]: '' } } } },
+  );
+}

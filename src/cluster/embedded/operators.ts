@@ -1,0 +1,39 @@
+// Operators in the server's process. Their kinds are served from the start; each is loaded with the
+// first object of its kind, and is a client like any other. Part of the composition root.
+import { defineResource } from '../../core/api/define-resource.ts';
+import type { CustomResourceDefinition } from '../../core/api/generated/types.ts';
+import type { Certificates } from '../apiserver/identity/certificates.ts';
+import type { Logger } from '../../core/base/logger.ts';
+import type { Runnable } from '../../core/base/runnable.ts';
+import type { HttpConnection } from '../../core/client/connection/http-transport.ts';
+import type { ControllerContext } from '../../core/client/controller-context.ts';
+import { loadWhenNeeded } from '../../core/client/load-when-needed.ts';
+
+export interface EmbeddedOperator {
+  readonly name: string;
+  readonly definition: CustomResourceDefinition;
+  create(connection: HttpConnection, logger: Logger): Runnable;
+}
+
+interface Settings {
+  readonly operators?: readonly EmbeddedOperator[];
+  readonly podListen: { readonly host: string; readonly port: number } | undefined;
+}
+
+export function createOperators(
+  { operators = [], podListen }: Settings,
+  context: ControllerContext,
+  { url, certificates }: { url: string; certificates: Certificates },
+): Runnable[] {
+  const { ca, adminToken: token } = certificates;
+  // In the cluster's own network the machine's addresses lead nowhere.
+  const server = podListen ? `https://${podListen.host}:${podListen.port}` : url;
+  return operators.map((operator) => {
+    const { group, names, versions } = operator.definition.spec;
+    const version = versions.find(({ storage }) => storage)?.name ?? '';
+    const resource = defineResource({ group, version, kind: names.kind, plural: names.plural });
+    const logger = context.logger.child({ controller: operator.name });
+    const create = () => operator.create({ server, ca, token }, logger);
+    return loadWhenNeeded({ resource, load: async () => create }, { ...context, logger });
+  });
+}

@@ -1,0 +1,28 @@
+// Runs most of the code that a start of `kube-apiserver` needs, so that V8 compiles it. Otherwise
+// each test package on a new CI machine would do that at the same time. No port is opened.
+import { namespaces } from '../../core/api/resources.ts';
+import { systemClock } from '../../core/base/clock.ts';
+import { silentLogger } from '../../core/base/logger.ts';
+import { systemRandom } from '../../core/base/random.ts';
+import { DEFAULT_VERSION } from '../../core/api/emulated-version.ts';
+import { startEmbedded } from '../embedded/embedded.ts';
+import { withoutNodes } from '../embedded/without-nodes.ts';
+import { createMemoryStore } from '../storage/memory-store.ts';
+
+export async function warmUp(): Promise<void> {
+  await Promise.all([import('./server-flags.ts'), import('./start-in-process.ts')]);
+  const embedded = await startEmbedded({
+    ...withoutNodes(),
+    clock: systemClock,
+    random: systemRandom,
+    logger: silentLogger,
+    store: createMemoryStore(),
+    listen: { external: { address: '127.0.0.1', family: 'IPv4', port: 0 } },
+    controllers: new Set(),
+    featureGates: new Map(),
+    emulatedVersion: DEFAULT_VERSION,
+  });
+  await embedded.prepare();
+  await embedded.client.resource(namespaces).get({ name: 'default' });
+  await embedded.stop();
+}

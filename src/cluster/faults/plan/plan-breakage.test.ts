@@ -1,0 +1,54 @@
+import { expect, test } from 'vitest';
+import {
+  breakageAnnotation,
+  breakagesOf,
+  withoutBreakage,
+} from '../../../core/api/ordinal/breakage.ts';
+import { annotationAfter, planBreakage } from './plan-breakage.ts';
+
+const NOW_MS = Date.parse('2030-01-01T00:00:00Z');
+const EARLIER = '2029-01-01T00:00:00.000000Z';
+const podWith = (value?: string) => ({
+  metadata: {
+    name: 'web-0',
+    annotations: value === undefined ? {} : { [breakageAnnotation('freeze')]: value },
+  },
+});
+const plan = (value?: string) => planBreakage(podWith(value), 'freeze', NOW_MS);
+
+test.each([
+  ['asked', NOW_MS],
+  ['please', NOW_MS],
+  [EARLIER, Date.parse(EARLIER)],
+  ['mending', undefined],
+  ['refused: no', undefined],
+  [undefined, undefined],
+])('what says "%s" is to be broken since %s', (value, sinceMs) => {
+  expect(plan(value).sinceMs).toBe(sinceMs);
+});
+
+test('an object that is gone is to be whole', () => {
+  expect(planBreakage(undefined, 'cut', NOW_MS).sinceMs).toBeUndefined();
+});
+
+test.each([
+  ['asked', { isBroken: true }, '2030-01-01T00:00:00.000000Z'],
+  ['asked', { isBroken: false, failure: 'no way' }, 'refused: no way'],
+  ['asked', { isBroken: false }, 'refused: none of its containers is running'],
+  [EARLIER, { isBroken: true }, undefined],
+  [EARLIER, { isBroken: false }, null],
+  ['mending', { isBroken: false }, null],
+  ['refused: no', { isBroken: false }, undefined],
+  [undefined, { isBroken: false }, undefined],
+])('"%s" with %j becomes %s', (value, outcome, after) => {
+  expect(annotationAfter(plan(value), outcome)).toBe(after);
+});
+
+test('copies of an object are whole', () => {
+  const { annotations } = podWith(EARLIER).metadata;
+  expect(withoutBreakage({ ...annotations, other: 'stays' })).toEqual({ other: 'stays' });
+  expect(breakagesOf(podWith(EARLIER))).toEqual([
+    { breakage: 'freeze', phase: 'broken', since: EARLIER },
+  ]);
+  expect(breakagesOf(podWith('refused: no'))).toEqual([]);
+});

@@ -1,0 +1,48 @@
+// Decides from an object's annotation alone whether to inject or heal a fault.
+import {
+  breakageState,
+  NOT_RUNNING,
+  refusal,
+  type Breakage,
+  type Breakable,
+  type BreakageState,
+} from '../../../core/api/ordinal/breakage.ts';
+import { formatMicroTime, parseTime } from '../../../core/base/pure/time.ts';
+
+export interface BreakagePlan {
+  readonly breakage: Breakage;
+  readonly state: BreakageState | undefined;
+  /** Since when it is to be broken; undefined: it is to be whole. */
+  readonly sinceMs: number | undefined;
+}
+
+/** An object that is gone, or about to go, is to be whole. */
+export function planBreakage(
+  object: Breakable | undefined,
+  breakage: Breakage,
+  nowMs: number,
+): BreakagePlan {
+  const state = object && breakageState(object, breakage);
+  const isWanted = state?.phase === 'asked' || state?.phase === 'broken';
+  const sinceMs = isWanted ? (parseTime(state.since) ?? nowMs) : undefined;
+  return { breakage, state, sinceMs };
+}
+
+/** `isBroken`: it is now; `failure`: why it can't be. */
+export interface BreakageOutcome {
+  readonly isBroken: boolean;
+  readonly failure?: string;
+}
+
+/** The annotation from now on: null removes it, undefined leaves it as it is. */
+export function annotationAfter(
+  { state, sinceMs }: BreakagePlan,
+  { isBroken, failure }: BreakageOutcome,
+): string | null | undefined {
+  if (!state) return undefined;
+  if (sinceMs === undefined) return state.phase === 'mending' ? null : undefined;
+  if (failure !== undefined) return refusal(failure);
+  if (isBroken) return state.phase === 'asked' ? formatMicroTime(sinceMs) : undefined;
+  // The frozen containers have been restarted.
+  return state.phase === 'asked' ? refusal(NOT_RUNNING) : null;
+}

@@ -1,0 +1,42 @@
+// The operators of the folder operators/. They are built from the built package, as those of users
+// are, into a program of their own: nothing of them is loaded until one is needed.
+import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { fileURLToPath } from 'node:url';
+import type { CustomResourceDefinition } from '../../core/api/generated/types.ts';
+import { OPERATOR_NAMES } from '../../core/api/ordinal/operator-names.ts';
+import type { Logger } from '../../core/base/logger.ts';
+import type { HttpConnection } from '../../core/client/connection/http-transport.ts';
+import type { EmbeddedOperator } from '../embedded/operators.ts';
+
+const FOLDER = import.meta.url.endsWith('.ts') ? '../../../dist/' : './';
+const pathOf = (file: string) => fileURLToPath(new URL(FOLDER + file, import.meta.url));
+
+/** What operators/index.ts exports; who takes a part of it says what type that has. */
+export function loadOperators<Part>(): Part {
+  return createRequire(import.meta.url)(pathOf('operators.cjs')) as Part;
+}
+
+interface Starter {
+  createInServer(
+    name: string,
+    connection: HttpConnection,
+    logger: Logger,
+  ): ReturnType<EmbeddedOperator['create']>;
+}
+
+/** Those among the controllers, for a server. */
+export function operatorsAmong(controllers: ReadonlySet<string>): EmbeddedOperator[] {
+  return OPERATOR_NAMES.filter((name) => controllers.has(name)).map((name): EmbeddedOperator => {
+    let definition: CustomResourceDefinition | undefined;
+    return {
+      name,
+      get definition() {
+        const path = pathOf(`${name}-definition.json`);
+        return (definition ??= JSON.parse(readFileSync(path, 'utf8')) as CustomResourceDefinition);
+      },
+      create: (connection, logger) =>
+        loadOperators<Starter>().createInServer(name, connection, logger),
+    };
+  });
+}

@@ -1,0 +1,64 @@
+// `ordinal up --config`: the file gives the options that the command line does not.
+import { existsSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { decodeTextFile } from '../../../core/api/meta/text-encoding.ts';
+import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
+import { readUpTo } from '../../../core/base/read-up-to.ts';
+import type { Layout } from '../../embedded/layout.ts';
+import { readText as readProcFile } from '../../node/runtime/process-identity.ts';
+import type { UpOptions } from '../lifecycle/up-options.ts';
+import { readConfig } from './read-config.ts';
+
+/** Real files have a few KiB, and the YAML parser takes quadratic time for a map with many keys. */
+const FILE_MIB_MAX = 1 / 8;
+
+/** Not those of the last time when the file is silent: what is taken out of it is gone. */
+const OF_THE_FILE = ['httpPort', 'httpsPort', 'registryPort'];
+
+/** `-` is the standard input. Adds to `given`. Throws OrdinalError `ORD_CONFIG`. */
+export function optionsOfFile(path: string, given: Set<string>): Partial<UpOptions> {
+  const { options, registries, notes } = readConfig(
+    readText(path),
+    path === '-' ? 'the input' : path,
+    { env: process.env, readFile: (name) => readText(besideOrHere(name, path)) },
+  );
+  const mounted = new Set(
+    options.layout?.nodes.flatMap(({ mounts }) => mounts.map((one) => one.hostPath)),
+  );
+  const absent = [...mounted]
+    .filter((one) => !existsSync(one))
+    .map((one) => `the directory ${one} to mount does not exist yet`);
+  for (const note of [...notes, ...absent, ...privilegedPorts(options.layout)])
+    process.stderr.write(`ordinal: ${note}\n`);
+  const taken = Object.entries(options).filter(
+    ([name, value]) => !given.has(name) && (value !== undefined || OF_THE_FILE.includes(name)),
+  );
+  for (const [name] of taken) given.add(name);
+  return { ...Object.fromEntries(taken), registries: registries ?? '' };
+}
+
+function readText(path: string): string {
+  try {
+    return decodeTextFile(readUpTo(path === '-' ? 0 : path, FILE_MIB_MAX));
+  } catch (cause) {
+    const message = `cannot read the configuration file ${path}: ${errorMessage(cause)}`;
+    throw new OrdinalError('ORD_CONFIG', message, { cause });
+  }
+}
+
+/** k3d looks beside the configuration file first. */
+function besideOrHere(name: string, configPath: string): string {
+  const beside = resolve(dirname(configPath), name);
+  return existsSync(beside) ? beside : name;
+}
+
+/** kind can open them for any user, because its container engine runs as root. */
+function privilegedPorts(layout: Layout | undefined): string[] {
+  if (process.platform !== 'linux' || process.geteuid?.() === 0) return [];
+  const first = Number(readProcFile('/proc/sys/net/ipv4/ip_unprivileged_port_start') || 1024);
+  const ports = (layout?.ports ?? []).map(({ at }) => at.port).filter((port) => port < first);
+  if (ports.length === 0) return [];
+  return [
+    `only root can open the host ports ${ports.join(', ')}; Ingresses use 8080 and 8443 in place of 80 and 443`,
+  ];
+}

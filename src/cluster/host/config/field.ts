@@ -1,0 +1,139 @@
+// Reads a file of settings field by field; what is wrong is named with its line.
+import { LineCounter, parseDocument } from 'yaml';
+import { isJsonObject } from '../../../core/api/meta/object.ts';
+import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
+import { yamlFault } from '../../../core/client/connection/yaml-fault.ts';
+
+type Path = readonly (string | number)[];
+
+interface Source {
+  /** `cluster.yaml, line 7: nodes[0].role`. */
+  place(path: Path): string;
+  readonly notes: string[];
+}
+
+const refusal = (message: string) => new OrdinalError('ORD_CONFIG', message);
+
+/** All that read it throw OrdinalError `ORD_CONFIG`. */
+export class Field {
+  readonly value: unknown;
+  readonly #path: Path;
+  readonly #source: Source;
+
+  constructor(value: unknown, path: Path, source: Source) {
+    this.value = value ?? undefined;
+    this.#path = path;
+    this.#source = source;
+  }
+
+  /** `notes` gets what has no effect, a sentence each. */
+  static parse(content: string, { name, notes }: { name: string; notes: string[] }): Field {
+    const lineCounter = new LineCounter();
+    const text = content.replaceAll(/\r\n?/g, '\n');
+    const document = parseDocument(text, { lineCounter, merge: true, logLevel: 'error' });
+    const at = (offset: number | undefined) =>
+      offset === undefined ? name : `${name}, line ${lineCounter.linePos(offset).line}`;
+    const [error] = document.errors;
+    if (error) throw refusal(`${at(error.pos[0])}: not valid YAML: ${yamlFault(error)}`);
+    const place = (path: Path) => {
+      const node = document.getIn(path, true) as { range?: readonly number[] } | undefined;
+      const steps = path.map((step) => (typeof step === 'number' ? `[${step}]` : `.${step}`));
+      return `${at(node?.range?.[0])}: ${steps.join('').replace(/^\./, '') || 'the file'}`;
+    };
+    try {
+      return new Field(document.toJS(), [], { place, notes });
+    } catch (cause) {
+      throw refusal(`${name}: not valid YAML: ${errorMessage(cause)}`);
+    }
+  }
+
+  get isThere(): boolean {
+    return this.value !== undefined;
+  }
+
+  error(message: string): OrdinalError {
+    return refusal(`${this.#source.place(this.#path)} ${message}`);
+  }
+
+  /** Says so if it is there. */
+  noEffect(why?: string): void {
+    const reason = why === undefined ? '' : `: ${why}`;
+    if (this.isThere)
+      this.#source.notes.push(`${this.#source.place(this.#path)} has no effect${reason}`);
+  }
+
+  entries(): [string, Field][] {
+    if (!this.isThere) return [];
+    if (!isJsonObject(this.value)) throw this.error('must be a map');
+    return Object.keys(this.value).map((name) => [name, this.at(name)]);
+  }
+
+  /** Of a map whose other fields are not ours to know. */
+  at(name: string): Field {
+    const { value } = this;
+    const member = isJsonObject(value) && Object.hasOwn(value, name) ? value[name] : undefined;
+    return new Field(member, [...this.#path, name], this.#source);
+  }
+
+  /** Of a map that has no others. */
+  members<Name extends string>(...names: Name[]): Record<Name, Field> {
+    const unknown = this.entries().find(([name]) => !names.includes(name as Name));
+    if (unknown) throw unknown[1].error(`is an unknown field (known fields: ${names.join(', ')})`);
+    return Object.fromEntries(names.map((name) => [name, this.at(name)])) as Record<Name, Field>;
+  }
+
+  items(): Field[] {
+    if (!this.isThere) return [];
+    if (!Array.isArray(this.value)) throw this.error('must be a list');
+    return this.value.map((item, index) => new Field(item, [...this.#path, index], this.#source));
+  }
+
+  /** Numbers and `true` are texts too, as values of labels are. */
+  text(): string | undefined {
+    if (typeof this.value === 'object') throw this.error('must be a string');
+    return (this.value as string | number | boolean | undefined)?.toString();
+  }
+
+  required(): string {
+    const text = this.text();
+    if (!text) throw this.error('is missing');
+    return text;
+  }
+
+  oneOf<Word extends string>(...words: readonly Word[]): Word | undefined {
+    const text = this.text() as Word | undefined;
+    if (text === undefined || words.includes(text)) return text;
+    throw this.error(`must be one of ${words.join(', ')}`);
+  }
+
+  flag(): boolean {
+    // As the YAML of Go has them.
+    const text = this.text() ?? 'false';
+    if (!/^(true|yes|on|false|no|off)$/i.test(text)) throw this.error('must be true or false');
+    return /^(true|yes|on)$/i.test(text);
+  }
+
+  whole(max: number): number | undefined {
+    const text = this.text();
+    if (text === undefined) return undefined;
+    if (/^\d+$/.test(text) && Number(text) <= max) return Number(text);
+    throw this.error(`must be an integer from 0 to ${max}`);
+  }
+
+  port(): number | undefined {
+    return this.whole(65_535);
+  }
+
+  /** A piece of its text, or a part of it; complaints name this field. */
+  part(value: unknown): Field {
+    return new Field(value, this.#path, this.#source);
+  }
+
+  /** Its text as YAML. */
+  document(): Field {
+    return Field.parse(this.required(), {
+      name: this.#source.place(this.#path),
+      notes: this.#source.notes,
+    });
+  }
+}

@@ -1,0 +1,131 @@
+// The nodes of a cluster's file, with their labels, taints, mounts and ports.
+import { posix, resolve } from 'node:path';
+import type { Taint } from '../../../core/api/generated/types.ts';
+import { isIpv4Loopback } from '../../../core/api/meta/ip-address.ts';
+import { validateLabelValue, validateQualifiedName } from '../../../core/api/meta/names.ts';
+import type { NodeMount } from '../../node/volume/node-mounts.ts';
+import type { PortMapping } from '../../net/services/plan/map-ports.ts';
+import type { Field } from './field.ts';
+
+export interface NodeDraft {
+  readonly isControlPlane: boolean;
+  readonly labels: Record<string, string>;
+  /** Undefined: nothing was said. */
+  taints: Taint[] | undefined;
+  readonly mounts: NodeMount[];
+}
+
+export const newNode = (isControlPlane: boolean): NodeDraft => ({
+  isControlPlane,
+  labels: {},
+  taints: undefined,
+  mounts: [],
+});
+
+export function addLabel(node: NodeDraft, name: string, field: Field): void {
+  const value = field.text() ?? '';
+  const [fault] = [...validateQualifiedName(name), ...validateLabelValue(value)];
+  if (fault !== undefined) throw field.error(`is not a valid label: ${fault}`);
+  node.labels[name] = value;
+}
+
+/** As a map, or as `key=value:Effect`. */
+export function addTaint(node: NodeDraft, field: Field): void {
+  const [, ...words] =
+    typeof field.value === 'string' ? (/^([^=:]*)=?([^:]*):?(.*)$/s.exec(field.value) ?? []) : [];
+  const parts =
+    words.length > 0
+      ? { key: field.part(words[0]), value: field.part(words[1]), effect: field.part(words[2]) }
+      : field.members('key', 'value', 'effect');
+  const [key, value = ''] = [parts.key.required(), parts.value.text()];
+  const [fault] = [...validateQualifiedName(key), ...validateLabelValue(value)];
+  if (fault !== undefined) throw field.error(`is not a valid taint: ${fault}`);
+  const effect = parts.effect.text() ?? '';
+  if (!EFFECTS.includes(effect)) throw field.error(`needs an effect: ${EFFECTS.join(', ')}`);
+  const others = (node.taints ?? []).filter((one) => one.key !== key || one.effect !== effect);
+  node.taints = [...others, { key, effect, ...(value === '' ? {} : { value }) }];
+}
+
+const EFFECTS = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
+
+/** As kind has it, or as k3d: `{ volume: "host:node:ro" }`. Paths start where `up` is called. */
+export function readMount(field: Field): NodeMount {
+  const short = typeof field.value === 'string' ? field : field.at('volume');
+  if (short.isThere) {
+    if (short !== field)
+      field
+        .members('volume', 'nodeFilters')
+        .nodeFilters.noEffect('the volume is mounted on all nodes');
+    const [host, node = host, mode] = short.required().split(/(?<!^[a-z]):/i);
+    return mountOf(short.part(host), short.part(node), mode === 'ro');
+  }
+  const { hostPath, containerPath, readOnly } = field.members(
+    'hostPath',
+    'containerPath',
+    'readOnly',
+    'selinuxRelabel',
+    'propagation',
+  );
+  return mountOf(hostPath, containerPath, readOnly.flag());
+}
+
+function mountOf(host: Field, node: Field, readOnly: boolean): NodeMount {
+  if (!node.required().startsWith('/')) throw node.error('must be an absolute path');
+  return { hostPath: resolve(host.required()), nodePath: posix.resolve(node.required()), readOnly };
+}
+
+/** As kind has it, or as k3d: `{ port: "127.0.0.1:8080:80/tcp" }`. None: it keeps its number. */
+export function readPort(field: Field): PortMapping[] {
+  const { containerPort, hostPort, listenAddress, protocol } = portFields(field);
+  // Node ports are published under their own numbers anyway.
+  const isSameRange =
+    containerPort.text()?.includes('-') && containerPort.text() === hostPort.text();
+  if (isSameRange) return [];
+  const nodePorts = portRange(containerPort);
+  if (!nodePorts[0]) throw containerPort.error('must be a port number');
+  const word = protocol.part(protocol.text()?.toUpperCase()).oneOf('TCP', 'UDP', 'SCTP');
+  const address = listenAddress.text() ?? '127.0.0.1';
+  const isLoopback = isIpv4Loopback(address);
+  if (!isLoopback)
+    listenAddress.noEffect('ports are published only on the loopback address of this machine');
+  if (word === 'SCTP') protocol.noEffect('SCTP is not supported');
+  // kind takes 0 and -1 for any port.
+  const ports = hostPort.value === -1 ? [] : portRange(hostPort);
+  if (!ports[0] || word === 'SCTP') return [];
+  if (ports.length !== nodePorts.length)
+    throw hostPort.error('must have ranges of the same length');
+  return nodePorts.map((nodePort, index) => ({
+    protocol: word === 'UDP' ? 'udp' : 'tcp',
+    nodePort,
+    at: { address: isLoopback ? address : '127.0.0.1', port: ports[index]! },
+  }));
+}
+
+/** The mappings reach the server in an environment variable, which may have 128 KiB. */
+const RANGE_PORTS_MAX = 500;
+
+/** `80`, or `30000-30010`. */
+function portRange(field: Field): number[] {
+  const [, from, to] = /^(\d+)-(\d+)$/.exec(field.text() ?? '') ?? [];
+  if (from === undefined) return [field.port() ?? 0];
+  const [first = 0, last = 0] = [field.part(from).port(), field.part(to).port()];
+  const length = last - first + 1;
+  if (length < 1 || length > RANGE_PORTS_MAX)
+    throw field.error(`must be a range of 1 to ${RANGE_PORTS_MAX} ports`);
+  return Array.from({ length }, (_, index) => first + index);
+}
+
+function portFields(field: Field) {
+  const short = typeof field.value === 'object' ? field.at('port') : field;
+  if (!short.isThere)
+    return field.members('containerPort', 'hostPort', 'listenAddress', 'protocol');
+  if (short !== field) field.members('port', 'nodeFilters');
+  const [ports = '', protocol] = short.required().split('/');
+  const [inner, outer, address] = ports.split(':').toReversed();
+  return {
+    containerPort: short.part(inner),
+    hostPort: short.part(outer),
+    listenAddress: short.part(address),
+    protocol: short.part(protocol),
+  };
+}

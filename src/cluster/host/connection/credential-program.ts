@@ -1,0 +1,43 @@
+// Runs the program that a kubeconfig names for credentials.
+import { spawn } from 'node:child_process';
+import { OrdinalError, systemErrorCode } from '../../../core/base/errors.ts';
+import type { CredentialProgram } from '../../../core/client/connection/exec-credential.ts';
+import { isNotInstalled } from '../../node/runtime/command-runner.ts';
+
+/** Some ask a service in the Internet first. */
+const TIMEOUT_MS = 60_000;
+const OUTPUT_LENGTH_MAX = 1024 * 1024;
+
+/** What it wrote. What it has to say itself goes to our stderr. Throws OrdinalError. */
+export async function runCredentialProgram(program: CredentialProgram): Promise<string> {
+  const { command, args, env, installHint } = program;
+  const child = spawn(command, args, {
+    env: { ...process.env, ...env },
+    stdio: ['ignore', 'pipe', 'inherit'],
+    timeout: TIMEOUT_MS,
+    killSignal: 'SIGKILL',
+  });
+  let output = '';
+  child.stdout.setEncoding('utf8').on('data', (text: string) => {
+    if (output.length < OUTPUT_LENGTH_MAX) output += text;
+  });
+  const exitCode = await new Promise<number | null>((resolve, reject) => {
+    child.on('error', (error) => reject(notStarted(command, installHint, error)));
+    child.on('close', resolve);
+  });
+  if (exitCode === 0) return output;
+  const why = exitCode === null ? 'was killed by a signal' : `exited with code ${exitCode}`;
+  throw new OrdinalError('ORD_CREDENTIALS', `the credential plugin ${command} ${why}`, {
+    action: 'Run the command yourself; you may have to log in again.',
+  });
+}
+
+function notStarted(command: string, installHint: string, error: Error): OrdinalError {
+  const code = systemErrorCode(error);
+  const why = isNotInstalled(command, error)
+    ? 'is not installed'
+    : `cannot be started: ${code ?? error.message}`;
+  return new OrdinalError('ORD_CREDENTIALS', `the credential plugin ${command} ${why}`, {
+    action: installHint.trim() || 'Install it, or specify another kubeconfig.',
+  });
+}

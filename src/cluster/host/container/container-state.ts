@@ -1,0 +1,41 @@
+// The state of a cluster's container as the container engine reports it, and the commands of ours
+// that run in it.
+import { OrdinalError } from '../../../core/base/errors.ts';
+import type { ContainerRecord } from './container-record.ts';
+import { askEngine, findEngine, type Engine } from './engine.ts';
+
+export interface ContainerState {
+  /** `running`, `exited`, `paused` …; `absent`: there is none. */
+  readonly status: string;
+  readonly restarts: number;
+}
+
+export async function containerState(engine: Engine, name: string): Promise<ContainerState> {
+  const format = '--format={{.State.Status}} {{.RestartCount}}';
+  const { isDone, stdout, stderr } = await askEngine(engine, [
+    'container',
+    'inspect',
+    format,
+    name,
+  ]);
+  if (!isDone && /no such/i.test(stderr)) return { status: 'absent', restarts: 0 };
+  if (!isDone) throw new OrdinalError('ORD_ENGINE', `${engine.command} failed: ${stderr.trim()}`);
+  const [status = '', restarts] = stdout.trim().split(' ');
+  return { status, restarts: Number(restarts) };
+}
+
+/** Its engine, and whether it runs. Throws OrdinalError `ORD_NO_ENGINE`. */
+export async function lookAt(record: ContainerRecord) {
+  const engine = await findEngine([record.engine]);
+  const { status } = await containerState(engine, record.name);
+  return { engine, status, isRunning: status === 'running' && !record.isStopped };
+}
+
+/** Arguments of the engine for `ordinal WORDS` in the container; `how` are options of `exec`. */
+export function execArguments(
+  { name }: ContainerRecord,
+  words: readonly string[],
+  how: readonly string[] = [],
+): string[] {
+  return ['exec', ...how, name, 'ordinal', ...words];
+}

@@ -1,0 +1,135 @@
+// The container engine of this machine, by its `docker` or `podman` command: whatever provides
+// that, such as Docker Desktop, Colima, OrbStack or Rancher Desktop.
+import { execFile, spawn, type ChildProcess, type StdioOptions } from 'node:child_process';
+import { OrdinalError, systemErrorCode } from '../../../core/base/errors.ts';
+
+export const ENGINE_COMMANDS = ['docker', 'podman'] as const;
+export type EngineCommand = (typeof ENGINE_COMMANDS)[number];
+
+export interface Engine {
+  readonly command: EngineCommand;
+  /** Also under the name of the other. */
+  readonly isPodman: boolean;
+}
+
+export interface EngineAnswer {
+  readonly isDone: boolean;
+  readonly isInstalled: boolean;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+/** An engine whose virtual machine hangs never answers. */
+const ANSWER_MS = 120_000;
+const GREETING_MS = 30_000;
+const OUTPUT_BYTES_MAX = 64 * 1024 * 1024;
+
+const settings = () => ({ windowsHide: true, env: { ...process.env, DOCKER_CLI_HINTS: 'false' } });
+
+/** Never rejects. */
+export function askEngine(
+  { command }: Pick<Engine, 'command'>,
+  args: readonly string[],
+  timeoutMs = ANSWER_MS,
+): Promise<EngineAnswer> {
+  const limits = {
+    timeout: timeoutMs,
+    killSignal: 'SIGKILL' as const,
+    maxBuffer: OUTPUT_BYTES_MAX,
+  };
+  return new Promise((resolve) => {
+    execFile(command, args, { ...settings(), ...limits }, (error, stdout, stderr) => {
+      const isInstalled = systemErrorCode(error) !== 'ENOENT';
+      const complaint = error?.killed ? `no response within ${timeoutMs / 1000} s` : stderr;
+      resolve({ isDone: !error, isInstalled, stdout, stderr: complaint });
+    });
+  });
+}
+
+/** Its standard output. Throws OrdinalError `ORD_ENGINE`. */
+export async function tellEngine(engine: Engine, args: readonly string[]): Promise<string> {
+  const { isDone, stdout, stderr } = await askEngine(engine, args);
+  if (isDone) return stdout;
+  throw new OrdinalError('ORD_ENGINE', `${engine.command} ${args[0]} failed: ${oneLine(stderr)}`);
+}
+
+export function startEngine(
+  { command }: Pick<Engine, 'command'>,
+  args: readonly string[],
+  stdio: StdioOptions = 'inherit',
+): ChildProcess {
+  return spawn(command, args, { ...settings(), stdio });
+}
+
+/** 1 for one that could not be started, or was killed. */
+export function exitCodeOf(child: ChildProcess): Promise<number> {
+  return new Promise((resolve) => {
+    child.once('error', () => resolve(1)).once('close', (code) => resolve(code ?? 1));
+  });
+}
+
+const WITHOUT_ENGINE =
+  '`ordinal up --nodes 0` starts an API server without pods and needs no engine';
+
+/** What to tell a user who has no container engine. */
+interface EngineNeed {
+  readonly reason: string;
+  readonly action: string;
+}
+
+const FOR_PODS: EngineNeed = {
+  reason: 'pods need a container engine on this machine',
+  action: `${howToInstall(process.platform)}; ${WITHOUT_ENGINE}`,
+};
+
+/** The first of `commands` that runs. Throws OrdinalError `ORD_NO_ENGINE`. */
+export async function findEngine(
+  commands: readonly EngineCommand[] = ENGINE_COMMANDS,
+  { reason, action }: EngineNeed = FOR_PODS,
+): Promise<Engine> {
+  const problems: OrdinalError[] = [];
+  for (const command of commands) {
+    const found = await greet(command);
+    if (found instanceof OrdinalError) problems.push(found);
+    else if (found) return found;
+  }
+  if (problems[0]) throw problems[0];
+  const message = `${reason}, but ${commands.join(' or ')} was not found`;
+  throw new OrdinalError('ORD_NO_ENGINE', message, { action });
+}
+
+/** Undefined: it is not installed. */
+async function greet(command: EngineCommand): Promise<Engine | OrdinalError | undefined> {
+  const version = await askEngine({ command }, ['--version'], GREETING_MS);
+  if (!version.isInstalled) return undefined;
+  const engine = { command, isPodman: /podman/i.test(version.stdout) };
+  const { isDone, stderr } = await askEngine(engine, ['ps', '--quiet'], GREETING_MS);
+  if (isDone) return (await runsWindows(engine)) ? forWindows(command) : engine;
+  const isMachine = engine.isPodman && process.platform !== 'linux';
+  const message = `${command} does not respond: ${oneLine(stderr)}`;
+  const action = isMachine ? 'start it: podman machine start' : 'start the container engine';
+  return new OrdinalError('ORD_NO_ENGINE', message, { action });
+}
+
+async function runsWindows(engine: Engine): Promise<boolean> {
+  if (engine.isPodman || process.platform !== 'win32') return false;
+  const { stdout } = await askEngine(engine, ['version', '--format', '{{.Server.Os}}']);
+  return stdout.trim() === 'windows';
+}
+
+function forWindows(command: EngineCommand): OrdinalError {
+  const action = 'switch it to Linux containers';
+  return new OrdinalError('ORD_NO_ENGINE', `${command} runs Windows containers`, { action });
+}
+
+function howToInstall(platform: NodeJS.Platform): string {
+  if (platform === 'darwin') return 'install one: brew install colima docker && colima start';
+  if (platform === 'win32') return 'install one: winget install Docker.DockerDesktop';
+  return 'install one, or omit --in';
+}
+
+const oneLine = (text: string) =>
+  text
+    .trim()
+    .replaceAll(/\s*\n\s*/g, '; ')
+    .slice(0, 600);

@@ -1,0 +1,34 @@
+// Asks the server in a cluster's container for its status.
+import { OrdinalError } from '../../../core/base/errors.ts';
+import type { ListedLink } from '../../multicluster/link/list-links.ts';
+import type { ServerRecord } from '../directory/server-record.ts';
+import type { ContainerRecord } from './container-record.ts';
+import { execArguments } from './container-state.ts';
+import { askEngine, type Engine } from './engine.ts';
+
+export interface Counts {
+  readonly nodes: number;
+  readonly statefulSets: number;
+  readonly pods: number;
+  /** Volumes can't outgrow their claims. */
+  readonly volumeSizes: boolean;
+  readonly broken: readonly string[];
+  readonly links?: readonly ListedLink[];
+}
+
+export type InnerStatus = { readonly running: boolean } & Partial<
+  Counts & Pick<ServerRecord, 'runtime' | 'version'> & { pid: number; stopping: unknown }
+>;
+
+/** Throws OrdinalError `ORD_CONTAINER`. */
+export async function innerStatus(engine: Engine, record: ContainerRecord): Promise<InnerStatus> {
+  const { stdout, stderr } = await askEngine(
+    engine,
+    execArguments(record, ['status', '--output=json']),
+  );
+  if (stdout.startsWith('{')) return JSON.parse(stdout) as InnerStatus;
+  throw new OrdinalError(
+    'ORD_CONTAINER',
+    `the container of the cluster does not respond: ${stderr.trim()}`,
+  );
+}

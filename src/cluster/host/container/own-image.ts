@@ -1,0 +1,82 @@
+// The image of a cluster, built from container/Containerfile and the files of this very package.
+import { createHash } from 'node:crypto';
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import { VERSION } from '../../../core/base/version.ts';
+import { askEngine, exitCodeOf, startEngine, type Engine } from './engine.ts';
+
+export interface ImageRecipe {
+  /** The folder of the package. */
+  readonly root: string;
+  /** Undefined: that of the Containerfile. */
+  readonly baseImage: string | undefined;
+}
+
+const RECIPE = 'container/Containerfile';
+const PARTS = ['bin', 'dist', 'examples', 'package.json', 'LICENSE', 'NOTICE'];
+/** What only programs that import the package need, and what was installed for an example. */
+const UNUSED = /\.map$|^dist[\\/]types\b|\bnode_modules\b/;
+
+/** Its name, which differs between builds of the package; it is built unless the engine has it. */
+export async function ensureImage(engine: Engine, recipe: ImageRecipe): Promise<string> {
+  const hash = createHash('sha256').update(recipe.baseImage ?? '');
+  for (const file of [RECIPE, ...packageFiles(recipe.root)]) {
+    hash.update(readFileSync(join(recipe.root, file)));
+  }
+  // No registry is ever asked for what is at `localhost`.
+  const tag = `localhost/ordinal:${VERSION}-${hash.digest('hex').slice(0, 12)}`;
+  if ((await askEngine(engine, ['image', 'inspect', tag])).isDone) return tag;
+  process.stderr.write(
+    `ordinal: building the cluster image in ${engine.command}; this is needed only once\n`,
+  );
+  await buildImage(engine, recipe, tag);
+  return tag;
+}
+
+/** The engine's output goes to standard error. Throws OrdinalError `ORD_IMAGE_BUILD`. */
+export async function buildImage(
+  engine: Engine,
+  { root, baseImage }: ImageRecipe,
+  tag: string,
+): Promise<void> {
+  const context = mkdtempSync(join(tmpdir(), 'ordinal-image-'));
+  try {
+    cpSync(join(root, RECIPE), join(context, 'Dockerfile'));
+    for (const file of packageFiles(root)) cpSync(join(root, file), join(context, 'ordinal', file));
+    // The one package that is not in the bundle.
+    const undici = dirname(
+      createRequire(join(root, 'package.json')).resolve('undici/package.json'),
+    );
+    cpSync(undici, join(context, 'ordinal/node_modules/undici'), { recursive: true });
+    const args = [
+      'build',
+      '--force-rm',
+      `--tag=${tag}`,
+      ...(baseImage === undefined ? [] : [`--build-arg=BASE=${baseImage}`]),
+      // Podman's own format has no health check.
+      ...(engine.isPodman ? ['--format=docker'] : []),
+      context,
+    ];
+    if ((await exitCodeOf(startEngine(engine, args, ['ignore', 2, 2]))) === 0) return;
+    throw new OrdinalError('ORD_IMAGE_BUILD', `${engine.command} could not build the image`, {
+      action:
+        'the build needs a base image with Node.js and access to Debian packages; choose ' +
+        'another image with --base-image',
+    });
+  } finally {
+    rmSync(context, { recursive: true, force: true });
+  }
+}
+
+/** Sorted, relative to `root`. */
+function packageFiles(root: string): string[] {
+  const below = (path: string): string[] => {
+    if (UNUSED.test(path)) return [];
+    if (!statSync(join(root, path)).isDirectory()) return [path];
+    return readdirSync(join(root, path)).flatMap((name) => below(join(path, name)));
+  };
+  return PARTS.flatMap(below).toSorted();
+}

@@ -1,0 +1,98 @@
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer as createHttp2Server, type ServerHttp2Stream } from 'node:http2';
+import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
+import { Duplex, PassThrough } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { expect, onTestFinished, test } from 'vitest';
+import { systemClock } from '../../../core/base/clock.ts';
+import { loopbackListeners, offerPorts, openTunnel } from './port-tunnel.ts';
+
+async function listening(onConnection: (socket: Socket) => void): Promise<number> {
+  const server = createServer({ allowHalfOpen: true }, onConnection).listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  return (server.address() as AddressInfo).port;
+}
+
+const wire = (readable: PassThrough, writable: PassThrough) =>
+  Duplex.from({ readable, writable }).on('error', () => {});
+
+function tunnelWith(ports: string[]) {
+  const [there, back] = [new PassThrough(), new PassThrough()];
+  const told: string[][] = [];
+  void offerPorts(wire(there, back), { ports: () => ports, clock: systemClock });
+  const tunnel = openTunnel(wire(back, there), (now) => told.push(now));
+  onTestFinished(() => tunnel.close());
+  return { tunnel, told };
+}
+
+/** A client whose connection is carried to a server that does `serve`. */
+async function clientOf(serve: (socket: Socket) => void): Promise<Socket> {
+  const { tunnel } = tunnelWith([]);
+  const inside = await listening(serve);
+  const outside = await listening((client) => tunnel.carry(client, `127.0.0.1:${inside}`));
+  return connect(outside, '127.0.0.1');
+}
+
+test('listeners on the loopback are found, and nothing else', () => {
+  const table = `  sl  local_address rem_address   st
+   0: 0100007F:7580 00000000:0000 0A 0
+   1: 00000000:192B 00000000:0000 0A 0
+   2: 0100007F:7581 0100007F:9000 01 0
+  13: 0201007F:0050 00000000:0000 0A 0`;
+  expect(loopbackListeners(table)).toEqual(['127.0.0.1:30080', '127.0.1.2:80']);
+});
+
+test('changes of the ports are reported, of the loopback only', async () => {
+  const ports = ['127.0.0.1:1'];
+  const { told } = tunnelWith(ports);
+  await expect.poll(() => told).toEqual([['127.0.0.1:1']]);
+  ports.push('127.0.0.1:2', '0.0.0.0:3');
+  await expect.poll(() => told.at(-1)).toEqual(['127.0.0.1:1', '127.0.0.1:2']);
+});
+
+test('the answer comes whole to a client that has ended its side', async () => {
+  const bytes = randomBytes(8_000_000);
+  const client = await clientOf((socket) => {
+    const chunks: Buffer[] = [];
+    socket.on('data', (chunk) => chunks.push(chunk));
+    socket.on('end', () => socket.end(Buffer.concat(chunks)));
+  });
+  expect((await buffer(client.end(bytes))).equals(bytes)).toBe(true);
+});
+
+test('what a client sends after the server has ended its side arrives', async () => {
+  let received = '';
+  const client = await clientOf((socket) =>
+    socket.end().on('data', (chunk) => (received += chunk)),
+  );
+  client.allowHalfOpen = true;
+  await once(client.resume(), 'end');
+  client.end('late');
+  await expect.poll(() => received).toBe('late');
+});
+
+test('a connection that breaks does not look ended', async () => {
+  const client = await clientOf((socket) => socket.once('data', () => socket.resetAndDestroy()));
+  client.write('?');
+  await expect(buffer(client)).rejects.toMatchObject({ code: 'ECONNRESET' });
+});
+
+test('a broken connection is reset in the container of an earlier release too', async () => {
+  const [there, back] = [new PassThrough(), new PassThrough()];
+  const streams: ServerHttp2Stream[] = [];
+  // It answers every request but CONNECT with the list of ports.
+  const earlier = createHttp2Server().on('stream', (stream: ServerHttp2Stream, headers) => {
+    stream.on('error', () => {}).respond();
+    if (headers[':method'] === 'CONNECT') streams.push(stream.resume());
+    else stream.write('[]\n');
+  });
+  earlier.emit('connection', wire(there, back));
+  const tunnel = openTunnel(wire(back, there), () => {});
+  onTestFinished(() => tunnel.close());
+  const client = connect(await listening((one) => tunnel.carry(one, '127.0.0.1:1')), '127.0.0.1');
+  await expect.poll(() => streams.length).toBe(1);
+  client.resetAndDestroy();
+  await expect.poll(() => streams[0]?.destroyed).toBe(true);
+});

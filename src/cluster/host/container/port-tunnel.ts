@@ -1,0 +1,81 @@
+// Ports open and close with Services, but a container engine publishes only those that are
+// specified at the start. So connections are tunnelled as HTTP/2 through the standard streams of
+// one `exec`, which needs no more permissions than the user has on the engine.
+import { connect, type Socket } from 'node:net';
+import { createInterface } from 'node:readline';
+import type { Duplex } from 'node:stream';
+import type { Clock } from '../../../core/base/clock.ts';
+import { join } from '../../net/transport/flow.ts';
+import { connectSession, openStream, serveSession } from '../../net/transport/multiplexer.ts';
+
+const LOOK_MS = 250;
+
+/** `127.0.0.1:30080` */
+export type PortAddress = string;
+
+export function splitAddress(address: PortAddress): { host: string; port: number } {
+  const [host = '', port] = address.split(':');
+  return { host, port: Number(port) };
+}
+
+/** What listens on the IPv4 loopback, by the text of /proc/net/tcp. */
+export function loopbackListeners(table: string): PortAddress[] {
+  const rows = table.matchAll(/^ *\d+: ([0-9A-F]{6}7F):([0-9A-F]{4}) \S+ 0A /gm);
+  const all = Array.from(rows, ([, address = '', port = '']) => {
+    return `${Buffer.from(address, 'hex').reverse().join('.')}:${Number.parseInt(port, 16)}`;
+  });
+  return [...new Set(all)].toSorted();
+}
+
+/** The end in the container; resolves when the other one has gone. */
+export function offerPorts(
+  wire: Duplex,
+  { ports, clock }: { ports: () => readonly PortAddress[]; clock: Clock },
+): Promise<void> {
+  serveSession(wire, (stream, headers) => {
+    if (headers[':method'] === 'CONNECT') {
+      const at = splitAddress(headers[':authority'] ?? '');
+      return join(stream, connect({ ...at, allowHalfOpen: true, noDelay: true }));
+    }
+    const tell = (before: string) => {
+      if (stream.destroyed) return;
+      const line = `${JSON.stringify(ports())}\n`;
+      if (line !== before) stream.write(line);
+      clock.schedule(LOOK_MS, () => tell(line));
+    };
+    tell('');
+  });
+  return new Promise((resolve) => {
+    wire
+      .on('end', resolve)
+      .on('close', resolve)
+      .on('error', () => resolve());
+  });
+}
+
+export interface PortTunnel {
+  /** `client` allows half-open connections. */
+  carry(client: Socket, to: PortAddress): void;
+  close(): void;
+}
+
+/**
+ * The end on the machine. `onPorts` is called with the open ports, at once and with every change.
+ */
+export function openTunnel(wire: Duplex, onPorts: (ports: PortAddress[]) => void): PortTunnel {
+  const session = connectSession(wire);
+  const news = openStream(session, { ':path': '/ports' });
+  createInterface({ input: news })
+    .on('error', () => {})
+    .on('line', (line) => {
+      // What runs in the container has no say in which network of the machine it is reached.
+      onPorts((JSON.parse(line) as string[]).filter((one) => /^127(\.\d+){3}:\d+$/.test(one)));
+    });
+  return {
+    carry(client, to) {
+      if (session.destroyed || session.closed) return void client.destroy();
+      join(openStream(session, { ':method': 'CONNECT', ':authority': to }), client);
+    },
+    close: () => session.destroy(),
+  };
+}

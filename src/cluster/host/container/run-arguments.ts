@@ -1,0 +1,76 @@
+// The engine's arguments for creating the container of a cluster. Pure.
+import { OrdinalError } from '../../../core/base/errors.ts';
+import type { ContainerRecord } from './container-record.ts';
+import type { Engine } from './engine.ts';
+
+/** As the Containerfile has them. */
+export const GATE_PORT = 6443;
+/** Leads to the registry, in a container whose environment has the variable below. */
+export const REGISTRY_GATE_PORT = 6444;
+export const PUBLISHES_REGISTRY = 'ORDINAL_PUBLISHES_REGISTRY';
+const VOLUME_PATH = '/var/lib/ordinal';
+
+/** Mounts, the network of pods, and looking into their processes. */
+const CAPABILITIES = ['SYS_ADMIN', 'NET_ADMIN', 'SYS_PTRACE'];
+/** Of those that every pod has; Docker gives them to all containers, Podman does not. */
+const OF_PODS = ['AUDIT_WRITE', 'MKNOD', 'NET_RAW', 'SYS_CHROOT'];
+/** For the grace periods of pods, when the engine stops. */
+const STOP_SECONDS = 60;
+
+/** `upWords`: options of the `ordinal up` in it. */
+export function runArguments(
+  { isPodman }: Engine,
+  { name, image, port, registryPort, mounts }: ContainerRecord,
+  upWords: readonly string[],
+): string[] {
+  const capabilities = [...CAPABILITIES, ...(isPodman ? OF_PODS : [])];
+  const unmasked = isPodman ? 'unmask=ALL' : 'systempaths=unconfined';
+  const unconfined = ['seccomp=unconfined', 'apparmor=unconfined', 'label=disable', unmasked];
+  return [
+    'run',
+    '--detach',
+    `--name=${name}`,
+    '--hostname=ordinal',
+    // Podman's service starts no others after a reboot.
+    `--restart=${isPodman ? 'always' : 'unless-stopped'}`,
+    `--stop-timeout=${STOP_SECONDS}`,
+    '--no-healthcheck',
+    ...capabilities.map((capability) => `--cap-add=${capability}`),
+    ...unconfined.map((option) => `--security-opt=${option}`),
+    `--publish=127.0.0.1:${port}:${GATE_PORT}`,
+    ...(registryPort === undefined
+      ? []
+      : [
+          `--publish=127.0.0.1:${registryPort}:${REGISTRY_GATE_PORT}`,
+          `--env=${PUBLISHES_REGISTRY}=true`,
+        ]),
+    `--volume=${name}:${VOLUME_PATH}`,
+    ...mounts.map((path) => `--mount=type=bind,source=${path},target=${pathInContainer(path)}`),
+    // Other users of the machine, and other containers, reach the port too.
+    '--env=ORDINAL_HAND_OUT=nobody',
+    image,
+    'container',
+    'serve',
+    ...upWords,
+  ];
+}
+
+/** The same, so that manifests fit with and without a container; `C:\a\b` is `/c/a/b`. */
+export function pathInContainer(path: string): string {
+  const [, drive, rest = ''] = /^([a-z]):(\\.*)$/i.exec(path) ?? [];
+  return drive === undefined ? path : `/${drive.toLowerCase()}${rest.replaceAll('\\', '/')}`;
+}
+
+const OF_IMAGE =
+  /^\/((bin|dev|etc|lib\w*|proc|run|sbin|sys|usr|var\/lib\/ordinal)(\/|$)|(var(\/lib)?)?$)/;
+
+/** Throws OrdinalError `ORD_MOUNT` for an absolute path that can't be mounted. */
+export function assertMountable(path: string): void {
+  const inside = pathInContainer(path);
+  const why = /[,"\n]/.test(path)
+    ? 'container engines do not accept commas or quotes in a mount path'
+    : !inside.startsWith('/')
+      ? 'it is not on a drive of this machine'
+      : OF_IMAGE.test(inside) && 'the container uses that path itself';
+  if (why) throw new OrdinalError('ORD_MOUNT', `cannot mount ${path}: ${why}`);
+}

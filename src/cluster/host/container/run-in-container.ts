@@ -1,0 +1,113 @@
+// Runs the commands that need the files or the network of a cluster inside its container.
+import { once } from 'node:events';
+import { existsSync, realpathSync } from 'node:fs';
+import { basename, resolve } from 'node:path';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import { systemRandom } from '../../../core/base/random.ts';
+import { readContainerRecord, type ContainerRecord } from './container-record.ts';
+import { execArguments, lookAt } from './container-state.ts';
+import { askEngine, exitCodeOf, startEngine, tellEngine, type Engine } from './engine.ts';
+import { dataDirectory } from '../directory/data-directory.ts';
+import { assertNoFileName, saveFromEngine } from '../image/engine-image.ts';
+import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
+import { placeArguments } from '../lifecycle/cluster-location.ts';
+import { mountedAt } from './container-options.ts';
+
+interface Running {
+  readonly engine: Engine;
+  readonly record: ContainerRecord;
+}
+
+/** Undefined for a cluster of the machine. Throws OrdinalError `ORD_NOT_RUNNING`. */
+async function runningContainer(dataDir: string): Promise<Running | undefined> {
+  const directory = dataDirectory(dataDir);
+  const record = readContainerRecord(directory);
+  if (!record) return undefined;
+  const { engine, isRunning } = await lookAt(record);
+  if (isRunning) return { engine, record };
+  throw new OrdinalError('ORD_NOT_RUNNING', 'the container of this cluster is not running', {
+    action: `start it: ${ordinalCommand('up', '--detach', ...placeArguments(directory.root))}`,
+  });
+}
+
+/** For a cluster in a container: runs `ordinal WORDS` there, and ends this process as that ends. */
+export async function runInContainer(dataDir: string, words: readonly string[]): Promise<void> {
+  const running = await runningContainer(dataDir);
+  if (running) process.exit(await execute(running, words));
+}
+
+/** The same for `ordinal image load`: files and images are those of this machine. */
+export async function passImagesOn(
+  dataDir: string,
+  { sources, tag }: { sources: readonly string[]; tag: string | undefined },
+): Promise<void> {
+  const running = await runningContainer(dataDir);
+  if (!running) return;
+  const load = ['image', 'load', ...(tag === undefined ? [] : [`--tag=${tag}`]), '--'];
+  for (const source of sources) {
+    const code = await loadSource(running, { source, load });
+    if (code !== 0) process.exit(code);
+  }
+  process.exit(0);
+}
+
+/** The same for `ordinal logs`; the log of a container that is gone is in the data directory. */
+export async function passLogsOn(
+  dataDir: string,
+  { follow, tail }: { follow: boolean; tail?: number },
+): Promise<void> {
+  const record = readContainerRecord(dataDirectory(dataDir));
+  if (!record || record.isStopped) return;
+  const { engine } = await lookAt(record);
+  const how = [...(follow ? ['--follow'] : []), ...(tail === undefined ? [] : [`--tail=${tail}`])];
+  process.exit(
+    await exitCodeOf(startEngine(engine, ['logs', ...how, record.name], ['ignore', 1, 1])),
+  );
+}
+
+function execute({ engine, record }: Running, words: readonly string[]): Promise<number> {
+  const here = mountedAt(process.cwd(), record.mounts);
+  const isTerminal = process.stdin.isTTY && process.stdout.isTTY && !words.includes('load');
+  const how = [
+    '--interactive',
+    ...(isTerminal ? ['--tty'] : []),
+    ...(here ? [`--workdir=${here}`] : []),
+  ];
+  return exitCodeOf(startEngine(engine, execArguments(record, words, how)));
+}
+
+async function loadSource(
+  running: Running,
+  { source, load }: { source: string; load: readonly string[] },
+): Promise<number> {
+  const { engine, record } = running;
+  if (source === '-') return await execute(running, [...load, source]);
+  if (existsSync(source)) {
+    // With its name: an image may have none but that of its file.
+    const folder = `/var/tmp/load-${systemRandom.uuid()}`;
+    const copy = `${folder}/${basename(resolve(source))}`;
+    await tellEngine(engine, ['exec', record.name, 'mkdir', '-p', folder]);
+    try {
+      const code = await exitCodeOf(
+        startEngine(engine, ['cp', realpathSync(source), `${record.name}:${copy}`]),
+      );
+      return code === 0 ? await execute(running, [...load, copy]) : code;
+    } finally {
+      await askEngine(engine, ['exec', record.name, 'rm', '-rf', folder]);
+    }
+  }
+  assertNoFileName(source);
+  return await saveFromEngine(source, {
+    signal: new AbortController().signal,
+    find: async () => undefined,
+    async read(archive) {
+      // An engine that has no such image writes nothing: then the next one is asked.
+      await once(archive, 'readable');
+      if (archive.readableLength === 0) throw new Error('the archive is empty');
+      const args = execArguments(record, [...load, '-'], ['--interactive']);
+      const child = startEngine(engine, args, ['pipe', 'inherit', 'inherit']);
+      if (child.stdin) archive.pipe(child.stdin).on('error', () => archive.destroy());
+      return await exitCodeOf(child);
+    },
+  });
+}

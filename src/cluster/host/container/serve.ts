@@ -1,0 +1,108 @@
+// What runs in the container of a cluster. It stays while the server is killed and started again,
+// because the end of a container is that of its pods.
+import { spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { Duplex } from 'node:stream';
+import { sleep, systemClock } from '../../../core/base/clock.ts';
+import { OrdinalError, errorMessage } from '../../../core/base/errors.ts';
+import { exitCodeOf } from './engine.ts';
+import { createGate, createPlainGate } from './gate.ts';
+import { prepareContainer } from './prepare-container.ts';
+import { loopbackListeners, offerPorts } from './port-tunnel.ts';
+import { GATE_PORT, PUBLISHES_REGISTRY, REGISTRY_GATE_PORT } from './run-arguments.ts';
+import { dataDirectory, defaultDataDirectory } from '../directory/data-directory.ts';
+import { readServerRecord, type ServerRecord } from '../directory/server-record.ts';
+import { PROGRAM } from '../../../core/shell/printed-commands.ts';
+
+const RESTART_MS = 500;
+/** Where Docker answers names. */
+const DOCKER_DNS = '127.0.0.11:';
+
+/** All commands in the container find it so. */
+const ownDirectory = () =>
+  dataDirectory(process.env['ORDINAL_DATA_DIR'] || defaultDataDirectory(process.env));
+
+const portOf = ({ server }: ServerRecord) => Number(new URL(server).port);
+
+const publishesRegistry = () => process.env[PUBLISHES_REGISTRY] === 'true';
+
+/** `words` are options of `up`. Resolves with the exit code. */
+export async function serveInContainer(
+  words: readonly string[],
+  handsOut: boolean,
+): Promise<number> {
+  const directory = ownDirectory();
+  prepareContainer();
+  let apiPort: number | undefined;
+  const kubeconfig = handsOut ? () => readFileSync(directory.kubeconfig, 'utf8') : undefined;
+  const gate = createGate({ apiPort: () => apiPort, kubeconfig });
+  if (publishesRegistry()) {
+    const registryPort = () => readServerRecord(directory)?.record.registryPort;
+    await once(createPlainGate(registryPort).listen(REGISTRY_GATE_PORT), 'listening');
+  }
+  let up: ChildProcess | undefined;
+  const asked = new AbortController();
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) {
+    process.on(signal, () => {
+      asked.abort();
+      up?.kill(signal);
+    });
+  }
+  while (!asked.signal.aborted) {
+    const place = [`--data-dir=${directory.root}`, '--port=0'];
+    const env = { ...process.env, ORDINAL_DETACH: undefined, ORDINAL_IN: undefined };
+    up = spawn(process.execPath, [PROGRAM, 'up', ...words, ...place], {
+      env,
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
+    const ended = exitCodeOf(up);
+    // Its ready line has the address behind the gate, which is of no use outside.
+    const isReady = await Promise.race([
+      up.stdout && once(up.stdout, 'data'),
+      ended.then(() => false),
+    ]);
+    if (!isReady) return await ended;
+    const record = readServerRecord(directory)?.record;
+    apiPort = record && portOf(record);
+    // Not before: some take an open port for a service that is ready.
+    if (!gate.listening) await once(gate.listen(GATE_PORT), 'listening').catch(cannotListen);
+    process.stdout.write(
+      `ordinal is ready: Kubernetes API at port ${GATE_PORT} of the container\n`,
+    );
+    const code = await ended;
+    apiPort = undefined;
+    if (asked.signal.aborted) return code;
+    // After `ordinal down`; the engine would start a container again that ended by itself.
+    if (code === 0) await once(asked.signal, 'abort');
+    else await sleep(systemClock, RESTART_MS);
+  }
+  return 0;
+}
+
+function cannotListen(cause: unknown): never {
+  throw new OrdinalError(
+    'ORD_LISTEN',
+    `cannot listen on port ${GATE_PORT}: ${errorMessage(cause)}`,
+    {
+      cause,
+    },
+  );
+}
+
+/** To the carrier on the machine, by the standard streams; resolves when that has gone. */
+export function offerOwnPorts(): Promise<void> {
+  const directory = ownDirectory();
+  let inner: readonly string[] = [];
+  const ports = () => {
+    const record = readServerRecord(directory)?.record;
+    if (record) {
+      const published = publishesRegistry() ? [record.registryPort] : [];
+      inner = [portOf(record), record.dnsPort, ...published].map((port) => `127.0.0.1:${port}`);
+    }
+    const all = loopbackListeners(readFileSync('/proc/net/tcp', 'latin1'));
+    return all.filter((address) => !inner.includes(address) && !address.startsWith(DOCKER_DNS));
+  };
+  const wire = Duplex.from({ readable: process.stdin, writable: process.stdout });
+  return offerPorts(wire, { ports, clock: systemClock });
+}

@@ -1,0 +1,67 @@
+// The end of a cluster's container, and of its volume.
+import { writeFileSync } from 'node:fs';
+import { createInterface } from 'node:readline';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import { writeContainerRecord, type ContainerRecord } from './container-record.ts';
+import { containerState, execArguments } from './container-state.ts';
+import { askEngine, exitCodeOf, startEngine, tellEngine, type Engine } from './engine.ts';
+import { endCarrier } from './port-carrier.ts';
+import type { DataDirectory } from '../directory/data-directory.ts';
+import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
+import { placeArguments } from '../lifecycle/cluster-location.ts';
+
+export interface StopOptions {
+  readonly directory: DataDirectory;
+  /** Without the grace periods of pods. */
+  readonly now: boolean;
+  /** The `down` in it says which volumes go. */
+  readonly wipe?: boolean;
+}
+
+const LOG_LINES_KEPT = 10_000;
+
+/** Ends pods and server as `down` does, and removes the container. False: it did not run. */
+export async function stopContainer(
+  engine: Engine,
+  record: ContainerRecord,
+  options: StopOptions,
+): Promise<boolean> {
+  const { directory } = options;
+  const { status } = await containerState(engine, record.name);
+  writeContainerRecord(directory, { ...record, isStopped: true });
+  if (status === 'running') await stopPods(engine, record, options);
+  if (status !== 'absent') {
+    const log = await askEngine(engine, ['logs', `--tail=${LOG_LINES_KEPT}`, record.name]);
+    if (log.isDone) writeFileSync(directory.logFile, log.stderr, { mode: 0o600 });
+    await tellEngine(engine, ['rm', '--force', record.name]);
+  }
+  await endCarrier(directory);
+  return status === 'running';
+}
+
+/** The `down` in it says whom it waits for. Whatever that leaves goes with the container. */
+export async function stopPods(
+  engine: Engine,
+  record: ContainerRecord,
+  { directory, now, wipe }: StopOptions,
+): Promise<void> {
+  const down = execArguments(record, [
+    'down',
+    ...(now ? ['--now'] : []),
+    ...(wipe ? ['--wipe'] : []),
+  ]);
+  const child = startEngine(engine, down, ['ignore', 'ignore', 'pipe']);
+  const hurry = ordinalCommand('down', '--now', ...placeArguments(directory.root));
+  const say = (line: string) => {
+    process.stderr.write(`${line.replace(/ordinal down --now.*/, () => hurry)}\n`);
+  };
+  if (child.stderr) createInterface({ input: child.stderr }).on('line', say);
+  await exitCodeOf(child);
+}
+
+/** Throws OrdinalError `ORD_ENGINE`. */
+export async function removeVolume(engine: Engine, { name }: ContainerRecord): Promise<void> {
+  const { isDone, stderr } = await askEngine(engine, ['volume', 'rm', name]);
+  if (isDone || /no such/i.test(stderr)) return;
+  throw new OrdinalError('ORD_ENGINE', `cannot remove the volume ${name}: ${stderr.trim()}`);
+}

@@ -1,0 +1,55 @@
+// Waits until the cluster in a container answers on this machine: an engine in a virtual machine
+// publishes a port a while after the container has opened it.
+import { get } from 'node:http';
+import { sleep, steadyMs, systemClock } from '../../../core/base/clock.ts';
+import type { ErrorCode } from '../../../core/base/error-codes.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import type { ContainerRecord } from './container-record.ts';
+import { containerState } from './container-state.ts';
+import { askEngine, type Engine } from './engine.ts';
+
+const READY_MS = 120_000;
+const ANSWER_MS = 2000;
+const LOOK_MS = 100;
+/** The engine is slower to ask than the port. */
+const LOOKS_PER_STATE = 10;
+
+/** Throws OrdinalError: that of the `up` in it, or `ORD_CONTAINER`. */
+export async function untilReady(engine: Engine, { name, port }: ContainerRecord): Promise<void> {
+  const endMs = steadyMs(systemClock) + READY_MS;
+  let restartsBefore: number | undefined;
+  for (let look = 0; steadyMs(systemClock) < endMs; look++) {
+    if (await isReady(port)) return;
+    if (look % LOOKS_PER_STATE === 0) {
+      const { status, restarts } = await containerState(engine, name);
+      restartsBefore ??= restarts;
+      if (status !== 'running' || restarts > restartsBefore) {
+        const { stdout, stderr } = await askEngine(engine, ['logs', '--tail=1', name]);
+        const said = `${stdout}${stderr}`.trim().replace(/^ordinal: /, '');
+        const [, message = '', code] = /^(.*) \[(ORD_\w+)\]$/.exec(said) ?? [];
+        if (code !== undefined) throw new OrdinalError(code as ErrorCode, message);
+        throw new OrdinalError(
+          'ORD_CONTAINER',
+          `the container of the cluster exited before it was ready: ${said}`,
+        );
+      }
+    }
+    await sleep(systemClock, LOOK_MS);
+  }
+  throw new OrdinalError(
+    'ORD_CONTAINER',
+    `the container of the cluster does not respond at 127.0.0.1:${port}`,
+    {
+      action: `use a local ${engine.command}; a remote engine does not publish ports on this machine`,
+    },
+  );
+}
+
+function isReady(port: number): Promise<boolean> {
+  const request = { host: '127.0.0.1', port, path: '/readyz', agent: false };
+  return new Promise((resolve) => {
+    get({ ...request, signal: AbortSignal.timeout(ANSWER_MS) }, (response) => {
+      resolve(response.resume().statusCode === 200);
+    }).on('error', () => resolve(false));
+  });
+}

@@ -1,0 +1,252 @@
+// `ordinal up` for a cluster in a container. The volume persists; the container is recreated at
+// each start, from the image of this package.
+import { spawn } from 'node:child_process';
+import { rmSync, writeFileSync } from 'node:fs';
+import { parse } from 'node:path';
+import { sleep, systemClock } from '../../../core/base/clock.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import { systemRandom } from '../../../core/base/random.ts';
+import { IS_LINUX } from '../process/known-process.ts';
+import {
+  readContainerRecord,
+  writeContainerRecord,
+  type ContainerRecord,
+} from './container-record.ts';
+import { containerState, execArguments } from './container-state.ts';
+import {
+  askEngine,
+  findEngine,
+  startEngine,
+  exitCodeOf,
+  tellEngine,
+  type Engine,
+} from './engine.ts';
+import { innerStatus } from './inner-status.ts';
+import { ensureImage } from './own-image.ts';
+import { readCarriedPorts } from './port-carrier.ts';
+import { runArguments } from './run-arguments.ts';
+import { dataDirectory, type DataDirectory } from '../directory/data-directory.ts';
+import { namesInUse } from '../directory/directory-mark.ts';
+import { releaseDirectory } from '../directory/directory-owner.ts';
+import { certainPort, preferredPort } from '../network/preferred-port.ts';
+import { untilSignal } from '../../../core/base/until-stopped.ts';
+import { ordinalCommand, PROGRAM, ROOT } from '../../../core/shell/printed-commands.ts';
+import { applyAtLogin } from '../lifecycle/at-login.ts';
+import { takenPortWords, registryPorts } from '../lifecycle/machine-ports.ts';
+import { notePlace } from '../lifecycle/known-clusters.ts';
+import { rememberAtLogin, rememberStart } from '../lifecycle/last-options.ts';
+import { placeArguments } from '../lifecycle/cluster-location.ts';
+import { takeContextsOut } from '../lifecycle/cluster-context.ts';
+import { assertNotOfRoot } from '../lifecycle/root-cluster.ts';
+import { comparedOptions } from '../lifecycle/running-server.ts';
+import { takeDirectory } from '../lifecycle/take-directory.ts';
+import { choosePorts, prepareUp, report } from '../lifecycle/up.ts';
+import {
+  assertContainerFits,
+  innerWords,
+  mountsOf,
+  type ContainerOptions,
+} from './container-options.ts';
+import { stopContainer } from './stop-container.ts';
+import { untilReady } from './until-ready.ts';
+
+interface Start {
+  readonly engine: Engine;
+  readonly options: ContainerOptions;
+  readonly directory: DataDirectory;
+}
+
+/** As `up` of ../server/up.ts. */
+export async function upInContainer(asked: ContainerOptions): Promise<number> {
+  const engine = await chooseEngine(asked);
+  const { options, directory } = await prepareUp(asked);
+  const start = { engine, options, directory };
+  const found = await takeDirectory(directory);
+  if ('running' in found) throw ofTheMachine(directory);
+  let started: { record: ContainerRecord; isOld: boolean };
+  try {
+    started = await ensureContainer(start);
+    await connect(start, started);
+  } finally {
+    releaseDirectory(found.held);
+  }
+  return options.detach || started.isOld ? 0 : await stay(start, started.record);
+}
+
+/** Before anything is made. */
+async function chooseEngine(asked: ContainerOptions): Promise<Engine> {
+  const directory = dataDirectory(asked.dataDir);
+  assertNotOfRoot(directory, 'up');
+  if (namesInUse(directory).includes('pki')) throw ofTheMachine(directory);
+  const last = readContainerRecord(directory)?.engine;
+  if (last !== undefined && asked.in !== undefined && asked.in !== last) {
+    throw otherPlace(directory, `in ${last}`);
+  }
+  const command = last ?? asked.in;
+  return await findEngine(command && [command]);
+}
+
+const ofTheMachine = (directory: DataDirectory) => otherPlace(directory, 'without a container');
+
+function otherPlace({ root }: DataDirectory, where: string): OrdinalError {
+  const wipe = ordinalCommand('down', '--wipe', ...placeArguments(root));
+  return new OrdinalError('ORD_OTHER_PLACE', `${root} belongs to a cluster that runs ${where}`, {
+    action: `choose another --name, or delete that cluster and its data: ${wipe}`,
+  });
+}
+
+async function ensureContainer(start: Start) {
+  const { engine, options, directory } = start;
+  const last = readContainerRecord(directory);
+  if (last && !last.isStopped && (await containerState(engine, last.name)).status === 'running') {
+    assertContainerFits(last, options, placeArguments(directory.root));
+    await untilReady(engine, last);
+    return { record: last, isOld: true };
+  }
+  const mounts = mountsOf(options, last);
+  const registryPort = await publishedRegistryPort(start, last);
+  const words = innerWords({ ...options, ...(registryPort && { registryPort }) }, mounts);
+  if (last) await assertVolume(start, last);
+  const baseImage = options.baseImage ?? last?.baseImage;
+  const image = await ensureImage(engine, { root: ROOT, baseImage });
+  if (last) await stopContainer(engine, last, { directory, now: false });
+  const record: ContainerRecord = {
+    engine: engine.command,
+    name: last?.name ?? `ordinal-${systemRandom.uuid().slice(0, 8)}`,
+    root: directory.root,
+    image,
+    baseImage,
+    mounts,
+    port: await publishedPort(start),
+    registryPort,
+    options: comparedOptions({ ...options }),
+    isStopped: false,
+  };
+  words.push(...(await takenPortWords(options)));
+  await create(start, { record, words, isNew: !last });
+  // The engine refuses that while another cluster runs on it.
+  if (last && last.image !== image) await askEngine(engine, ['rmi', last.image]);
+  return { record, isOld: false };
+}
+
+/** An empty cluster in the place of the user's would look like lost data. */
+async function assertVolume({ engine, directory }: Start, { name }: ContainerRecord) {
+  if ((await askEngine(engine, ['volume', 'inspect', name])).isDone) return;
+  const wipe = ordinalCommand('down', '--wipe', ...placeArguments(directory.root));
+  throw new OrdinalError(
+    'ORD_NO_VOLUME',
+    `${engine.command} does not have the volume ${name}, which holds the data of this cluster`,
+    {
+      action: `switch to the engine or context that has the volume, or start over: ${wipe}`,
+    },
+  );
+}
+
+/** A port that the engine chose would be another one after its restart. */
+async function publishedPort({ options, directory }: Start): Promise<number> {
+  return await certainPort((await choosePorts(options, directory)).port);
+}
+
+/**
+ * An engine in a virtual machine pushes from there, and reaches only the ports that it publishes
+ * itself. Its other containers reach those too, so on Linux this has to be asked for.
+ */
+async function publishedRegistryPort(
+  { options, directory }: Start,
+  last: ContainerRecord | undefined,
+) {
+  const hasRegistry = options.nodes > 0 && options.images !== 'host';
+  if (!hasRegistry || (IS_LINUX && options.registryPort === undefined)) return undefined;
+  const wanted = registryPorts(options, directory);
+  if (wanted.length === 0) return undefined;
+  const known = { host: '127.0.0.1', last: last?.registryPort };
+  return await certainPort(await preferredPort(wanted, known));
+}
+
+/** Leaves no container if it fails, and of a new cluster nothing. */
+async function create(
+  { engine, directory }: Start,
+  { record, words, isNew }: { record: ContainerRecord; words: string[]; isNew: boolean },
+): Promise<void> {
+  if (isNew) await tellEngine(engine, ['volume', 'create', record.name]);
+  writeContainerRecord(directory, record);
+  try {
+    await tellEngine(engine, runArguments(engine, record, words));
+    await untilReady(engine, record);
+  } catch (error) {
+    await stopContainer(engine, record, { directory, now: true }).catch(() => {});
+    const isRemoved = isNew && (await askEngine(engine, ['volume', 'rm', record.name])).isDone;
+    if (isRemoved) rmSync(directory.containerFile);
+    throw error;
+  }
+}
+
+/** Makes it a cluster of this machine: kubeconfig, ports, and the ready line. */
+async function connect(
+  { engine, options, directory }: Start,
+  { record, isOld }: { record: ContainerRecord; isOld: boolean },
+): Promise<void> {
+  const address = `127.0.0.1:${record.port}`;
+  const [text, { runtime = 'none', nodes = 0 }] = await Promise.all([
+    tellEngine(engine, execArguments(record, ['kubeconfig', `--server=${address}`])),
+    innerStatus(engine, record),
+    ensureCarrier(directory),
+  ]);
+  writeFileSync(directory.kubeconfig, text, { mode: 0o600 });
+  const server = `https://${address}`;
+  if (!isOld) rememberStart(directory, options, { server, dnsPort: 0 });
+  else if (options.given.has('atLogin')) rememberAtLogin(directory, options.atLogin === true);
+  applyAtLogin(directory, options.atLogin);
+  notePlace(directory.root);
+  if (runtime === 'process' && options.runtime !== 'process') {
+    const logs = ordinalCommand('logs', ...placeArguments(directory.root));
+    process.stderr.write(
+      `ordinal: pods run as plain processes, without images; for the reason, run: ${logs}\n`,
+    );
+  }
+  const where = { engine: engine.command, container: record.name };
+  const ready = { server, kubeconfig: directory.kubeconfig, runtime, nodes, ...where };
+  await report(ready, { options, directory, version: options.emulatedVersion, isOld });
+}
+
+const CARRIER_LOOKS = 1200;
+const LOOK_MS = 25;
+
+/** Until it has written its name, the next `up` would start another. */
+async function ensureCarrier(directory: DataDirectory): Promise<void> {
+  if (readCarriedPorts(directory)) return;
+  const args = [PROGRAM, 'container', 'carry-ports', directory.root];
+  const cwd = parse(process.execPath).root;
+  const child = spawn(process.execPath, args, {
+    cwd,
+    detached: true,
+    stdio: 'ignore',
+    windowsHide: true,
+  });
+  child.on('error', () => {}).unref();
+  for (let look = 0; look < CARRIER_LOOKS && child.exitCode === null; look++) {
+    if (readCarriedPorts(directory)) return;
+    await sleep(systemClock, LOOK_MS);
+  }
+  process.stderr.write(
+    'ordinal: node ports are not forwarded to this machine; run `ordinal up` again to retry\n',
+  );
+}
+
+/** In the foreground: shows the log until Ctrl-C, or until somebody else stops the container. */
+async function stay({ engine, directory }: Start, record: ContainerRecord): Promise<number> {
+  const log = startEngine(engine, ['logs', '--follow', '--tail=0', record.name], ['ignore', 2, 2]);
+  const ended = await untilSignal(
+    exitCodeOf(log)
+      .then(() => sleep(systemClock, SIGNAL_MS))
+      .then(() => true),
+  );
+  log.kill();
+  if (ended) return readContainerRecord(directory)?.isStopped === false ? 1 : 0;
+  await stopContainer(engine, record, { directory, now: false });
+  await takeContextsOut(directory);
+  return 0;
+}
+
+/** Ctrl-C ends the engine's command too, and that may be noticed first. */
+const SIGNAL_MS = 200;

@@ -1,0 +1,150 @@
+import {
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { homedir, tmpdir, userInfo } from 'node:os';
+import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { makeAuthority } from '../../../core/pki/certificate-authority.ts';
+import { dataDirectory, defaultDataDirectory, type DataDirectory } from './data-directory.ts';
+import { assertUsable, isOurs, namesInUse } from './directory-mark.ts';
+import { encodeOwner, ownRecord } from './owner-record.ts';
+import { protectDirectory, protectNode } from './protect-directory.ts';
+
+let directory: DataDirectory;
+
+beforeEach(() => {
+  directory = dataDirectory(mkdtempSync(join(tmpdir(), 'ordinal-data-')));
+});
+afterEach(() => rmSync(directory.root, { recursive: true, force: true }));
+
+describe('where the data are', () => {
+  test('in the data home of the user, beside each other', () => {
+    const environment = { XDG_DATA_HOME: '/data' };
+    expect(defaultDataDirectory(environment)).toBe('/data/ordinal');
+    expect(defaultDataDirectory(environment, 'two')).toBe('/data/ordinal-two');
+  });
+
+  test('never in the current folder, which an empty variable would mean', () => {
+    const usual = join(homedir(), '.local', 'share', 'ordinal');
+    for (const home of [undefined, '', 'relative']) {
+      expect(defaultDataDirectory({ XDG_DATA_HOME: home })).toBe(usual);
+    }
+    const { HOME: before } = process.env;
+    try {
+      process.env['HOME'] = '';
+      expect(defaultDataDirectory({})).toBe(join(userInfo().homedir, '.local', 'share', 'ordinal'));
+    } finally {
+      process.env['HOME'] = before;
+    }
+  });
+});
+
+const FORMAT_1 = new URL('../../storage/testing/format-1.mdb.gz', import.meta.url);
+
+describe('whose a directory is', () => {
+  const signs: [string, () => Promise<void> | void][] = [
+    [
+      'its mark',
+      () =>
+        writeFileSync(
+          directory.ownerFile,
+          encodeOwner(ownRecord({ id: 'id', isLocked: true, device: 1 })),
+        ),
+    ],
+    [
+      'a store of format 1',
+      () => {
+        mkdirSync(directory.store);
+        writeFileSync(join(directory.store, 'store.mdb'), gunzipSync(readFileSync(FORMAT_1)));
+      },
+    ],
+    [
+      'a record of a server',
+      () => {
+        const process = { bootId: 'b', pid: 1, startTicks: 1 };
+        const texts = { server: 's', kubeconfig: 'k', version: '0.1.0' };
+        writeFileSync(directory.serverFile, JSON.stringify({ process, ...texts }));
+      },
+    ],
+    [
+      'our authority',
+      () => {
+        mkdirSync(directory.pki);
+        writeFileSync(join(directory.pki, 'ca.crt'), makeAuthority(0, 'ordinal-ca').certificate);
+      },
+    ],
+    [
+      'what the sandbox can do',
+      () => {
+        const abilities = { bootId: 'b', version: '0.1.0', abilities: {} };
+        writeFileSync(directory.abilitiesFile, JSON.stringify(abilities));
+      },
+    ],
+  ];
+
+  test.each(signs)('ours, by %s', async (_name, leave) => {
+    expect(isOurs(directory)).toBe(false);
+    await leave();
+    expect(isOurs(directory)).toBe(true);
+    expect(() => assertUsable(directory)).not.toThrow();
+  });
+
+  test('one that has its own things under our names is refused', () => {
+    mkdirSync(directory.pki);
+    writeFileSync(join(directory.root, 'notes.txt'), 'mine');
+    expect(() => assertUsable(directory)).not.toThrow();
+    writeFileSync(join(directory.pki, 'ca.crt'), makeAuthority(0, 'my ca').certificate);
+    writeFileSync(directory.serverFile, '{"port": 80}');
+    mkdirSync(directory.store);
+    writeFileSync(join(directory.store, 'store.mdb'), 'x'.repeat(3_000_000));
+    expect(namesInUse(directory)).toEqual(['store', 'pki', 'server.json']);
+    expect(() => assertUsable(directory)).toThrow(
+      expect.objectContaining({ code: 'ORD_DATA_DIR_FOREIGN' }) as Error,
+    );
+  });
+});
+
+describe('who may look into it', () => {
+  const mode = (path: string) => (statSync(path).mode & 0o777).toString(8);
+
+  test('its owner only, whatever was there before', () => {
+    chmodSync(directory.root, 0o755);
+    mkdirSync(directory.store, { mode: 0o755 });
+    writeFileSync(directory.logFile, '', { mode: 0o644 });
+    protectDirectory(directory, false);
+    const { root, store, pki, nodes, runtime, volumes, logFile } = directory;
+    expect([root, store, pki, nodes, runtime, volumes].map(mode)).toEqual(Array(6).fill('700'));
+    expect(mode(logFile)).toBe('600');
+  });
+
+  test('plain processes of other users pass on the way to their volumes', () => {
+    chmodSync(directory.root, 0o755);
+    protectDirectory(directory, true);
+    const { root, store, pki, nodes, runtime, volumes } = directory;
+    expect([root, nodes, runtime, volumes].map(mode)).toEqual(Array(4).fill('711'));
+    expect([store, pki].map(mode)).toEqual(['700', '700']);
+    const node = join(nodes, 'ordinal-0');
+    mkdirSync(join(node, 'pods'), { recursive: true, mode: 0o755 });
+    protectNode(node);
+    expect([node, join(node, 'pods')].map(mode)).toEqual(['711', '711']);
+    protectDirectory(directory, false);
+    expect([root, nodes, runtime, volumes].map(mode)).toEqual(['711', '700', '700', '700']);
+  });
+
+  test('a folder with other things keeps its own mode', () => {
+    chmodSync(directory.root, 0o755);
+    writeFileSync(join(directory.root, 'storefront.html'), '');
+    protectDirectory(directory, false);
+    expect(mode(directory.root)).toBe('755');
+    const ours = readdirSync(directory.root).filter((name) => name !== 'storefront.html');
+    expect(new Set(ours.map((name) => mode(join(directory.root, name))))).toEqual(new Set(['700']));
+  });
+});

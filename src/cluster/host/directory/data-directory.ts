@@ -1,0 +1,141 @@
+// What lies where in the data directory; nothing is ever written elsewhere, but for the context
+// that `up` adds to the user's kubeconfig, and what cache-directory.ts has.
+import { existsSync, mkdirSync, readdirSync, statSync } from 'node:fs';
+import { homedir, userInfo } from 'node:os';
+import { dirname, isAbsolute, join, resolve } from 'node:path';
+import { OrdinalError, errorMessage, systemErrorCode } from '../../../core/base/errors.ts';
+
+import { isOfCaller, rootsHome } from './sudo-caller.ts';
+
+export interface DataDirectory {
+  readonly root: string;
+  readonly store: string;
+  readonly pki: string;
+  readonly nodes: string;
+  readonly runtime: string;
+  readonly volumes: string;
+  /** Images of containers. */
+  readonly images: string;
+  readonly kubeconfig: string;
+  readonly serverFile: string;
+  readonly logFile: string;
+  /** Version 0.1.0 remembered here what the sandbox can do. */
+  readonly abilitiesFile: string;
+  /** The options of the last `up`: see last-options.ts. */
+  readonly lastFile: string;
+  /** Marks the directory as ours, and names its owner: see directory-owner.ts. */
+  readonly ownerFile: string;
+  /** The kubeconfigs of the user that have our context: see kubeconfig/user-kubeconfig.ts. */
+  readonly contextsFile: string;
+  /** Of a cluster that runs in a container: see container/container-record.ts. */
+  readonly containerFile: string;
+  /** Who carries its ports, and which: see container/port-carrier.ts. */
+  readonly portsFile: string;
+}
+
+/** The name of the cluster, its context and its directory when none is given. */
+export const DEFAULT_NAME = 'ordinal';
+
+/**
+ * The default of `--data-dir`: XDG data directory, `ordinal/`; `ordinal-NAME/` for a named cluster.
+ */
+export function defaultDataDirectory(
+  environment: NodeJS.ProcessEnv,
+  name: string = DEFAULT_NAME,
+): string {
+  const folder = name === DEFAULT_NAME ? DEFAULT_NAME : `${DEFAULT_NAME}-${name}`;
+  return join(dataHome(environment), folder);
+}
+
+/** The folder of all clusters that have no `--data-dir`. */
+export function dataHome(environment: NodeJS.ProcessEnv): string {
+  const xdg = environment['XDG_DATA_HOME'] ?? '';
+  // A relative one is to be ignored, says its specification.
+  const usual = isAbsolute(xdg)
+    ? xdg
+    : (windowsData(environment) ?? join(homeFolder(), '.local', 'share'));
+  if (!isOfCaller(usual) || hasClustersOfRoot(usual)) return usual;
+  return join(rootsHome(), '.local', 'share');
+}
+
+/** Where Windows has what stays on this machine; undefined on other systems. */
+export function windowsData(environment: NodeJS.ProcessEnv): string | undefined {
+  const folder = environment['LOCALAPPDATA'] ?? '';
+  return process.platform === 'win32' && isAbsolute(folder) ? folder : undefined;
+}
+
+/** Earlier releases put root's data into the home of who called sudo: there they stay. */
+function hasClustersOfRoot(path: string): boolean {
+  const folders = existsSync(path) ? readdirSync(path) : [];
+  return folders.some((name) => {
+    return /^ordinal(-|$)/.test(name) && statSync(join(path, name)).uid === 0;
+  });
+}
+
+/** Never the current folder, which an empty HOME would mean. */
+export function homeFolder(): string {
+  const home = homedir();
+  return isAbsolute(home) ? home : userInfo().homedir;
+}
+
+export function dataDirectory(path: string): DataDirectory {
+  const root = resolve(path);
+  return {
+    root,
+    store: join(root, 'store'),
+    pki: join(root, 'pki'),
+    nodes: join(root, 'nodes'),
+    runtime: join(root, 'runtime'),
+    volumes: join(root, 'volumes'),
+    images: join(root, 'images'),
+    kubeconfig: join(root, 'kubeconfig'),
+    serverFile: join(root, 'server.json'),
+    logFile: join(root, 'server.log'),
+    abilitiesFile: join(root, 'abilities.json'),
+    lastFile: join(root, 'last-up.json'),
+    ownerFile: join(root, 'owner.json'),
+    contextsFile: join(root, 'contexts.json'),
+    containerFile: join(root, 'container.json'),
+    portsFile: join(root, 'container-ports.json'),
+  };
+}
+
+/** Where a checkpoint is put together or unpacked. */
+export const CHECKPOINT_STAGING = 'checkpoint.new';
+
+/** What a process of ours that was killed, or a log that was full, has left beside the rest. */
+const REMAINS =
+  /^((server|container|container-ports)\.json\.new|server\.log\.1|checkpoint\.new|kubeconfig\.\d+\.new|owner\.(lock|json\.[0-9a-f-]{36})|last-up\.json\.tmp|probe-\w{6})$/;
+
+/** True for names in the root of a data directory that we give; others are the user's. */
+export function isOurName({ root, ...parts }: DataDirectory, name: string): boolean {
+  return Object.values(parts).includes(join(root, name)) || REMAINS.test(name);
+}
+
+/** Makes the directory for its owner only. Throws OrdinalError `ORD_DATA_DIR`. */
+export function createDataDirectory(directory: DataDirectory): void {
+  try {
+    makeFolder(directory.root);
+    if (!statSync(directory.root).isDirectory()) throw new Error('it is a file');
+  } catch (cause) {
+    throw new OrdinalError(
+      'ORD_DATA_DIR',
+      `cannot create the data directory ${directory.root}: ${errorMessage(cause)}`,
+      { action: 'choose another directory with --data-dir', cause },
+    );
+  }
+}
+
+/**
+ * With its parents. Node's own recursive mkdir never returns where a folder can't be made in /proc.
+ */
+function makeFolder(path: string): void {
+  if (existsSync(path)) return;
+  const parent = dirname(path);
+  if (parent !== path) makeFolder(parent);
+  try {
+    mkdirSync(path, { mode: 0o700 });
+  } catch (error) {
+    if (systemErrorCode(error) !== 'EEXIST') throw error; // another `up` was faster
+  }
+}

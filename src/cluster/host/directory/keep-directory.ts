@@ -1,0 +1,92 @@
+// The owner's side of owner.json: gives the sign of life, and notices when the directory is another
+// server's, as it may be after this machine or container was suspended.
+import { closeSync, constants, fstatSync, fsyncSync, openSync } from 'node:fs';
+import { dirname } from 'node:path';
+import type { Clock, Timer } from '../../../core/base/clock.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import { declareUse } from '../process/known-process.ts';
+import { ownerState, readOwner, writeOwner, type Ownership } from './directory-owner.ts';
+import { ownRecord, type OwnerRecord } from './owner-record.ts';
+
+/** Several fit into the silence after which an owner is taken for dead. */
+const BEAT_MS = 3000;
+
+export interface DirectoryKeeper {
+  /**
+   * To be called before every write to the store. Throws OrdinalError `ORD_DATA_DIR_LOST` when
+   * another server has the directory, or when that can't be ruled out.
+   */
+  assertOurs(): void;
+  /** Gives the directory back. */
+  release(): void;
+}
+
+export interface KeepOptions {
+  readonly clock: Clock;
+  /** Called once; nothing may be written any more. `successor` is undefined if all was removed. */
+  readonly onLost: (successor: OwnerRecord | undefined) => void;
+}
+
+/** Keeps the ownership of the directory for this process. */
+export function keepDirectory(
+  ownership: Ownership,
+  { clock, onLost }: KeepOptions,
+): DirectoryKeeper {
+  declareUse(dirname(ownership.path));
+  let record = ownRecord(ownership);
+  let timer: Timer | undefined;
+  let isLost = false;
+  const lose = () => {
+    if (isLost) return;
+    isLost = true;
+    timer?.cancel();
+    onLost(successorIn(ownership));
+  };
+  const beat = () => {
+    if (ownerState(ownership) === 'lost') return lose();
+    record = { ...record, beat: record.beat + 1 };
+    write(ownership, record);
+    timer = clock.schedule(BEAT_MS, beat);
+  };
+  beat();
+  return {
+    assertOurs() {
+      const state = ownerState(ownership);
+      if (state === 'ours') return;
+      if (state === 'lost') lose();
+      const why =
+        state === 'lost'
+          ? 'another server has taken over'
+          : 'this server cannot confirm that it still owns';
+      throw new OrdinalError('ORD_DATA_DIR_LOST', `${why} the data directory`);
+    },
+    release() {
+      timer?.cancel();
+      if (!isLost) write(ownership, { application: 'ordinal' });
+    },
+  };
+}
+
+/** Reopens the file each time, because writes to a shared disk are sent when the file is closed. */
+function write({ path, inode, isLocalDisk }: Ownership, record: OwnerRecord): void {
+  try {
+    const descriptor = openSync(path, constants.O_RDWR);
+    try {
+      if (isLocalDisk && fstatSync(descriptor).ino !== inode) return;
+      writeOwner(descriptor, record);
+      if (!isLocalDisk) fsyncSync(descriptor);
+    } finally {
+      closeSync(descriptor);
+    }
+  } catch {
+    // A disk that fails for a while: the next sign of life may get through.
+  }
+}
+
+function successorIn({ path }: Ownership): OwnerRecord | undefined {
+  try {
+    return readOwner(path);
+  } catch {
+    return undefined;
+  }
+}

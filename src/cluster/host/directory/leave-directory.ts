@@ -1,0 +1,87 @@
+// The end of a server that lost its data directory to another one. That one may be elsewhere: then
+// pods that kept running here would share their volumes with those that it starts.
+import { readdirSync, readlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Logger } from '../../../core/base/logger.ts';
+import {
+  allPids,
+  descendantPids,
+  isAlive,
+  isSameFile,
+  readIdentity,
+  sendSignal,
+} from '../../node/runtime/process-identity.ts';
+import { DEV_MOUNT, deviceTemplate } from '../../node/runtime/sandbox/cluster-namespace.ts';
+import { IS_LINUX, machineName } from '../process/known-process.ts';
+import type { DataDirectory } from './data-directory.ts';
+import { pidNamespace, type OwnerRecord } from './owner-record.ts';
+
+export interface LeaveOptions {
+  readonly directory: DataDirectory;
+  /** This process was started in the cluster namespace, which nobody else uses. */
+  readonly inNamespace: boolean;
+  readonly logger: Logger;
+}
+
+/** Ends this process at once, and its pods unless the successor can adopt them. Writes nothing. */
+export function leaveDirectory(
+  successor: OwnerRecord | undefined,
+  { directory, inNamespace, logger }: LeaveOptions,
+): never {
+  const { host, process: other, pidNamespace: space } = successor ?? {};
+  const isNear = other?.bootId === machineName() && space === pidNamespace();
+  logger.error('this server no longer owns the data directory and is exiting', {
+    directory: directory.root,
+    ...(other ? { host, pid: other.pid } : { reason: 'it was removed' }),
+  });
+  const own = inNamespace ? neighbours() : [];
+  if (inNamespace && isReplaced(directory)) killAll(own);
+  else if (!isNear && IS_LINUX) killAll([...own, ...shims(directory.runtime)]);
+  process.exit(1);
+}
+
+/**
+ * Another directory is in the place of ours, such as an older copy of it: nobody looks after our
+ * pods any more, and those that it names are not ours.
+ */
+function isReplaced({ runtime }: DataDirectory): boolean {
+  return isSameFile(DEV_MOUNT, deviceTemplate(runtime)) === false;
+}
+
+function killAll(roots: readonly number[]): void {
+  const pids = new Set(roots.flatMap((pid) => [pid, ...descendantPids(pid)]));
+  pids.delete(process.pid);
+  for (const pid of pids) sendSignal(pid, 'SIGKILL');
+}
+
+/** Processes that see the same mounts. */
+function neighbours(): number[] {
+  const mountNamespace = (pid: number | 'self') => {
+    try {
+      return readlinkSync(`/proc/${pid}/ns/mnt`);
+    } catch {
+      return undefined;
+    }
+  };
+  const own = mountNamespace('self');
+  return own === undefined ? [] : allPids().filter((pid) => mountNamespace(pid) === own);
+}
+
+/** The processes that keep containers, by their own files (node/runtime/shim.ts). */
+function shims(runtime: string): number[] {
+  const list = (path: string) => {
+    try {
+      return readdirSync(path);
+    } catch {
+      return [];
+    }
+  };
+  const containers = list(runtime).flatMap((node) =>
+    list(join(runtime, node, 'c')).map((id) => join(runtime, node, 'c', id)),
+  );
+  const identities = containers.flatMap((path) => [
+    readIdentity(join(path, 'shim')),
+    readIdentity(join(path, 'init')),
+  ]);
+  return identities.flatMap((identity) => (identity && isAlive(identity) ? [identity.pid] : []));
+}

@@ -1,0 +1,19 @@
+// Windows refuses to replace a file while anybody reads it: `status`, kubectl, a virus scanner.
+import { renameSync } from 'node:fs';
+import { systemErrorCode } from '../../../core/base/errors.ts';
+
+const TRIES = process.platform === 'win32' ? 100 : 1;
+const PAUSE_MS = 20;
+
+/** As `renameSync`, but readers are waited for. */
+export function replaceFile(staging: string, path: string): void {
+  for (let tries = 1; ; tries++) {
+    try {
+      return renameSync(staging, path);
+    } catch (error) {
+      const isRead = ['EPERM', 'EACCES', 'EBUSY'].includes(systemErrorCode(error) ?? '');
+      if (!isRead || tries >= TRIES) throw error;
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, PAUSE_MS);
+    }
+  }
+}

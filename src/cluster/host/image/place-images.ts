@@ -1,0 +1,85 @@
+// Where the images of a data directory are, and how a process of the machine works with them.
+import { existsSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import type {
+  MachineImages,
+  MachineImagesOptions,
+  MachineUser,
+} from '../../node/image/machine-images.ts';
+import { needsLinux } from '../../node/runtime/process-identity.ts';
+import { clusterNamespaceHolder } from '../../node/runtime/sandbox/cluster-namespace.ts';
+import type { SandboxAbilities } from '../../node/runtime/sandbox/probe-sandbox.ts';
+import { createDataDirectory, type DataDirectory } from '../directory/data-directory.ts';
+import { assertUsable } from '../directory/directory-mark.ts';
+import { markDirectory } from '../directory/directory-owner.ts';
+import { sandboxAbilities } from '../machine/known-abilities.ts';
+import { sharedImages, shareImages } from './share-images.ts';
+import { VERSION } from '../../../core/base/version.ts';
+
+/**
+ * Unless we are the machine's root, the users of the cluster namespace are the owners of the files
+ * in layers; each kind of them has a store of its own. Before there is a cluster, a namespace with
+ * the same users does.
+ */
+export function machineImages(
+  directory: DataDirectory,
+  { rootless, keepsUsers, ids }: Pick<SandboxAbilities, 'rootless' | 'keepsUsers' | 'ids'>,
+): MachineImagesOptions {
+  return {
+    directory: join(directory.images, ids),
+    ids,
+    prefix: rootless && !keepsUsers ? enterUsers(directory, ids) : [],
+    registriesFile: join(directory.root, 'registries.yaml'),
+    userAgent: `ordinal/${VERSION}`,
+  };
+}
+
+/** The user of this process: logins and proxies are theirs. */
+export function machineUser(): MachineUser {
+  return { env: process.env, home: homedir(), uid: process.getuid?.() ?? 0 };
+}
+
+function enterUsers({ runtime }: DataDirectory, ids: SandboxAbilities['ids']): string[] {
+  const holder = clusterNamespaceHolder(runtime);
+  if (!holder)
+    return ['unshare', '--user', '--map-root-user', ...(ids === 'all' ? ['--map-auto'] : [])];
+  return ['nsenter', '--target', `${holder.pid}`, '--user', '--preserve-credentials'];
+}
+
+/**
+ * The images for a command that the user calls, whether a server runs or not. Throws OrdinalError
+ * `ORD_NO_IMAGES` where pods can't have any.
+ */
+export async function openImages(directory: DataDirectory): Promise<MachineImages> {
+  if (process.platform !== 'linux') throw needsLinux();
+  // The files of layers have modes of their own.
+  process.umask(0o022);
+  createDataDirectory(directory);
+  assertUsable(directory);
+  markDirectory(directory);
+  shareImages(directory, { isOwner: false });
+  return await openThere(directory);
+}
+
+/** Those that are here, also when there is no cluster; undefined where there never were any. */
+export async function openPresentImages(
+  directory: DataDirectory,
+): Promise<MachineImages | undefined> {
+  if (existsSync(directory.images)) return await openImages(directory);
+  const shared = sharedImages(process.env);
+  if (!existsSync(shared)) return undefined;
+  return await openThere({ ...directory, root: shared, images: shared });
+}
+
+async function openThere(directory: DataDirectory): Promise<MachineImages> {
+  const abilities = await sandboxAbilities(directory);
+  if (abilities.refusal !== undefined) {
+    const message = `pods cannot use images on this machine: ${abilities.refusal}`;
+    throw new OrdinalError('ORD_NO_IMAGES', message, { action: 'see `ordinal doctor`' });
+  }
+  // The server asks us only where images are: it must not load a registry client to start.
+  const { openMachineImages } = await import('../../node/image/machine-images.ts');
+  return await openMachineImages(machineImages(directory, abilities), machineUser());
+}

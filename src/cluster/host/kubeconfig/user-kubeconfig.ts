@@ -1,0 +1,231 @@
+// The context of a cluster in the kubeconfig of its user, as kind and minikube keep it: added by
+// `up`, taken out again by `down`, and nothing else is touched.
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, delimiter, dirname, join, resolve } from 'node:path';
+import { isJsonObject } from '../../../core/api/meta/object.ts';
+import { readEncodedText } from '../../../core/api/meta/text-encoding.ts';
+import type { EncodedText } from '../../../core/api/meta/text-encoding.ts';
+import { localName } from '../../apiserver/identity/kubeconfig-file.ts';
+import { OrdinalError, systemErrorCode } from '../../../core/base/errors.ts';
+import { homeFolder, type DataDirectory } from '../directory/data-directory.ts';
+import { isBlank, isEmptyText, ownerOf, type ClusterEntry } from './cluster-entry.ts';
+import { addEntry, parseKubeconfig, removeEntry, type ParsedKubeconfig } from './edit-yaml.ts';
+import { changeLocked, read, type Change } from './locked-file.ts';
+
+/** Where `up` has put a context; kept in the data directory for `down`. */
+interface PlacedContext {
+  readonly file: string;
+  readonly name: string;
+  /** There was no such file before. */
+  readonly isNew: boolean;
+}
+
+/** What kubectl reads when nothing else is said: the files of KUBECONFIG, or `~/.kube/config`. */
+export function userKubeconfigs(environment: NodeJS.ProcessEnv): string[] {
+  const named = (environment['KUBECONFIG'] ?? '').split(delimiter).filter((path) => path !== '');
+  // What `export KUBECONFIG=…` of a ready line leaves behind is a file of ours, not of the user.
+  const files = [...new Set(named.map((path) => resolve(path)))].filter(
+    (path) => !isOfOrdinal(path),
+  );
+  return files.length > 0 ? files : [join(homeFolder(), '.kube', 'config')];
+}
+
+function isOfOrdinal(path: string): boolean {
+  return basename(path) === 'kubeconfig' && read(join(dirname(path), 'owner.json')) !== undefined;
+}
+
+/**
+ * The file that a new context goes into, as kubectl has it: the first that exists, else the last.
+ */
+export function fileForNew(files: readonly string[]): string {
+  return files.find((path) => read(path) !== undefined) ?? files.at(-1) ?? '';
+}
+
+export interface AddContextOptions {
+  /** As kubectl reads them: the first current context counts. */
+  readonly files: readonly string[];
+  readonly directory: DataDirectory;
+  /** For `~/.kube`; the folder of a file that somebody names must be there. */
+  readonly makesFolder: boolean;
+}
+
+export interface AddedContext {
+  readonly file: string;
+  readonly name: string;
+  /** True if kubectl talks to this cluster by default. */
+  readonly isCurrent: boolean;
+}
+
+/**
+ * Adds the context that the data directory's own kubeconfig has. It becomes the current one if
+ * there was none. Throws OrdinalError `ORD_KUBECONFIG`, with the file as it was.
+ */
+export async function addContext(options: AddContextOptions): Promise<AddedContext> {
+  const { files, directory, makesFolder } = options;
+  const own = readFileSync(directory.kubeconfig, 'utf8');
+  const name = /^current-context: "?(.*?)"?$/m.exec(own)?.[1] ?? '';
+  const file = fileForNew(files);
+  const others = files.filter((path) => path !== file).map(currentIn);
+  let current = others.find((other) => other !== '') ?? '';
+  const change = (bytes: Buffer | undefined): Change => {
+    remember(directory, { file, name, isNew: bytes === undefined });
+    const decoded = decode(bytes, file);
+    if (decoded.text.trim() === '') {
+      current ||= name;
+      return decoded.encode(current === name ? own : withoutCurrent(own));
+    }
+    const entry = entryIn(own, directory.kubeconfig);
+    const parsed = parseKubeconfig(decoded.text, file);
+    if (ownerOf(parsed.config, entry) === 'foreign') throw nameTaken(file, name);
+    const mayBeCurrent = current === '';
+    const text = addEntries(parsed, entry, { mayBeCurrent, path: file });
+    current ||= currentOf(parsed) || name;
+    return decoded.encode(text);
+  };
+  if (makesFolder) mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+  await changeLocked(file, change);
+  return { file, name, isCurrent: current === name };
+}
+
+/** Also under its second name, unless another cluster has that. */
+function addEntries(
+  parsed: ParsedKubeconfig,
+  entry: ClusterEntry,
+  options: Parameters<typeof addEntry>[2],
+): string {
+  const second = entry.alias && { ...entry, name: entry.alias };
+  if (!second || ownerOf(parsed.config, second) === 'foreign') {
+    return addEntry(parsed, { ...entry, alias: undefined }, options);
+  }
+  const first = parseKubeconfig(addEntry(parsed, entry, options), options.path);
+  return addEntry(first, second, { ...options, mayBeCurrent: false });
+}
+
+/** Throws OrdinalError `ORD_KUBECONFIG` if a context could not be added to the file. */
+export function assertMayAdd(file: string, name: string): void {
+  if (!existsSync(dirname(file))) {
+    const message = `the directory ${dirname(file)} for the kubeconfig does not exist`;
+    throw new OrdinalError('ORD_KUBECONFIG', message, {
+      action: 'create it, or choose another path',
+    });
+  }
+  const { text } = decode(read(file), file);
+  if (text.trim() === '') return;
+  const { config } = parseKubeconfig(text, file);
+  const isForeign = ownerOf(config, { name, cluster: {}, user: {} }) === 'foreign';
+  if (isForeign) throw nameTaken(file, name);
+}
+
+/**
+ * Takes out again what `up` has added, and nothing else. A file that can't be changed is reported
+ * to `onProblem` and left for the next time.
+ */
+export async function removeContexts(
+  directory: DataDirectory,
+  onProblem: (error: OrdinalError) => void,
+): Promise<void> {
+  const placed = placedContexts(directory);
+  if (placed.length === 0) return;
+  const left: PlacedContext[] = [];
+  for (const context of placed) {
+    try {
+      await removeContext(directory, context);
+    } catch (error) {
+      if (!(error instanceof OrdinalError)) throw error;
+      left.push(context);
+      onProblem(error);
+    }
+  }
+  if (left.length === 0) rmSync(directory.contextsFile, { force: true });
+  else writePlaced(directory, left);
+}
+
+async function removeContext(directory: DataDirectory, placed: PlacedContext): Promise<void> {
+  const { file, name, isNew } = placed;
+  const own = read(directory.kubeconfig)?.toString();
+  if (own === undefined || read(file) === undefined) return;
+  const entry = { ...entryIn(own, directory.kubeconfig), name };
+  await changeLocked(file, (bytes) => {
+    const { text, encode } = decode(bytes, file);
+    const left = [localName(name), name].reduce((rest, one) => {
+      const parsed = parseKubeconfig(rest, file);
+      const isOurs = ownerOf(parsed.config, { ...entry, name: one }) === 'ours';
+      return isOurs ? removeEntry(parsed, one, { path: file }) : rest;
+    }, text);
+    if (left === text) return undefined;
+    return isNew && isBlank(parseKubeconfig(left, file).config) ? 'remove' : encode(left);
+  });
+}
+
+function decode(bytes: Buffer | undefined, path: string): EncodedText {
+  try {
+    const decoded = readEncodedText(bytes ?? Buffer.alloc(0));
+    if (!decoded.text.includes('\0')) return decoded;
+  } catch {
+    // Reported below, as for files that are no text at all.
+  }
+  throw new OrdinalError('ORD_KUBECONFIG', `${path} is not encoded in UTF-8 or UTF-16`, {
+    action: 'the file was not changed; save it in UTF-8, or specify another file with --kubeconfig',
+  });
+}
+
+function nameTaken(file: string, name: string): OrdinalError {
+  const message = `${file} already has a context "${name}" for another cluster`;
+  return new OrdinalError('ORD_KUBECONFIG', message, { action: 'choose another name with --name' });
+}
+
+/** The current context of one of our own files. */
+function entryIn(text: string, path: string): ClusterEntry {
+  const { config } = parseKubeconfig(text, path);
+  const first = (list: unknown) =>
+    Array.isArray(list) ? (list as Record<string, unknown>[])[0] : {};
+  const { name: alias, cluster } = first(config['clusters']) ?? {};
+  const { name } = first(config['contexts']) ?? {};
+  const { user } = first(config['users']) ?? {};
+  return { name, cluster, user, alias: alias === name ? undefined : alias } as ClusterEntry;
+}
+
+function currentOf({ config }: ParsedKubeconfig): string {
+  const current = config['current-context'];
+  return isEmptyText(current) ? '' : String(current);
+}
+
+/** A file that can't be read has none, for kubectl too. */
+function currentIn(path: string): string {
+  try {
+    return currentOf(parseKubeconfig(decode(read(path), path).text, path));
+  } catch (error) {
+    if (error instanceof OrdinalError || systemErrorCode(error) !== undefined) return '';
+    throw error;
+  }
+}
+
+function withoutCurrent(text: string): string {
+  return text.replace(/^current-context: .*$/m, 'current-context: ""');
+}
+
+function placedContexts({ contextsFile }: DataDirectory): PlacedContext[] {
+  try {
+    const list: unknown = JSON.parse(readFileSync(contextsFile, 'utf8'));
+    return Array.isArray(list) ? list.filter(isPlaced) : [];
+  } catch {
+    return [];
+  }
+}
+
+function isPlaced(value: unknown): value is PlacedContext {
+  return (
+    isJsonObject(value) && typeof value['file'] === 'string' && typeof value['name'] === 'string'
+  );
+}
+
+/** A file that `up` made before stays a new one. */
+function remember(directory: DataDirectory, context: PlacedContext): void {
+  const known = placedContexts(directory);
+  const isKnown = known.some(({ file, name }) => file === context.file && name === context.name);
+  if (!isKnown) writePlaced(directory, [...known, context]);
+}
+
+function writePlaced({ contextsFile }: DataDirectory, contexts: readonly PlacedContext[]): void {
+  writeFileSync(contextsFile, `${JSON.stringify(contexts)}\n`, { mode: 0o600 });
+}

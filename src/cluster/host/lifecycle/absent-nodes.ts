@@ -1,0 +1,52 @@
+// Nodes that an earlier server had and this one has not. If that one was killed, their pods still
+// run, and nobody looks after them.
+import { readdirSync } from 'node:fs';
+import { pods } from '../../../core/api/resources.ts';
+import { systemClock } from '../../../core/base/clock.ts';
+import { errorMessage } from '../../../core/base/errors.ts';
+import type { Logger } from '../../../core/base/logger.ts';
+import type { Client } from '../../../core/client/client.ts';
+import type { EmbeddedNode } from '../../embedded/machines.ts';
+import { closeAbsentNodes } from '../../embedded/nodes.ts';
+import type { DataDirectory } from '../directory/data-directory.ts';
+import { stopPods } from './stop-pods.ts';
+
+/** How many nodes there ever were at once. */
+export function nodesOnDisk({ runtime }: DataDirectory): number {
+  const numbers = namesIn(runtime).map((name) => Number(/^ordinal-(\d+)$/.exec(name)?.[1] ?? -1));
+  return Math.max(-1, ...numbers) + 1;
+}
+
+function namesIn(path: string): string[] {
+  try {
+    return readdirSync(path);
+  } catch {
+    return [];
+  }
+}
+
+export interface AbsentNodesOptions {
+  readonly directory: DataDirectory;
+  /** Those that there are. */
+  readonly nodes: readonly EmbeddedNode[];
+  /** The first so many nodes, not started. */
+  readonly nodesFor: (count: number) => Promise<EmbeddedNode[]>;
+  readonly client: Client;
+  readonly logger: Logger;
+}
+
+/** Ends their pods gracefully, then lets the API know that none is left. Never rejects. */
+export async function endAbsentNodes(options: AbsentNodesOptions): Promise<void> {
+  const { directory, nodes, nodesFor, client, logger } = options;
+  const count = nodesOnDisk(directory);
+  if (count <= nodes.length) return;
+  try {
+    const absent = (await nodesFor(count)).slice(nodes.length);
+    const { items } = await client.resource(pods).list();
+    await stopPods({ nodes: absent, pods: items, logger });
+    const started = new Set(nodes.map(({ name }) => name));
+    await closeAbsentNodes({ client, clock: systemClock, started });
+  } catch (error) {
+    logger.error('pods of removed nodes may still be running', { error: errorMessage(error) });
+  }
+}

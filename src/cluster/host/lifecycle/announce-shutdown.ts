@@ -1,0 +1,67 @@
+// Tells of pods, before they are stopped, that their node shuts down. To stop is more important:
+// what can't be written is left out.
+import { withShutdownMark } from '../../../core/api/core/node/node-shutdown.ts';
+import type { Pod } from '../../../core/api/generated/types.ts';
+import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import { isConflict } from '../../../core/api/meta/status-error.ts';
+import { pods } from '../../../core/api/resources.ts';
+import { changeIfThere } from '../../apiserver/registry/object-store.ts';
+import { systemClock } from '../../../core/base/clock.ts';
+import { errorMessage } from '../../../core/base/errors.ts';
+import type { Logger } from '../../../core/base/logger.ts';
+import { formatTime } from '../../../core/base/pure/time.ts';
+import type { Client } from '../../../core/client/client.ts';
+import type { Store } from '../../storage/store.ts';
+
+/** Writes one pod that has its mark. */
+type Write = (marked: Pod, now: string) => Promise<unknown>;
+
+/** While the API serves. */
+export async function announceShutdown(
+  items: readonly Pod[],
+  { client, logger }: { client: Client; logger: Logger },
+): Promise<void> {
+  const resource = client.resource(pods);
+  await announce(items, logger, async (marked, now) => {
+    try {
+      await resource.updateStatus(marked);
+    } catch (error) {
+      if (!isConflict(error)) throw error;
+      const name = { namespace: namespaceOf(marked), name: nameOf(marked) };
+      const newest = withShutdownMark(await resource.get(name), now);
+      if (newest) await resource.updateStatus(newest);
+    }
+  });
+}
+
+/** After a server that was killed: into its store. */
+export function announceStoredShutdown(
+  items: readonly Pod[],
+  { store, logger }: { store: Store; logger: Logger },
+): Promise<void> {
+  return announce(items, logger, (marked) => {
+    const target = { resource: pods, namespace: namespaceOf(marked), name: nameOf(marked) };
+    return changeIfThere(store, target, (current) =>
+      uidOf(current) === uidOf(marked) ? { action: 'put', object: marked } : { action: 'keep' },
+    );
+  });
+}
+
+async function announce(items: readonly Pod[], logger: Logger, write: Write): Promise<void> {
+  const now = formatTime(systemClock.now());
+  await Promise.all(
+    items.map(async (pod) => {
+      const marked = withShutdownMark(pod, now);
+      if (!marked) return;
+      try {
+        await write(marked, now);
+      } catch (error) {
+        const name = `${namespaceOf(pod)}/${nameOf(pod)}`;
+        logger.warn('cannot notify a pod that its node is shutting down', {
+          pod: name,
+          error: errorMessage(error),
+        });
+      }
+    }),
+  );
+}

@@ -1,0 +1,115 @@
+// `ordinal up --at-login`: the cluster starts when its user logs in. `down` ends that with the
+// cluster, and the next `up` brings it back; `--no-at-login` ends it for good.
+import { spawnSync } from 'node:child_process';
+import { chmodSync, existsSync, lstatSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
+import { readText } from '../../node/runtime/process-identity.ts';
+import { homeFolder, type DataDirectory } from '../directory/data-directory.ts';
+import { loginService, type LoginService } from './login-service.ts';
+import { ordinalCommand, PROGRAM } from '../../../core/shell/printed-commands.ts';
+import { placeArguments } from './cluster-location.ts';
+import { isOfCaller, rootsHome } from '../directory/sudo-caller.ts';
+
+/** Throws OrdinalError `ORD_AT_LOGIN` where nothing can be started at login. */
+export function assertStartsAtLogin(): void {
+  if (process.env['SUDO_UID'] !== undefined && process.geteuid?.() === 0) {
+    throw new OrdinalError('ORD_AT_LOGIN', 'a cluster that belongs to root cannot start at login', {
+      action: 'run the command without sudo',
+    });
+  }
+  if (process.platform === 'win32') {
+    throw new OrdinalError('ORD_AT_LOGIN', 'starting at login is not supported on Windows', {
+      action: `let the Task Scheduler run ${ordinalCommand('up', '--detach')}`,
+    });
+  }
+  const isMac = process.platform === 'darwin';
+  if (isMac || !spawnSync('systemctl', ['--version'], { stdio: 'ignore' }).error) return;
+  throw new OrdinalError(
+    'ORD_AT_LOGIN',
+    'starting at login requires systemd, which this machine does not have',
+    {
+      action: `let the service manager of this machine run ${ordinalCommand('up', '--detach')}`,
+    },
+  );
+}
+
+/**
+ * Does what the option says, once the server runs: it is no reason to end it. Undefined: it was
+ * never given.
+ */
+export function applyAtLogin(directory: DataDirectory, isWanted: boolean | undefined): void {
+  if (isWanted === false) endAtLogin(directory);
+  if (isWanted !== true) return;
+  try {
+    if (!startAtLogin(directory)) return;
+    const when = isSystemdHere() ? '' : ', once systemd is running';
+    say(`the cluster will start at login${when}, until you run \`ordinal down\``);
+  } catch (error) {
+    say(`the cluster will not start at login: ${errorMessage(error)}`);
+  }
+}
+
+/** As sd_booted(3) has it: containers may have its programs only. */
+const isSystemdHere = () => process.platform === 'darwin' || existsSync('/run/systemd/system');
+
+/**
+ * Puts the service in place, or brings it up to date: the paths of programs may have changed. True
+ * if there was none.
+ */
+function startAtLogin(directory: DataDirectory): boolean {
+  const service = serviceOf(directory);
+  const before = readText(service.path);
+  if (before !== service.text) {
+    mkdirSync(dirname(service.path), { recursive: true });
+    writeFileSync(service.path, service.text, { mode: 0o600 });
+    chmodSync(service.path, 0o600); // proxies are named with their passwords
+    enable(service);
+  }
+  return before === '';
+}
+
+const say = (text: string) => process.stderr.write(`ordinal: ${text}\n`);
+
+/** True if it was to start at login. */
+export function endAtLogin(directory: DataDirectory): boolean {
+  const service = serviceOf(directory);
+  if (!existsSync(service.path)) return false;
+  tellSystemd('disable', service.name);
+  rmSync(linkOf(service), { force: true });
+  rmSync(service.path, { force: true });
+  tellSystemd('daemon-reload');
+  return true;
+}
+
+function serviceOf({ root }: DataDirectory): LoginService {
+  return loginService({
+    platform: process.platform,
+    home: isOfCaller(homeFolder()) ? rootsHome() : homeFolder(),
+    environment: process.env,
+    root,
+    place: placeArguments(root),
+    program: [process.execPath, PROGRAM],
+  });
+}
+
+/** launchd looks into the folder by itself. */
+function enable(service: LoginService): void {
+  if (process.platform === 'darwin') return;
+  tellSystemd('daemon-reload');
+  tellSystemd('enable', service.name);
+  // Without a session of the user's (as by ssh, or in a script) systemctl reaches nobody. This is
+  // all that it would have done.
+  const link = linkOf(service);
+  if (lstatSync(link, { throwIfNoEntry: false })) return;
+  mkdirSync(dirname(link), { recursive: true });
+  symlinkSync(service.path, link);
+}
+
+const linkOf = ({ name, path }: LoginService) => join(dirname(path), 'default.target.wants', name);
+
+function tellSystemd(...args: readonly string[]): void {
+  if (process.platform === 'darwin') return;
+  spawnSync('systemctl', ['--user', ...args], { stdio: 'ignore' });
+}

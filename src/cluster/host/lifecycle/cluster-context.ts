@@ -1,0 +1,71 @@
+// Which kubeconfigs get our context: the file of `--kubeconfig`, or without that and `--data-dir`
+// the user's own, so that kubectl works at once.
+import { existsSync } from 'node:fs';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import type { DataDirectory } from '../directory/data-directory.ts';
+import type { AddedContext } from '../kubeconfig/user-kubeconfig.ts';
+
+export interface ContextOptions {
+  readonly directory: DataDirectory;
+  /** `--kubeconfig`, absolute. */
+  readonly kubeconfig: string | undefined;
+  /** Neither `--data-dir` nor `--kubeconfig` was given. */
+  readonly isPlain: boolean;
+}
+
+/**
+ * Throws OrdinalError `ORD_KUBECONFIG` if the file of `--kubeconfig` can't take the context of that
+ * name: before anything is started.
+ */
+export async function assertFileTakesContext(path: string, name: string): Promise<void> {
+  const { assertMayAdd } = await import('../kubeconfig/user-kubeconfig.ts');
+  assertMayAdd(path, name);
+}
+
+/** True if there is a file that gets the context. */
+function hasContextToPlace({ directory, kubeconfig, isPlain }: ContextOptions): boolean {
+  return kubeconfig === undefined ? isPlain : kubeconfig !== directory.kubeconfig;
+}
+
+/**
+ * What placing a context needs takes some milliseconds to load: time that a starting server has.
+ */
+export function preloadContexts(options: ContextOptions): void {
+  if (hasContextToPlace(options)) void import('../kubeconfig/user-kubeconfig.ts');
+}
+
+/**
+ * Adds the context where it belongs; undefined if it belongs nowhere. What is wrong with the user's
+ * own kubeconfig is said, and no reason to fail.
+ */
+export async function placeContext(options: ContextOptions): Promise<AddedContext | undefined> {
+  const { directory, kubeconfig } = options;
+  // A server of version 0.1.0 may have none of its own.
+  if (!hasContextToPlace(options) || !existsSync(directory.kubeconfig)) return undefined;
+  const { addContext, userKubeconfigs } = await import('../kubeconfig/user-kubeconfig.ts');
+  if (kubeconfig !== undefined) {
+    return await addContext({ directory, files: [kubeconfig], makesFolder: false });
+  }
+  try {
+    const files = userKubeconfigs(process.env);
+    return await addContext({ directory, files, makesFolder: true });
+  } catch (error) {
+    if (!(error instanceof OrdinalError)) throw error;
+    say('kubectl was not configured', error);
+    return undefined;
+  }
+}
+
+/** Takes the context out of all kubeconfigs that got it. What can't be changed is said. */
+export async function takeContextsOut(directory: DataDirectory): Promise<void> {
+  if (!existsSync(directory.contextsFile)) return;
+  const { removeContexts } = await import('../kubeconfig/user-kubeconfig.ts');
+  await removeContexts(directory, (error) =>
+    say('the context could not be removed from a kubeconfig', error),
+  );
+}
+
+function say(what: string, { message, action }: OrdinalError): void {
+  const hint = action === undefined ? '' : ` (${action})`;
+  process.stderr.write(`ordinal: ${what}: ${message}${hint}\n`);
+}

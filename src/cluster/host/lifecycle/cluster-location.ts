@@ -1,0 +1,43 @@
+// Finds the cluster that the user means, by its name or by its data directory.
+import { accessSync, constants } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { systemErrorCode } from '../../../core/base/errors.ts';
+import { dataHome, DEFAULT_NAME, defaultDataDirectory } from '../directory/data-directory.ts';
+import { seenFrom } from './root-cluster.ts';
+
+/** As given on the command line. */
+export interface PlaceOptions {
+  readonly dataDir?: string;
+  readonly name?: string;
+}
+
+export interface Place {
+  readonly dataDir: string;
+  readonly name: string;
+  /** No folder was named. */
+  readonly isDefaultPlace: boolean;
+}
+
+export function resolvePlace({ dataDir, name = DEFAULT_NAME }: PlaceOptions): Place {
+  const byDefault = defaultDataDirectory(process.env, name);
+  const place = dataDir === undefined ? byDefault : (seenPlace(dataDir) ?? dataDir);
+  return { dataDir: place, name, isDefaultPlace: dataDir === undefined };
+}
+
+/** Of a cluster of root, which its user may see elsewhere. */
+function seenPlace(dataDir: string): string | undefined {
+  try {
+    accessSync(dataDir, constants.R_OK | constants.X_OK);
+    return undefined;
+  } catch (error) {
+    return systemErrorCode(error) === 'EACCES' ? seenFrom(dataDir) : undefined;
+  }
+}
+
+/** What a command needs to mean the cluster of this folder. */
+export function placeArguments(root: string): string[] {
+  if (root === resolve(defaultDataDirectory(process.env))) return [];
+  const prefix = join(dataHome(process.env), `${DEFAULT_NAME}-`);
+  const isNamed = dirname(root) === dirname(prefix) && root.startsWith(prefix);
+  return isNamed ? ['--name', root.slice(prefix.length)] : ['--data-dir', root];
+}

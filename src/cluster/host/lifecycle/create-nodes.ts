@@ -1,0 +1,81 @@
+// Creates the nodes of a cluster with their container runtimes, for the server and for `down`.
+import { existsSync, realpathSync } from 'node:fs';
+import { join } from 'node:path';
+import { systemClock } from '../../../core/base/clock.ts';
+import type { Logger } from '../../../core/base/logger.ts';
+import { systemRandom } from '../../../core/base/random.ts';
+import type { EmbeddedNode, PodCable } from '../../embedded/machines.ts';
+import { loopbackAddress, type AddressPlan } from '../../node/runtime/cluster-network.ts';
+import { commandRunner } from '../../node/runtime/command-runner.ts';
+import { dnsFile } from '../../node/runtime/process/pod-programs.ts';
+import type { ContainerRuntime } from '../../node/runtime/runtime.ts';
+import { clusterAddressPlan } from '../../node/runtime/sandbox/cluster-namespace.ts';
+import { agentAddress, cutOffPods, rejoinPods } from '../../node/runtime/sandbox/cut-off.ts';
+import type { DataDirectory } from '../directory/data-directory.ts';
+import { protectNode } from '../directory/protect-directory.ts';
+import type { RuntimeChoice, ServeOptions } from './serve-options.ts';
+
+/** The nodes of this server with their runtimes (not started). */
+export async function createNodes(
+  options: Pick<ServeOptions, 'nodes' | 'runtime'>,
+  directory: DataDirectory,
+  logger: Logger,
+): Promise<EmbeddedNode[]> {
+  const nodes: EmbeddedNode[] = [];
+  const plan = clusterAddressPlan(directory.runtime);
+  for (let index = 0; index < options.nodes; index++) {
+    const name = `ordinal-${index}`;
+    const stateDir = join(directory.nodes, name);
+    protectNode(stateDir);
+    const runtime = await createRuntime(options.runtime, { index, name, directory, logger });
+    if (!runtime) break;
+    const address =
+      runtime.name === 'sandbox' ? plan.nodeAddress(index) : loopbackAddress(index, 1);
+    const podCable = runtime.name === 'sandbox' ? podCableOf(plan, index) : undefined;
+    nodes.push({ name, runtime, stateDir, address, podCable });
+  }
+  return nodes;
+}
+
+/** Of a server that is in the cluster namespace. */
+function podCableOf(plan: AddressPlan, index: number): PodCable {
+  const runner = commandRunner();
+  return {
+    agentAddress: agentAddress(plan, index),
+    cut: () => cutOffPods(runner, plan, index),
+    plugIn: () => rejoinPods(runner, plan, index),
+  };
+}
+
+async function createRuntime(
+  choice: RuntimeChoice,
+  node: { index: number; name: string; directory: DataDirectory; logger: Logger },
+): Promise<ContainerRuntime | undefined> {
+  const { index, name, directory, logger } = node;
+  const stateDir = join(directory.runtime, name);
+  const base = { stateDir, nodeIndex: index, clock: systemClock, random: systemRandom, logger };
+  switch (choice.name) {
+    case 'none':
+      return undefined;
+    case 'process': {
+      const { createProcessRuntime } =
+        await import('../../node/runtime/process/process-runtime.ts');
+      return createProcessRuntime({ ...base, dnsFile: dnsFile(directory.runtime) });
+    }
+    case 'sandbox': {
+      const { createSandboxRuntime } =
+        await import('../../node/runtime/sandbox/sandbox-runtime.ts');
+      return createSandboxRuntime({
+        ...base,
+        abilities: choice.abilities,
+        namespaceDir: directory.runtime,
+        hiddenPaths: [directory.root, ...sharedPlace(directory.images)],
+      });
+    }
+  }
+}
+
+/** Where a link leads; somebody may have removed what all clusters share. */
+function sharedPlace(path: string): readonly string[] {
+  return existsSync(path) ? [realpathSync(path)] : [];
+}

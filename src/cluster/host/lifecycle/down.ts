@@ -1,0 +1,188 @@
+// Stops a cluster: its pods gracefully, and then the server. It also works after a server was
+// killed.
+import { readdirSync, rmdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { sleep, steadyMs, systemClock } from '../../../core/base/clock.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import { writeRegistries } from '../config/write-registries.ts';
+import { commandRunner } from '../../node/runtime/command-runner.ts';
+import { IS_LINUX, isRunning, signalProcess } from '../process/known-process.ts';
+import { removeClusterNamespace } from '../../node/runtime/sandbox/cluster-namespace.ts';
+import { detachDevices } from '../../node/volume/loop-devices.ts';
+import { isInContainer } from '../container/container-record.ts';
+import { endAtLogin } from './at-login.ts';
+import { dataDirectory, isOurName, type DataDirectory } from '../directory/data-directory.ts';
+import { foreign, isOurs, namesInUse } from '../directory/directory-mark.ts';
+import { releaseDirectory } from '../directory/directory-owner.ts';
+import { drainLeftPods } from './drain.ts';
+import { endNetworkProcesses } from '../network/network-files.ts';
+import { forgetPlace } from './known-clusters.ts';
+import { ordinalCommand, shell } from '../../../core/shell/printed-commands.ts';
+import { placeArguments } from './cluster-location.ts';
+import { takeContextsOut } from './cluster-context.ts';
+import {
+  readServerRecord,
+  removeServerRecord,
+  type ServerRecord,
+} from '../directory/server-record.ts';
+import { hideFromCaller } from './sudo-handover.ts';
+import { describeWaiting } from './stop-report.ts';
+import { takeDirectory } from './take-directory.ts';
+
+export interface DownOptions {
+  readonly dataDir: string;
+  readonly wipe: boolean;
+  /** Kills the pods instead of waiting for their grace periods. */
+  readonly now: boolean;
+  /** `up` follows at once, so the cluster keeps its contexts and its start at login. */
+  readonly isRestart?: boolean;
+}
+
+/** Time to end for the server itself, and for pods that it says nothing of, in milliseconds. */
+const STOP_MS_MAX = 120_000;
+const POLL_MS = 20;
+
+export interface Stopped {
+  readonly wasRunning: boolean;
+  readonly isWiped: boolean;
+}
+
+export async function down({ dataDir, wipe, now, isRestart }: DownOptions): Promise<Stopped> {
+  const directory = dataDirectory(dataDir);
+  if (!isOurs(directory)) return leaveAlone(directory, wipe);
+  let wasThere = false;
+  if (readServerRecord(directory)?.record.ofRoot) {
+    const { stopRootCluster } = await import('./stop-root-cluster.ts');
+    wasThere = await stopRootCluster(directory, { now, wipe });
+    return { wasRunning: wasThere, isWiped: false };
+  }
+  if (isInContainer(directory)) {
+    const { downInContainer } = await import('../container/down.ts');
+    wasThere = await downInContainer({ directory, now, wipe });
+  }
+  let found = await findServer(directory);
+  while ('running' in found) {
+    wasThere = true;
+    await stopServer(found.running, { directory, now });
+    found = await findServer(directory);
+  }
+  const record = readServerRecord(directory)?.record;
+  if (record) await drainLeftPods(directory, { record, now });
+  removeServerRecord(directory);
+  endNetworkProcesses(directory.runtime);
+  removeClusterNamespace(directory.runtime);
+  // Mounts go with the namespace, the devices of raw volumes do not.
+  if (IS_LINUX && process.geteuid?.() === 0)
+    await detachDevices(commandRunner(), directory.volumes);
+  if (!isRestart) await takeContextsOut(directory);
+  hideFromCaller(directory);
+  if (!isRestart && endAtLogin(directory) && !wipe) {
+    process.stderr.write(
+      'ordinal: the cluster will not start at login until you run `ordinal up` again\n',
+    );
+  }
+  if (wipe) {
+    await announceVolumes(directory);
+    await wipePodFiles(directory);
+    writeRegistries(directory, '');
+    removeData(directory);
+  }
+  releaseDirectory(found.held);
+  if (wipe) {
+    removeIfEmpty(directory.root);
+    forgetPlace(directory.root);
+  }
+  return { wasRunning: wasThere || record !== undefined, isWiped: wipe };
+}
+
+/** On standard error: scripts compare what stands on the other. */
+async function announceVolumes(directory: DataDirectory): Promise<void> {
+  const { describeVolumes } = await import('./stored-volumes.ts');
+  const volumes = await describeVolumes(directory);
+  if (volumes !== undefined) process.stderr.write(`ordinal: deleting ${volumes}\n`);
+}
+
+/** Throws OrdinalError `ORD_DATA_DIR_FOREIGN` if there is something that could be meant. */
+function leaveAlone(directory: DataDirectory, wipe: boolean): Stopped {
+  const names = wipe ? namesInUse(directory) : [];
+  if (names.length > 0) throw foreign(directory, names, 'nothing was deleted; check --data-dir');
+  return { wasRunning: false, isWiped: false };
+}
+
+/** One that stops already is there too: its pods are waited for with words. */
+async function findServer(directory: DataDirectory) {
+  const found = readServerRecord(directory);
+  return found?.alive ? { running: found.record } : await takeDirectory(directory);
+}
+
+async function stopServer(
+  { process: server, stopping, options }: ServerRecord,
+  { directory, now }: { directory: DataDirectory; now: boolean },
+): Promise<void> {
+  // Version 0.1.0 has no options in its record, and no quick way to stop: its pods are ended later.
+  if (now) signalProcess(server, options ? 'SIGUSR2' : 'SIGKILL');
+  // A second signal would make it end without waiting for its pods.
+  else if (!stopping) signalProcess(server, 'SIGTERM');
+  const place = placeArguments(directory.root);
+  process.once('SIGINT', () => {
+    process.stderr.write(
+      `ordinal: the cluster continues to stop in the background; see ${ordinalCommand('status', ...place)}\n`,
+    );
+    process.exit(130);
+  });
+  let deadlineMs = steadyMs(systemClock) + STOP_MS_MAX;
+  let isSaid = now;
+  while (isRunning(server)) {
+    const pods = readServerRecord(directory)?.record.stopping?.pods ?? [];
+    if (pods.length > 0) {
+      const leftMs = Math.max(...pods.map(({ untilMs }) => untilMs)) - systemClock.now();
+      deadlineMs = Math.max(deadlineMs, steadyMs(systemClock) + leftMs + STOP_MS_MAX);
+      const hurry = ordinalCommand('down', '--now', ...place);
+      if (!isSaid)
+        process.stderr.write(
+          `ordinal: ${describeWaiting(pods)}; to kill them now, run: ${hurry}\n`,
+        );
+      isSaid = true;
+    }
+    if (steadyMs(systemClock) > deadlineMs) {
+      throw new OrdinalError('ORD_STOP', `the server process ${server.pid} did not exit`, {
+        action: `check its log, or kill it with ${shell.kill(server.pid)} and run \`ordinal down\` again`,
+      });
+    }
+    await sleep(systemClock, POLL_MS);
+  }
+}
+
+/**
+ * What pods and images have may be closed to its owner, or belong to ids that are theirs: not so
+ * for the root of a user namespace.
+ */
+async function wipePodFiles({ images, nodes, runtime, volumes }: DataDirectory): Promise<void> {
+  if (!IS_LINUX || process.geteuid?.() === 0) return;
+  const remove = ['rm', '-rf', '--', images, nodes, runtime, volumes];
+  // With all ids of this user, or the only one; where neither is allowed, pods had none either.
+  for (const ids of [['--map-auto'], []]) {
+    const runner = commandRunner(['unshare', '--user', '--map-root-user', ...ids]);
+    if ((await runner.run(remove)).exitCode === 0) return;
+  }
+}
+
+/** Removes what is ours in the data directory, and its mark last. */
+function removeData(directory: DataDirectory): void {
+  const { root, ownerFile } = directory;
+  const names = readdirSync(root).filter((name) => isOurName(directory, name));
+  for (const path of names.map((name) => join(root, name))) {
+    // Windows keeps the files of a process for a moment after its end.
+    if (path !== ownerFile) rmSync(path, { recursive: true, force: true, maxRetries: 5 });
+  }
+  rmSync(ownerFile, { force: true });
+}
+
+/** The directory may be a mount point, or contain other files. */
+function removeIfEmpty(path: string): void {
+  try {
+    rmdirSync(path);
+  } catch {
+    // Then it stays.
+  }
+}

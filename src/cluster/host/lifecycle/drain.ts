@@ -1,0 +1,99 @@
+// After a server was killed its pods still run. This ends them, from inside their namespace.
+import { spawn } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Pod } from '../../../core/api/generated/types.ts';
+import { pods } from '../../../core/api/resources.ts';
+import { listObjects } from '../../apiserver/registry/object-store.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import { silentLogger } from '../../../core/base/logger.ts';
+import { withToolPath } from '../../node/runtime/command-runner.ts';
+import {
+  clusterNamespaceCommand,
+  clusterNamespaceHolder,
+} from '../../node/runtime/sandbox/cluster-namespace.ts';
+import { probeSandbox } from '../../node/runtime/sandbox/probe-sandbox.ts';
+import { announceStoredShutdown } from './announce-shutdown.ts';
+import { nodesOnDisk } from './absent-nodes.ts';
+import { dataDirectory, type DataDirectory } from '../directory/data-directory.ts';
+import { createNodes } from './create-nodes.ts';
+import { surviveFullDisk } from './full-disk.ts';
+import type { RuntimeChoice } from './serve-options.ts';
+import type { ServerRecord } from '../directory/server-record.ts';
+import { stopPods } from './stop-pods.ts';
+
+/** Name of the environment variable that carries the number of nodes to the inner command. */
+const NODES_ENVIRONMENT = 'ORDINAL_DRAIN_NODES';
+
+export interface DrainOptions {
+  readonly record: ServerRecord;
+  /** Without grace periods. */
+  readonly now: boolean;
+}
+
+/** Call it with the data directory taken (directory-owner.ts). */
+export async function drainLeftPods(
+  directory: DataDirectory,
+  { record, now }: DrainOptions,
+): Promise<void> {
+  if (record.runtime === 'none') return;
+  if (record.runtime === 'process') {
+    return await drain(directory, { nodes: record.nodes, runtime: { name: 'process' }, now });
+  }
+  if (!clusterNamespaceHolder(directory.runtime)) return;
+  const { rootless } = await probeSandbox({ scratchDir: directory.root });
+  const program = [process.execPath, ...process.execArgv, process.argv[1] ?? ''];
+  const words = ['drain', '--data-dir', directory.root, ...(now ? ['--now'] : [])];
+  const { command, args } = clusterNamespaceCommand({
+    stateDir: directory.runtime,
+    rootless,
+    argv: [...program, ...words],
+    cwd: '/',
+  });
+  const env = { ...withToolPath(process.env), [NODES_ENVIRONMENT]: String(record.nodes) };
+  const child = spawn(command, args, { stdio: 'inherit', env });
+  const code = await new Promise((resolve) => child.once('exit', resolve));
+  if (code !== 0) throw new OrdinalError('ORD_DRAIN', 'the remaining pods could not be stopped');
+}
+
+/** `ordinal drain`, inside the namespace. */
+export async function drainCommand(dataDir: string, now: boolean): Promise<void> {
+  const directory = dataDirectory(dataDir);
+  const abilities = await probeSandbox({ scratchDir: directory.root });
+  const nodes = Number(process.env[NODES_ENVIRONMENT] ?? '1');
+  await drain(directory, { nodes, runtime: { name: 'sandbox', abilities }, now });
+}
+
+async function drain(
+  directory: DataDirectory,
+  { nodes, runtime, now }: { nodes: number; runtime: RuntimeChoice; now: boolean },
+): Promise<void> {
+  // A full disk may be the very reason to stop the cluster.
+  surviveFullDisk(silentLogger);
+  // More than the last server had may have been left by one before.
+  const all = Math.max(nodes, nodesOnDisk(directory));
+  const left = await createNodes({ nodes: all, runtime }, directory, silentLogger);
+  const known = await storedPods(directory);
+  const hurry = now ? AbortSignal.abort() : undefined;
+  await stopPods({ nodes: left, pods: known, logger: silentLogger, hurry });
+}
+
+/**
+ * For their grace periods and hooks; they get to know why they end. A store that can't be opened is
+ * no reason to leave them.
+ */
+async function storedPods({ store: path }: DataDirectory): Promise<readonly Pod[]> {
+  if (!existsSync(join(path, 'store.mdb'))) return [];
+  const { createDiskStore } = await import('../../storage/disk-store.ts');
+  const store = createDiskStore({ directory: path });
+  try {
+    await store.start();
+    const items = listObjects<Pod>(store, pods, '');
+    await announceStoredShutdown(items, { store, logger: silentLogger });
+    return items;
+  } catch {
+    return [];
+  } finally {
+    await store.stop().catch(() => {});
+  }
+}

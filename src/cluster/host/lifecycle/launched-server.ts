@@ -1,0 +1,103 @@
+// The launcher's side of a server's life: what signals mean while it starts and runs, and what is
+// put in order after its end.
+import type { ChildProcess } from 'node:child_process';
+import type { DataDirectory } from '../directory/data-directory.ts';
+import { launch, type LaunchOptions } from './launch.ts';
+import { takeContextsOut } from './cluster-context.ts';
+import type { ReadyMessage } from './serve.ts';
+import { readServerRecord } from '../directory/server-record.ts';
+import { hideFromCaller } from './sudo-handover.ts';
+import { removeUnusedNamespace } from '../directory/unused-namespace.ts';
+import { signalProcess } from '../process/known-process.ts';
+import { INTERRUPTED, onStopSignal } from '../../../core/base/until-stopped.ts';
+
+export interface LaunchedServer {
+  readonly ready: ReadyMessage;
+  /** Stays until the server has ended; the exit code for `up`. */
+  untilEnd(): Promise<number>;
+  /** Leaves the server running on its own. */
+  leave(): void;
+  /** Ends it at once; its pods keep running. */
+  kill(): void;
+}
+
+/**
+ * Resolves when the server is ready. Ctrl-C before that stops it as soon as it can be stopped in
+ * good order, and ends this process. Throws OrdinalError if it can't start, with nothing left
+ * behind.
+ */
+export async function launchServer(
+  options: LaunchOptions,
+  directory: DataDirectory,
+): Promise<LaunchedServer> {
+  let started: ChildProcess | undefined;
+  let ended = Promise.resolve(0);
+  const onStart = (child: ChildProcess) => {
+    started = child;
+    ended = exitCode(child);
+    options.onStart(child);
+  };
+  let isAsked = false;
+  let isInsisted = false;
+  const signals = onStopSignal(
+    () => {
+      isAsked = true;
+      process.stderr.write(
+        'ordinal: the cluster will stop as soon as it has started (press Ctrl-C again to exit now)\n',
+      );
+    },
+    () => {
+      isInsisted = true;
+      started?.kill('SIGKILL');
+    },
+  );
+  try {
+    const { ready, child } = await launch({ ...options, onStart });
+    if (isAsked) {
+      const record = readServerRecord(directory)?.record;
+      if (record?.process.witness) signalProcess(record.process, 'SIGTERM');
+      else child.kill('SIGTERM');
+      await ended;
+      await tidy(directory);
+      process.exit(INTERRUPTED);
+    }
+    if (options.detachedLog === undefined) passSignalsOn(child);
+    return {
+      ready,
+      async untilEnd() {
+        const code = await ended;
+        await tidy(directory);
+        return code;
+      },
+      leave: () => child.unref(),
+      kill: () => void child.kill('SIGKILL'),
+    };
+  } catch (error) {
+    await ended;
+    removeUnusedNamespace(directory.runtime);
+    if (isInsisted) process.exit(INTERRUPTED);
+    throw error;
+  } finally {
+    signals.stop();
+  }
+}
+
+/** A server in the foreground knows itself what they mean. */
+function passSignalsOn(child: ChildProcess): void {
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => child.kill(signal));
+}
+
+function exitCode(child: ChildProcess): Promise<number> {
+  return new Promise((resolve) => {
+    child.once('exit', (code, signal) => resolve(code ?? (signal === 'SIGTERM' ? 0 : 1)));
+    child.once('error', () => resolve(1));
+  });
+}
+
+/** After a server that may have been killed: then its pods run on, and its context stays. */
+async function tidy(directory: DataDirectory): Promise<void> {
+  removeUnusedNamespace(directory.runtime);
+  if (readServerRecord(directory)) return;
+  await takeContextsOut(directory);
+  hideFromCaller(directory);
+}

@@ -1,0 +1,77 @@
+// Finds the clusters of this user, in the default location and in folders of their own.
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import { readContainerRecord, type ContainerRecord } from '../container/container-record.ts';
+import { lookAt } from '../container/container-state.ts';
+import { dataDirectory, dataHome, DEFAULT_NAME } from '../directory/data-directory.ts';
+import { isOurs } from '../directory/directory-mark.ts';
+import { knownPlaces } from './known-clusters.ts';
+import { nameOfLast } from './last-options.ts';
+import { readServerRecord, type FoundServer } from '../directory/server-record.ts';
+
+export interface Cluster {
+  readonly name: string;
+  readonly state: 'running' | 'stopping' | 'stopped' | 'killed';
+  readonly server: string | undefined;
+  readonly nodes: number | undefined;
+  readonly dataDir: string;
+}
+
+/** Sorted by name, the default one first; then those with folders of their own. */
+export async function listClusters(): Promise<Cluster[]> {
+  const home = dataHome(process.env);
+  const prefix = `${DEFAULT_NAME}-`;
+  const folders = foldersIn(home)
+    .filter((name) => name === DEFAULT_NAME || name.startsWith(prefix))
+    .toSorted();
+  const named = folders.map((folder) => {
+    const name = folder === DEFAULT_NAME ? folder : folder.slice(prefix.length);
+    return [join(home, folder), name] as const;
+  });
+  const own = knownPlaces()
+    .toSorted()
+    .map((path) => [path, undefined] as const);
+  const found = await Promise.all([...named, ...own].map(([path, name]) => clusterIn(path, name)));
+  return found.filter((cluster) => cluster !== undefined);
+}
+
+async function clusterIn(path: string, name: string | undefined): Promise<Cluster | undefined> {
+  const directory = dataDirectory(path);
+  try {
+    if (!isOurs(directory)) return undefined;
+    const found = readServerRecord(directory);
+    const { server, nodes } = found?.alive ? found.record : {};
+    const dataDir = found?.record.ofRoot?.dataDir ?? directory.root;
+    const known = name ?? nameOfLast(directory) ?? DEFAULT_NAME;
+    const contained = readContainerRecord(directory);
+    if (contained) return { name: known, ...(await inContainer(contained)), dataDir };
+    return { name: known, state: stateOf(found), server, nodes, dataDir };
+  } catch (error) {
+    if (error instanceof OrdinalError) return undefined; // it is another user's by now
+    throw error;
+  }
+}
+
+async function inContainer(record: ContainerRecord): Promise<Omit<Cluster, 'name' | 'dataDir'>> {
+  const none = { server: undefined, nodes: undefined };
+  if (record.isStopped) return { state: 'stopped', ...none };
+  const found = await lookAt(record).catch(() => undefined);
+  if (!found?.isRunning) return { state: 'killed', ...none };
+  const nodes = Number(record.options['nodes']);
+  return { state: 'running', server: `https://127.0.0.1:${record.port}`, nodes };
+}
+
+function stateOf(found: FoundServer | undefined): Cluster['state'] {
+  if (!found) return 'stopped';
+  if (!found.alive) return 'killed';
+  return found.record.stopping ? 'stopping' : 'running';
+}
+
+function foldersIn(path: string): string[] {
+  try {
+    return readdirSync(path);
+  } catch {
+    return [];
+  }
+}

@@ -1,0 +1,87 @@
+// The ports of Ingresses and Gateways and of the registry, for `up` and `status`.
+import { OrdinalError } from '../../../core/base/errors.ts';
+import type { Layout } from '../../embedded/layout.ts';
+import type { DataDirectory } from '../directory/data-directory.ts';
+import type { ServerRecord } from '../directory/server-record.ts';
+import type { HttpPorts } from '../network/http-settings.ts';
+import { isFree, preferredPort } from '../network/preferred-port.ts';
+import type { ServeOptions } from './serve-options.ts';
+import { SCHEMES, usualPorts, type Scheme } from '../../net/ingress/plan/routes.ts';
+import { readLastStart } from './last-options.ts';
+
+export interface PortOptions extends HttpPorts {
+  readonly registryPort?: number | 'none' | undefined;
+  /** Of the machine around a container. */
+  readonly takenPorts?: readonly number[] | undefined;
+  /** Of `--config`. */
+  readonly layout?: Layout | undefined;
+}
+
+const LOOPBACK = '127.0.0.1';
+/** Where kind's users have theirs, and so their manifests. */
+const REGISTRY_PORT = 5001;
+
+/** In the place of 0 the port of the last time, if that is free: bookmarks and names stay right. */
+const inTurn = (port: number, last: number | undefined) =>
+  port === 0 && last ? [last, 0] : [port];
+
+export function httpWishes(options: PortOptions, directory: DataDirectory): ServeOptions['http'] {
+  const { httpPort: http, httpsPort: https, takenPorts = [] } = options;
+  const last = readLastStart(directory);
+  const asked = {
+    http: http === undefined ? undefined : inTurn(http, last.httpPort),
+    https: https === undefined ? undefined : inTurn(https, last.httpsPort),
+  };
+  return { asked, takenPorts };
+}
+
+/** The first that is free counts; none: there is no registry. */
+export function registryPorts(
+  { registryPort, takenPorts = [] }: PortOptions,
+  directory: DataDirectory,
+): number[] {
+  const last = readLastStart(directory).registryPort;
+  if (registryPort !== undefined) return registryPort === 'none' ? [] : inTurn(registryPort, last);
+  return [last ?? REGISTRY_PORT, REGISTRY_PORT, 0].filter((port) => !takenPorts.includes(port));
+}
+
+/**
+ * A cluster in a container has the same ports there and here: this tells it which it can't have.
+ * Throws OrdinalError `ORD_LISTEN` for one that was asked for.
+ */
+export async function takenPortWords(options: PortOptions): Promise<string[]> {
+  for (const name of ['http', 'https', 'registry'] as const) {
+    const port = options[`${name}Port`];
+    if (!port || port === 'none' || (await isFree(LOOPBACK, port))) continue;
+    throw new OrdinalError('ORD_LISTEN', `${LOOPBACK}:${port} is in use or requires root`, {
+      action: `choose another --${name}-port; 0 picks a free port`,
+    });
+  }
+  const usual = SCHEMES.flatMap((scheme) => usualPorts(scheme, options.layout?.ports));
+  const taken: number[] = [];
+  for (const port of [...usual, REGISTRY_PORT])
+    if (!(await isFree(LOOPBACK, port))) taken.push(port);
+  return taken.length > 0 ? [`--taken-ports=${taken.join(',')}`] : [];
+}
+
+/** Where none is open yet: the one that the first Ingress would get now; 0 is any. */
+export async function httpStatus({ httpPort, httpsPort, options }: ServerRecord) {
+  const mappings = (options?.['layout'] as Layout | null | undefined)?.ports;
+  const next = (scheme: Scheme) =>
+    preferredPort([...usualPorts(scheme, mappings), 0], { host: LOOPBACK, last: undefined });
+  return {
+    httpPort: httpPort ?? (await next('http')),
+    httpsPort: httpsPort ?? (await next('https')),
+    httpOpen: httpPort !== undefined && httpsPort !== undefined,
+  };
+}
+
+export function httpLine({
+  httpPort,
+  httpsPort,
+  httpOpen,
+}: Awaited<ReturnType<typeof httpStatus>>): string {
+  const at = (scheme: Scheme, port: number) => `${scheme}://localhost:${port || '(any port)'}`;
+  const when = httpOpen ? '' : ', once an Ingress or Gateway exists';
+  return `ingress     ${at('http', httpPort)} and ${at('https', httpsPort)}${when}`;
+}

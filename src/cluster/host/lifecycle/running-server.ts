@@ -1,0 +1,142 @@
+// `ordinal up` while a server of ours runs on the data directory: it is what was asked for, unless
+// options were given that it does not have.
+import { isDeepStrictEqual } from 'node:util';
+import { USUAL_POD_NETWORK } from '../../../core/api/core/node/pod-network.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import { ordinalCommand, word } from '../../../core/shell/printed-commands.ts';
+import type { ReadyMessage } from './serve.ts';
+import type { MachinePorts, ServerRecord } from '../directory/server-record.ts';
+
+/** What a running server is compared by; the others say how `up` itself behaves. */
+const COMPARED: Readonly<Record<string, string>> = {
+  name: '--name',
+  port: '--port',
+  dnsPort: '--dns-port',
+  socksPort: '--socks-port',
+  httpPort: '--http-port',
+  httpsPort: '--https-port',
+  registryPort: '--registry-port',
+  nodes: '--nodes',
+  layout: '--layout',
+  runtime: '--runtime',
+  images: '--images',
+  imageVolumes: '--image-volumes',
+  podNetwork: '--pod-network',
+  hostAccess: '--host-access',
+  linkLocalAccess: '--link-local-access',
+  registryAccess: '--registry-access',
+  durability: '--durability',
+  controllers: '--controllers',
+  nodeMonitorPeriod: '--node-monitor-period',
+  nodeMonitorGracePeriod: '--node-monitor-grace-period',
+  nodeStartupGracePeriod: '--node-startup-grace-period',
+  maxContainerRestartPeriod: '--max-container-restart-period',
+  featureGates: '--feature-gates',
+  emulatedVersion: '--emulated-version',
+  auditLog: '--audit-log',
+  auditPolicyFile: '--audit-policy-file',
+  logLevel: '--log-level',
+};
+
+/** Values that any server fits. */
+const ANY: Readonly<Record<string, unknown>> = {
+  port: 0,
+  dnsPort: 0,
+  registryPort: 0,
+  runtime: 'auto',
+};
+
+/** What pods must not reach is never taken for granted. */
+const ACCESS: ReadonlySet<string> = new Set(['hostAccess', 'linkLocalAccess', 'registryAccess']);
+
+export interface Call {
+  /** All options, by their names in UpOptions. */
+  readonly options: Readonly<Record<string, unknown>>;
+  /** Names of those that the user gave. */
+  readonly given: ReadonlySet<string>;
+}
+
+/**
+ * What is kept in the record of the server, to be compared with later calls; null: not given, and
+ * there is no default.
+ */
+export function comparedOptions(options: Readonly<Record<string, unknown>>) {
+  return Object.fromEntries(Object.keys(COMPARED).map((name) => [name, options[name] ?? null]));
+}
+
+/** The flags that were given and that the running server does not have, with its values. */
+export function differences(
+  record: Pick<ServerRecord, 'options' | 'runtime' | 'nodes' | 'dnsPort' | 'server'> & MachinePorts,
+  { options, given }: Call,
+): string[] {
+  const called = record.options ?? {};
+  const { runtime, nodes, dnsPort, httpPort, httpsPort, registryPort } = record;
+  const ports = { dnsPort, httpPort, httpsPort, registryPort, port: portOf(record) };
+  const actual: Record<string, unknown> = { runtime, nodes, ...ports };
+  actual['podNetwork'] = called['podNetwork'] ?? USUAL_POD_NETWORK;
+  const fits = (name: string) => {
+    const asked = options[name];
+    if (!given.has(name) || asked === undefined || asked === ANY[name]) return true;
+    // Earlier releases did not write down all of them.
+    const isKnown = name in called || name in actual;
+    if (!isKnown) return !ACCESS.has(name) || asked === 'all';
+    return [called[name], actual[name]].some((value) => isDeepStrictEqual(value, asked));
+  };
+  return Object.entries(COMPARED)
+    .filter(([name]) => !fits(name))
+    .map(([name, flag]) => {
+      if (name === 'layout') return 'another --config';
+      const value = actual[name] ?? called[name];
+      return `${flag} ${value === undefined ? '(unknown)' : show(name, value)}`;
+    });
+}
+
+const portOf = ({ server }: Pick<ServerRecord, 'server'>) => Number(new URL(server).port);
+
+/** As it would be typed. */
+function show(name: string, value: unknown): string {
+  return typeof value === 'string' ? word(value) : textOf(name, value) || '(none)';
+}
+
+/** The flags that give a server these options. */
+export function optionWords(options: Readonly<Record<string, unknown>>): string[] {
+  return Object.entries(COMPARED)
+    .filter(([name]) => options[name] !== undefined)
+    .map(([name, flag]) => `${flag}=${textOf(name, options[name])}`);
+}
+
+function textOf(name: string, value: unknown): string {
+  if (typeof value === 'string') return value;
+  if (name === 'layout') return JSON.stringify(value);
+  if (name.endsWith('Period')) return `${String(value)}ms`;
+  if (typeof value === 'number') return `${value}`;
+  const gates = Object.entries(value ?? {}).map(([gate, isOn]) => `${gate}=${String(isOn)}`);
+  return gates.join(',');
+}
+
+/** Throws OrdinalError `ORD_RUNNING` if the server is not the one that was asked for. */
+export function assertFits(record: ServerRecord, call: Call, place: readonly string[]): void {
+  const others = differences(record, call);
+  if (others.length === 0) return;
+  const message = `the cluster is already running (pid ${record.process.pid}) with ${others.join(', ')}`;
+  const down = ordinalCommand('down', ...place);
+  throw new OrdinalError('ORD_RUNNING', message, {
+    action: `omit these options, or stop the cluster first: ${down}`,
+  });
+}
+
+/** What the ready line said of it. */
+export function readyMessage(record: ServerRecord): ReadyMessage {
+  const {
+    server,
+    kubeconfig,
+    runtime,
+    nodes,
+    dnsPort = 0,
+    httpPort,
+    httpsPort,
+    registryPort,
+  } = record;
+  const ports = { dnsPort, httpPort, httpsPort, registryPort };
+  return { server, kubeconfig, pid: record.process.pid, ...ports, runtime, nodes };
+}

@@ -1,0 +1,30 @@
+// The port on which a cluster with nodes serves envtest, besides its own.
+import { readFileSync } from 'node:fs';
+import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
+import type { ApiServerSettings } from '../../embedded/api-server-settings.ts';
+import type { Embedded } from '../../embedded/embedded.ts';
+import { machineSockets } from '../../net/services/listener-sockets.ts';
+import type { Outside } from './serve-options.ts';
+
+export function readApiServerFile(path: string | undefined): ApiServerSettings | undefined {
+  if (path === undefined) return undefined;
+  return JSON.parse(readFileSync(path, 'utf8')) as ApiServerSettings;
+}
+
+/** Listens in the host's network. Stops the cluster and throws `ORD_LISTEN` if it cannot. */
+export async function openSecurePort(
+  embedded: Embedded,
+  { host, port }: ApiServerSettings['address'],
+  outside: Outside | undefined,
+): Promise<void> {
+  try {
+    const listener = await (outside ?? machineSockets).listen({ address: host, port });
+    listener.on('connection', (socket) => embedded.accept(socket.setNoDelay()));
+    // If no file descriptor was left for a connection, its client tries again.
+    listener.on('error', () => {});
+  } catch (cause) {
+    await embedded.stop();
+    const message = `cannot listen on ${host}:${port}: ${errorMessage(cause)}`;
+    throw new OrdinalError('ORD_LISTEN', message, { cause });
+  }
+}

@@ -1,0 +1,66 @@
+// What a server says while it stops: whom it waits for, until when, and what else can be done.
+import type { Logger } from '../../../core/base/logger.ts';
+import { dataDirectory } from '../directory/data-directory.ts';
+import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
+import { placeArguments } from './cluster-location.ts';
+import type { RunningServer } from './serve.ts';
+import type { WaitingPod } from './stop-pods.ts';
+import type { Stoppable } from '../../../core/base/until-stopped.ts';
+
+/** Pods that are named; of the others there is only the number. */
+const NAMES_MAX = 5;
+
+/** `waits for default/web-0 to end, until 12:00:30 at most`; with the day if that is another. */
+export function describeWaiting(pods: readonly WaitingPod[], nowMs = Date.now()): string {
+  const latest = new Date(Math.max(...pods.map(({ untilMs }) => untilMs)));
+  const day = latest.toDateString();
+  const isToday = day === new Date(nowMs).toDateString();
+  const until = `${isToday ? '' : `${day}, `}${latest.toTimeString().slice(0, 8)}`;
+  return `waiting for ${listNames(pods)} to terminate, until ${until} at the latest`;
+}
+
+function listNames(pods: readonly WaitingPod[]): string {
+  const names = pods.slice(0, NAMES_MAX).map(({ name }) => name);
+  const more = pods.length - names.length;
+  return [...names, ...(more > 0 ? [`${more} more`] : [])].join(', ');
+}
+
+export interface StopReportOptions {
+  readonly dataDir: string;
+  /** Without it, progress is printed on the terminal. */
+  readonly logger: Logger | undefined;
+}
+
+/** The server, with words for whoever stops it. */
+export function stoppable(
+  server: RunningServer,
+  { dataDir, logger }: StopReportOptions,
+): Stoppable {
+  const place = placeArguments(dataDirectory(dataDir).root);
+  const say = (text: string) => {
+    if (logger) logger.warn(text);
+    else process.stderr.write(`ordinal: ${text}\n`);
+  };
+  let left: readonly WaitingPod[] = [];
+  let isSaid = false;
+  return {
+    stop({ hurry }) {
+      const onWaiting = (pods: readonly WaitingPod[]) => {
+        left = pods;
+        if (isSaid || pods.length === 0) return;
+        isSaid = true;
+        say(
+          `${describeWaiting(pods)}; to kill them now, run: ${ordinalCommand('down', '--now', ...place)}`,
+        );
+      };
+      return server.stop({ hurry, onWaiting });
+    },
+    onAbandon() {
+      const pods = left.length === 0 ? 'its pods' : listNames(left);
+      say(
+        `exiting without waiting: ${pods} may keep running; run ` +
+          `${ordinalCommand('down', ...place)} to stop them`,
+      );
+    },
+  };
+}

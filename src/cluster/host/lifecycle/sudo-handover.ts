@@ -1,0 +1,116 @@
+// Shows a cluster of root to the user who called sudo: root's side, and a program that this starts
+// as that user, so that every file in their home is theirs.
+import { spawn, spawnSync } from 'node:child_process';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { errorMessage } from '../../../core/base/errors.ts';
+import { crypto } from '../../../core/base/late-builtins.ts';
+import {
+  createDataDirectory,
+  dataDirectory,
+  dataHome,
+  DEFAULT_NAME,
+  defaultDataDirectory,
+  type DataDirectory,
+} from '../directory/data-directory.ts';
+import { namesInUse } from '../directory/directory-mark.ts';
+import { markDirectory } from '../directory/directory-owner.ts';
+import type { AddedContext } from '../kubeconfig/user-kubeconfig.ts';
+import { readLastStart, rememberSeen } from './last-options.ts';
+import { PROGRAM } from '../../../core/shell/printed-commands.ts';
+import { placeArguments } from './cluster-location.ts';
+import { placeContext } from './cluster-context.ts';
+import {
+  readServerRecord,
+  writeServerRecord,
+  type ServerRecord,
+} from '../directory/server-record.ts';
+import { sudoCaller, type SudoCaller } from '../directory/sudo-caller.ts';
+
+/** What goes to the other program. */
+interface Shown {
+  readonly name: string;
+  /** kubectl is to know of it. */
+  readonly isPlain: boolean;
+  readonly kubeconfig: string;
+  readonly record: ServerRecord;
+}
+
+export interface SeenCluster {
+  /** That the user can read. */
+  readonly kubeconfig: string;
+  readonly context?: AddedContext | undefined;
+}
+
+/** Undefined without sudo. What goes wrong is said: the cluster runs all the same. */
+export async function showToCaller(
+  directory: DataDirectory,
+  { name, isPlain }: Pick<Shown, 'name' | 'isPlain'>,
+): Promise<SeenCluster | undefined> {
+  const caller = sudoCaller();
+  const record = caller && readServerRecord(directory)?.record;
+  if (!caller || !record) return undefined;
+  const kubeconfig = readFileSync(directory.kubeconfig, 'utf8');
+  const ofRoot = { dataDir: directory.root, place: placeArguments(directory.root) };
+  const shown: Shown = { name, isPlain, kubeconfig, record: { ...record, ofRoot } };
+  const child = spawn(process.execPath, [PROGRAM, 'see-root-cluster'], {
+    ...asCaller(caller),
+    stdio: ['pipe', 'pipe', 'inherit'],
+  });
+  child.stdin.on('error', () => {}); // it has ended, and says why
+  try {
+    const failed = new Promise<never>((_, reject) => child.once('error', reject));
+    child.stdin.end(JSON.stringify(shown));
+    const seen = JSON.parse(await Promise.race([text(child.stdout), failed])) as SeenCluster;
+    rememberSeen(directory, { ...caller, root: dirname(seen.kubeconfig) });
+    return seen;
+  } catch (error) {
+    const why = errorMessage(error);
+    process.stderr.write(`ordinal: the user who ran sudo cannot use the cluster: ${why}\n`);
+    return undefined;
+  }
+}
+
+/** The cluster has ended: takes away what the user has of it, as that user. */
+export function hideFromCaller(directory: DataDirectory): void {
+  const { seen } = readLastStart(directory);
+  if (!seen || process.geteuid?.() !== 0) return;
+  // By now that may be a cluster of the user's own.
+  const { ofRoot } = readServerRecord(dataDirectory(seen.root))?.record ?? {};
+  if (ofRoot?.dataDir !== directory.root) return;
+  const argv = [PROGRAM, 'down', '--data-dir', seen.root];
+  spawnSync(process.execPath, argv, { ...asCaller(seen), stdio: 'ignore' });
+}
+
+const asCaller = ({ uid, gid, home }: SudoCaller) => {
+  return { cwd: '/', uid, gid, env: { PATH: process.env['PATH'], HOME: home } };
+};
+
+/** `ordinal see-root-cluster`, as that user. */
+export async function seeRootCluster(input: string): Promise<SeenCluster> {
+  const { name, isPlain, kubeconfig, record } = JSON.parse(input) as Shown;
+  const directory = folderFor(name, { isPlain, record });
+  createDataDirectory(directory);
+  markDirectory(directory);
+  writeFileSync(directory.kubeconfig, kubeconfig, { mode: 0o600 });
+  writeServerRecord(directory, { ...record, kubeconfig: directory.kubeconfig });
+  const context = await placeContext({ directory, kubeconfig: undefined, isPlain });
+  return { kubeconfig: directory.kubeconfig, context };
+}
+
+/** Where commands look for a cluster of that name, unless the user has one there. */
+function folderFor(name: string, { isPlain, record }: Pick<Shown, 'isPlain' | 'record'>) {
+  const usual = dataDirectory(defaultDataDirectory(process.env, name));
+  if (isPlain && isFree(usual)) return usual;
+  const hash = crypto()
+    .createHash('sha256')
+    .update(record.ofRoot?.dataDir ?? '');
+  const folder = `${DEFAULT_NAME}-root-${hash.digest('hex').slice(0, 8)}`;
+  return dataDirectory(join(dataHome(process.env), folder));
+}
+
+function isFree(directory: DataDirectory): boolean {
+  if (!existsSync(directory.root) || namesInUse(directory).length === 0) return true;
+  return readServerRecord(directory)?.record.ofRoot !== undefined;
+}

@@ -1,0 +1,72 @@
+// What `up` and `down` find in a data directory: a server of ours that runs, or nobody. What is
+// starting or stopping there is waited for.
+import { sleep, systemClock } from '../../../core/base/clock.ts';
+import { OrdinalError, systemErrorCode, errorMessage } from '../../../core/base/errors.ts';
+import { crypto } from '../../../core/base/late-builtins.ts';
+import { readText } from '../../node/runtime/process-identity.ts';
+import { signalProcess } from '../process/known-process.ts';
+import type { DataDirectory } from '../directory/data-directory.ts';
+import { acquireDirectory, type HeldDirectory } from '../directory/directory-owner.ts';
+import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
+import { placeArguments } from './cluster-location.ts';
+import { settleDirectory } from './settle-directory.ts';
+import { readServerRecord, type ServerRecord } from '../directory/server-record.ts';
+
+export type Found = { readonly running: ServerRecord } | { readonly held: HeldDirectory };
+
+const LOOK_MS = 50;
+/** Looks for something that starts or stops: two minutes. */
+const LOOKS_MAX = 2400;
+/** Looks without a word. */
+const QUIET_LOOKS = 40;
+
+/**
+ * Takes the directory for this process unless a server of ours runs there. With `takeOver` that
+ * server loses it. Throws OrdinalError `ORD_DATA_DIR_IN_USE` or `ORD_DATA_DIR`.
+ */
+export async function takeDirectory(
+  directory: DataDirectory,
+  { takeOver = false }: { takeOver?: boolean } = {},
+): Promise<Found> {
+  const say = (text: string) => process.stderr.write(`ordinal: ${text}\n`);
+  // Linux makes one sooner than node:crypto is loaded.
+  const id = readText('/proc/sys/kernel/random/uuid').trim() || crypto().randomUUID();
+  const options = { clock: systemClock, id, takeOver, onWait: say };
+  for (let look = 0; look < LOOKS_MAX; look++) {
+    const found = readServerRecord(directory);
+    const isStopping = found?.record.stopping !== undefined;
+    if (found?.alive && !isStopping && !takeOver) return { running: found.record };
+    if (found?.alive && takeOver) signalProcess(found.record.process, 'SIGKILL');
+    const held = found?.alive ? undefined : await acquire(directory, options);
+    if (held) {
+      settleDirectory(directory);
+      return { held };
+    }
+    if (look === QUIET_LOOKS) {
+      say(
+        `waiting for another command that ${isStopping ? 'is stopping' : 'is starting or stopping'} the ` +
+          `cluster in ${directory.root}`,
+      );
+    }
+    await sleep(systemClock, LOOK_MS);
+  }
+  const force = ordinalCommand('up', '--take-over', ...placeArguments(directory.root));
+  throw new OrdinalError('ORD_DATA_DIR_IN_USE', `${directory.root} is in use by another command`, {
+    action: `wait for it to finish, or stop it: ${force}`,
+  });
+}
+
+async function acquire(
+  directory: DataDirectory,
+  options: Parameters<typeof acquireDirectory>[1],
+): Promise<HeldDirectory | undefined> {
+  try {
+    return await acquireDirectory(directory, options);
+  } catch (cause) {
+    if (cause instanceof OrdinalError || systemErrorCode(cause) === undefined) throw cause;
+    const message = `cannot use the data directory ${directory.root}: ${errorMessage(cause)}`;
+    const action =
+      'check that it is writable and that its disk has free space, or choose another --data-dir';
+    throw new OrdinalError('ORD_DATA_DIR', message, { action, cause });
+  }
+}

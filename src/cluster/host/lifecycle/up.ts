@@ -1,0 +1,305 @@
+// Starts a cluster: chooses the runtime, starts the server, and stays until it ends.
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import type { Logger } from '../../../core/base/logger.ts';
+import { hostDns } from '../../node/host-files.ts';
+import {
+  clusterAddressPlan,
+  clusterNamespaceHolder,
+} from '../../node/runtime/sandbox/cluster-namespace.ts';
+import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
+import { chooseRuntime } from '../machine/choose-runtime.ts';
+import { writeRegistries } from '../config/write-registries.ts';
+import type { Announcement } from './announcement.ts';
+import { applyAtLogin, assertStartsAtLogin } from './at-login.ts';
+import {
+  createDataDirectory,
+  dataDirectory,
+  homeFolder,
+  type DataDirectory,
+} from '../directory/data-directory.ts';
+import { assertUsable } from '../directory/directory-mark.ts';
+import type { HeldDirectory } from '../directory/directory-owner.ts';
+import { assertGatesExist } from './feature-gates.ts';
+import { surviveFullDisk } from './full-disk.ts';
+import { forgetAbilities } from '../machine/known-abilities.ts';
+import { hostResolvers } from '../network/host-resolvers.ts';
+import { httpWishes, registryPorts } from './machine-ports.ts';
+import { notePlace } from './known-clusters.ts';
+import { likeLastTime, readLastStart, rememberAtLogin, rememberStart } from './last-options.ts';
+import { launchServer } from './launched-server.ts';
+import { moreAuthoritiesPath } from '../network/more-authorities.ts';
+import {
+  assertFileTakesContext,
+  placeContext,
+  preloadContexts,
+  takeContextsOut,
+} from './cluster-context.ts';
+import { placeArguments } from './cluster-location.ts';
+import { preferredPort } from '../network/preferred-port.ts';
+import { protectDirectory } from '../directory/protect-directory.ts';
+import { assertFits, comparedOptions, readyMessage } from './running-server.ts';
+import { assertNotOfRoot } from './root-cluster.ts';
+import type { RuntimeChoice, ServeOptions } from './serve-options.ts';
+import type { ReadyMessage } from './serve.ts';
+import { readServerRecord, type ServerRecord } from '../directory/server-record.ts';
+import { stoppable } from './stop-report.ts';
+import { shareImages } from '../image/share-images.ts';
+import { hideFromCaller, showToCaller } from './sudo-handover.ts';
+import { isOfCaller, sudoCaller } from '../directory/sudo-caller.ts';
+import { takeDirectory } from './take-directory.ts';
+import { untilStopped } from '../../../core/base/until-stopped.ts';
+import type { UpOptions } from './up-options.ts';
+
+const LOOPBACK = '127.0.0.1';
+
+/**
+ * Runs until the server ends; resolves with the exit code. Succeeds at once if such a server runs
+ * already. Throws OrdinalError if it can't start.
+ */
+export async function up(asked: UpOptions, logger: Logger): Promise<number> {
+  const { options, directory } = await prepareUp(asked);
+  const isRunning = readServerRecord(directory)?.alive;
+  if (!isRunning) assertNotOfRoot(directory, 'up');
+  if (!isRunning) assertSameNetwork(options, directory);
+  const found = await takeDirectory(directory, options);
+  if ('running' in found) return await reportRunning(found.running, options, directory);
+  return await start({ options, directory, held: found.held, logger });
+}
+
+/** The options with those of the last time, checked; and the data directory, which exists. */
+export async function prepareUp<T extends UpOptions>(asked: T) {
+  // What is private has its own modes; files of pods are as in any container.
+  process.umask(0o022);
+  const directory = dataDirectory(asked.dataDir);
+  const options = withAbsolutePaths(likeLastTime(asked, directory));
+  assertGatesExist(options.featureGates, options.emulatedVersion);
+  if (asked.atLogin) assertStartsAtLogin();
+  createDataDirectory(directory);
+  assertUsable(directory);
+  if (options.kubeconfig !== undefined) {
+    await assertFileTakesContext(options.kubeconfig, options.name);
+  }
+  return { options, directory };
+}
+
+/** The server may have another working directory. */
+function withAbsolutePaths<T extends UpOptions>(options: T): T {
+  const { kubeconfig, auditLog, auditPolicyFile } = options;
+  if (auditPolicyFile !== undefined && auditLog === undefined) {
+    throw new OrdinalError('ORD_AUDIT_POLICY', 'an audit policy requires an audit log', {
+      action: 'add --audit-log FILE',
+    });
+  }
+  return {
+    ...options,
+    kubeconfig: kubeconfig && resolve(kubeconfig),
+    ...(auditLog === undefined ? {} : { auditLog: resolve(auditLog) }),
+    ...(auditPolicyFile === undefined ? {} : { auditPolicyFile: resolve(auditPolicyFile) }),
+  };
+}
+
+async function reportRunning(
+  record: ServerRecord,
+  options: UpOptions,
+  directory: DataDirectory,
+): Promise<number> {
+  const place = placeArguments(directory.root);
+  assertFits(record, { options: { ...options }, given: options.given }, place);
+  if (options.given.has('atLogin')) {
+    rememberAtLogin(directory, options.atLogin === true);
+    applyAtLogin(directory, options.atLogin);
+  }
+  if (options.registries !== undefined) writeRegistries(directory, options.registries);
+  const known = record.options?.['emulatedVersion'];
+  const version = typeof known === 'string' ? known : options.emulatedVersion;
+  await report(readyMessage(record), { options, directory, version, isOld: true });
+  return 0;
+}
+
+interface ReportOptions {
+  readonly options: UpOptions;
+  readonly directory: DataDirectory;
+  /** That the server emulates. */
+  readonly version: string;
+  /** It ran before this command. */
+  readonly isOld: boolean;
+}
+
+/** Places the context, and prints the ready line. */
+export async function report(
+  ready: Announcement['ready'],
+  { options, directory, version, isOld }: ReportOptions,
+): Promise<void> {
+  const where = contextOptions(options, directory);
+  // With sudo it is the user's kubectl that has to know.
+  const seen = await showToCaller(directory, { name: options.name, isPlain: where.isPlain });
+  const isTheirs = where.isPlain && isOfCaller(homeFolder());
+  const own = isTheirs ? undefined : await placeContext(where);
+  const context = seen?.context ?? own;
+  const file = existsSync(directory.kubeconfig) ? directory.kubeconfig : ready.kubeconfig;
+  const told = { ...ready, kubeconfig: options.kubeconfig ?? seen?.kubeconfig ?? file };
+  options.announce({ ready: told, directory, context, output: options.output, version, isOld });
+}
+
+function contextOptions({ kubeconfig, isDefaultPlace }: UpOptions, directory: DataDirectory) {
+  return { directory, kubeconfig, isPlain: isDefaultPlace && kubeconfig === undefined };
+}
+
+interface StartOptions {
+  readonly options: UpOptions;
+  readonly directory: DataDirectory;
+  readonly held: HeldDirectory;
+  readonly logger: Logger;
+}
+
+/** Pods that a killed server has left keep their addresses. */
+function assertSameNetwork({ podNetwork, given }: UpOptions, directory: DataDirectory): void {
+  if (!given.has('podNetwork') || !clusterNamespaceHolder(directory.runtime)) return;
+  const inUse = clusterAddressPlan(directory.runtime).podNetwork;
+  if (inUse === podNetwork) return;
+  const down = ordinalCommand('down', ...placeArguments(directory.root));
+  throw new OrdinalError(
+    'ORD_RUNNING',
+    `pods of the previous server are still running in the pod network ${inUse}`,
+    {
+      action: `omit --pod-network, or stop the pods first: ${down}`,
+    },
+  );
+}
+
+async function start({ options, directory, held, logger }: StartOptions): Promise<number> {
+  const runtime = await chooseRuntime(options, directory, logger);
+  if (runtime.name === 'sandbox') shareImages(directory, { isOwner: true });
+  protectDirectory(directory, runtime.name === 'process' && process.geteuid?.() === 0);
+  if (options.registries !== undefined) writeRegistries(directory, options.registries);
+  const { port, dnsPort } = await choosePorts(options, directory);
+  const common = serveOptions({ options, directory, held, runtime });
+  const version = options.emulatedVersion;
+  const onReady = (ready: ReadyMessage) => {
+    rememberStart(directory, options, ready);
+    applyAtLogin(directory, options.atLogin);
+    notePlace(directory.root);
+    return report(ready, { options, directory, version, isOld: false });
+  };
+  if (runtime.name !== 'sandbox' && !options.detach) {
+    const listen = { host: LOOPBACK, port };
+    const dnsListen = { address: LOOPBACK, port: dnsPort };
+    const here = { ...common, listen, dnsListen, forwardFd: undefined };
+    return await serveHere(here, { onReady, logger, isJson: options.output === 'json' });
+  }
+  const hasImages = runtime.name === 'sandbox' && options.images !== 'host';
+  const server = await launchServer(
+    {
+      serve: common,
+      namespaceDir: runtime.name === 'sandbox' ? directory.runtime : undefined,
+      podNetwork: options.podNetwork,
+      rootless: runtime.name === 'sandbox' && runtime.abilities.rootless,
+      keepsUsers: runtime.name === 'sandbox' && runtime.abilities.keepsUsers === true,
+      ids: runtime.name === 'sandbox' ? runtime.abilities.ids : 'all',
+      host: LOOPBACK,
+      port,
+      dnsPort,
+      registryPorts: hasImages ? registryPorts(options, directory) : [],
+      detachedLog: options.detach ? directory.logFile : undefined,
+      log: { level: options.logLevel, json: options.output === 'json' },
+      lock: held.descriptor,
+      onStart: () => preloadContexts(contextOptions(options, directory)),
+    },
+    directory,
+  ).catch((error: unknown) => {
+    forgetAbilities(directory);
+    throw error;
+  });
+  try {
+    await onReady(server.ready);
+  } catch (error) {
+    server.kill();
+    throw error;
+  }
+  if (!options.detach) return await server.untilEnd();
+  server.leave();
+  return 0;
+}
+
+function serveOptions({
+  options,
+  directory,
+  held,
+  runtime,
+}: Omit<StartOptions, 'logger'> & {
+  readonly runtime: RuntimeChoice;
+}) {
+  return {
+    dataDir: directory.root,
+    name: options.name,
+    ownership: held.ownership,
+    called: { ...comparedOptions({ ...options }), detach: options.detach },
+    durability: options.durability,
+    kubeconfig: options.kubeconfig ?? directory.kubeconfig,
+    nodes: options.nodes,
+    runtime,
+    images: options.images,
+    controllers: options.controllers,
+    nodeMonitor: {
+      periodMs: options.nodeMonitorPeriod,
+      graceMs: options.nodeMonitorGracePeriod,
+      startupGraceMs: options.nodeStartupGracePeriod,
+    },
+    kubelet: {
+      maxRestartDelayMs: options.maxContainerRestartPeriod,
+      imageVolumes: options.imageVolumes,
+    },
+    featureGates: options.featureGates,
+    emulatedVersion: options.emulatedVersion,
+    auditLog: options.auditLog,
+    auditPolicy: options.auditPolicyFile,
+    resolvers: hostResolvers()(),
+    moreAuthorities: moreAuthoritiesPath(process.env),
+    machineDns: hostDns(),
+    isOfSudo: sudoCaller() !== undefined,
+    access: { host: options.hostAccess, linkLocal: options.linkLocalAccess },
+    registryAccess: options.registryAccess,
+    socksPort: options.socksPort,
+    http: httpWishes(options, directory),
+    layout: options.layout,
+  };
+}
+
+/**
+ * A server is followed by one at the same addresses, if nothing else is asked. The usual port may
+ * be that of another cluster.
+ */
+export async function choosePorts({ port, dnsPort, given }: UpOptions, directory: DataDirectory) {
+  const { port: lastPort, dnsPort: lastDnsPort } = readLastStart(directory);
+  const usual = lastPort === undefined ? [port, 0] : [lastPort, port, 0];
+  const wanted = given.has('port') ? [port] : usual;
+  return {
+    port: await preferredPort(wanted, { host: LOOPBACK, last: lastPort }),
+    dnsPort: await preferredPort([dnsPort], { host: LOOPBACK, last: lastDnsPort, udpToo: true }),
+  };
+}
+
+interface HereOptions {
+  readonly onReady: (ready: ReadyMessage) => Promise<void>;
+  readonly logger: Logger;
+  readonly isJson: boolean;
+}
+
+async function serveHere(
+  options: ServeOptions,
+  { onReady, logger, isJson }: HereOptions,
+): Promise<number> {
+  // The launcher must not load the server.
+  const { serve } = await import('./serve.ts');
+  surviveFullDisk(logger);
+  const running = await serve(options, logger);
+  await onReady(running.ready);
+  const code = await untilStopped(
+    stoppable(running, { ...options, logger: isJson ? logger : undefined }),
+  );
+  await takeContextsOut(dataDirectory(options.dataDir));
+  hideFromCaller(dataDirectory(options.dataDir));
+  return code;
+}

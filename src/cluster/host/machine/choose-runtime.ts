@@ -1,0 +1,61 @@
+// How pods run on this machine, and what `up` says where they can't be sandboxed.
+import { realpathSync } from 'node:fs';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import type { Logger } from '../../../core/base/logger.ts';
+import type { SandboxAbilities } from '../../node/runtime/sandbox/probe-sandbox.ts';
+import type { LogLevel } from '../../../core/base/console-logger.ts';
+import type { DataDirectory } from '../directory/data-directory.ts';
+import { mainFinding } from './doctor-findings.ts';
+import { sandboxAbilities } from './known-abilities.ts';
+import { readMachineFacts } from './machine-facts.ts';
+import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
+import type { RuntimeChoice } from '../lifecycle/serve-options.ts';
+
+export interface RuntimeWish {
+  readonly nodes: number;
+  readonly runtime: 'auto' | 'sandbox' | 'process';
+  readonly output: 'text' | 'json';
+  readonly logLevel: LogLevel;
+}
+
+export async function chooseRuntime(
+  { nodes, runtime, output, logLevel }: RuntimeWish,
+  directory: DataDirectory,
+  logger: Logger,
+): Promise<RuntimeChoice> {
+  if (nodes === 0) return { name: 'none' };
+  if (runtime === 'process') return { name: 'process' };
+  const abilities = await sandboxAbilities(directory);
+  if (abilities.refusal === undefined) {
+    assertSeenBySandbox(directory);
+    return { name: 'sandbox', abilities };
+  }
+  const { why, remedy } = explain(abilities, abilities.refusal);
+  if (runtime === 'sandbox') {
+    throw new OrdinalError('ORD_NO_SANDBOX', `pods cannot be sandboxed: ${why}`, {
+      action: `${remedy}; or use --runtime process`,
+    });
+  }
+  if (output === 'json') logger.warn('pods run as plain processes', { reason: why, remedy });
+  else if (logLevel !== 'error' && logLevel !== 'silent') {
+    const what = 'pods run as plain processes of this machine, without images';
+    process.stderr.write(`ordinal: ${what}: ${why}\nto fix this: ${remedy}\n`);
+  }
+  return { name: 'process' };
+}
+
+function explain(sandbox: SandboxAbilities, refusal: string) {
+  const finding = mainFinding(readMachineFacts(sandbox));
+  return {
+    why: finding?.problem.replace(', so pods cannot be sandboxed', '') ?? refusal,
+    remedy: finding?.remedies[0] ?? `see ${ordinalCommand('doctor')}`,
+  };
+}
+
+/** The cluster namespace has a /run of its own. */
+function assertSeenBySandbox({ root }: DataDirectory): void {
+  if (!`${realpathSync(root)}/`.startsWith('/run/')) return;
+  throw new OrdinalError('ORD_DATA_DIR', `${root} is under /run, which sandboxed pods cannot use`, {
+    action: 'choose another directory with --data-dir, or use --runtime process',
+  });
+}

@@ -1,0 +1,171 @@
+// What is wrong with a machine, and what to type against it. A finding is a function of the facts;
+// a new one is a function more in the lists at the end.
+import type { MachineFacts } from './machine-facts.ts';
+import { ordinalCommand, word } from '../../../core/shell/printed-commands.ts';
+
+export interface Finding {
+  readonly problem: string;
+  /** Commands, or sentences where there is none. */
+  readonly remedies: readonly string[];
+}
+
+type Look = (facts: MachineFacts) => Finding | undefined;
+
+const refusedByAppArmor: Look = ({ sandbox, isRoot, settings }) => {
+  const isOn = settings['kernel.apparmor_restrict_unprivileged_userns'] === '1';
+  if (sandbox.refusal === undefined || isRoot || !isOn) return undefined;
+  return {
+    problem: 'AppArmor denies user namespaces to non-root users, so pods cannot be sandboxed',
+    // For our programs and this user alone (apparmor-profile.ts).
+    remedies: [`${ordinalCommand('doctor', '--apparmor')} | sudo sh`],
+  };
+};
+
+/** Settings with which the kernel refuses user namespaces, and what they should be. */
+const REFUSING_SETTINGS: Readonly<Record<string, { refuses: string; allow: string }>> = {
+  'kernel.unprivileged_userns_clone': { refuses: '0', allow: '1' },
+  'user.max_user_namespaces': { refuses: '0', allow: '15000' },
+};
+
+const refusedNamespaces: Look = ({ sandbox, isRoot, isContainer, settings }) => {
+  if (sandbox.refusal === undefined || isRoot) return undefined;
+  const found = Object.entries(REFUSING_SETTINGS).find(
+    ([name, { refuses }]) => settings[name] === refuses,
+  );
+  if (!found) return undefined;
+  const [name, { allow }] = found;
+  const file = '/etc/sysctl.d/60-ordinal.conf';
+  const where = isContainer ? ' (on the machine that runs this container)' : '';
+  return {
+    problem: `the kernel denies user namespaces to non-root users, so pods cannot be sandboxed${where}`,
+    remedies: [`echo ${name}=${allow} | sudo tee ${file} && sudo sysctl -p ${file}`],
+  };
+};
+
+/** Less than `--privileged`, which does it too and is all that Podman needs. */
+const DOCKER_OPTIONS = [
+  ...['SYS_ADMIN', 'NET_ADMIN', 'SYS_PTRACE'].map((name) => `--cap-add ${name}`),
+  ...['seccomp', 'apparmor', 'systempaths'].map((name) => `--security-opt ${name}=unconfined`),
+].join(' ');
+
+const refusedInContainer: Look = ({ sandbox, isContainer, isFiltered }) => {
+  // Without the programs nothing was tried: then only the filter tells.
+  const isTried = sandbox.missingTools.length === 0 || isFiltered;
+  if (sandbox.refusal === undefined || !isContainer || !isTried) return undefined;
+  return {
+    problem: 'this container is not allowed to create namespaces, so pods cannot be sandboxed',
+    remedies: [`docker run ${DOCKER_OPTIONS} …   # or --privileged`],
+  };
+};
+
+/** Packages as Debian and Ubuntu call them. */
+const PACKAGES: Readonly<Record<string, string>> = {
+  ip: 'iproute2',
+  hostname: 'hostname',
+  tar: 'tar',
+};
+const OTHER_NAMES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  apk: { uidmap: 'shadow-uidmap' },
+  dnf: { iproute2: 'iproute', uidmap: 'shadow-utils' },
+  pacman: { uidmap: 'shadow', hostname: 'inetutils' },
+  zypper: { uidmap: 'shadow' },
+};
+const INSTALL = {
+  apt: 'apt install',
+  apk: 'apk add',
+  dnf: 'dnf install',
+  zypper: 'zypper install',
+  pacman: 'pacman -S',
+} as const;
+
+function install(
+  { packageManager = 'apt', isRoot }: Pick<MachineFacts, 'packageManager' | 'isRoot'>,
+  packages: Iterable<string>,
+): string {
+  const names = [...new Set(packages)].map((name) => OTHER_NAMES[packageManager]?.[name] ?? name);
+  return `${isRoot ? '' : 'sudo '}${INSTALL[packageManager]} ${names.join(' ')}`;
+}
+
+const missingPrograms: Look = ({ sandbox: { missingTools }, ...facts }) => {
+  if (missingTools.length === 0) return undefined;
+  return {
+    problem: `required programs are missing: ${missingTools.join(', ')}`,
+    remedies: [
+      install(
+        facts,
+        missingTools.map((tool) => PACKAGES[tool] ?? 'util-linux'),
+      ),
+    ],
+  };
+};
+
+const missingControlGroups: Look = ({ sandbox: { cgroups }, isRoot, hasUnifiedCgroups }) => {
+  if (cgroups.memory !== undefined || !hasUnifiedCgroups) return undefined;
+  const problem =
+    'memory and CPU limits are not enforced because no cgroup is delegated to Ordinal';
+  if (isRoot) return { problem, remedies: ['mount /sys/fs/cgroup writable'] };
+  const up = ordinalCommand('up');
+  return { problem, remedies: [`systemd-run --user --scope -p Delegate=yes ${up}`] };
+};
+
+/** As many as every image needs. */
+const ID_COUNT = 65_536;
+
+const singleUserId: Look = ({ sandbox, userName, ...ids }) => {
+  const { missingIdTools, hasIdRange, freeId, isRoot } = ids;
+  const isComplete = missingIdTools.length === 0 && hasIdRange;
+  if (isRoot || !sandbox.rootless || sandbox.userIds === 'all' || isComplete) return undefined;
+  const range = `${freeId}-${freeId + ID_COUNT - 1}`;
+  const ranges = `--add-subuids ${range} --add-subgids ${range}`;
+  return {
+    problem: `${userName} has no subordinate user IDs for containers`,
+    remedies: [
+      ...(missingIdTools.length > 0 ? [install(ids, ['uidmap'])] : []),
+      ...(hasIdRange ? [] : [`sudo usermod ${ranges} ${word(userName)}`]),
+    ],
+  };
+};
+
+const missingNft: Look = ({ sandbox, hasNft, ...facts }) => {
+  if (hasNft || sandbox.refusal !== undefined) return undefined;
+  return {
+    problem:
+      'Services are slower and NetworkPolicies are not enforced because nft is not installed',
+    remedies: [install(facts, ['nftables'])],
+  };
+};
+
+/** Of Linux itself: enough for a desktop, not for the pods of a cluster beside it. */
+const USUAL_INSTANCES = 128;
+
+const fewWatches: Look = ({ watches: { instancesMax, areUsedUp }, isContainer }) => {
+  if (!areUsedUp && instancesMax > USUAL_INSTANCES) return undefined;
+  const enough = Math.max(1024, 4 * (Number.isFinite(instancesMax) ? instancesMax : 0));
+  const file = '/etc/sysctl.d/61-ordinal.conf';
+  const where = isContainer ? ' (raise it on the machine that runs this container)' : '';
+  return {
+    problem:
+      `programs ${areUsedUp ? '' : 'in clusters with many pods '}that watch files fail with "too many open files": ` +
+      `fs.inotify.max_user_instances is ${instancesMax}${areUsedUp ? ', and all instances are in use' : ''}${where}`,
+    remedies: [
+      `echo fs.inotify.max_user_instances=${enough} | sudo tee ${file} && sudo sysctl -p ${file}`,
+    ],
+  };
+};
+
+/** Why pods can't be sandboxed: the first that fits explains it. */
+const REFUSALS: readonly Look[] = [refusedByAppArmor, refusedNamespaces, refusedInContainer];
+const OTHERS: readonly Look[] = [missingControlGroups, singleUserId, missingNft, fewWatches];
+
+const isFinding = (finding: Finding | undefined) => finding !== undefined;
+
+export function findings(facts: MachineFacts): Finding[] {
+  const refusal = REFUSALS.map((look) => look(facts)).find(isFinding);
+  const others = OTHERS.map((look) => look(facts));
+  return [refusal, missingPrograms(facts), ...others].filter(isFinding);
+}
+
+/** What most keeps pods from being sandboxed. */
+export function mainFinding(facts: MachineFacts): Finding | undefined {
+  return facts.sandbox.refusal === undefined ? undefined : findings(facts)[0];
+}

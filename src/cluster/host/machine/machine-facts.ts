@@ -1,0 +1,98 @@
+// What `ordinal doctor` looks at besides the probe of the sandbox: settings that explain a refusal.
+import { existsSync, watch } from 'node:fs';
+import { userInfo } from 'node:os';
+import { systemErrorCode } from '../../../core/base/errors.ts';
+import { missingTools } from '../../node/runtime/command-runner.ts';
+import { readText } from '../../node/runtime/process-identity.ts';
+import { sandboxSettings } from './sandbox-settings.ts';
+import type { SandboxAbilities } from '../../node/runtime/sandbox/probe-sandbox.ts';
+
+const PACKAGE_MANAGERS = ['apt', 'apk', 'dnf', 'zypper', 'pacman'] as const;
+
+export interface MachineFacts {
+  readonly sandbox: SandboxAbilities;
+  readonly isRoot: boolean;
+  readonly userName: string;
+  /** Docker, Podman, Kubernetes: settings are made where the container is started. */
+  readonly isContainer: boolean;
+  /** Some system calls are refused to this process, as in unprivileged containers. */
+  readonly isFiltered: boolean;
+  /** Kernel settings by their names for sysctl; without those that this kernel has not. */
+  readonly settings: Readonly<Record<string, string>>;
+  /** What the kernel lets a user watch, all programs and pods together. */
+  readonly watches: {
+    /** fs.inotify.max_user_instances */
+    readonly instancesMax: number;
+    /** Not one more program can watch files now. */
+    readonly areUsedUp: boolean;
+  };
+  /** By which programs are installed. */
+  readonly packageManager: (typeof PACKAGE_MANAGERS)[number] | undefined;
+  readonly hasUnifiedCgroups: boolean;
+  /** By which the kernel carries connections to Services. */
+  readonly hasNft: boolean;
+  /** The missing tools among those that give a non-root user subordinate IDs. */
+  readonly missingIdTools: readonly string[];
+  /** The user has a range of further ids. */
+  readonly hasIdRange: boolean;
+  /** The first id that could start a new range. */
+  readonly freeId: number;
+}
+
+/** Files of further ids: `user:first id:count` a line. */
+const ID_FILES = ['/etc/subuid', '/etc/subgid'];
+/** Where distributions begin to hand them out. */
+const FIRST_ID = 100_000;
+
+export function readMachineFacts(sandbox: SandboxAbilities): MachineFacts {
+  const { username, uid } = userOfProcess();
+  return {
+    sandbox,
+    isRoot: uid === 0,
+    userName: username,
+    isContainer: ['/.dockerenv', '/run/.containerenv'].some((path) => existsSync(path)),
+    isFiltered: /^Seccomp:\s*2$/m.test(readText('/proc/self/status')),
+    settings: sandboxSettings(),
+    watches: readWatches(),
+    packageManager: PACKAGE_MANAGERS.find((name) => missingTools([name]).length === 0),
+    hasUnifiedCgroups: existsSync('/sys/fs/cgroup/cgroup.controllers'),
+    hasNft: missingTools(['nft']).length === 0,
+    missingIdTools: missingTools(['newuidmap', 'newgidmap']),
+    ...readIdRanges(username, uid),
+  };
+}
+
+function readWatches(): MachineFacts['watches'] {
+  const instancesMax = Number(readText('/proc/sys/fs/inotify/max_user_instances') || Infinity);
+  try {
+    watch('/').close();
+    return { instancesMax, areUsedUp: false };
+  } catch (error) {
+    return { instancesMax, areUsedUp: systemErrorCode(error) === 'EMFILE' };
+  }
+}
+
+function readIdRanges(userName: string, uid: number) {
+  const files = ID_FILES.map((path) =>
+    readText(path)
+      .split('\n')
+      .map((line) => line.split(':')),
+  );
+  const ends = files.flat().map(([, first, count]) => Number(first) + Number(count));
+  return {
+    hasIdRange: files.every((lines) =>
+      lines.some(([user]) => user === userName || user === `${uid}`),
+    ),
+    freeId: Math.max(FIRST_ID, ...ends.filter((end) => Number.isSafeInteger(end))),
+  };
+}
+
+/** A container may run with an id that has no name. */
+function userOfProcess(): { username: string; uid: number } {
+  const uid = process.getuid?.() ?? -1;
+  try {
+    return { username: userInfo().username, uid };
+  } catch {
+    return { username: `${uid}`, uid };
+  }
+}

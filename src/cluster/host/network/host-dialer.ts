@@ -1,0 +1,111 @@
+// The program that connects and listens, in the host's network namespace, for a server that lives
+// in the cluster's. It talks with dial-host.ts over a private channel, hands over its sockets, and
+// ends with the server. Arguments: those of the network process, which it starts on request.
+import { fork, spawn, type ChildProcess } from 'node:child_process';
+import { closeSync, openSync } from 'node:fs';
+import { connect, createServer, type Socket } from 'node:net';
+import { join } from 'node:path';
+import { systemErrorCode } from '../../../core/base/errors.ts';
+import type { ImageRequest } from '../../node/image/image-messages.ts';
+import type {
+  DialFailure,
+  DialReply,
+  DialRequest,
+  ImagesMessage,
+  StartRequest,
+} from './dial-host.ts';
+import { MORE_AUTHORITIES } from './more-authorities.ts';
+import { NETWORK_PROCESS_FLAG } from './network-files.ts';
+import { programPath } from '../program-path.ts';
+
+/** No webhook is waited for longer. */
+const CONNECT_TIMEOUT_MS = 30_000;
+
+type Request = DialRequest | StartRequest | Required<ImagesMessage<ImageRequest>>;
+
+process.on('message', (request: Request) => {
+  if ('start' in request) startNetworkProcess();
+  else if ('images' in request) passOn(request.images);
+  else if (request.listens) listen(request);
+  else dial(request);
+});
+// Also when it still has a child: that one ends with us.
+process.on('disconnect', () => process.exit());
+answer({});
+
+function startNetworkProcess(): void {
+  const [program = '', directory = ''] = process.argv.slice(2);
+  const argv = [...process.execArgv, NETWORK_PROCESS_FLAG, program, directory];
+  const log = openSync(join(directory, 'network.log'), 'w');
+  const env = { ...process.env, [MORE_AUTHORITIES]: undefined };
+  const child = spawn(process.execPath, argv, {
+    detached: true,
+    env,
+    stdio: ['ignore', log, log],
+  });
+  child.on('error', () => {}); // the server asks again
+  child.unref();
+  closeSync(log);
+}
+
+let imageProgram: ChildProcess | undefined;
+
+function passOn(request: ImageRequest): void {
+  imageProgram ??= startImageProgram();
+  imageProgram.send(request, () => {});
+}
+
+/** It ends with this process, and by itself when it has nothing to do. */
+function startImageProgram(): ChildProcess {
+  const child = fork(programPath('image-program'), {
+    stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+  });
+  const ended = () => {
+    if (imageProgram !== child) return;
+    imageProgram = undefined;
+    process.send?.({ images: null }, undefined, {}, () => {});
+  };
+  child.on('error', ended);
+  child.on('exit', ended);
+  child.on('message', (images) => process.send?.({ images }, undefined, {}, () => {}));
+  return child;
+}
+
+function dial({ id, host, port }: DialRequest): void {
+  const socket = connect({ host, port });
+  const failed = (error: Error) => {
+    socket.destroy();
+    answer({ id, failure: failureOf(error) });
+  };
+  socket.once('error', failed);
+  socket.setTimeout(CONNECT_TIMEOUT_MS, () =>
+    failed(new Error(`dial tcp ${host}:${port}: i/o timeout`)),
+  );
+  socket.once('connect', () => {
+    socket.off('error', failed);
+    socket.setTimeout(0);
+    socket.pause();
+    socket.on('error', () => {}); // the server sees it
+    answer({ id }, socket);
+  });
+}
+
+function listen({ id, host, port }: DialRequest): void {
+  // Who comes in the moment before the server has the port must ask again.
+  const server = createServer((socket) => socket.destroy());
+  server.on('error', (error) => answer({ id, failure: failureOf(error) }));
+  server.listen({ host, port }, () => process.send?.({ id }, server, {}, () => server.close()));
+}
+
+function answer(reply: DialReply, socket?: Socket): void {
+  // A server that went away ends this process too.
+  process.send?.(reply, socket, {}, () => {});
+}
+
+/** Of several addresses tried for a name, the failure of the first. */
+function failureOf(error: Error): DialFailure {
+  const first: unknown = error instanceof AggregateError ? error.errors[0] : error;
+  const cause = first instanceof Error ? first : error;
+  const { address, port, hostname } = cause as Partial<DialFailure>;
+  return { message: cause.message, code: systemErrorCode(cause), address, port, hostname };
+}

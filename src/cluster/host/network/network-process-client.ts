@@ -1,0 +1,264 @@
+// The server's side of the network process: finds the one that runs, or has one started when the
+// first pod comes, tells it the names of the cluster, and starts another when it ends. While there
+// is none, the server answers the pods' questions itself.
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { connect, type Socket } from 'node:net';
+import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
+import { errorMessage } from '../../../core/base/errors.ts';
+import type { Logger } from '../../../core/base/logger.ts';
+import type { ZoneContent, ZoneFollower } from '../../net/dns/cluster-dns.ts';
+import type { DnsRecord } from '../../net/dns/plan/record.ts';
+import {
+  readLines,
+  writeLine,
+  type MachineDns,
+  type ProcessMessage,
+  type ServerMessage,
+} from '../../net/control-channel.ts';
+import type { AccessPolicy } from '../../net/egress/plan/access.ts';
+import type { AddressPlan } from '../../node/runtime/cluster-network.ts';
+import type { CommandRunner } from '../../node/runtime/command-runner.ts';
+import {
+  createEgressNamespace,
+  leadOut,
+  EGRESS_PENDING,
+} from '../../node/runtime/sandbox/egress-namespace.ts';
+import type { Traffic } from '../../net/services/plan/traffic.ts';
+import type {
+  PortReport,
+  TrafficContent,
+  TrafficFollower,
+} from '../../net/services/traffic-feeder.ts';
+import { controlPath, endLostProcess } from './network-files.ts';
+
+export interface NetworkProcessClientOptions {
+  /** Where the cluster namespace keeps its holder's identity. */
+  readonly runtimeDir: string;
+  /** Is this the build of the network process that would be started now? */
+  readonly isCurrent: (build: string) => boolean;
+  readonly plan: AddressPlan;
+  readonly policy: AccessPolicy;
+  readonly socksPort: number;
+  /** `cluster.local` */
+  readonly domain: string;
+  /** In the cluster namespace, where this process must be too. */
+  readonly runner: CommandRunner;
+  /** Has a process started in the machine's network. */
+  readonly order: () => void;
+  /** Called with the machine's DNS settings whenever they have been read again. */
+  readonly onMachineDns: (dns: MachineDns) => void;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+export interface NetworkProcessClient extends ZoneFollower, TrafficFollower {
+  /** There is a pod, or will be: it needs DNS and egress. */
+  want(): void;
+  /** Whether the kernel carries what pods ask Services for. */
+  setCarrier(isKernel: boolean): void;
+  /** The networks in which pods of linked clusters are known. */
+  setLinked(networks: readonly string[]): void;
+  /** No pod is left: ends the process. */
+  end(): Promise<void>;
+}
+
+/** Starting it would slow down the first pods, whose first packets can wait as long. */
+const ORDER_MS = 300;
+/** Between two tries to reach a process that is starting. */
+const CONNECT_MS = 10;
+/** So long a start may take on a busy machine, before another is ordered. */
+const START_MS_MAX = 30_000;
+/** One that ends sooner than this may do so again: the next one waits a little. */
+const STEADY_MS = 10_000;
+const AGAIN_MS = 1000;
+
+export function createNetworkProcessClient(
+  options: NetworkProcessClientOptions,
+): NetworkProcessClient {
+  return new Link(options);
+}
+
+class Link implements NetworkProcessClient {
+  readonly #options: NetworkProcessClientOptions;
+  readonly #path: string;
+  #content: (() => ZoneContent) | undefined;
+  #traffic: (() => TrafficContent) | undefined;
+  #report: PortReport = () => {};
+  /** Undefined: not known yet. */
+  #isKernel: boolean | undefined;
+  #linked: readonly string[] | undefined;
+  #isWanted = false;
+  #isEnding = false;
+  /** Made once; a process finds it there. */
+  #namespace: Promise<void> | undefined;
+  #process: Socket | undefined;
+  #orderedMs: number | undefined;
+  #servedMs = 0;
+  #timer: Timer | undefined;
+
+  constructor(options: NetworkProcessClientOptions) {
+    this.#options = options;
+    this.#path = controlPath(options.runtimeDir);
+  }
+
+  follow(content: () => ZoneContent): void {
+    this.#content = content;
+    this.#begin();
+  }
+
+  replace(owner: string, records: readonly DnsRecord[]): void {
+    this.#tell({ kind: 'names', owner, records });
+  }
+
+  followTraffic(content: () => TrafficContent, report: PortReport): void {
+    this.#traffic = content;
+    this.#report = report;
+    this.#begin();
+  }
+
+  redirect(owner: string, traffic: Traffic): void {
+    this.#tell({ kind: 'traffic', owner, traffic });
+  }
+
+  setCarrier(isKernel: boolean): void {
+    this.#isKernel = isKernel;
+    this.#tell({ kind: 'carrier', isKernel });
+  }
+
+  setLinked(networks: readonly string[]): void {
+    this.#linked = networks;
+    this.#tell({ kind: 'linked', networks });
+  }
+
+  want(): void {
+    if (this.#isWanted) return;
+    this.#isWanted = true;
+    writeFileSync(EGRESS_PENDING, '');
+    void this.#makeNamespace();
+    this.#begin();
+  }
+
+  async end(): Promise<void> {
+    this.#isEnding = true;
+    this.#timer?.cancel();
+    const running = this.#process;
+    if (!running) return;
+    const ended = new Promise((resolve) => running.once('close', resolve));
+    this.#tell({ kind: 'end' });
+    await ended;
+    await this.#fallBack(); // the next server finds the network as it was
+  }
+
+  #begin(): void {
+    if (!this.#content || !this.#traffic || this.#process) return;
+    // One may run although no pod is left, and its names are old.
+    if (existsSync(this.#path)) this.#connect();
+    else if (this.#isWanted) {
+      this.#timer = this.#options.clock.schedule(ORDER_MS, () => this.#connect());
+    }
+  }
+
+  #tell(message: ServerMessage): void {
+    if (this.#process) writeLine(this.#process, message);
+  }
+
+  /** To the process, which may still have to be started. */
+  #connect(): void {
+    if (this.#isEnding || this.#process) return;
+    const socket = connect({ path: this.#path });
+    this.#process = socket;
+    let isServing = false;
+    socket.on('error', () => {}); // 'close' follows
+    socket.once('close', () => {
+      this.#process = undefined;
+      if (isServing) this.#lost();
+      else this.#missing();
+    });
+    readLines<ProcessMessage>(socket, (message) => {
+      if (message.kind === 'hello') void this.#greet(socket, message.build);
+      else if (message.kind === 'doors') {
+        const { owner, problems } = message;
+        if (owner === 'SOCKS')
+          this.#options.logger.error('cannot start the SOCKS proxy', { error: problems.join() });
+        else this.#report(owner, problems);
+      } else if (message.kind === 'dns') {
+        this.#options.onMachineDns(message.dns);
+      } else {
+        isServing = true;
+        this.#served(message.dns);
+      }
+    });
+    socket.unref();
+  }
+
+  async #greet(socket: Socket, build: string): Promise<void> {
+    const { policy, domain, runner, isCurrent, socksPort } = this.#options;
+    if (!isCurrent(build)) {
+      // Connections that are open stay with it.
+      await leadOut(runner, { packets: true, names: false });
+      return writeLine(socket, { kind: 'retire' });
+    }
+    await this.#makeNamespace();
+    const names = this.#content?.() ?? [];
+    const traffic = this.#traffic?.() ?? [];
+    writeLine(socket, { kind: 'serve', policy, domain, names, traffic, socksPort });
+    if (this.#isKernel !== undefined) this.setCarrier(this.#isKernel);
+    if (this.#linked) this.setLinked(this.#linked);
+  }
+
+  /** While the process starts, as both take their time. */
+  #makeNamespace(): Promise<void> {
+    const { runner, plan, logger } = this.#options;
+    this.#namespace ??= createEgressNamespace(runner, plan)
+      .then(
+        (problem) => {
+          if (problem) logger.warn('pods cannot reach addresses outside the cluster', { problem });
+        },
+        (error: unknown) => {
+          this.#namespace = undefined;
+          logger.error('the pod network is incomplete', { error: errorMessage(error) });
+        },
+      )
+      .finally(() => rmSync(EGRESS_PENDING, { force: true }));
+    return this.#namespace;
+  }
+
+  #served(dns: MachineDns): void {
+    const { clock, onMachineDns } = this.#options;
+    this.#orderedMs = undefined;
+    this.#servedMs = steadyMs(clock);
+    onMachineDns(dns);
+  }
+
+  /** It served, and has ended. */
+  #lost(): void {
+    if (this.#isEnding) return;
+    const { clock, logger } = this.#options;
+    logger.warn('the network process exited and is being restarted');
+    const isSteady = steadyMs(clock) - this.#servedMs > STEADY_MS;
+    void this.#fallBack().then(() => {
+      this.#timer = clock.schedule(isSteady ? 0 : AGAIN_MS, () => this.#connect());
+    });
+  }
+
+  /** There is none, or none yet, or it could not serve. */
+  #missing(): void {
+    const { clock, order } = this.#options;
+    if (this.#isEnding) return;
+    const nowMs = steadyMs(clock);
+    const isLate = this.#orderedMs !== undefined && nowMs - this.#orderedMs > START_MS_MAX;
+    if (this.#orderedMs === undefined || isLate) {
+      if (!this.#isWanted) return void this.#fallBack();
+      this.#orderedMs = nowMs;
+      endLostProcess(this.#options.runtimeDir);
+      order();
+      void this.#makeNamespace();
+    }
+    this.#timer = clock.schedule(CONNECT_MS, () => this.#connect());
+  }
+
+  /** The server answers questions until there is another. */
+  async #fallBack(): Promise<void> {
+    await leadOut(this.#options.runner, { packets: false, names: false });
+  }
+}

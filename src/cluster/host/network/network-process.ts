@@ -1,0 +1,102 @@
+// The program that carries the egress of a cluster and answers its DNS. It lives in the machine's
+// network, outlives the server that started it, and serves the next one.
+import { rmSync, watchFile } from 'node:fs';
+import { createServer, type Socket } from 'node:net';
+import { errorMessage } from '../../../core/base/errors.ts';
+import { readLines, writeLine, type ServerMessage } from '../../net/control-channel.ts';
+import { isAlive } from '../../node/runtime/process-identity.ts';
+import { clusterNamespaceHolder } from '../../node/runtime/sandbox/cluster-namespace.ts';
+import { RESOLV_CONF } from './machine-files.ts';
+import {
+  controlPath,
+  forgetNetworkProcess,
+  recordNetworkProcess,
+  recordRetirement,
+} from './network-files.ts';
+import { machineDns, openNetworkService, type NetworkService } from './network-service.ts';
+import { programMark } from '../program-path.ts';
+
+/** Whether the cluster is still there is looked at so often. */
+const LOOK_MS = 10_000;
+/** New pods search the domains of the network that the machine is in. */
+const RESOLV_CONF_LOOK_MS = 2000;
+/** A server that ordered us comes at once. */
+const FIRST_ORDER_MS = 30_000;
+
+const BUILD = programMark('network-process');
+const [runtimeDir = ''] = process.argv.slice(2);
+const path = controlPath(runtimeDir);
+let service: Promise<NetworkService> | undefined;
+let isRetired = false;
+/** Who ordered last. */
+let orderer: Socket | undefined;
+
+recordNetworkProcess(runtimeDir);
+rmSync(path, { force: true });
+const control = createServer((server) => {
+  server.on('error', () => {});
+  writeLine(server, { kind: 'hello', build: BUILD });
+  readLines<ServerMessage>(server, (message) => void obey(server, message).catch(fail));
+});
+control.listen(path);
+setTimeout(() => {
+  if (!service) end();
+}, FIRST_ORDER_MS).unref();
+// Another cluster may be in the directory by now: an older copy that was put back.
+const holder = clusterNamespaceHolder(runtimeDir);
+setInterval(() => {
+  if (!isAlive(holder)) end();
+}, LOOK_MS).unref();
+watchFile(RESOLV_CONF, { interval: RESOLV_CONF_LOOK_MS, persistent: false }, () => {
+  if (orderer) writeLine(orderer, { kind: 'dns', dns: machineDns() });
+});
+
+async function obey(server: Socket, message: ServerMessage): Promise<void> {
+  switch (message.kind) {
+    case 'serve': {
+      orderer = server;
+      service ??= openNetworkService(runtimeDir, message, (owner, problems) => {
+        if (orderer) writeLine(orderer, { kind: 'doors', owner, problems });
+      });
+      const dns = await (await service).serve(message);
+      return writeLine(server, { kind: 'serving', dns });
+    }
+    case 'names':
+      return (await service)?.rename(message.owner, message.records);
+    case 'traffic':
+      return (await service)?.redirect(message.owner, message.traffic);
+    case 'carrier':
+      return (await service)?.setCarrier(message.isKernel);
+    case 'linked':
+      return (await service)?.setLinked(message.networks);
+    case 'retire':
+      return await retire(server);
+    case 'end':
+      return end();
+  }
+}
+
+/** Lets a successor take over; the pods' open connections continue. */
+async function retire(server: Socket): Promise<void> {
+  if (isRetired) return;
+  isRetired = true;
+  recordRetirement(runtimeDir);
+  const ended = (await service)?.retire();
+  control.close();
+  rmSync(path, { force: true });
+  server.end(); // now another may start
+  await ended;
+  end();
+}
+
+function end(): never {
+  const isOurs = [undefined, holder?.pid].includes(clusterNamespaceHolder(runtimeDir)?.pid);
+  if (!isRetired && isOurs) rmSync(path, { force: true });
+  forgetNetworkProcess(runtimeDir);
+  process.exit();
+}
+
+function fail(error: unknown): never {
+  process.stderr.write(`${errorMessage(error)}\n`);
+  return end();
+}

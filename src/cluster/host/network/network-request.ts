@@ -1,0 +1,33 @@
+// How `ordinal run` tells the server that somebody needs the network of pods before there is one:
+// by a file in a folder that the server watches, which costs nothing while nobody comes.
+import { existsSync, mkdirSync, rmSync, watch, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { errorMessage } from '../../../core/base/errors.ts';
+import type { Logger } from '../../../core/base/logger.ts';
+
+const FOLDER = 'wanted';
+
+/** Calls `want` for every wish. */
+export function watchNetworkRequests(runtimeDir: string, logger: Logger, want: () => void): void {
+  const folder = join(runtimeDir, FOLDER);
+  try {
+    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    const watcher = watch(folder, { persistent: false }, want);
+    watcher.on('error', () => {});
+  } catch (error) {
+    // The machine has no watches left: the network comes with the first pod.
+    logger.info('`ordinal run` may start before the network is ready', {
+      error: errorMessage(error),
+    });
+  }
+}
+
+/** Returns false if no server has ever run that would act on the request. */
+export function requestNetwork(runtimeDir: string): boolean {
+  const folder = join(runtimeDir, FOLDER);
+  if (!existsSync(folder)) return false;
+  const file = join(folder, `${process.pid}`);
+  writeFileSync(file, '');
+  rmSync(file, { force: true });
+  return true;
+}

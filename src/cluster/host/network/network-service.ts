@@ -1,0 +1,218 @@
+// What the network process does: it joins egress, the cluster's DNS and the machine's.
+import { createSocket, type Socket as UdpSocket } from 'node:dgram';
+import { connect, type Socket } from 'node:net';
+import { networkInterfaces } from 'node:os';
+import { inNetwork, isLoopback } from '../../../core/api/meta/ip-address.ts';
+import { STAND_IN_NETWORK } from '../../../core/api/multicluster/stand-ins.ts';
+import { systemClock } from '../../../core/base/clock.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import { systemRandom } from '../../../core/base/random.ts';
+import { createForwarder, type Forwarder, type Resolver } from '../../net/dns/forwarder.ts';
+import { hostsRecords } from '../../net/dns/machine-names.ts';
+import { withHostsFile } from '../../net/dns/machine-resolver.ts';
+import type { DnsRecord } from '../../net/dns/plan/record.ts';
+import type { ResolveOptions } from '../../net/dns/resolve.ts';
+import { answerConnection, answerDatagrams } from '../../net/dns/server.ts';
+import { Zone } from '../../net/dns/zone.ts';
+import type { MachineDns, Orders } from '../../net/control-channel.ts';
+import type { ListenerSockets } from '../../net/services/listener-sockets.ts';
+import { LINK_LISTENER } from '../../net/transport/flow.ts';
+import { acceptForRelay } from '../../net/transport/relay.ts';
+import type { Services, ServiceProxyOptions } from '../../net/services/service-proxy.ts';
+import { createSocksDialer } from '../../net/services/socks-dialer.ts';
+import { openEgress } from '../../net/egress/egress.ts';
+import { hostDns } from '../../node/host-files.ts';
+import { parseResolvConf } from '../../node/plan/pod-dns.ts';
+import { DNS_SERVICE_ADDRESS, EGRESS_ADDRESS } from '../../node/runtime/cluster-network.ts';
+import { commandRunner } from '../../node/runtime/command-runner.ts';
+import {
+  clusterAddressPlan,
+  enterClusterNamespace,
+} from '../../node/runtime/sandbox/cluster-namespace.ts';
+import {
+  namespaceSockets,
+  type NamespaceSocketsOptions,
+} from '../../node/runtime/sandbox/namespace-sockets.ts';
+import { podDialers } from '../../node/runtime/sandbox/pod-dialer.ts';
+import { leadOut, EGRESS_NAMESPACE, WIRE } from '../../node/runtime/sandbox/egress-namespace.ts';
+import { machineFile, RESOLV_CONF } from './machine-files.ts';
+
+export interface NetworkService extends Pick<Services, 'redirect' | 'setCarrier'> {
+  /** Serves by new orders; resolves when pods are served so. */
+  serve(orders: Orders): Promise<MachineDns>;
+  /** Replaces the names that belong to `owner`. */
+  rename(owner: string, records: readonly DnsRecord[]): void;
+  /** The networks in which pods of linked clusters are known. */
+  setLinked(networks: readonly string[]): void;
+  /** Leaves the sockets to another; resolves when the last connection has ended. */
+  retire(): Promise<void>;
+}
+
+/** As the owner of a port of the machine. */
+const SOCKS = 'SOCKS';
+/** The cluster's, for a program in it. */
+const OWN_NAMESPACE = '/proc/self/ns/net';
+const DNS_PORT = 53;
+const HTTPS_PORT = 443;
+const HOSTS = '/etc/hosts';
+/** As the resolver library has it for a machine that names none. */
+const LOCAL_RESOLVER = '127.0.0.1';
+
+/** How the machine looks up names now. */
+export function machineDns(): MachineDns {
+  const { searches, options } = hostDns(RESOLV_CONF);
+  return { searches, options };
+}
+
+/** `runtimeDir` is where the cluster namespace keeps its holder's identity. Throws OrdinalError. */
+export async function openNetworkService(
+  runtimeDir: string,
+  orders: Orders,
+  report: ServiceProxyOptions['report'],
+): Promise<NetworkService> {
+  const enter = enterClusterNamespace(runtimeDir);
+  if (!enter)
+    throw new OrdinalError('ORD_WAY_OUT', 'the network namespace of the cluster does not exist');
+  const plan = clusterAddressPlan(runtimeDir);
+  const runner = commandRunner(enter);
+  const inCluster = { runner, clock: systemClock };
+  const sockets = namespaceSockets({ ...inCluster, namespace: EGRESS_NAMESPACE });
+  const dialers = podDialers(inCluster);
+  const [dnsSocket, wireSocket] = await Promise.all([
+    sockets.bind(DNS_SERVICE_ADDRESS, DNS_PORT),
+    sockets.bind(EGRESS_ADDRESS, WIRE.port),
+  ]);
+  let zone = zoneOf(orders);
+  const resolving = resolvingBy(() => zone, orders.domain);
+  answerDatagrams(dnsSocket, resolving);
+  const links = linksBy(dialers, plan.gateway);
+  const egress = openEgress({
+    clock: systemClock,
+    random: systemRandom,
+    policy: orders.policy,
+    hostAddress: EGRESS_ADDRESS,
+    clusterNetworks: plan.clusterNetworks,
+    wire: { ...WIRE, address: plan.gateway },
+    wireSocket,
+    ownAddresses: machineAddresses,
+    listen: (port) => sockets.listen(port),
+    // At once, so that nothing is read the ordinary way.
+    lead: async ({ address, port }) =>
+      acceptForRelay(await dialers.dial(OWN_NAMESPACE, port, address)),
+    links,
+    nodeSockets: socketsOfNodes(inCluster),
+    isOfNode: (address) => plan.isNodeAddress(address) || isLoopback(address),
+    report,
+    takes: (pod) => takesQuestions(pod, resolving),
+  });
+  // The second because nearly every pod that leaves asks for it, and the first time takes long.
+  await Promise.all([egress.listen(DNS_PORT), egress.listen(HTTPS_PORT)]);
+  const socks = createSocksDialer({
+    zone: () => zone,
+    isInside: (address) => plan.isClusterAddress(address) || links.isLinked(address),
+    services: egress.services,
+    onError: (error) => report(SOCKS, [error.message]),
+  });
+  return {
+    async serve(next) {
+      zone = zoneOf(next);
+      egress.allow(next.policy);
+      egress.services.serve(next.traffic);
+      socks.listen(next.socksPort);
+      await leadOut(runner, { packets: true, names: true });
+      return machineDns();
+    },
+    redirect: (owner, traffic) => egress.services.redirect(owner, traffic),
+    setCarrier: (isKernel) => egress.services.setCarrier(isKernel),
+    setLinked: links.set,
+    rename: (owner, records) => zone.replace(owner, records),
+    async retire() {
+      dnsSocket.close();
+      socks.listen(0);
+      await egress.retire();
+    },
+  };
+}
+
+function resolvingBy(zone: () => Zone, domain: string): ResolveOptions {
+  return {
+    get zone() {
+      return zone();
+    },
+    forwarder: machineResolver(domain),
+    clock: systemClock,
+  };
+}
+
+function linksBy(dialers: ReturnType<typeof podDialers>, nodeAddress: string) {
+  let networks = [STAND_IN_NETWORK];
+  return {
+    nodeAddress,
+    dialLinkListener: () => dialers.dial(OWN_NAMESPACE, LINK_LISTENER.port, LINK_LISTENER.address),
+    isLinked: (address: string) => networks.some((one) => inNetwork(address, one)),
+    set: (linked: readonly string[]) => void (networks = [STAND_IN_NETWORK, ...linked]),
+  };
+}
+
+function socketsOfNodes(options: Omit<NamespaceSocketsOptions, 'namespace'>): ListenerSockets {
+  const sockets = namespaceSockets({ ...options, namespace: OWN_NAMESPACE });
+  return {
+    listen: ({ address, port }) => sockets.listen(port, address),
+    bind: ({ address, port }) => sockets.bind(address, port),
+  };
+}
+
+function zoneOf({ domain, names }: Orders): Zone {
+  const zone = new Zone(domain);
+  for (const [owner, records] of names) zone.replace(owner, records);
+  return zone;
+}
+
+/** Connections to the address of the cluster's DNS end here. */
+function takesQuestions(pod: Socket, resolving: ResolveOptions): boolean {
+  if (pod.localAddress !== DNS_SERVICE_ADDRESS || pod.localPort !== DNS_PORT) return false;
+  answerConnection(pod, resolving);
+  pod.resume();
+  return true;
+}
+
+function machineResolver(domain: string): Forwarder {
+  const resolvers = machineFile(RESOLV_CONF, (text): Resolver[] => {
+    const { nameservers } = parseResolvConf(text);
+    const addresses = nameservers.length === 0 ? [LOCAL_RESOLVER] : nameservers;
+    return addresses.map((address) => ({ address, port: DNS_PORT }));
+  });
+  const hosts = machineFile(HOSTS, (text) => {
+    const zone = new Zone('hosts.invalid');
+    zone.replace(HOSTS, hostsRecords(text, { hostAddress: EGRESS_ADDRESS, domain }));
+    return zone;
+  });
+  const forwarder = createForwarder({
+    socket: datagrams('udp4'),
+    socket6: datagrams('udp6'),
+    resolvers,
+    connect: ({ address: host, port }) => connected(host, port),
+    clock: systemClock,
+    random: systemRandom,
+  });
+  return withHostsFile(forwarder, hosts);
+}
+
+/** Bound with the first question; that a machine has no IPv6 matters only to who asks by it. */
+function datagrams(type: 'udp4' | 'udp6'): UdpSocket {
+  return createSocket(type).on('error', () => {});
+}
+
+function connected(host: string, port: number): Promise<Socket> {
+  return new Promise((resolve, reject) => {
+    const socket = connect({ host, port });
+    socket.once('error', reject);
+    socket.once('connect', () => resolve(socket));
+  });
+}
+
+function machineAddresses(): string[] {
+  return Object.values(networkInterfaces()).flatMap((all = []) =>
+    all.map(({ address }) => address),
+  );
+}

@@ -1,0 +1,135 @@
+// The server's part in the pod network. It passes the DNS names, the targets of Services and the
+// NetworkPolicies to the kernel and the network process. Both keep working while the server is
+// down.
+import { systemClock } from '../../../core/base/clock.ts';
+import type { Logger } from '../../../core/base/logger.ts';
+import type { EmbeddedOptions } from '../../embedded/embedded-options.ts';
+import { CLUSTER_DOMAIN } from '../../embedded/network.ts';
+import { DNS_SERVICE_ADDRESS, EGRESS_ADDRESS } from '../../node/runtime/cluster-network.ts';
+import { commandRunner, missingTools } from '../../node/runtime/command-runner.ts';
+import { clusterAddressPlan } from '../../node/runtime/sandbox/cluster-namespace.ts';
+import { parseResolvConf } from '../../node/plan/pod-dns.ts';
+import type { TrafficContent, TrafficFollower } from '../../net/services/traffic-feeder.ts';
+import { dataDirectory } from '../directory/data-directory.ts';
+import { KernelPolicies } from '../../net/policy/kernel-policies.ts';
+import {
+  createKernelTraffic,
+  type KernelTrafficOptions,
+} from '../../net/services/kernel-traffic.ts';
+import type { CarriedPods } from '../../multicluster/link/tunnel/tunnel-carrier.ts';
+import { machineFile, RESOLV_CONF } from './machine-files.ts';
+import { createNetworkProcessClient } from './network-process-client.ts';
+import { watchNetworkRequests } from './network-request.ts';
+import { isCurrentProgram } from '../program-path.ts';
+import type { Outside, ServeOptions } from '../lifecycle/serve-options.ts';
+
+export interface PodNetworking extends Pick<EmbeddedOptions, 'traffic' | 'policies'> {
+  readonly dns: Pick<EmbeddedOptions['dns'], 'hostAddress' | 'follower' | 'machine'>;
+  /** For the carrier of links. */
+  readonly pods: CarriedPods;
+  /** No pod is left. */
+  end(): Promise<void>;
+}
+
+/** In the cluster namespace, with which it ends, as the rules do. */
+const POLICY_MARKER = '/run/ordinal/policies';
+
+export function createPodNetworking(
+  options: ServeOptions,
+  outside: Outside,
+  logger: Logger,
+): PodNetworking {
+  const machine = machineDnsOf(options);
+  const runner = commandRunner();
+  const runtimeDir = dataDirectory(options.dataDir).runtime;
+  const plan = clusterAddressPlan(runtimeDir);
+  const link = createNetworkProcessClient({
+    runtimeDir,
+    plan,
+    isCurrent: (build) => isCurrentProgram('network-process', build),
+    policy: options.access,
+    socksPort: options.socksPort,
+    domain: CLUSTER_DOMAIN,
+    runner,
+    order: () => outside.startNetworkProcess(),
+    onMachineDns: machine.onTold,
+    clock: systemClock,
+    logger,
+  });
+  const tools = { runner, dir: runtimeDir, logger, podNetwork: plan.podNetwork };
+  const { kernel, policies } = createKernelParts(tools, link);
+  let content: (() => TrafficContent) | undefined;
+  let isWanted = false;
+  const carry = () => {
+    const all = content;
+    if (all && isWanted) kernel.carry(() => all().map(([, traffic]) => traffic));
+  };
+  const want = () => {
+    link.want();
+    if (isWanted) return;
+    isWanted = true;
+    carry();
+  };
+  watchNetworkRequests(runtimeDir, logger, want);
+  const traffic: TrafficFollower = {
+    followTraffic(all, report) {
+      content = all;
+      carry();
+      link.followTraffic(all, report);
+      if (options.socksPort !== 0) want();
+    },
+    redirect(owner, changed) {
+      carry();
+      link.redirect(owner, changed);
+    },
+  };
+  return {
+    traffic,
+    policies,
+    dns: {
+      hostAddress: EGRESS_ADDRESS,
+      follower: {
+        follow: (names) => link.follow(names),
+        replace: (owner, records) => link.replace(owner, records),
+        want,
+      },
+      // The machine's resolvers may be out of reach for a pod, and may change: it asks us.
+      machine: () => ({ ...machine.settings(), nameservers: [DNS_SERVICE_ADDRESS] }),
+    },
+    pods: { network: plan.podNetwork, setLinked: (networks) => link.setLinked(networks) },
+    end: () => link.end(),
+  };
+}
+
+function machineDnsOf({ machineDns }: ServeOptions) {
+  let told = machineDns;
+  const present = machineFile(RESOLV_CONF, parseResolvConf);
+  return {
+    onTold: (dns: typeof told) => void (told = dns),
+    settings() {
+      const { nameservers, searches, options } = present();
+      // The file may be hidden to us, as it is behind a link into /run.
+      return nameservers.length > 0 ? { searches, options } : told;
+    },
+  };
+}
+
+/** Policies count on the kernel for Services too: pods see the network process as their node. */
+function createKernelParts(
+  tools: Omit<KernelTrafficOptions, 'onCarrier'> & { readonly podNetwork: string },
+  link: { setCarrier(isKernel: boolean): void },
+) {
+  let isCarriedByProcess = false;
+  const refusal = () => {
+    if (missingTools(['nft']).length > 0) return 'nft is not installed (package nftables)';
+    return isCarriedByProcess ? 'nft rejected the Service rules' : undefined;
+  };
+  const marker = POLICY_MARKER;
+  const policies = new KernelPolicies({ ...tools, marker, refusal, clock: systemClock });
+  const onCarrier = (isKernel: boolean) => {
+    link.setCarrier(isKernel);
+    isCarriedByProcess = !isKernel;
+    if (!isKernel) void policies.enforce();
+  };
+  return { policies, kernel: createKernelTraffic({ ...tools, onCarrier }) };
+}

@@ -1,0 +1,144 @@
+// `ordinal run`: runs a program of the machine in the cluster's network, with the caller's files
+// and permissions. That is enough for clients of databases that advertise their members' addresses.
+import { spawn, type ChildProcess } from 'node:child_process';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { constants, hostname, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import { hostDns } from '../../node/host-files.ts';
+import { DNS_SERVICE_ADDRESS } from '../../node/runtime/cluster-network.ts';
+import { TOOL_PATH } from '../../node/runtime/command-runner.ts';
+import { dnsFile, writePodPrograms } from '../../node/runtime/process/pod-programs.ts';
+import { enterClusterNetwork } from '../../node/runtime/sandbox/cluster-namespace.ts';
+import { dataDirectory } from '../directory/data-directory.ts';
+import { requestNetwork } from './network-request.ts';
+import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
+import { assertNotOfRoot } from '../lifecycle/root-cluster.ts';
+import { placeArguments } from '../lifecycle/cluster-location.ts';
+
+export interface RunOptions {
+  readonly dataDir: string;
+  readonly namespace: string;
+  readonly argv: readonly string[];
+}
+
+/** Tries are 50 ms apart. A cluster whose server is down may have no egress. */
+const EGRESS_TRIES = 60;
+
+/**
+ * $1 has files to be seen in place of the machine's, which say how names are looked up; $2 and $3
+ * are who calls, if the cluster has user ids of its own. $4 is how often to look for the egress,
+ * which may still be in the making. Then the program.
+ */
+const SCRIPT = `set -e
+dir=$1 user=$2 group=$3 tries=$4
+shift 4
+while [ $tries -gt 0 ] && ! grep -q '[[:space:]]00000000[[:space:]]' /proc/net/route; do
+  sleep 0.05
+  tries=$((tries - 1))
+done
+for name in resolv.conf hosts nsswitch.conf; do
+  [ ! -e /etc/$name ] || mount --bind "$dir/$name" /etc/$name
+done
+[ ! -d /run/nscd ] || mount -t tmpfs none /run/nscd # it would answer with the machine's names
+rm -r "$dir"
+[ -z "$user" ] || set -- unshare --user --map-user="$user" --map-group="$group" -- "$@"
+exec "$@"`;
+
+/** Ends as the program does: with its exit code, or by the same signal. */
+export async function run({ dataDir, namespace, argv }: RunOptions): Promise<never> {
+  const directory = dataDirectory(dataDir);
+  assertNotOfRoot(directory, 'run');
+  const { runtime } = directory;
+  const enter = enterClusterNetwork(runtime);
+  if (!enter && existsSync(dnsFile(runtime)))
+    return await runBesideProcesses({ runtime, namespace, argv });
+  if (!enter) {
+    throw new OrdinalError('ORD_NO_NETWORK', 'no running cluster has a pod network to join', {
+      action: `start one with ${ordinalCommand('up', '--detach', ...placeArguments(dataDir))}`,
+    });
+  }
+  const files = writeFiles(namespace);
+  const ids = enter.isOtherUser ? [process.getuid?.(), process.getgid?.()] : ['', ''];
+  const tries = requestNetwork(runtime) ? EGRESS_TRIES : 0;
+  const settings = [files, ...ids, tries].map(String);
+  const script = ['sh', '-c', SCRIPT, 'ordinal', ...settings, ...argv];
+  const [command = '', ...args] = [...enter.argv, 'unshare', '--mount', ...script];
+  return await endAs(spawn(command, args, { stdio: 'inherit' }), files);
+}
+
+/** Pods that are plain processes are in the machine's network already: only names are missing. */
+async function runBesideProcesses({
+  runtime,
+  namespace,
+  argv,
+}: Pick<RunOptions, 'namespace' | 'argv'> & { readonly runtime: string }): Promise<never> {
+  const dir = mkdtempSync(join(tmpdir(), 'ordinal-run-'));
+  const [name, ip] = [hostname(), '127.0.0.1'];
+  const names = { hostname: name, fullyQualifiedName: undefined, ip };
+  writePodPrograms(dir, { ...names, searches: clusterDomains(namespace) }, dnsFile(runtime));
+  const [command = '', ...args] = argv;
+  const env = { ...process.env, PATH: `${dir}:${process.env['PATH'] ?? TOOL_PATH}` };
+  return await endAs(spawn(command, args, { stdio: 'inherit', env }), dir);
+}
+
+/** Removes `files` at the end. */
+async function endAs(child: ChildProcess, files: string): Promise<never> {
+  const release = passSignals((signal) => child.kill(signal));
+  const [code, signal] = await new Promise<[number | null, NodeJS.Signals | null]>(
+    (resolve, reject) => {
+      child.once('error', reject);
+      child.once('exit', (...result) => resolve(result));
+    },
+  );
+  rmSync(files, { recursive: true, force: true });
+  release();
+  if (signal) process.kill(process.pid, signal);
+  process.exit(code ?? 128 + (signal ? constants.signals[signal] : 0));
+}
+
+const PASSED: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGHUP', 'SIGUSR1', 'SIGUSR2', 'SIGCONT'];
+/** A terminal sends them to the program too. */
+const OF_TERMINAL: readonly NodeJS.Signals[] = ['SIGINT', 'SIGQUIT'];
+
+function passSignals(pass: (signal: NodeJS.Signals) => void): () => void {
+  const hasTerminal = process.stdin.isTTY || process.stdout.isTTY || process.stderr.isTTY;
+  const ignore = () => {};
+  const listeners = [
+    ...PASSED.map((signal) => [signal, pass] as const),
+    ...OF_TERMINAL.map((signal) => [signal, hasTerminal ? ignore : pass] as const),
+  ];
+  for (const [signal, listener] of listeners) process.on(signal, listener);
+  return () => {
+    for (const [signal, listener] of listeners) process.off(signal, listener);
+  };
+}
+
+const clusterDomains = (namespace: string) => [
+  `${namespace}.svc.cluster.local`,
+  'svc.cluster.local',
+  'cluster.local',
+];
+
+function writeFiles(namespace: string): string {
+  const dir = mkdtempSync(join(tmpdir(), 'ordinal-run-'));
+  const search = [...clusterDomains(namespace), ...hostDns().searches].join(' ');
+  const files = {
+    'resolv.conf': `search ${search}\nnameserver ${DNS_SERVICE_ADDRESS}\noptions ndots:5\n`,
+    // What the machine's file has is known to the cluster's DNS.
+    hosts: `127.0.0.1 localhost\n::1 localhost\n127.0.1.1 ${hostname()}\n`,
+    'nsswitch.conf': `${otherNameSources()}\nhosts: files dns\n`,
+  };
+  for (const [name, text] of Object.entries(files))
+    writeFileSync(join(dir, name), text, { mode: 0o644 });
+  return dir;
+}
+
+/** Of users, groups and the like. */
+function otherNameSources(): string {
+  try {
+    return readFileSync('/etc/nsswitch.conf', 'utf8').replace(/^\s*hosts:.*$/gm, '');
+  } catch {
+    return '';
+  }
+}

@@ -1,0 +1,82 @@
+// Servers and commands that have a data directory, on any system: who they are, whether they live,
+// what they use. Linux says it in /proc; elsewhere each says it itself (witness.ts).
+import { hostname } from 'node:os';
+import { systemErrorCode } from '../../../core/base/errors.ts';
+import {
+  isAlive,
+  ownIdentity,
+  sendSignal,
+  type ProcessIdentity,
+} from '../../node/runtime/process-identity.ts';
+import type { Identities } from '../../storage/directory-lock.ts';
+import { fileId, hasOpenFiles } from '../../storage/open-files.ts';
+import {
+  askWitness,
+  ownWitness,
+  testifyUse,
+  type StopSignal,
+  type Testimony,
+  type WitnessAddress,
+} from './witness.ts';
+
+export const IS_LINUX = process.platform === 'linux';
+
+export interface KnownProcess extends ProcessIdentity {
+  /** Where there is no /proc; `bootId` then names the machine, and `startTicks` is 0. */
+  readonly witness?: WitnessAddress;
+}
+
+export function thisProcess(): KnownProcess {
+  if (IS_LINUX) return ownIdentity();
+  return { bootId: machineName(), pid: process.pid, startTicks: 0, witness: ownWitness() };
+}
+
+/** What `bootId` is for the processes of here. */
+export function machineName(): string {
+  return IS_LINUX ? ownIdentity().bootId : `${process.platform} ${hostname()}`;
+}
+
+/** True while exactly this process runs. */
+export function isRunning(known: KnownProcess | undefined): boolean {
+  return known?.witness ? ask(known.pid, known.witness).state !== 'gone' : isAlive(known);
+}
+
+/** Lets `usesDirectory` in other processes find this one. */
+export function declareUse(directory: string): void {
+  const id = IS_LINUX ? undefined : fileId(directory);
+  if (id !== undefined) testifyUse(id);
+}
+
+/** False for a copy of the directory that it uses; undefined when that can't be determined. */
+export function usesDirectory(known: KnownProcess, directory: string): boolean | undefined {
+  if (!known.witness) return hasOpenFiles(known.pid, directory);
+  const said = ask(known.pid, known.witness);
+  return said.state === 'there' ? said.places.includes(fileId(directory) ?? '') : undefined;
+}
+
+/** Call it for a process that was just seen running. */
+export function signalProcess(known: KnownProcess, signal: StopSignal | 'SIGKILL'): void {
+  if (known.witness && signal !== 'SIGKILL') askWitness(known.witness, signal);
+  else sendSignal(known.pid, signal);
+}
+
+/** For the lock of a store; on Linux it reads /proc itself. */
+export const lockIdentities: Identities | undefined = IS_LINUX
+  ? undefined
+  : {
+      own: () => `${ownWitness().port}/${ownWitness().token}`,
+      isAlive(pid, identity) {
+        const [port, token = ''] = identity.split('/');
+        return ask(pid, { port: Number(port), token }).state !== 'gone';
+      },
+    };
+
+function ask(pid: number, witness: WitnessAddress): Testimony {
+  // Windows takes seconds to refuse a connection.
+  try {
+    process.kill(pid, 0);
+  } catch (error) {
+    if (systemErrorCode(error) !== 'EPERM') return { state: 'gone' };
+  }
+  return askWitness(witness);
+}

@@ -1,0 +1,126 @@
+// Where there is no /proc, a process answers for itself: on a port of the loopback, to whoever has
+// its token. A thread of its own does it, so that a busy process answers too, and asks others, so
+// that callers can wait for the answer as they would for a file.
+import { OrdinalError } from '../../../core/base/errors.ts';
+import { crypto, workerThreads } from '../../../core/base/late-builtins.ts';
+
+/** Where a process answers. The token is a secret of those who may read its data directory. */
+export interface WitnessAddress {
+  readonly port: number;
+  readonly token: string;
+}
+
+export type Testimony =
+  /** With the directories that it uses, by their file ids. */
+  | { readonly state: 'there'; readonly places: readonly string[] }
+  /** Somebody has its port and says nothing: it is suspended, for all we know. */
+  | { readonly state: 'silent' }
+  | { readonly state: 'gone' };
+
+/** What a process can be asked for; Windows has no signals but the one that kills. */
+export type StopSignal = 'SIGTERM' | 'SIGUSR2';
+
+const ANSWER_MS = 10_000;
+/** For a thread that does not start, and a client that asks nothing. */
+const THREAD_MS = 60_000;
+
+/** A question is `TOKEN SIGNAL\n`, with or without a signal; the answer is the places, as JSON. */
+const THREAD = `
+const { connect, createServer } = require('node:net');
+const { parentPort, workerData: { token, orders, done } } = require('node:worker_threads');
+const places = [];
+const reply = (value) => {
+  orders.postMessage(value);
+  Atomics.store(done, 0, 1);
+  Atomics.notify(done, 0);
+};
+const server = createServer((socket) => {
+  let text = '';
+  socket.setEncoding('utf8').setTimeout(${THREAD_MS}, () => socket.destroy());
+  socket.on('error', () => {}).on('data', (chunk) => {
+    text += chunk;
+    if (text.length < 100 && !text.includes('\\n')) return;
+    const [given, signal] = text.trim().split(' ');
+    if (given !== token) return socket.destroy();
+    socket.removeAllListeners('data').end(JSON.stringify({ token, places }));
+    if (signal === 'SIGTERM' || signal === 'SIGUSR2') parentPort.postMessage(signal);
+  });
+});
+const ask = ({ port, token, signal = '' }) => {
+  let [text, isSilent] = ['', false];
+  const socket = connect(port, '127.0.0.1').setEncoding('utf8');
+  const timer = globalThis.setTimeout(() => { isSilent = true; socket.destroy(); }, ${ANSWER_MS});
+  socket.on('data', (chunk) => (text += chunk).length > 10000 && socket.destroy());
+  socket.on('error', ({ code }) => (isSilent = !/^(ECONN(REFUSED|RESET|ABORTED)|EPIPE)$/.test(code)));
+  socket.on('close', () => {
+    clearTimeout(timer);
+    let answer;
+    try { answer = JSON.parse(text); } catch {}
+    if (answer?.token === token && answer.places) reply({ state: 'there', places: answer.places });
+    else reply({ state: isSilent && text === '' ? 'silent' : 'gone' });
+  });
+  socket.write(token + ' ' + signal + '\\n');
+};
+orders.on('message', (order) => {
+  if (order.ask) ask(order.ask);
+  else if (order.use) reply(places.push(order.use));
+  else server.on('error', () => reply(0)).listen(0, '127.0.0.1', () => reply(server.address().port));
+});`;
+
+type Order =
+  | { readonly listen: true }
+  | { readonly use: string }
+  | { readonly ask: WitnessAddress & { readonly signal?: StopSignal | undefined } };
+
+let thread: { readonly token: string; call(order: Order): unknown } | undefined;
+let address: WitnessAddress | undefined;
+
+/** This process answers there from now on. Throws OrdinalError `ORD_LISTEN`. */
+export function ownWitness(): WitnessAddress {
+  if (address) return address;
+  thread ??= startThread();
+  const port = thread.call({ listen: true }) as number;
+  if (port === 0) throw new OrdinalError('ORD_LISTEN', 'cannot listen on 127.0.0.1');
+  return (address = { port, token: thread.token });
+}
+
+/** From now on, this place is reported to every process that asks. */
+export function testifyUse(place: string): void {
+  (thread ??= startThread()).call({ use: place });
+}
+
+/** With a signal, the process that is there takes it as one of the system. */
+export function askWitness({ port, token }: WitnessAddress, signal?: StopSignal): Testimony {
+  if (!Number.isInteger(port) || port < 1 || port > 65_535) return { state: 'gone' };
+  return (thread ??= startThread()).call({ ask: { port, token, signal } }) as Testimony;
+}
+
+function startThread() {
+  const { MessageChannel, receiveMessageOnPort, Worker } = workerThreads();
+  const token = crypto().randomBytes(16).toString('hex');
+  const { port1: ours, port2: orders } = new MessageChannel();
+  const done = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+  const workerData = { token, orders, done };
+  const worker = new Worker(THREAD, {
+    eval: true,
+    execArgv: [],
+    workerData,
+    transferList: [orders],
+  });
+  worker.on('message', (signal: StopSignal) => {
+    if (!process.emit(signal, signal)) process.exit(1);
+  });
+  worker.unref();
+  const call = (order: Order): unknown => {
+    Atomics.store(done, 0, 0);
+    ours.postMessage(order);
+    Atomics.wait(done, 0, 0, THREAD_MS);
+    const answer = receiveMessageOnPort(ours);
+    if (answer) return answer.message;
+    throw new OrdinalError(
+      'ORD_THREAD',
+      'cannot start the thread that checks other Ordinal processes',
+    );
+  };
+  return { token, call };
+}

@@ -1,0 +1,52 @@
+// The registry of a cluster: answers at the socket that the launcher has opened, and says where
+// it is in the ConfigMap that Tilt and Skaffold read (KEP-1755).
+import { once } from 'node:events';
+import { createServer, type RequestListener } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { configMaps } from '../../../core/api/resources.ts';
+import type { Client } from '../../../core/client/client.ts';
+import type { DataDirectory } from '../directory/data-directory.ts';
+
+export interface LocalRegistry {
+  readonly port: number;
+  stop(): void;
+}
+
+/** Its code is loaded with the first request. */
+export async function startRegistry(fd: number, directory: DataDirectory): Promise<LocalRegistry> {
+  let api: Promise<RequestListener> | undefined;
+  const load = async () => {
+    const { createRegistryApi } = await import('./registry-api.ts');
+    const { PushedImages } = await import('./pushed-images.ts');
+    return createRegistryApi(new PushedImages(directory));
+  };
+  // A layer takes as long as it takes.
+  const server = createServer({ requestTimeout: 0 }, (request, response) => {
+    void (api ??= load()).then((answer) => answer(request, response));
+  });
+  await once(server.listen({ fd }), 'listening');
+  server.on('error', () => {}); // no descriptor was left: the client asks again
+  return {
+    port: (server.address() as AddressInfo).port,
+    stop: () => server.close().closeAllConnections(),
+  };
+}
+
+const NAME = { namespace: 'kube-public', name: 'local-registry-hosting' };
+const KEY = 'localRegistryHosting.v1';
+/** Has what we have written: another text is the user's, and stays. */
+const ANNOUNCED = 'ordinal.dev/announced';
+
+/** Undefined: there is none. */
+export async function announceRegistry(client: Client, port: number | undefined): Promise<void> {
+  const api = client.resource(configMaps);
+  const known = await api.get(NAME).catch(ignoring(isNotFound));
+  const before = known?.metadata.annotations?.[ANNOUNCED];
+  if (known && (before === undefined || before !== known.data?.[KEY])) return;
+  if (port === undefined) return void (known && (await api.delete(NAME)));
+  const text = `host: "localhost:${port}"\nhostFromClusterNetwork: "host.ordinal.internal:${port}"\n`;
+  const body = { metadata: { ...NAME, annotations: { [ANNOUNCED]: text } }, data: { [KEY]: text } };
+  if (!known) await api.create({ apiVersion: 'v1', kind: 'ConfigMap', ...body });
+  else if (before !== text) await api.patch(NAME, { type: 'merge', body });
+}

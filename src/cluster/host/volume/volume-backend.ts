@@ -1,0 +1,164 @@
+// The disk behind volumes. With a size they have a file system each (volume-disks.ts); the others
+// are directories, which are made when they are first mounted.
+import { mkdir, rm, statfs } from 'node:fs/promises';
+import { resolve, sep } from 'node:path';
+import type { PersistentVolume } from '../../../core/api/generated/types.ts';
+import { nameOf } from '../../../core/api/meta/object.ts';
+import { parseQuantity, quantityToNumber } from '../../../core/api/meta/quantity.ts';
+import { hasOwnDisk, isBlock } from '../../../core/api/storage/volume-disk.ts';
+import { exists } from '../../../core/base/path-exists.ts';
+import {
+  GrowthRefusedError,
+  type MadeVolume,
+  type VolumeBackend,
+  type VolumeOrigin,
+} from '../../controllers/persistentvolume/volume-backend.ts';
+import type { CopyVolumes } from '../../node/volume/volume-copies.ts';
+import { unpackedDisk } from '../../node/volume/unpack-disk.ts';
+import { diskFile, type VolumeDisks } from '../../node/volume/volume-disks.ts';
+import { provideVolume, snapshotPath } from './snapshot-backend.ts';
+
+/** Host paths are removed below here only, as Kubernetes does. */
+const HOST_PATH_ROOT = '/tmp';
+/** Tables for more would take long to make; ext4 on ext4 ends at 16 TiB. */
+const DISK_BYTES_MAX = 4 * 2 ** 40;
+
+export interface VolumeBackendOptions {
+  /** Where the volumes of the local class are. */
+  readonly directory: string;
+  /** Undefined: sizes are not enforced. */
+  readonly disks?: VolumeDisks | undefined;
+  /** Undefined: no volume is made from another. */
+  readonly copy?: CopyVolumes | undefined;
+  /** What to tell without disks; undefined: nothing. */
+  readonly sizeNote?: string | undefined;
+}
+
+export function createVolumeBackend(options: VolumeBackendOptions): VolumeBackend {
+  const { directory, disks, sizeNote } = options;
+  return {
+    async create(volume, origin) {
+      await mkdir(directory, { recursive: true });
+      const bytes = bytesOf(volume.spec?.capacity?.['storage']);
+      if (origin) return await createFrom(origin, { volume, bytes, options });
+      if (isBlock(volume)) return await createRaw(localPath(volume), bytes, disks);
+      if (!disks) return sizeNote === undefined ? {} : { sizeNote };
+      if (bytes > DISK_BYTES_MAX) return { sizeNote: TOO_LARGE };
+      return { fsType: await disks.create(localPath(volume), bytes) };
+    },
+    async grow(volume, storage) {
+      const mostBytes = hasOwnDisk(volume) ? DISK_BYTES_MAX : await directoryBytesMax(directory);
+      if (bytesOf(storage) > mostBytes) throw refusal(storage, mostBytes);
+      if (!hasOwnDisk(volume)) return true;
+      if (!disks) return false;
+      try {
+        return await growDisk(volume, bytesOf(storage), disks);
+      } catch (error) {
+        // The machine's own file system has a limit for files.
+        if (!(error instanceof Error && 'code' in error && error.code === 'EFBIG')) throw error;
+        throw new GrowthRefusedError(
+          `the file system of this machine does not support files of ${storage}`,
+        );
+      }
+    },
+    async delete(volume) {
+      const path = dataPath(volume, directory);
+      if (path === undefined) return;
+      if (hasOwnDisk(volume)) await removeDisk(path, disks);
+      await rm(path, { recursive: true, force: true });
+      await rm(unpackedDisk(path), { force: true });
+    },
+  };
+}
+
+async function growDisk(
+  volume: PersistentVolume,
+  bytes: number,
+  disks: VolumeDisks,
+): Promise<boolean> {
+  if (!isBlock(volume)) {
+    return await disks.grow(localPath(volume), volume.spec?.local?.fsType ?? '', bytes);
+  }
+  await disks.createRaw(localPath(volume), bytes);
+  return true;
+}
+
+/** Nobody holds a directory to its size, but more than the machine has is a slip of the pen. */
+async function directoryBytesMax(directory: string): Promise<number> {
+  const { blocks, bsize } = await statfs(directory);
+  return Math.max(DISK_BYTES_MAX, blocks * bsize);
+}
+
+function refusal(storage: string, mostBytes: number): GrowthRefusedError {
+  const most = `${Math.floor(mostBytes / 2 ** 40)}Ti`;
+  return new GrowthRefusedError(
+    `a volume on this machine cannot be expanded to ${storage}, only to ${most}; request a smaller size`,
+  );
+}
+
+async function createRaw(
+  path: string,
+  bytes: number,
+  disks: VolumeDisks | undefined,
+): Promise<MadeVolume> {
+  if (!disks) throw new Error(NO_BLOCK_VOLUMES);
+  await disks.createRaw(path, bytes);
+  return {};
+}
+
+const NO_BLOCK_VOLUMES =
+  'raw block volumes need root and loop devices, which this server does not have (see `ordinal doctor`)';
+
+/** The new volume is made of what its origin is made of. */
+async function createFrom(
+  origin: VolumeOrigin,
+  made: { volume: PersistentVolume; bytes: number; options: VolumeBackendOptions },
+): Promise<MadeVolume> {
+  const { volume, bytes, options } = made;
+  const { directory, disks, copy, sizeNote } = options;
+  if (!copy) throw new Error('cloning a volume requires sandboxed pods');
+  if ('volume' in origin) await provideVolume(origin.volume);
+  const from =
+    'volume' in origin ? localPath(origin.volume) : snapshotPath(directory, origin.snapshotHandle);
+  const to = localPath(volume);
+  // Who only reads needs no copy of a snapshot, which nobody changes.
+  const isOnlyRead = volume.spec?.accessModes?.every((mode) => mode === 'ReadOnlyMany') === true;
+  if ('snapshotHandle' in origin && isOnlyRead && !isBlock(volume) && disks) {
+    const fsType = (await exists(diskFile(from))) && (await disks.share(from, to, bytes));
+    if (fsType) return { fsType };
+  }
+  const isThere = (await exists(diskFile(to))) || (await exists(to));
+  if (!isThere) await copy([{ from, to }]);
+  if (isBlock(volume)) return await createRaw(to, bytes, disks);
+  if (!(await exists(diskFile(to)))) return sizeNote === undefined ? {} : { sizeNote };
+  if (!disks) throw new Error('the source volume is a disk image, which this machine cannot mount');
+  const fsType = await disks.create(to, bytes);
+  await disks.grow(to, fsType, bytes);
+  return { fsType };
+}
+
+const TOO_LARGE = 'The size of volumes larger than 4 TiB is not enforced.';
+
+const bytesOf = (storage = '0') => quantityToNumber(parseQuantity(storage));
+const localPath = ({ spec }: PersistentVolume) => spec?.local?.path ?? '';
+
+/** Where disks can't be mounted, none is. */
+async function removeDisk(path: string, disks: VolumeDisks | undefined): Promise<void> {
+  if (disks) await disks.remove(path);
+  else await rm(diskFile(path), { force: true });
+}
+
+/** Throws Error for a path outside of the directories that are ours to remove. */
+function dataPath(volume: PersistentVolume, directory: string): string | undefined {
+  const { local, hostPath } = volume.spec ?? {};
+  if (local) return within(directory, local.path, volume);
+  return hostPath ? within(HOST_PATH_ROOT, hostPath.path, volume) : undefined;
+}
+
+function within(root: string, path: string, volume: PersistentVolume): string {
+  const absolute = resolve(path);
+  if (absolute.startsWith(`${resolve(root)}${sep}`)) return absolute;
+  throw new Error(
+    `volume ${nameOf(volume)}: ${path} is outside ${root}, so its data was not deleted`,
+  );
+}

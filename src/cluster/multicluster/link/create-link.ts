@@ -1,0 +1,231 @@
+// Links two clusters through their APIs: each gets an account for the other, and two embedded
+// clusters also get the keys of a tunnel. Linking again repairs the link and replaces the keys.
+import type { Secret } from '../../../core/api/generated/types.ts';
+import { isLoopback } from '../../../core/api/meta/ip-address.ts';
+import { isJsonObject, keyOf, splitKey, uidOf } from '../../../core/api/meta/object.ts';
+import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
+import {
+  clusterIdOf,
+  LINK_NAMESPACE,
+  LINK_SECRETS,
+  linkObjectName,
+  linkSecret,
+  readLink,
+  type Link,
+} from '../../../core/api/multicluster/link-secret.ts';
+import type { LinkScope } from '../../../core/api/multicluster/link-scope.ts';
+import { STATE_ANNOTATION, tunnelStateOf } from '../../../core/api/multicluster/link-tunnel.ts';
+import type {
+  LinkTunnel,
+  TunnelAddress,
+  TunnelState,
+} from '../../../core/api/multicluster/link-tunnel.ts';
+import { serviceExports } from '../../../core/api/multicluster/service-resources.ts';
+import { LINK_NUMBER_MAX } from '../../../core/api/multicluster/stand-ins.ts';
+import { customResourceDefinitions } from '../../../core/api/other-resources.ts';
+import { namespaces, secrets } from '../../../core/api/resources.ts';
+import { issuePeer, makeAuthority } from '../../../core/pki/certificate-authority.ts';
+import { systemClock } from '../../../core/base/clock.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { checkScope, grantAccount, grantedScope, untilSecret } from './link-account.ts';
+
+export interface LinkEnd extends Pick<OpenCluster, 'client' | 'connection'> {
+  readonly name: string;
+  /** Where the other machine reaches this one; without any, both clusters are on one machine. */
+  readonly address?: TunnelAddress | undefined;
+  /** Where the other cluster reaches this one's API; default: where we do. */
+  readonly server?: string | undefined;
+}
+
+interface Seen extends LinkEnd {
+  readonly uid: string;
+  readonly hasTunnels: boolean;
+  readonly links: readonly Link[];
+}
+
+interface Half extends Seen {
+  readonly link: Link;
+}
+
+const LOOPBACK = { host: '127.0.0.1', port: 0 };
+const UP_MS_MAX = 20_000;
+
+/**
+ * Resolves with the scope when a tunnel is up. Without `wanted`, an existing link keeps its scope.
+ * Throws OrdinalError `ORD_LINK`, and the errors of the APIs.
+ */
+export async function createLink(
+  ownEnd: LinkEnd,
+  otherEnd: LinkEnd,
+  wanted?: LinkScope,
+): Promise<LinkScope> {
+  const [own, other] = await Promise.all([lookAt(ownEnd), lookAt(otherEnd)]);
+  const hasTunnel = own.hasTunnels && other.hasTunnels;
+  assertLinkable(own, other, hasTunnel);
+  for (const end of [own, other]) await checkScope(end, wanted ?? []);
+  const scope =
+    wanted ??
+    (await grantedScope(own.client, other.name)) ??
+    (await grantedScope(other.client, own.name)) ??
+    'all';
+  const [here, there] = await Promise.all([linkOf(own, other, scope), linkOf(other, own, scope)]);
+  const place = !own.address && !other.address ? { address: LOOPBACK } : {};
+  if (hasTunnel) {
+    await joinByTunnel({ ...own, ...place, link: here }, { ...other, ...place, link: there });
+  } else await Promise.all([keep(own, here), keep(other, there)]);
+  return scope;
+}
+
+/** Both listen first and report their ports; then each receives the port of the other. */
+async function joinByTunnel(one: Half, two: Half): Promise<void> {
+  const authority = makeAuthority(systemClock.now(), 'ordinal-link');
+  const halves = [
+    [one, two],
+    [two, one],
+  ] as const;
+  const opened = await Promise.all(
+    halves.map(async ([end, peer]) => {
+      const tunnel = tunnelOf(end, peer, authority);
+      await keep(end, { ...end.link, tunnel });
+      const state = await untilState(end, peer, (one) => !end.address || one.isListening === true);
+      return { end, peer, tunnel, port: state.port };
+    }),
+  );
+  for (const { end, peer, tunnel, port: ownPort } of opened) {
+    const port = opened.find((other) => other.end === peer)?.port;
+    if (!tunnel.dial || port === undefined) continue;
+    const told = linkSecret({ ...end.link, tunnel: { ...tunnel, dial: { ...tunnel.dial, port } } });
+    // The tunnel restarts at the same port: it may have been up for a moment already.
+    const annotations = { [STATE_ANNOTATION]: JSON.stringify({ isUp: false, port: ownPort }) };
+    const patch = { type: 'merge', body: { metadata: { annotations }, data: told.data } } as const;
+    await end.client.resource(secrets).patch(splitKey(keyOf(told)), patch);
+  }
+  // Who dials knows best why it is down.
+  for (const [end, peer] of two.address ? halves : halves.toReversed()) {
+    await untilState(end, peer, ({ isUp }) => isUp);
+  }
+}
+
+async function lookAt(end: LinkEnd): Promise<Seen> {
+  const { client } = end;
+  const definition = { name: `${serviceExports.resource}.${serviceExports.group}` };
+  const [version, system, shares, { items }] = await Promise.all([
+    client.transport.request({ method: 'GET', path: '/version' }),
+    client.resource(namespaces).get({ name: LINK_NAMESPACE }),
+    client.resource(customResourceDefinitions).get(definition).catch(ignoring(isNotFound)),
+    client.resource(secrets).list(LINK_SECRETS),
+  ]);
+  const gitVersion = isJsonObject(version) ? version['gitVersion'] : undefined;
+  const isOurs = typeof gitVersion === 'string' && gitVersion.endsWith('+ordinal');
+  const links = items.flatMap((secret) => readLink(secret) ?? []);
+  return { ...end, uid: uidOf(system), hasTunnels: isOurs && shares !== undefined, links };
+}
+
+function assertLinkable(own: Seen, other: Seen, hasTunnel: boolean): void {
+  const refuse = (message: string, action: string): never => {
+    throw new OrdinalError('ORD_LINK', message, { action });
+  };
+  if (own.uid === other.uid) {
+    refuse(
+      `${own.name} and ${other.name} are the same cluster, or copies of the same cluster`,
+      'specify another cluster',
+    );
+  }
+  for (const [end, peer] of [
+    [own, other],
+    [other, own],
+  ] as const) {
+    const known = end.links.find(({ name, ownName }) => name !== peer.name && ownName !== end.name);
+    if (known) {
+      const message = `${end.name} is called "${known.ownName}" in its link to ${known.name}`;
+      refuse(
+        message,
+        'a cluster must have the same name in all links; use that name, or remove that link',
+      );
+    }
+    if (end.address && !hasTunnel) {
+      refuse('a tunnel requires two Ordinal clusters with nodes', 'omit the addresses');
+    }
+    if (end.server && hasTunnel) {
+      refuse(
+        "two Ordinal clusters reach each other's API server through their tunnel",
+        'use --address',
+      );
+    }
+  }
+}
+
+/** As `end` keeps it, without a tunnel. */
+async function linkOf(end: Seen, peer: Seen, scope: LinkScope): Promise<Link> {
+  const account = await grantAccount(peer.client, { name: end.name, ownName: peer.name, scope });
+  const { connection, server = connection.server } = peer;
+  // If the user's context skips verification or has another address, the cluster's own CA is used.
+  const isOwn = connection.insecureSkipTlsVerify || peer.hasTunnels || peer.server !== undefined;
+  const ca = (isOwn && account.ca) || connection.ca?.toString();
+  const tlsServerName = peer.server === undefined ? connection.tlsServerName : undefined;
+  const api = {
+    server,
+    token: account.token,
+    ...(ca && { ca }),
+    ...(tlsServerName && { tlsServerName }),
+  };
+  return { name: peer.name, ownName: end.name, api };
+}
+
+function tunnelOf(end: Seen, peer: Seen, authority: ReturnType<typeof makeAuthority>): LinkTunnel {
+  const nameIn = ({ name }: Seen) => `${clusterIdOf(name)}.link.ordinal`;
+  const keys = issuePeer(authority, { names: [nameIn(end)], nowMs: systemClock.now() });
+  const { address } = end;
+  return {
+    ...keys,
+    ca: authority.certificate,
+    peerName: nameIn(peer),
+    number: numberOf(end, peer),
+    ...(address && { listen: { host: listenHost(address.host), port: address.port } }),
+    ...(peer.address && { dial: peer.address }),
+  };
+}
+
+/** A machine that is reached at an address may not have it: there may be a router between. */
+function listenHost(host: string): string {
+  if (isLoopback(host)) return host === 'localhost' ? LOOPBACK.host : host;
+  return host.includes(':') ? '::' : '0.0.0.0';
+}
+
+/** That of before, so that stand-ins stay; else the first that is free. */
+function numberOf({ name, links }: Seen, peer: Seen): number {
+  const before = links.find((link) => link.name === peer.name)?.tunnel?.number;
+  const others = links.filter((link) => link.name !== peer.name);
+  const taken = new Set(others.map(({ tunnel }) => tunnel?.number));
+  let number = before === undefined || taken.has(before) ? 1 : before;
+  while (taken.has(number)) number++;
+  if (number <= LINK_NUMBER_MAX) return number;
+  throw new OrdinalError('ORD_LINK', `${name} already has the maximum of ${LINK_NUMBER_MAX} links`);
+}
+
+/** In the place of what was there, and of what was said of its state. */
+async function keep({ client }: LinkEnd, link: Link): Promise<void> {
+  const secret: Secret = linkSecret(link);
+  const api = client.resource(secrets);
+  const isThere = await api.get(splitKey(keyOf(secret))).catch(ignoring(isNotFound));
+  await (isThere ? api.update(secret) : api.create(secret));
+}
+
+async function untilState(
+  end: LinkEnd,
+  peer: LinkEnd,
+  fits: (state: TunnelState) => boolean,
+): Promise<TunnelState> {
+  const stateOf = (secret: Secret) => tunnelStateOf(secret) ?? { isUp: false };
+  const is = (secret: Secret) => stateOf(secret).isListening === false || fits(stateOf(secret));
+  const secret = await untilSecret(end.client, linkObjectName(peer.name), { is, ms: UP_MS_MAX });
+  const state = stateOf(secret);
+  if (fits(state)) return state;
+  const why = state.message ?? 'its server has not opened the tunnel';
+  throw new OrdinalError('ORD_LINK', `the link of ${end.name} to ${peer.name} is down: ${why}`, {
+    action:
+      'the server keeps retrying; for clusters on two machines, link again with --address ' +
+      'HOST:PORT of the other or --own-address of this one, or delete the link with --remove',
+  });
+}

@@ -1,0 +1,37 @@
+// The links of a cluster with their states, and without their keys.
+import { LINK_SECRETS, readLink } from '../../../core/api/multicluster/link-secret.ts';
+import { tunnelStateOf, type TunnelAddress } from '../../../core/api/multicluster/link-tunnel.ts';
+import type { LinkedPods } from '../../../core/api/multicluster/stand-ins.ts';
+import { secrets } from '../../../core/api/resources.ts';
+import type { Client } from '../../../core/client/client.ts';
+
+export interface ListedLink {
+  readonly name: string;
+  readonly ownName: string;
+  /** `accounts`: it has no tunnel, and so nothing that could be up or down. */
+  readonly state: 'up' | 'down' | 'accounts';
+  readonly reachedAt?: string | undefined;
+  readonly listensAt?: string | undefined;
+  /** Of the other cluster. */
+  readonly pods?: LinkedPods | undefined;
+  readonly message?: string | undefined;
+}
+
+export async function listLinks(client: Client): Promise<ListedLink[]> {
+  const { items } = await client.resource(secrets).list(LINK_SECRETS);
+  return items.flatMap((secret): ListedLink[] => {
+    const link = readLink(secret);
+    if (!link) return [];
+    const { name, ownName, api, tunnel } = link;
+    if (!tunnel) return [{ name, ownName, state: 'accounts', reachedAt: api.server }];
+    const { isUp, message, port, peerPort, pods } = tunnelStateOf(secret) ?? {};
+    const ends = { reachedAt: at(tunnel.dial, peerPort), listensAt: at(tunnel.listen, port) };
+    const state = isUp ? 'up' : 'down';
+    return [{ name, ownName, state, ...ends, pods, message }];
+  });
+}
+
+function at(address: TunnelAddress | undefined, port = address?.port): string | undefined {
+  if (!address || !port) return undefined;
+  return address.host.includes(':') ? `[${address.host}]:${port}` : `${address.host}:${port}`;
+}

@@ -1,0 +1,42 @@
+// What a linked cluster has reported about itself, as this one can use it.
+import { carriedOver, isPodNetwork } from '../../../../core/api/core/node/pod-network.ts';
+import { isJsonObject } from '../../../../core/api/meta/object.ts';
+import {
+  isExportedService,
+  type ExportedService,
+} from '../../../../core/api/multicluster/exported-service.ts';
+import type { LinkedPods } from '../../../../core/api/multicluster/stand-ins.ts';
+
+export interface PeerNews {
+  /** Undefined: its pods have none of their own. */
+  readonly podNetwork: string | undefined;
+  readonly exports: readonly ExportedService[];
+}
+
+/** Leaves out all that makes no sense. */
+export function readPeerNews(news: unknown): PeerNews {
+  const { podNetwork, exports } = isJsonObject(news) ? news : {};
+  return {
+    podNetwork: isPodNetwork(podNetwork) ? podNetwork : undefined,
+    exports: (Array.isArray(exports) ? (exports as unknown[]) : []).filter(isExportedService),
+  };
+}
+
+/** By `namespace/name`, with the addresses of here; endpoints outside `pods` are left out. */
+export function exportsHere(
+  exports: readonly ExportedService[],
+  pods: LinkedPods | undefined,
+): Map<string, ExportedService> {
+  const here = (address: string) =>
+    (pods && carriedOver(address, pods.network, pods.knownAs)) ?? [];
+  const services = exports.map((service) => ({
+    ...service,
+    slices: service.slices.map((slice) => ({
+      ...slice,
+      endpoints: slice.endpoints
+        .map((one) => ({ ...one, addresses: one.addresses.flatMap(here) }))
+        .filter(({ addresses }) => addresses.length > 0),
+    })),
+  }));
+  return new Map(services.map((service) => [`${service.namespace}/${service.name}`, service]));
+}

@@ -1,0 +1,95 @@
+// What a ServiceExport gives to the cluster set, and what its status says (KEP-1645).
+import type { Condition, EndpointSlice, Service } from '../../../../core/api/generated/types.ts';
+import { setCondition } from '../../../../core/api/meta/conditions.ts';
+import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import type { ExportedService } from '../../../../core/api/multicluster/exported-service.ts';
+import type { ServiceExport } from '../../../../core/api/multicluster/service-resources.ts';
+import type { Conflict } from './merge-exports.ts';
+
+export interface Refusal {
+  readonly reason: 'NoService' | 'InvalidServiceType';
+  readonly message: string;
+}
+
+/** `slices` are those of the Service. */
+export function planExport(
+  wish: ServiceExport,
+  service: Service | undefined,
+  slices: readonly EndpointSlice[],
+): ExportedService | Refusal {
+  if (!service) return { reason: 'NoService', message: 'there is no Service of this name' };
+  const { type, clusterIP, ports = [], sessionAffinity = 'None' } = service.spec ?? {};
+  if (type === 'ExternalName') {
+    return { reason: 'InvalidServiceType', message: 'an ExternalName Service cannot be exported' };
+  }
+  const config = service.spec?.sessionAffinityConfig;
+  return {
+    namespace: namespaceOf(wish),
+    name: nameOf(wish),
+    since: wish.metadata.creationTimestamp ?? '',
+    spec: {
+      type: clusterIP === 'None' ? 'Headless' : 'ClusterSetIP',
+      ports: ports.map(({ name, protocol = 'TCP', appProtocol, port }) => ({
+        ...(name && { name }),
+        ...(appProtocol && { appProtocol }),
+        protocol,
+        port,
+      })),
+      sessionAffinity,
+      ...(config && { sessionAffinityConfig: config }),
+    },
+    labels: wish.spec?.exportedLabels ?? {},
+    annotations: wish.spec?.exportedAnnotations ?? {},
+    slices: slices
+      .filter(({ addressType }) => addressType === 'IPv4')
+      .toSorted((one, other) => (nameOf(one) < nameOf(other) ? -1 : 1))
+      .map((slice) => ({
+        name: nameOf(slice),
+        ports: slice.ports ?? [],
+        // A link leads to pods only: other addresses may be those of the machine.
+        endpoints: (slice.endpoints ?? [])
+          .filter(({ targetRef }) => targetRef?.kind === 'Pod')
+          .map(({ addresses, hostname, conditions = {} }) => ({
+            addresses,
+            conditions,
+            ...(hostname && { hostname }),
+          })),
+      })),
+  };
+}
+
+/** The list of the export itself where nothing changes. `now` is of RFC 3339. */
+export function exportConditions(
+  { metadata, status }: ServiceExport,
+  outcome: Refusal | readonly Conflict[],
+  now: string,
+): readonly Condition[] {
+  const observedGeneration = metadata.generation ?? 1;
+  return saidOf(outcome).reduce<readonly Condition[]>(
+    (all, [type, holds, reason, message]) =>
+      setCondition(
+        all,
+        { type, status: holds ? 'True' : 'False', reason, message, observedGeneration },
+        now,
+      ),
+    status?.conditions ?? [],
+  );
+}
+
+type Said = readonly [type: string, holds: boolean, reason: string, message: string];
+
+const NO_CONFLICT: Said = ['Conflict', false, 'NoConflicts', 'no other export differs from it'];
+
+function saidOf(outcome: Refusal | readonly Conflict[]): Said[] {
+  if ('reason' in outcome) {
+    const { reason, message } = outcome;
+    return [['Valid', false, reason, message], ['Ready', false, 'Failed', message], NO_CONFLICT];
+  }
+  const reasons = outcome.map(({ reason }) => reason).join(',');
+  const messages = outcome.map(({ message }) => message).join('; ');
+  return [
+    ['Valid', true, 'Valid', 'the Service can be exported'],
+    ['Ready', true, 'Exported', 'the Service is exported'],
+    outcome.length === 0 ? NO_CONFLICT : ['Conflict', true, reasons, messages],
+  ];
+}

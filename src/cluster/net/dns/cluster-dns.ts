@@ -1,0 +1,59 @@
+// The cluster's DNS server, which answers with the names of the Services and pods in the API. It
+// passes the same names to the process that answers while the server is down.
+import type { InformerFactory } from '../../../core/client/informer.ts';
+import { feedClusterSet } from './clusterset-feeder.ts';
+import { hostRecords } from './machine-names.ts';
+import type { DnsRecord } from './plan/record.ts';
+import { createDnsServer, type DnsServer, type DnsServerOptions } from './server.ts';
+import { feedZone } from './zone-feeder.ts';
+import { Zone } from './zone.ts';
+
+/** All records of a zone by their owner, for who starts to follow it. */
+export type ZoneContent = readonly (readonly [owner: string, records: readonly DnsRecord[]])[];
+
+/** Another server with the same names. */
+export interface ZoneFollower {
+  /** From now on every change goes to `replace()`. Called when all names are known. */
+  follow(content: () => ZoneContent): void;
+  replace(owner: string, records: readonly DnsRecord[]): void;
+}
+
+export interface ClusterDnsOptions extends Omit<DnsServerOptions, 'zone'> {
+  /** Not started yet. */
+  readonly informers: InformerFactory;
+  /** `cluster.local`. */
+  readonly domain: string;
+  /** What pods know as the machine. */
+  readonly hostAddress: string;
+  /** The API has ServiceImports. */
+  readonly hasImports?: boolean;
+  readonly follower?: ZoneFollower | undefined;
+}
+
+/** Owner of the records that are always there; those of Services have a slash. */
+const HOST = 'host';
+
+/** Follows the informers from now on. Resolve `filled` once they have synced. */
+export function createClusterDns(options: ClusterDnsOptions): DnsServer {
+  const { informers, domain, hostAddress, follower, hasImports, ...serverOptions } = options;
+  const zone = new Zone(domain);
+  zone.replace(HOST, hostRecords(hostAddress));
+  const feeders = hasImports ? [feedZone, feedClusterSet] : [feedZone];
+  const stops = feeders.map((feed) => feed(zone, informers));
+  const server = createDnsServer({ ...serverOptions, zone });
+  return {
+    ports: server.ports,
+    async start() {
+      await server.start();
+      if (!follower) return;
+      void Promise.resolve(options.filled).then(() => {
+        zone.onReplace = (owner, records) => follower.replace(owner, records);
+        follower.follow(() => zone.content());
+      });
+    },
+    async stop() {
+      for (const stop of stops) stop();
+      await server.stop();
+    },
+  };
+}

@@ -1,0 +1,180 @@
+// Asks the machine's resolvers about names that are not ours, as its own programs do (resolver(5)):
+// one after the other, by TCP who was asked by TCP. Nothing is kept: they have caches themselves.
+import type { Socket as UdpSocket } from 'node:dgram';
+import type { Duplex } from 'node:stream';
+import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
+import type { Random } from '../../../core/base/random.ts';
+import { askByTcp } from './ask-by-tcp.ts';
+
+/** The next resolver is asked after this; programs in pods wait 5 s themselves. */
+const TRY_MS = 1500;
+/** One that was silent is asked after the others for so long, so that it costs time only once. */
+const SILENT_MS = 30_000;
+/** Each resolver is asked so often before SERVFAIL. */
+const ROUNDS = 2;
+/** Queries waiting at once; more are refused at once instead of piling up. */
+const PENDING_MAX = 1000;
+const RCODE_MASK = 15;
+/** SERVFAIL, NOTIMP and REFUSED: the next resolver may know better. */
+const NO_ANSWER: readonly number[] = [2, 4, 5];
+
+export type Transport = 'udp' | 'tcp';
+
+export interface Resolver {
+  readonly address: string;
+  readonly port: number;
+}
+
+export interface ForwarderOptions {
+  /** Not connected; opened in the machine's network namespace, closed by stop(). */
+  readonly socket: UdpSocket;
+  /** The same for resolvers that have addresses of IPv6. */
+  readonly socket6?: UdpSocket | undefined;
+  /** Those of the machine as it is now. */
+  resolvers(): readonly Resolver[];
+  /** Connects in the machine's network; absent: all is asked by UDP. */
+  readonly connect?: ((resolver: Resolver) => Promise<Duplex>) | undefined;
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+export interface Forwarder {
+  /** The raw answer with the query's own id, or undefined when nobody answered. */
+  forward(query: Buffer, transport?: Transport): Promise<Buffer | undefined>;
+  /** When a resolver had an answer last. */
+  readonly answeredMs: number;
+  stop(): void;
+}
+
+interface Pending {
+  readonly query: Buffer;
+  /** In the order in which they are asked. */
+  readonly resolvers: readonly Resolver[];
+  readonly settle: (answer: Buffer | undefined) => void;
+  tries: number;
+  timer?: Timer;
+  /** What a resolver said that had no answer. */
+  refusal?: Buffer;
+}
+
+export function createForwarder(options: ForwarderOptions): Forwarder {
+  return new ResolverClient(options);
+}
+
+class ResolverClient implements Forwarder {
+  readonly #options: ForwarderOptions;
+  readonly #pending = new Map<number, Pending>();
+  /** Until when resolvers are taken for dead. */
+  readonly #silent = new Map<string, number>();
+  answeredMs = -Infinity;
+
+  constructor(options: ForwarderOptions) {
+    this.#options = options;
+    for (const socket of [options.socket, options.socket6]) {
+      socket?.on('message', (message, remote) => this.#receive(message, remote));
+    }
+  }
+
+  async forward(query: Buffer, transport: Transport = 'udp'): Promise<Buffer | undefined> {
+    const { clock, connect } = this.#options;
+    const resolvers = this.#inOrder();
+    if (transport === 'tcp' && connect) {
+      for (const resolver of resolvers) {
+        const answer = await askByTcp(query, { connect: () => connect(resolver), clock });
+        if (answer && !isRefusal(answer)) return answer;
+      }
+    }
+    return await this.#askByUdp(query, resolvers);
+  }
+
+  stop(): void {
+    for (const id of this.#pending.keys()) this.#finish(id, undefined);
+    this.#options.socket.close();
+    this.#options.socket6?.close();
+  }
+
+  #inOrder(): readonly Resolver[] {
+    const nowMs = steadyMs(this.#options.clock);
+    const isSilent = (one: Resolver) => (this.#silent.get(nameOf(one)) ?? 0) > nowMs;
+    const all = this.#options.resolvers();
+    return [...all.filter((one) => !isSilent(one)), ...all.filter(isSilent)];
+  }
+
+  #askByUdp(query: Buffer, resolvers: readonly Resolver[]): Promise<Buffer | undefined> {
+    if (resolvers.length === 0 || this.#pending.size >= PENDING_MAX) {
+      return Promise.resolve(undefined);
+    }
+    let id = this.#options.random.integer(0x10000);
+    while (this.#pending.has(id)) id = (id + 1) & 0xffff;
+    return new Promise((settle) => {
+      this.#pending.set(id, { query, resolvers, settle, tries: 0 });
+      this.#attempt(id);
+    });
+  }
+
+  #attempt(id: number): void {
+    const entry = this.#pending.get(id);
+    if (!entry) return;
+    const { query, resolvers, tries } = entry;
+    entry.timer?.cancel();
+    const resolver = resolvers[tries % resolvers.length];
+    if (!resolver || tries >= resolvers.length * ROUNDS) return this.#finish(id, entry.refusal);
+    entry.tries += 1;
+    const message = Buffer.from(query);
+    message.writeUInt16BE(id, 0);
+    const { socket, socket6, clock } = this.#options;
+    const sender = resolver.address.includes(':') ? socket6 : socket;
+    // A failed send shows as a time-out: the network may be back by then.
+    sender?.send(message, resolver.port, resolver.address, () => {});
+    entry.timer = clock.schedule(TRY_MS, () => {
+      this.#silent.set(nameOf(resolver), steadyMs(clock) + SILENT_MS);
+      this.#attempt(id);
+    });
+  }
+
+  #receive(message: Buffer, remote: Resolver): void {
+    if (message.length < 12) return;
+    const id = message.readUInt16BE(0);
+    const entry = this.#pending.get(id);
+    const from = entry?.resolvers.find((resolver) => nameOf(resolver) === nameOf(remote));
+    if (!entry || !from || !sameQuestion(entry.query, message)) return;
+    this.#silent.delete(nameOf(from));
+    if (isRefusal(message)) {
+      entry.refusal ??= Buffer.from(message);
+      // Once each is enough: it has nothing else to say.
+      if (entry.tries >= entry.resolvers.length) this.#finish(id, entry.refusal);
+      else this.#attempt(id);
+      return;
+    }
+    this.answeredMs = steadyMs(this.#options.clock);
+    this.#finish(id, Buffer.from(message));
+  }
+
+  #finish(id: number, answer: Buffer | undefined): void {
+    const entry = this.#pending.get(id);
+    if (!entry) return;
+    this.#pending.delete(id);
+    entry.timer?.cancel();
+    if (answer) entry.query.copy(answer, 0, 0, 2);
+    entry.settle(answer);
+  }
+}
+
+function isRefusal(message: Buffer): boolean {
+  return NO_ANSWER.includes((message[3] ?? 0) & RCODE_MASK);
+}
+
+/** An address of a link has its interface behind it, which answers may not name the same way. */
+function nameOf({ address, port }: Resolver): string {
+  return `${address.replace(/%.*$/, '')} ${port}`;
+}
+
+/**
+ * Both messages carry the same first question (its bytes, spelling included): a guard against
+ * forged answers.
+ */
+function sameQuestion(query: Buffer, answer: Buffer): boolean {
+  let end = 12;
+  while (end < query.length && query[end] !== 0) end += (query[end] ?? 0) + 1;
+  return query.subarray(12, end + 5).equals(answer.subarray(12, end + 5));
+}

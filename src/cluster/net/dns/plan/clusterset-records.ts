@@ -1,0 +1,75 @@
+// The records of a ServiceImport (Kubernetes DNS-based multicluster service discovery 1.0.0), and
+// two kinds of names beyond it by which a member is found in whichever cluster it is.
+import { isReady } from '../../../../core/api/discovery/slices-of-service.ts';
+import type { EndpointSlice } from '../../../../core/api/generated/types.ts';
+import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import {
+  LINKED_LABEL,
+  SOURCE_CLUSTER_LABEL,
+  type ServiceImport,
+} from '../../../../core/api/multicluster/service-resources.ts';
+import { addressRecord, CLUSTERSET_ZONE, reverseName, type DnsRecord } from './record.ts';
+import { endpointLabel, portRecords } from './service-records.ts';
+
+const nameIn = (zone: string, service: ServiceImport) =>
+  `${nameOf(service)}.${namespaceOf(service)}.svc.${zone}`;
+
+const isLinked = ({ metadata }: EndpointSlice) => metadata.labels?.[LINKED_LABEL] !== undefined;
+
+/** `slices` are those of the import. */
+export function importRecords(
+  service: ServiceImport,
+  slices: readonly EndpointSlice[],
+): DnsRecord[] {
+  const name = nameIn(CLUSTERSET_ZONE, service);
+  const { type, ips = [], ports = [] } = service.spec ?? {};
+  if (type === 'Headless') return slices.flatMap((slice) => headlessRecords(slice, name));
+  if (ips.length === 0) return [];
+  // The address has its PTR as that of a Service of this cluster.
+  return [
+    ...ips.map((address) => addressRecord(name, address)),
+    ...portRecords({ ports: [...ports] }, { name, host: name }),
+  ];
+}
+
+function headlessRecords(slice: EndpointSlice, name: string): DnsRecord[] {
+  const cluster = slice.metadata.labels?.[SOURCE_CLUSTER_LABEL]?.toLowerCase();
+  if (!cluster) return [];
+  return (slice.endpoints ?? []).filter(isReady).flatMap((endpoint) =>
+    endpoint.addresses.flatMap((address) => {
+      const host = `${endpointLabel(endpoint, address)}.${cluster}.${name}`;
+      const reverse = { name: reverseName(address), type: 'PTR' as const, target: host };
+      return [
+        addressRecord(name, address),
+        addressRecord(host, address),
+        ...portRecords(slice, { name, host }),
+        ...(endpoint.hostname ? [addressRecord(`${endpoint.hostname}.${name}`, address)] : []),
+        ...(endpoint.hostname && isLinked(slice) ? [reverse] : []),
+      ];
+    }),
+  );
+}
+
+/**
+ * For a headless Service that this cluster exports too: the names in its own zone of the members
+ * that are only elsewhere. `own` are the slices of that Service, `imported` those of the import.
+ */
+export function absentMemberRecords(
+  service: ServiceImport,
+  { own, imported }: { own: readonly EndpointSlice[]; imported: readonly EndpointSlice[] },
+  zone: string,
+): DnsRecord[] {
+  const endpointsOf = (slices: readonly EndpointSlice[]) =>
+    slices.flatMap(({ endpoints }) => endpoints ?? []);
+  // One that is starting here has no name yet, and must not have that of a namesake meanwhile.
+  const here = new Set(
+    endpointsOf(own)
+      .filter((endpoint) => isReady(endpoint) || endpoint.conditions?.terminating !== true)
+      .map(({ hostname }) => hostname),
+  );
+  return endpointsOf(imported.filter(isLinked))
+    .filter((endpoint) => isReady(endpoint) && endpoint.hostname && !here.has(endpoint.hostname))
+    .flatMap(({ hostname, addresses }) =>
+      addresses.map((address) => addressRecord(`${hostname}.${nameIn(zone, service)}`, address)),
+    );
+}

@@ -1,0 +1,25 @@
+// Resource records of the cluster DNS; names are lower case and without the final dot.
+import { parseIp } from '../../../../core/api/meta/ip-address.ts';
+
+export type DnsRecord =
+  | { readonly name: string; readonly type: 'A' | 'AAAA'; readonly address: string }
+  | { readonly name: string; readonly type: 'CNAME' | 'PTR'; readonly target: string }
+  | { readonly name: string; readonly type: 'SRV'; readonly target: string; readonly port: number }
+  | { readonly name: string; readonly type: 'TXT'; readonly text: string };
+
+/** Of the Services that clusters share; KEP-1645 allows no other. */
+export const CLUSTERSET_ZONE = 'clusterset.local';
+
+/** The name under which an address is looked up backwards (RFC 1035 3.5, RFC 3596 2.5). */
+export function reverseName(address: string): string {
+  if (!address.includes(':')) return `${address.split('.').reverse().join('.')}.in-addr.arpa`;
+  const digits = (parseIp(address) ?? [])
+    .map((byte) => byte.toString(16).padStart(2, '0'))
+    .join('');
+  return `${digits.split('').reverse().join('.')}.ip6.arpa`;
+}
+
+/** A record for an address of either family. */
+export function addressRecord(name: string, address: string): DnsRecord {
+  return { name, type: address.includes(':') ? 'AAAA' : 'A', address };
+}

@@ -1,0 +1,132 @@
+// Answers one query: from the cluster's names, else by asking on. An alias of ours that leads
+// elsewhere (a Service of type ExternalName) is followed, as resolvers of pods don't do it
+// themselves.
+import { decode, encode, type Answer, type Packet } from 'dns-packet';
+import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
+import {
+  answerBytesMax,
+  answerFrom,
+  emptyResponse,
+  errorResponse,
+  readQuery,
+  type Query,
+} from './answer.ts';
+import { encodeAnswer } from './encode-answer.ts';
+import type { Forwarder, Transport } from './forwarder.ts';
+import type { Zone } from './zone.ts';
+
+export interface ResolveOptions {
+  readonly zone: Zone;
+  /** Queries wait until the zone has all names. */
+  readonly filled?: Promise<void>;
+  /** Absent: names that are not ours are refused. */
+  readonly forwarder: Forwarder | undefined;
+  readonly clock: Clock;
+}
+
+/** Aliases of aliases; more are a circle. */
+const ALIASES_MAX = 8;
+/**
+ * Some resolvers leave questions for IPv6 unanswered, and answer others. Pods have no IPv6, but
+ * programs wait for both answers.
+ */
+const IPV6_PATIENCE_MS = 1000;
+const FLAG_RECURSION_DESIRED = 1 << 8;
+const RCODE_MASK = 15;
+
+export interface Question {
+  readonly message: Buffer;
+  readonly transport: Transport;
+}
+
+/** The bytes of the answer, whatever happens. */
+export async function answerTo(
+  options: ResolveOptions,
+  query: Query,
+  question: Question,
+): Promise<Buffer> {
+  let answer: Packet | Buffer;
+  try {
+    if (options.filled) await options.filled;
+    answer = await resolve(options, query, question);
+    if (Buffer.isBuffer(answer)) return answer;
+    return encodeAnswer(answer, answerBytesMax(query, question.transport));
+  } catch {
+    return encode(errorResponse(query, 'SERVFAIL')); // what a resolver said makes no sense
+  }
+}
+
+/** A packet of ours, or the bytes that a resolver of the machine gave. */
+async function resolve(
+  options: ResolveOptions,
+  query: Query,
+  { message, transport }: Question,
+): Promise<Packet | Buffer> {
+  const own = answerFrom(options.zone, query);
+  if (own) return await followed(options, query, { packet: own, transport });
+  if (!options.forwarder) return errorResponse(query, 'REFUSED');
+  const answer = options.forwarder.forward(message, transport);
+  const known = query.type === 'AAAA' ? await unlessIgnored(options, answer) : await answer;
+  if (known === 'ignored') return emptyResponse(query);
+  return known ?? errorResponse(query, 'SERVFAIL');
+}
+
+/**
+ * Gives up on an answer when the resolvers answer other questions. The one for IPv4 may have been
+ * answered just before this one came, or only by the next resolver.
+ */
+async function unlessIgnored(
+  { clock, forwarder }: ResolveOptions,
+  answer: Promise<Buffer | undefined>,
+): Promise<Buffer | 'ignored' | undefined> {
+  const sinceMs = steadyMs(clock) - IPV6_PATIENCE_MS;
+  for (;;) {
+    let timer: Timer | undefined;
+    const patience = new Promise<'late'>((done) => {
+      timer = clock.schedule(IPV6_PATIENCE_MS, () => done('late'));
+    });
+    const first = await Promise.race([answer, patience]);
+    timer?.cancel();
+    if (first !== 'late') return first;
+    if (forwarder && forwarder.answeredMs >= sinceMs) return 'ignored';
+  }
+}
+
+async function followed(
+  options: ResolveOptions,
+  query: Query,
+  { packet, transport }: { packet: Packet; transport: Transport },
+): Promise<Packet> {
+  const answers = [...(packet.answers ?? [])];
+  for (let count = 0; count < ALIASES_MAX; count++) {
+    const last = answers.at(-1);
+    if (last?.type !== 'CNAME' || query.type === 'CNAME') break;
+    const next = await askFor(options, { query, name: last.data, transport });
+    const rcode = (next.flags ?? 0) & RCODE_MASK;
+    if (rcode !== 0) return { ...packet, answers, flags: (packet.flags ?? 0) | rcode };
+    if (!next.answers?.length) break;
+    answers.push(...next.answers);
+    if (next.answers.some(({ type }) => type === query.type)) break;
+  }
+  return { ...packet, answers };
+}
+
+async function askFor(
+  options: ResolveOptions,
+  { query, name, transport }: { query: Query; name: string; transport: Transport },
+): Promise<{ flags?: number | undefined; answers?: Answer[] | undefined }> {
+  const type = query.packet.questions?.[0]?.type ?? 'A';
+  const id = query.packet.id ?? 0;
+  const message = encode({
+    type: 'query',
+    id,
+    flags: FLAG_RECURSION_DESIRED,
+    questions: [{ name, type }],
+  });
+  const next = readQuery(message);
+  if (!next) return {};
+  const own = answerFrom(options.zone, next);
+  if (own) return own;
+  const answer = await resolve(options, next, { message, transport });
+  return Buffer.isBuffer(answer) ? decode(answer) : answer;
+}

@@ -1,0 +1,153 @@
+// Egress from pods, run in the machine's network. It receives their packets, decides where they
+// may go, and opens the sockets that carry them.
+import { createSocket, type Socket as UdpSocket } from 'node:dgram';
+import type { Server, Socket } from 'node:net';
+import { steadyMs, type Clock } from '../../../core/base/clock.ts';
+import type { Random } from '../../../core/base/random.ts';
+import { dialFirst } from '../transport/dial.ts';
+import { LinkedEgress } from './linked-egress.ts';
+import { createListeners } from './egress-listeners.ts';
+import { isFirst } from './packet.ts';
+import {
+  decideAccess,
+  type AccessPolicy,
+  type AccessSnapshot,
+  type AccessDecision,
+  type Destination,
+} from './plan/access.ts';
+import {
+  createServiceProxy,
+  type Services,
+  type ServiceProxyOptions,
+} from '../services/service-proxy.ts';
+import { createTcpGateway } from './tcp-gateway.ts';
+import { createUdpGateway } from './udp-gateway.ts';
+import { openWire, type WireAddresses } from './packet-socket.ts';
+
+export interface EgressOptions extends Pick<
+  ServiceProxyOptions,
+  'report' | 'nodeSockets' | 'isOfNode'
+> {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly policy: AccessPolicy;
+  readonly hostAddress: string;
+  readonly clusterNetworks: readonly string[];
+  readonly wire: WireAddresses;
+  /** Bound where the wire ends. */
+  readonly wireSocket: UdpSocket;
+  /** Addresses of the machine's interfaces now. */
+  readonly ownAddresses: () => string[];
+  /** Listens in the pods' network. */
+  readonly listen: (port: number) => Promise<Server>;
+  /** Connects in the cluster; throws Node's error. */
+  readonly lead: (target: Destination) => Promise<Socket>;
+  /** The way to the pods of linked clusters. */
+  readonly links: {
+    readonly isLinked: (address: string) => boolean;
+    /** As whom programs of the machine ask. */
+    readonly nodeAddress: string;
+    readonly dialLinkListener: () => Promise<Socket>;
+  };
+  /** Takes a connection to an address of ours; returns whether it was one. */
+  readonly takes: (pod: Socket) => boolean;
+}
+
+export interface Egress {
+  readonly services: Pick<Services, 'serve' | 'redirect' | 'connect' | 'setCarrier'>;
+  /** Accepts connections to `port` beforehand, which else begins with the first. */
+  readonly listen: (port: number) => Promise<void>;
+  /** Holds for open connections too. */
+  allow(policy: AccessPolicy): void;
+  /** What is open now. */
+  readonly size: { readonly tcp: number; readonly udp: number };
+  /** Takes nothing new, and resolves when the last connection has ended. */
+  retire(): Promise<void>;
+}
+
+/** Interfaces come and go seldom, and asking for them costs more than a connection. */
+const ADDRESSES_MS = 1000;
+
+export function openEgress(options: EgressOptions): Egress {
+  const { clock } = options;
+  let { policy } = options;
+  const ownAddresses = remembered(options);
+  const snapshot = (): AccessSnapshot => ({ ...options, policy, ownAddresses: ownAddresses() });
+  const decide = (destination: Destination): AccessDecision =>
+    decideAccess(destination, snapshot());
+  const wire = openWire(options.wireSocket, options.wire, (packet) => {
+    if (packet.protocol === 'tcp') {
+      if (isFirst(packet)) tcp.onFirst(packet);
+    } else if (isLinked(packet.destination)) linked.onDatagram(packet);
+    else if (!services.takes(packet)) udp.onDatagram(packet);
+  });
+  const { hostAddress: address, links } = options;
+  const linked = new LinkedEgress({ ...links, clock, wire });
+  const { isLinked } = links;
+  const lead = (target: Destination, source = links.nodeAddress) =>
+    isLinked(target.address)
+      ? linked.connect({ ...target, protocol: 'tcp', source })
+      : options.lead(target);
+  const services = createServiceProxy({ ...options, wire, address, connect: lead });
+  const listeners = createListeners({
+    open: (port) => options.listen(port),
+    accept: (pod) => options.takes(pod) || tcp.accept(pod),
+  });
+  const tcp = createTcpGateway({
+    wire,
+    clock,
+    decide: (destination, client) =>
+      isLinked(destination.address)
+        ? { kind: 'lead', target: destination }
+        : (services.decide(destination, client) ?? decide(destination)),
+    connect: (addresses, port) => connectOutside(addresses, port, () => policy),
+    lead,
+    listen: listeners.listen,
+  });
+  const udp = createUdpGateway({ wire, clock, decide, createSocket: () => createSocket('udp4') });
+  return {
+    services,
+    listen: listeners.listen,
+    allow(next) {
+      policy = next;
+      tcp.review();
+      udp.review();
+    },
+    get size() {
+      return { tcp: tcp.size + services.size, udp: udp.size };
+    },
+    async retire() {
+      wire.close();
+      listeners.stop();
+      udp.stop();
+      linked.stop();
+      await Promise.all([tcp.retire(), services.retire()]);
+    },
+  };
+}
+
+async function connectOutside(
+  addresses: readonly string[],
+  port: number,
+  policy: () => AccessPolicy,
+): Promise<Socket> {
+  const socket = await dialFirst(addresses, port);
+  // An address that was the machine's for less than a moment, or is by a route only.
+  const isOwn = socket.remoteAddress === socket.localAddress;
+  if (policy().host === 'all' || !isOwn) return socket;
+  socket.destroy();
+  throw Object.assign(new Error('pods are not allowed to connect to the host'), { code: 'EACCES' });
+}
+
+function remembered({ clock, ownAddresses }: EgressOptions): () => ReadonlySet<string> {
+  let known: ReadonlySet<string> = new Set();
+  let readMs = -Infinity;
+  return () => {
+    const nowMs = steadyMs(clock);
+    if (Math.abs(nowMs - readMs) > ADDRESSES_MS) {
+      known = new Set(ownAddresses());
+      readMs = nowMs;
+    }
+    return known;
+  };
+}

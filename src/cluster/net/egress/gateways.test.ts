@@ -1,0 +1,219 @@
+// Both gateways with real sockets on loopback as "outside", and the kernel's part simulated by the
+// test.
+import { createSocket, type Socket as UdpSocket } from 'node:dgram';
+import { EventEmitter, once } from 'node:events';
+import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
+import { afterEach, describe, expect, test } from 'vitest';
+import { ManualClock } from '../../../core/base/manual-clock.ts';
+import { dialFirst } from '../transport/dial.ts';
+import { datagram, ENDS, firstPacket, read } from './testing/packet-builder.ts';
+import { datagramOf, isFirst, UNREACHABLE } from './packet.ts';
+import type { AccessDecision, Decision } from './plan/access.ts';
+import { createTcpGateway } from './tcp-gateway.ts';
+import { createUdpGateway } from './udp-gateway.ts';
+
+const LOOPBACK: AccessDecision = { kind: 'connect', addresses: ['127.0.0.1'] };
+const CLOSED: AccessDecision = { kind: 'refuse', because: 'closed' };
+const closers: (() => void)[] = [];
+afterEach(() => {
+  for (const close of closers.splice(0)) close();
+});
+
+/** What goes back to the pod, and a way to wait for it. */
+function recordingWire() {
+  const sent: Buffer[] = [];
+  let onSend = () => {};
+  return {
+    sent,
+    send(...parts: readonly Buffer[]) {
+      sent.push(Buffer.concat(parts));
+      onSend();
+    },
+    async next(): Promise<Buffer> {
+      if (sent.length === 0) await new Promise<void>((resolve) => (onSend = resolve));
+      return sent.shift() ?? Buffer.alloc(0);
+    },
+  };
+}
+
+/** `once()` fails with a break, which is a way to close. */
+const closed = (socket: Socket) => new Promise((resolve) => socket.once('close', resolve));
+
+/** Type and code, for a packet of ICMP. */
+const codeOf = (packet: Buffer) => (packet[9] === 1 ? [packet[20], packet[21]] : undefined);
+
+describe('TCP', () => {
+  async function start(decision = LOOPBACK) {
+    const outside: Socket[] = [];
+    const server = createServer((socket) => outside.push(socket.on('error', () => {})));
+    server.listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    closers.push(
+      () => server.close(),
+      () => outside.forEach((socket) => socket.destroy()),
+    );
+    const port = (server.address() as AddressInfo).port;
+    const wire = recordingWire();
+    const clock = new ManualClock();
+    const state: { decision: Decision; dialled: number } = { decision, dialled: 0 };
+    const gateway = createTcpGateway({
+      wire,
+      clock,
+      decide: () => state.decision,
+      connect(addresses, wanted) {
+        state.dialled++;
+        return dialFirst(addresses, wanted);
+      },
+      lead: ({ address, port: wanted }) => dialFirst([address], wanted),
+      listen: () => Promise.resolve(),
+    });
+    closers.push(() => void gateway.retire());
+    return { gateway, wire, clock, server, outside, port, state };
+  }
+
+  /** A connection that the kernel would hand over for the first packet with these ends. */
+  async function accepted(source: string, port: number) {
+    const server = createServer({ allowHalfOpen: true, pauseOnConnect: true });
+    server.listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    const pod = connect((server.address() as AddressInfo).port, '127.0.0.1');
+    const [[socket]] = (await Promise.all([once(server, 'connection'), once(pod, 'connect')])) as [
+      [Socket],
+      unknown,
+    ];
+    server.close();
+    closers.push(() => pod.destroy());
+    const ends = { remoteAddress: source, remotePort: ENDS.sourcePort, localPort: port };
+    for (const [name, value] of Object.entries({ ...ends, localAddress: ENDS.destination })) {
+      Object.defineProperty(socket, name, { value });
+    }
+    return { pod: pod.on('error', () => {}), socket };
+  }
+
+  test('the pod is let in when somebody outside has accepted', async () => {
+    const { gateway, wire, port, outside, state } = await start();
+    const first = read(firstPacket({ destinationPort: port }));
+    gateway.onFirst(first);
+    gateway.onFirst(first); // asked again before there was an answer
+    expect(isFirst(read(await wire.next()))).toBe(true);
+    gateway.onFirst(first); // what we gave back was lost
+    expect(isFirst(read(await wire.next()))).toBe(true);
+    const { pod, socket } = await accepted(ENDS.source, port);
+    gateway.accept(socket);
+    pod.write('hello');
+    const [said] = (await once(outside[0] as Socket, 'data')) as [Buffer];
+    expect([said.toString(), state.dialled, gateway.size]).toEqual(['hello', 1, 1]);
+    outside[0]?.end('bye');
+    expect(String((await once(pod, 'data'))[0])).toBe('bye');
+    pod.end();
+    await expect.poll(() => gateway.size).toBe(0);
+  });
+
+  test('"refused" and "closed" are what the pod hears', async () => {
+    const { gateway, wire, port, server, state } = await start();
+    await new Promise((resolve) => server.close(resolve));
+    gateway.onFirst(read(firstPacket({ destinationPort: port })));
+    expect((await wire.next())[33]).toBe(0x14);
+    state.decision = CLOSED;
+    gateway.onFirst(read(firstPacket()));
+    expect(codeOf(await wire.next())).toEqual([3, UNREACHABLE.prohibited]);
+    expect(gateway.size).toBe(0);
+  });
+
+  test('a pod that gave up costs nothing, and one that nobody asked for is refused', async () => {
+    const { gateway, wire, clock, port, outside } = await start();
+    gateway.onFirst(read(firstPacket({ destinationPort: port })));
+    await wire.next();
+    const ended = once(outside[0] as Socket, 'close');
+    outside[0]?.resume();
+    clock.advance(10_000);
+    await ended;
+    expect(gateway.size).toBe(0);
+    const { pod, socket } = await accepted('10.244.0.99', port);
+    gateway.accept(socket);
+    await closed(pod);
+  });
+
+  test('what is forbidden later is broken', async () => {
+    const { gateway, wire, port, state } = await start();
+    gateway.onFirst(read(firstPacket({ destinationPort: port })));
+    await wire.next();
+    const { pod, socket } = await accepted(ENDS.source, port);
+    gateway.accept(socket);
+    gateway.review();
+    expect(gateway.size).toBe(1);
+    state.decision = CLOSED;
+    gateway.review();
+    await closed(pod);
+    await expect.poll(() => gateway.size).toBe(0);
+  });
+});
+
+describe('UDP', () => {
+  async function socketOnLoopback(): Promise<{ socket: UdpSocket; port: number }> {
+    const socket = createSocket('udp4');
+    socket.bind(0, '127.0.0.1');
+    await once(socket, 'listening');
+    closers.push(() => socket.close());
+    return { socket, port: socket.address().port };
+  }
+
+  function start(makeSocket = () => createSocket('udp4')) {
+    const wire = recordingWire();
+    const clock = new ManualClock();
+    const state = { decision: LOOPBACK };
+    const decide = () => state.decision;
+    const gateway = createUdpGateway({
+      wire,
+      clock,
+      decide,
+      createSocket: makeSocket,
+    });
+    closers.push(() => gateway.stop());
+    return { wire, clock, state, gateway };
+  }
+
+  test('answers come from whom the pod has asked, and from nobody else', async () => {
+    const { gateway, wire } = start();
+    const [friend, stranger] = [await socketOnLoopback(), await socketOnLoopback()];
+    gateway.onDatagram(read(datagram(Buffer.from('hi'), { destinationPort: friend.port })));
+    const [message, from] = (await once(friend.socket, 'message')) as [Buffer, AddressInfo];
+    expect(message.toString()).toBe('hi');
+    stranger.socket.send('psst', from.port, from.address);
+    friend.socket.send('hello', from.port, from.address);
+    const answer = read(await wire.next());
+    expect(datagramOf(answer).toString()).toBe('hello');
+    expect(answer).toMatchObject({
+      source: ENDS.destination, // as the pod knows it
+      sourcePort: friend.port,
+      destination: ENDS.source,
+      destinationPort: ENDS.sourcePort,
+    });
+  });
+
+  test('thousands of sockets of pods are forgotten when they are silent', () => {
+    let open = 0;
+    const { gateway, clock } = start(() => {
+      open++;
+      const socket = Object.assign(new EventEmitter(), { send() {}, close: () => open-- });
+      return socket as unknown as UdpSocket;
+    });
+    for (let sourcePort = 1; sourcePort <= 5000; sourcePort++) {
+      gateway.onDatagram(read(datagram(Buffer.from('hi'), { sourcePort })));
+    }
+    expect([gateway.size, open]).toEqual([4096, 4096]);
+    clock.advance(120_000);
+    expect([gateway.size, open, clock.nextDueMs()]).toEqual([0, 0, undefined]);
+  });
+
+  test('a closed destination says so, also when it was open before', async () => {
+    const { gateway, wire, state } = start();
+    const { port } = await socketOnLoopback();
+    gateway.onDatagram(read(datagram(Buffer.from('hi'), { destinationPort: port })));
+    state.decision = CLOSED;
+    gateway.review();
+    expect(gateway.size).toBe(0);
+    gateway.onDatagram(read(datagram(Buffer.from('hi'))));
+    expect(codeOf(await wire.next())).toEqual([3, UNREACHABLE.prohibited]);
+  });
+});

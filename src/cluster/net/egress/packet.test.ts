@@ -1,0 +1,123 @@
+import { describe, expect, test } from 'vitest';
+import { seededRandom } from '../../../core/base/random.ts';
+import { Fragments } from './fragments.ts';
+import {
+  datagram,
+  ENDS,
+  firstPacket,
+  isSummed,
+  isTcpSummed,
+  read,
+} from './testing/packet-builder.ts';
+import { datagramOf, finishChecksum, isFirst, readPacket, refusal, unreachable } from './packet.ts';
+
+describe('packets', () => {
+  test('a datagram is read as it was written', () => {
+    const packet = read(datagram(Buffer.from('hello')));
+    expect(packet).toMatchObject({ protocol: 'udp', ...ENDS });
+    expect(datagramOf(packet).toString()).toBe('hello');
+    expect(isSummed(packet.bytes.subarray(0, 20))).toBe(true);
+  });
+
+  test('a refusal answers the first packet of a connection', () => {
+    const packet = read(firstPacket());
+    expect(isFirst(packet)).toBe(true);
+    const answer = refusal(packet);
+    expect(read(answer)).toMatchObject({
+      source: ENDS.destination,
+      sourcePort: ENDS.destinationPort,
+      destination: ENDS.source,
+      destinationPort: ENDS.sourcePort,
+    });
+    expect(answer.readUInt32BE(28)).toBe(0); // one more than the largest there is
+    expect(answer[33]).toBe(0x14);
+    expect([isSummed(answer.subarray(0, 20)), isTcpSummed(answer)]).toEqual([true, true]);
+    expect(isFirst(read(answer))).toBe(false);
+  });
+
+  test('"unreachable" quotes what was sent, so that the sender knows which', () => {
+    const sent = datagram(Buffer.from('hello'));
+    const answer = unreachable(read(sent), 'prohibited');
+    expect([answer[9], answer[20], answer[21]]).toEqual([1, 3, 13]);
+    expect(answer.subarray(28)).toEqual(sent.subarray(0, 28));
+    expect([isSummed(answer.subarray(0, 20)), isSummed(answer.subarray(20))]).toEqual([true, true]);
+  });
+
+  test('a sum that the sender left out is added', () => {
+    const packet = read(firstPacket());
+    expect(isTcpSummed(packet.bytes)).toBe(false);
+    finishChecksum(packet);
+    expect(isTcpSummed(packet.bytes)).toBe(true);
+  });
+
+  test('whatever a pod sends, reading it does no harm', () => {
+    const random = seededRandom(7);
+    const fragments = new Fragments();
+    let packets = 0;
+    for (let count = 0; count < 20_000; count++) {
+      const bytes = Buffer.from(random.integer(2) ? firstPacket() : datagram(Buffer.alloc(9)));
+      for (let changes = random.integer(4); changes > 0; changes--) {
+        bytes[random.integer(bytes.length)] = random.integer(256);
+      }
+      const end = random.integer(2) ? bytes.length : random.integer(bytes.length);
+      const whole = fragments.add(bytes.subarray(0, end));
+      const packet = whole && readPacket(whole);
+      if (!packet) continue;
+      packets++;
+      expect(datagramOf(packet).length).toBeLessThanOrEqual(whole.length);
+      if (isFirst(packet)) finishChecksum(packet);
+      if (isFirst(packet)) refusal(packet);
+      unreachable(packet, 'host');
+    }
+    expect(packets).toBeGreaterThan(1000);
+  });
+});
+
+describe('fragments', () => {
+  /** As the kernel cuts it: parts of a multiple of 8 bytes, each with the header. */
+  function cut(packet: Buffer, id: number, bytes: number): Buffer[] {
+    const payload = packet.subarray(20);
+    const count = Math.ceil(payload.length / bytes);
+    return Array.from({ length: count }, (_, index) => {
+      const part = payload.subarray(index * bytes, (index + 1) * bytes);
+      const fragment = Buffer.concat([packet.subarray(0, 20), part]);
+      fragment.writeUInt16BE(fragment.length, 2);
+      fragment.writeUInt16BE(id, 4);
+      fragment.writeUInt16BE((index === count - 1 ? 0 : 0x2000) | ((index * bytes) / 8), 6);
+      return fragment;
+    });
+  }
+
+  test('become whole in any order, also twice and among others', () => {
+    const random = seededRandom(11);
+    const fragments = new Fragments();
+    for (let round = 0; round < 200; round++) {
+      const sizes = [0, 1, 2].map(() => 100 + random.integer(60_000));
+      const data = sizes.map((size, index) => Buffer.alloc(size, `${round}${index}`));
+      const parts = data.flatMap((each, id) =>
+        cut(datagram(each), id, 8 * (20 + random.integer(180))),
+      );
+      parts.push(...parts.slice(0, 2));
+      const seen: Buffer[] = [];
+      while (parts.length > 0) {
+        const [next] = parts.splice(random.integer(parts.length), 1);
+        const whole = next && fragments.add(next);
+        if (whole) seen.push(datagramOf(read(whole)));
+      }
+      for (const each of data) expect(seen.some((other) => other.equals(each))).toBe(true);
+    }
+  });
+
+  test('what never becomes whole gives way to what comes later', () => {
+    const fragments = new Fragments();
+    const half = (id: number) => cut(datagram(Buffer.alloc(100)), id, 64)[0] ?? Buffer.alloc(0);
+    const [first = Buffer.alloc(0), second = Buffer.alloc(0)] = cut(
+      datagram(Buffer.alloc(100)),
+      0,
+      64,
+    );
+    expect(fragments.add(first)).toBeUndefined();
+    for (let id = 1; id <= 64; id++) fragments.add(half(id));
+    expect(fragments.add(second)).toBeUndefined();
+  });
+});

@@ -1,0 +1,177 @@
+// TCP out of the cluster. The first packet of each connection comes here: we connect outside, and
+// only then let the kernel accept the pod's, so that "refused" and "no route" are what the pod sees
+// too. From then on we only pass bytes on.
+import type { Socket } from 'node:net';
+import type { Clock, Timer } from '../../../core/base/clock.ts';
+import { systemErrorCode } from '../../../core/base/errors.ts';
+import { finishChecksum, refusal, unreachable, type Packet } from './packet.ts';
+import type { Decision, Destination } from './plan/access.ts';
+import { acceptForRelay, relay } from '../transport/relay.ts';
+import type { Wire } from './packet-socket.ts';
+
+export interface TcpGatewayOptions {
+  readonly wire: Pick<Wire, 'send'>;
+  readonly clock: Clock;
+  /** `client` is the address of the pod that asks. */
+  readonly decide: (destination: Destination, client: string) => Decision;
+  /** Connects in the machine's network, to the first address that accepts; throws Node's error. */
+  readonly connect: (addresses: readonly string[], port: number) => Promise<Socket>;
+  /** Connects in the cluster, or in a linked one. */
+  readonly lead: (target: Destination, client: string) => Promise<Socket>;
+  /** Makes the kernel accept connections to `port` of every address, which go to `accept`. */
+  readonly listen: (port: number) => Promise<void>;
+}
+
+export interface TcpGateway {
+  /** The first packet of a connection, or the same again. */
+  onFirst(packet: Packet): void;
+  /** A connection of a pod that the kernel has accepted. */
+  accept(pod: Socket): void;
+  /** Breaks what is not allowed any more. */
+  review(): void;
+  /** Number of connections, those to be included. */
+  readonly size: number;
+  /** Forgets those that are being made; resolves when the last of the others has ended. */
+  retire(): Promise<void>;
+}
+
+/** Connections that are being made for one pod; for more it has to ask again. */
+const OPENING_MAX = 1024;
+/** A pod that asked and was let in follows at once, or has given up. */
+const ACCEPT_MS = 10_000;
+
+type Way = Exclude<Decision, { kind: 'refuse' }>;
+
+interface Opening {
+  readonly pod: string;
+  /** Connected, and offered to the pod. */
+  outside?: Socket;
+  timer?: Timer;
+}
+
+export function createTcpGateway(options: TcpGatewayOptions): TcpGateway {
+  return new Connections(options);
+}
+
+class Connections implements TcpGateway {
+  readonly #options: TcpGatewayOptions;
+  readonly #opening = new Map<string, Opening>();
+  readonly #open = new Map<Socket, Destination>();
+  #onLast = () => {};
+
+  constructor(options: TcpGatewayOptions) {
+    this.#options = options;
+  }
+
+  get size(): number {
+    return this.#opening.size + this.#open.size;
+  }
+
+  onFirst(packet: Packet): void {
+    const { source, sourcePort, destination: address, destinationPort: port } = packet;
+    const key = `${source} ${sourcePort} ${address} ${port}`;
+    const known = this.#opening.get(key);
+    if (known) {
+      // What we gave back was lost on the way.
+      if (known.outside) this.#letIn(packet);
+      return;
+    }
+    const { wire, decide } = this.#options;
+    const decision = decide({ address, port }, source);
+    if (decision.kind === 'refuse') {
+      wire.send(refusalOf(packet, decision.because));
+    } else if (this.#openingOf(source) < OPENING_MAX) {
+      const opening: Opening = { pod: source };
+      this.#opening.set(key, opening);
+      void this.#connect(packet, decision, opening).catch((error: unknown) => {
+        this.#opening.delete(key);
+        const answer = answerTo(packet, systemErrorCode(error));
+        if (answer) wire.send(answer);
+      });
+    }
+  }
+
+  accept(accepted: Socket): void {
+    const { remoteAddress, remotePort, localAddress = '', localPort = 0 } = accepted;
+    const key = `${remoteAddress} ${remotePort} ${localAddress} ${localPort}`;
+    const opening = this.#opening.get(key);
+    const { outside, timer } = opening ?? {};
+    if (outside) this.#opening.delete(key);
+    timer?.cancel();
+    accepted.on('error', () => {});
+    if (!outside || outside.destroyed) return void accepted.resetAndDestroy();
+    const pod = acceptForRelay(accepted);
+    this.#open.set(pod, { address: localAddress, port: localPort });
+    relay(pod, outside, () => {
+      this.#open.delete(pod);
+      if (this.#open.size === 0) this.#onLast();
+    });
+  }
+
+  review(): void {
+    for (const [pod, destination] of this.#open) {
+      const decision = this.#options.decide(destination, pod.remoteAddress ?? '');
+      if (decision.kind === 'refuse' && decision.because === 'closed') pod.resetAndDestroy();
+    }
+  }
+
+  retire(): Promise<void> {
+    for (const { outside, timer } of this.#opening.values()) {
+      timer?.cancel();
+      outside?.destroy();
+    }
+    this.#opening.clear();
+    return new Promise((resolve) => {
+      this.#onLast = resolve;
+      if (this.#open.size === 0) resolve();
+    });
+  }
+
+  #openingOf(pod: string): number {
+    if (this.#opening.size < OPENING_MAX) return this.#opening.size;
+    return [...this.#opening.values()].filter((opening) => opening.pod === pod).length;
+  }
+
+  async #connect(packet: Packet, decision: Way, opening: Opening): Promise<void> {
+    const { connect, lead, listen, clock } = this.#options;
+    const { destinationPort: port } = packet;
+    const outside = await (decision.kind === 'lead'
+      ? lead(decision.target, packet.source)
+      : connect(decision.addresses, port));
+    outside.on('error', () => {}); // the pod hears of it when it is there
+    try {
+      await listen(port); // only now: who tries all ports of a machine needs no listener for each
+    } catch (error) {
+      outside.destroy();
+      throw error;
+    }
+    opening.outside = outside;
+    opening.timer = clock.schedule(ACCEPT_MS, () => {
+      outside.destroy();
+      for (const [key, other] of this.#opening) if (other === opening) this.#opening.delete(key);
+    });
+    this.#letIn(packet);
+  }
+
+  /** Gives the kernel the packet that was held back. */
+  #letIn(packet: Packet): void {
+    finishChecksum(packet);
+    this.#options.wire.send(packet.bytes);
+  }
+}
+
+function refusalOf(packet: Packet, because: 'closed' | 'nowhere' | 'nobody'): Buffer {
+  if (because === 'nobody') return refusal(packet);
+  return unreachable(packet, because === 'closed' ? 'prohibited' : 'network');
+}
+
+/**
+ * The response to the pod. There is none if the destination did not answer, as without a gateway.
+ */
+function answerTo(packet: Packet, code: string | undefined): Buffer | undefined {
+  if (code === 'ETIMEDOUT') return undefined;
+  if (code === 'ENETUNREACH') return unreachable(packet, 'network');
+  if (code === 'EHOSTUNREACH' || code === 'EHOSTDOWN') return unreachable(packet, 'host');
+  if (code === 'EACCES' || code === 'EPERM') return unreachable(packet, 'prohibited');
+  return refusal(packet);
+}

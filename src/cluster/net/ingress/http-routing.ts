@@ -1,0 +1,159 @@
+// Serves Ingresses and Gateways of our classes: one plan of them all, which is passed to the
+// listeners and then written to the objects' status.
+import {
+  gatewayClasses,
+  gateways,
+  grpcRoutes,
+  httpRoutes,
+  referenceGrants,
+} from '../../../core/api/gateway/gateway-resources.ts';
+import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { GATEWAY_CONTROLLER, isOwnIngress } from '../../../core/api/networking/own-classes.ts';
+import { ingressClasses, ingresses } from '../../../core/api/other-resources.ts';
+import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import type { Clock } from '../../../core/base/clock.ts';
+import type { Runnable } from '../../../core/base/runnable.ts';
+import { formatTime } from '../../../core/base/pure/time.ts';
+import type { ControllerContext, Watch } from '../../../core/client/controller-context.ts';
+import { createController } from '../../../core/client/controller.ts';
+import { createEventRecorder } from '../../../core/client/event-recorder.ts';
+import { watchMapped } from '../../../core/client/watches.ts';
+import { oldestFirst } from './plan/facts.ts';
+import { gatewayPorts, sharedSite } from './plan/plan-ports.ts';
+import { planGateways } from './plan/plan-gateways.ts';
+import { planIngress } from './plan/plan-ingress.ts';
+import { HttpListeners, type PortListenersOptions, type Ports } from './http-listeners.ts';
+import { createFactReader, type FactReader } from './read-facts.ts';
+import { StatusWriter, type Served } from './status-writer.ts';
+import { WorkShare } from './work-share.ts';
+
+export interface HttpRoutingOptions extends PortListenersOptions {
+  /** Not to be had on the machine around a container. */
+  readonly takenPorts: readonly number[];
+  readonly arePodsPlain: boolean;
+  readonly servesIngresses: boolean;
+  readonly servesGateways: boolean;
+  /** Called with which ports are open, whenever that may have changed. */
+  readonly onPorts: (ports: Ports) => void;
+}
+
+/** Two keys, so that no request waits for a status to be written. */
+const [PLAN, STATUS] = ['plan', 'status'];
+/** Between tries at a port that another program has. */
+const AGAIN_MS = 15_000;
+/** A list of the same process takes milliseconds. */
+const DEFINITION_MS = 2000;
+
+/** Needs the regex engine. `start()` throws OrdinalError for a port that was asked for. */
+export function createHttpRouting(
+  context: ControllerContext,
+  options: HttpRoutingOptions,
+): Runnable {
+  const { client, informers, clock, logger } = context;
+  const recorder = createEventRecorder({ ...context, component: 'ingress-controller' });
+  const writer = new StatusWriter(client, recorder);
+  const facts = createFactReader(informers, { ...options, key: PLAN });
+  const claimOn = (port: number) =>
+    options.takenPorts.includes(port) ? 'the machine around the container' : facts.claimOn(port);
+  const listeners = new HttpListeners(options, claimOn);
+  const { watches, plan } = createPlanner(context, facts, options);
+  const share = new WorkShare(clock);
+  let served: Served | undefined;
+
+  const serve = async () => {
+    if (share.waitMs > 0) return { requeueAfterMs: share.waitMs };
+    const next = share.count(plan);
+    served = undefined; // the listeners are about to change
+    await listeners.settleShared(next.ingresses.length + next.gateways.length > 0);
+    share.count(() => listeners.serveShared((scheme) => sharedSite(scheme, next)));
+    options.onPorts(listeners.ports);
+    const areOpen = await listeners.serveOwn(
+      next.gateways.flatMap((one) => gatewayPorts(one, listeners.ports)),
+    );
+    served = next;
+    controller.enqueue(STATUS);
+    return areOpen ? {} : { requeueAfterMs: AGAIN_MS };
+  };
+  const tell = async () => {
+    const whyClosed = listeners.whyClosed.bind(listeners);
+    const opened = { ports: listeners.ports, whyClosed, now: formatTime(clock.now()) };
+    await share.count(() => served && writer.write(served, opened));
+  };
+  const controller = createController({
+    name: 'http-routing',
+    reconcile: (key) => (key === PLAN ? serve() : tell()),
+    watches: [...watches, ...facts.watches],
+    clock,
+    logger,
+  });
+  return {
+    async start() {
+      await listeners.openAsked();
+      options.onPorts(listeners.ports);
+      await recorder.start();
+      controller.enqueue(PLAN);
+      await controller.start();
+    },
+    async stop() {
+      await controller.stop();
+      listeners.stop();
+      await recorder.stop();
+    },
+  };
+}
+
+/** A definition may have been deleted: the other kinds must not wait for its objects for ever. */
+function syncedOrGone(informer: Watch['informer'], clock: Clock): Promise<void> {
+  return new Promise((resolve) => {
+    const timer = clock.schedule(DEFINITION_MS, resolve);
+    void informer.synced().then(() => resolve(timer.cancel()));
+  });
+}
+
+function createPlanner(
+  { informers, clock }: ControllerContext,
+  reader: FactReader,
+  options: HttpRoutingOptions,
+) {
+  const watches: Watch[] = [];
+  const follow = <T extends KubernetesObject>(
+    resource: ResourceDefinition<T>,
+    isServed: boolean,
+  ) => {
+    if (!isServed) return () => [];
+    const informer = informers.informer(resource);
+    const isCustom = resource.group === gateways.group;
+    const synced = () => (isCustom ? syncedOrGone(informer, clock) : informer.synced());
+    watches.push({ ...watchMapped(informer, () => [PLAN]), informer: { synced } });
+    return (namespace?: string): T[] => informer.lister.list(namespace);
+  };
+  const { servesIngresses, servesGateways } = options;
+  const lists = {
+    ingresses: follow(ingresses, servesIngresses),
+    ingressClasses: follow(ingressClasses, servesIngresses),
+    classes: follow(gatewayClasses, servesGateways),
+    gateways: follow(gateways, servesGateways),
+    httpRoutes: follow(httpRoutes, servesGateways),
+    grpcRoutes: follow(grpcRoutes, servesGateways),
+    grants: follow(referenceGrants, servesGateways),
+  };
+  const plan = (): Served => {
+    const facts = reader.read(lists.grants);
+    const [all, known] = [oldestFirst(lists.ingresses()), lists.ingressClasses()];
+    const classes = lists
+      .classes()
+      .filter(({ spec }) => spec.controllerName === GATEWAY_CONTROLLER);
+    const names = classes.filter(({ spec }) => !spec.parametersRef).map(nameOf);
+    const ours = lists.gateways().filter(({ spec }) => names.includes(spec.gatewayClassName));
+    const routes = [...lists.httpRoutes(), ...lists.grpcRoutes()];
+    return {
+      ingresses: all
+        .filter((one) => isOwnIngress(one, known))
+        .map((one) => planIngress(one, facts)),
+      foreign: all.filter((one) => !isOwnIngress(one, known)),
+      classes,
+      ...planGateways({ gateways: ours, routes }, facts),
+    };
+  };
+  return { watches, plan };
+}

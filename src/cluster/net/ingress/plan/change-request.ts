@@ -1,0 +1,58 @@
+// What the filters of a rule make of a request: other headers, another path, a redirect.
+import type { HeaderModifier, UrlChange } from '../../../../core/api/gateway/gateway-resources.ts';
+import { servesHost, withoutLastSlash, type RequestFacts } from './match-request.ts';
+import { USUAL_PORT, type Changes, type Rule, type Scheme, type Site } from './routes.ts';
+
+/** By their names in lower case. */
+export type Headers = Map<string, string | string[]>;
+
+export function modifyHeaders(headers: Headers, modifiers: readonly HeaderModifier[]): void {
+  for (const { set = [], add = [], remove = [] } of modifiers) {
+    for (const { name, value } of set) headers.set(name.toLowerCase(), value);
+    for (const { name, value } of add) {
+      const key = name.toLowerCase();
+      const all = [headers.get(key) ?? [], value].flat();
+      headers.set(key, key === 'set-cookie' ? all : all.join(','));
+    }
+    for (const name of remove) headers.delete(name.toLowerCase());
+  }
+}
+
+export function changedPath(change: UrlChange | undefined, { match }: Rule, path: string): string {
+  const { replaceFullPath, replacePrefixMatch } = change?.path ?? {};
+  if (replacePrefixMatch === undefined && replaceFullPath === undefined) return path;
+  const rest = path.slice(withoutLastSlash(match.path).length);
+  const changed = replaceFullPath ?? `${withoutLastSlash(replacePrefixMatch ?? '')}${rest}`;
+  const absolute = changed.startsWith('/') ? changed : `/${changed}`;
+  return absolute.replaceAll(/[^!-~]+/g, (text) => encodeURI(text.toWellFormed()));
+}
+
+/** Where a request has come in. */
+export interface Entrance {
+  readonly site: Site;
+  readonly scheme: Scheme;
+  readonly port: number;
+  /** The ports that stand for 80 and 443 on this machine. */
+  readonly ports: Readonly<Partial<Record<Scheme, number>>>;
+}
+
+/** The address that the client is sent to. */
+export function redirectLocation(
+  redirect: NonNullable<Changes['redirect']>,
+  { rule, request, entrance }: { rule: Rule; request: RequestFacts; entrance: Entrance },
+): string {
+  const scheme = (redirect.scheme ?? entrance.scheme) as Scheme;
+  const host = redirect.hostname ?? request.host;
+  const { listenerPort = entrance.port } = rule;
+  const named = redirect.port ?? (redirect.scheme ? USUAL_PORT[scheme] : listenerPort);
+  // Who has come by another port than the Gateway names can't come back by the named one.
+  const isOurs =
+    host === request.host ||
+    entrance.site.rules.some((other) => other.hostname !== '' && servesHost(other, host));
+  const isMoved = isOurs && entrance.port !== listenerPort;
+  const isNamedHere = scheme === entrance.scheme && named === listenerPort;
+  const moved = isNamedHere || named === USUAL_PORT[scheme] ? entrance.ports[scheme] : undefined;
+  const port = (isMoved ? moved : undefined) ?? named;
+  const origin = `${scheme}://${host}${port === USUAL_PORT[scheme] ? '' : `:${port}`}`;
+  return `${origin}${changedPath(redirect, rule, request.path)}${request.search}`;
+}

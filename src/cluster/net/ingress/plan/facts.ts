@@ -1,0 +1,30 @@
+// What the plans of Ingresses and Gateways look at.
+import type { ReferenceGrant } from '../../../../core/api/gateway/gateway-resources.ts';
+import type { EndpointSlice, Service } from '../../../../core/api/generated/types.ts';
+import { keyOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import type { KeyPair, UnfitSecret } from '../../../../core/api/networking/tls-secret.ts';
+
+export interface Name {
+  readonly namespace: string;
+  readonly name: string;
+}
+
+export interface Facts {
+  service(name: Name): Service | undefined;
+  slices(service: Name): readonly EndpointSlice[];
+  keyPair(secret: Name): KeyPair | UnfitSecret;
+  namespaceLabels(name: string): Readonly<Record<string, string>> | undefined;
+  grants(namespace: string): readonly ReferenceGrant[];
+}
+
+/** What is wrong with an object, for its status or an event. */
+export interface Problem {
+  readonly reason: string;
+  readonly message: string;
+}
+
+/** Who was first keeps what two want. */
+export function oldestFirst<T extends KubernetesObject>(objects: readonly T[]): T[] {
+  const rank = (object: T) => `${object.metadata.creationTimestamp} ${keyOf(object)}`;
+  return objects.toSorted((one, other) => (rank(one) < rank(other) ? -1 : 1));
+}

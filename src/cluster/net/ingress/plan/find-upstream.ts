@@ -1,0 +1,42 @@
+// Who answers for a port of a Service: requests go straight to its pods.
+import { answering, backendsOf } from '../../../../core/api/discovery/slices-of-service.ts';
+import type { Facts, Name, Problem } from './facts.ts';
+import type { Upstream } from './routes.ts';
+
+/** By `appProtocol`, and by the words of ingress-nginx' annotation. */
+const PROTOCOLS = new Map<string, Upstream['protocol']>([
+  ['kubernetes.io/h2c', 'h2c'],
+  ['h2c', 'h2c'],
+  ['http2', 'h2c'],
+  ['grpc', 'h2c'],
+  ['grpcs', 'h2'],
+  ['https', 'https'],
+  ['kubernetes.io/wss', 'https'],
+]);
+
+export interface ServicePortName extends Name {
+  readonly port: number | string;
+  /** Says more than the Service does. */
+  readonly protocol?: string | undefined;
+}
+
+export function findUpstream(wanted: ServicePortName, facts: Facts): Upstream | Problem {
+  const key = `${wanted.namespace}/${wanted.name}`;
+  const missing = (message: string) => ({ reason: 'BackendNotFound', message });
+  const service = facts.service(wanted);
+  if (!service) return missing(`the Service ${key} does not exist`);
+  const { ports = [], type, externalName = '' } = service.spec ?? {};
+  const port = ports.find(
+    (one) => (one.protocol ?? 'TCP') === 'TCP' && [one.port, one.name].includes(wanted.port),
+  );
+  const protocol = PROTOCOLS.get((wanted.protocol ?? port?.appProtocol ?? '').toLowerCase());
+  const common = { name: `${key}:${wanted.port}`, protocol: protocol ?? 'http' };
+  const number = port?.port ?? wanted.port;
+  if (type === 'ExternalName' && typeof number === 'number') {
+    return { ...common, targets: [{ address: externalName, port: number }] };
+  }
+  if (!port) return missing(`the Service ${key} has no port ${wanted.port}`);
+  const slices = facts.slices(wanted).filter(({ addressType }) => addressType === 'IPv4');
+  const backends = answering(backendsOf(slices, port.name ?? ''));
+  return { ...common, targets: backends.map(({ address, port: at }) => ({ address, port: at })) };
+}

@@ -1,0 +1,30 @@
+// Whether an object may refer to one of another namespace: ReferenceGrants say so.
+import { GATEWAY_GROUP } from '../../../../core/api/gateway/gateway-resources.ts';
+import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import type { Facts, Name, Problem } from './facts.ts';
+
+/** `to` is of the core group. Undefined: it may. */
+export function whyNotPermitted(
+  from: KubernetesObject,
+  to: Name & { readonly kind: string },
+  facts: Facts,
+): Problem | undefined {
+  const namespace = namespaceOf(from);
+  if (namespace === to.namespace) return undefined;
+  const isGranted = facts
+    .grants(to.namespace)
+    .some(
+      ({ spec }) =>
+        spec.from.some(
+          (one) =>
+            one.group === GATEWAY_GROUP && one.kind === from.kind && one.namespace === namespace,
+        ) &&
+        spec.to.some(
+          (one) => one.group === '' && one.kind === to.kind && (one.name ?? to.name) === to.name,
+        ),
+    );
+  const message =
+    `no ReferenceGrant in ${to.namespace} allows a ${from.kind} in ${namespace} to use the ` +
+    `${to.kind} ${to.name}`;
+  return isGranted ? undefined : { reason: 'RefNotPermitted', message };
+}

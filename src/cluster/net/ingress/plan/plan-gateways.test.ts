@@ -1,0 +1,187 @@
+import * as re2 from 're2js';
+import { describe, expect, test } from 'vitest';
+import {
+  GATEWAY_GROUP,
+  type Gateway,
+  type GatewayCondition,
+  type Route,
+  type RouteRule,
+} from '../../../../core/api/gateway/gateway-resources.ts';
+import { provideRegexEngine } from '../../../../core/api/meta/pattern.ts';
+import { present } from '../../../../core/base/pure/assert.ts';
+import { changedPath, redirectLocation } from './change-request.ts';
+import { factsWith, gatewayWith, routeWith, to, whoGets } from './http.fixture.ts';
+import { chooseBackend } from './match-request.ts';
+import { gatewayPorts, sharedSite } from './plan-ports.ts';
+import { planGateways } from './plan-gateways.ts';
+import { gatewayStatus, parentStatuses } from './plan-status.ts';
+import { NO_CHANGES } from './routes.ts';
+
+provideRegexEngine(re2);
+
+const opened = { ports: { http: 8080, https: 8443 }, whyClosed: () => undefined, now: 'now' };
+
+function plan(gateway: Gateway, routes: Route[], facts = factsWith()) {
+  const all = planGateways({ gateways: [gateway], routes }, facts);
+  return {
+    own: present(all.gateways[0], 'a plan'),
+    site: sharedSite('http', { ...all, ingresses: [] }),
+    parents: all.routes.flatMap((route) => parentStatuses(route, 'now')),
+  };
+}
+const withRules = (...rules: RouteRule[]) => plan(gatewayWith({}), [routeWith({ rules })]);
+const reasons = (conditions: readonly GatewayCondition[] = []) =>
+  conditions.map(({ reason }) => reason).join(' ');
+
+describe('a request', () => {
+  const { site } = withRules(
+    { backendRefs: to('rest') },
+    { matches: [{ queryParams: [{ name: 'v', value: '2' }] }], backendRefs: to('query') },
+    {
+      matches: [{ headers: [{ name: 'X-Who', value: 'a.+', type: 'RegularExpression' }] }],
+      backendRefs: to('header'),
+    },
+    { matches: [{ method: 'POST' }], backendRefs: to('method') },
+    { matches: [{ path: { value: '/api' } }], backendRefs: to('prefix') },
+    {
+      matches: [{ path: { type: 'RegularExpression', value: '/api/v[0-9]' } }],
+      backendRefs: to('pattern'),
+    },
+  );
+
+  test.each([
+    ['h/', {}, 'rest'],
+    ['h/?v=2', {}, 'query'],
+    ['h/?v=2', { 'x-who': 'anna' }, 'header'],
+    ['h/', { 'x-who': 'hanna' }, 'rest'],
+    ['POST h/', { 'x-who': 'anna' }, 'method'],
+    ['POST h/api/v10', {}, 'prefix'],
+    ['h/api/v1', {}, 'pattern'],
+  ])('%s with %o goes to %s', (line, headers, service) => {
+    expect(whoGets(site, line, headers)).toBe(service);
+  });
+
+  test('belongs to the listener that names its host most exactly', () => {
+    const route = routeWith({ parentRefs: [{ name: 'front', sectionName: 'l0' }] });
+    const planned = plan(gatewayWith({ hostname: '*.test' }, { hostname: 'own.test' }), [route]);
+    const answers = ['a.b.test/', 'own.test/', 'test/'].map((url) => whoGets(planned.site, url));
+    expect(answers).toEqual(['web', 404, 404]);
+  });
+
+  test('of gRPC goes by service and method', () => {
+    const rules = [
+      { matches: [{ method: { service: 'shop.Cart' } }], backendRefs: to('cart') },
+      { matches: [{ method: { service: 'shop.Cart', method: 'Pay' } }], backendRefs: to('pay') },
+    ];
+    const planned = plan(gatewayWith({}), [routeWith({ rules }, 'rpc', 'GRPCRoute')]);
+    const calls = ['shop.Cart/Add', 'shop.Cart/Pay', 'shop.Carts/Add'];
+    expect(calls.map((call) => whoGets(planned.site, `h/${call}`))).toEqual(['cart', 'pay', 404]);
+  });
+});
+
+test('weights hold from the first hundred requests on', () => {
+  const backends = [90, 0, 10].map((weight) => ({
+    weight,
+    changes: NO_CHANGES,
+    to: { status: 500, message: '' },
+  }));
+  const chosen = Array.from({ length: 100 }, (_, turn) => chooseBackend(backends, turn)?.weight);
+  expect(chosen.filter((weight) => weight === 10).length).toBeCloseTo(10, -0.5);
+  expect(chosen).not.toContain(0);
+});
+
+describe('a route reports', () => {
+  const foreign = [{ name: 'web', namespace: 'other', port: 80 }];
+  const broken = { matches: [{ path: { type: 'RegularExpression', value: '(' } }] };
+
+  test.each([
+    ['Accepted ResolvedRefs', routeWith({})],
+    ['NoMatchingParent ResolvedRefs', routeWith({ parentRefs: [{ name: 'front', port: 81 }] })],
+    ['NotAllowedByListeners ResolvedRefs', routeWith({}, 'other/web')],
+    ['NoMatchingListenerHostname ResolvedRefs', routeWith({ hostnames: ['a.example'] })],
+    ['Accepted BackendNotFound', routeWith({ rules: [{ backendRefs: to('missing') }] })],
+    ['Accepted RefNotPermitted', routeWith({ rules: [{ backendRefs: foreign }] })],
+    ['UnsupportedValue ResolvedRefs', routeWith({ rules: [broken] })],
+    ['Accepted ResolvedRefs UnsupportedValue', routeWith({ rules: [{}, broken] })],
+  ])('%s', (expected, route) => {
+    const [parent] = plan(gatewayWith({ hostname: '*.test' }), [route]).parents;
+    expect(reasons(parent?.conditions)).toBe(expected);
+  });
+
+  test('that a grant lets it use a Service of another namespace', () => {
+    const from = [{ group: GATEWAY_GROUP, kind: 'HTTPRoute', namespace: 'shop' }];
+    const grantFor = (name: string) =>
+      factsWith([{ from, to: [{ group: '', kind: 'Service', name }] }]);
+    const routes = [routeWith({ rules: [{ backendRefs: foreign }] })];
+    expect(whoGets(plan(gatewayWith({}), routes, grantFor('web')).site, 'h/')).toBe('web');
+    expect(whoGets(plan(gatewayWith({}), routes, grantFor('db')).site, 'h/')).toBe(500);
+  });
+
+  test('nothing about third-party Gateways, whose status is kept', () => {
+    const theirs = { parentRef: { name: 'theirs' }, controllerName: 'a.b/c', conditions: [] };
+    const route = {
+      ...routeWith({ parentRefs: [{ name: 'theirs' }] }),
+      status: { parents: [theirs] },
+    };
+    expect(plan(gatewayWith({}), [route]).parents).toEqual([theirs]);
+  });
+});
+
+test('requests of a rule with an unknown filter go to no other rule', () => {
+  const guarded = {
+    matches: [{ path: { value: '/admin' } }],
+    filters: [{ type: 'ExtensionRef' }],
+    backendRefs: to('web'),
+  };
+  expect(whoGets(withRules({ backendRefs: to('web') }, guarded).site, 'h/admin')).toBe(500);
+});
+
+test.each([
+  ['Accepted ResolvedRefs Programmed', { protocol: 'HTTPS' }],
+  ['UnsupportedProtocol ResolvedRefs Invalid', { protocol: 'TCP' }],
+  ['Accepted InvalidRouteKinds Programmed', { allowedRoutes: { kinds: [{ kind: 'TCPRoute' }] } }],
+  [
+    'Accepted InvalidCertificateRef Invalid',
+    { protocol: 'HTTPS', tls: { certificateRefs: [{ name: 'missing' }] } },
+  ],
+  ['ProtocolConflict ResolvedRefs Invalid ProtocolConflict', { protocol: 'HTTPS', port: 81 }],
+])('a listener reports %s', (expected, listener) => {
+  const status = gatewayStatus(plan(gatewayWith(listener, { port: 81 }), []).own, opened);
+  expect(reasons(status.listeners?.[0]?.conditions)).toBe(expected);
+});
+
+test('a Gateway has an address of its own where its ports can be opened', () => {
+  const { own } = plan(gatewayWith({}), []);
+  expect(gatewayPorts(own, opened.ports).map(({ port }) => port)).toEqual([80, 8080]);
+  const addresses = (whyClosed: () => string | undefined) =>
+    gatewayStatus(own, { ...opened, whyClosed }).addresses?.map(({ value }) => value);
+  expect(addresses(() => undefined)).toEqual([own.address, '127.0.0.1']);
+  expect(addresses(() => 'can only be opened by root')).toEqual(['127.0.0.1']);
+});
+
+describe('filters', () => {
+  const { site } = withRules({ matches: [{ path: { value: '/old/' } }] });
+  const rule = present(site.rules[0], 'a rule');
+
+  test.each([
+    ['/old/a', '/new', '/new/a'],
+    ['/old', '/new/', '/new'],
+    ['/old/a', '/', '/a'],
+    ['/old', '', '/'],
+    ['/old/%20', '/ü', '/%C3%BC/%20'],
+  ])('make of %s with the prefix %s %s', (path, replacePrefixMatch, expected) => {
+    expect(changedPath({ path: { replacePrefixMatch } }, rule, path)).toBe(expected);
+  });
+
+  test.each([
+    [80, { scheme: 'https' }, 'https://a.test/old?q'],
+    [8080, { scheme: 'https' }, 'https://a.test:8443/old?q'],
+    [8080, { path: { replaceFullPath: '/new' } }, 'http://a.test:8080/new?q'],
+    [8080, { hostname: 'example.org' }, 'http://example.org/old?q'],
+    [8080, { port: 9000 }, 'http://a.test:9000/old?q'],
+  ])('redirect who came by port %i with %o to %s', (port, redirect, expected) => {
+    const request = { method: 'GET', host: 'a.test', path: '/old', search: '?q', headers: {} };
+    const entrance = { site, scheme: 'http' as const, port, ports: opened.ports };
+    expect(redirectLocation(redirect, { rule, request, entrance })).toBe(expected);
+  });
+});

@@ -1,0 +1,135 @@
+// Our Gateways with the routes that attach to them: what each listener serves, and the status of
+// each route for its parents.
+import {
+  GATEWAY_GROUP,
+  type Gateway,
+  type ParentReference,
+  type Route,
+} from '../../../../core/api/gateway/gateway-resources.ts';
+import { fnv32 } from '../../../../core/api/meta/fnv.ts';
+import { isIpv4Loopback } from '../../../../core/api/meta/ip-address.ts';
+import { keyOf, namespaceOf, uidOf } from '../../../../core/api/meta/object.ts';
+import { oldestFirst, type Facts, type Problem } from './facts.ts';
+import { bySpecificHost, commonHost } from './hostnames.ts';
+import { allowsRoute, planListener, type ListenerPlan } from './plan-listeners.ts';
+import { planRoute, type RoutePlan } from './plan-route.ts';
+import type { Rule, Site } from './routes.ts';
+
+export interface ServedListener extends ListenerPlan {
+  readonly routes: Set<Route>;
+  readonly site: Site & { readonly rules: Rule[] };
+}
+
+export interface GatewayPlan {
+  readonly gateway: Gateway;
+  /** Its own, on the machine's loopback. */
+  readonly address: string;
+  /** Why nothing of it is served. */
+  readonly refusal: Problem | undefined;
+  readonly listeners: readonly ServedListener[];
+}
+
+export interface AttachedRoute {
+  readonly route: Route;
+  /** Those that are ours. */
+  readonly parents: readonly {
+    readonly reference: ParentReference;
+    readonly refusal: Problem | undefined;
+    readonly plan: RoutePlan;
+  }[];
+}
+
+export function planGateways(
+  objects: { readonly gateways: readonly Gateway[]; readonly routes: readonly Route[] },
+  facts: Facts,
+): { gateways: GatewayPlan[]; routes: AttachedRoute[] } {
+  const plans = new Map(
+    oldestFirst(objects.gateways).map((gateway) => [keyOf(gateway), planGateway(gateway, facts)]),
+  );
+  const routes = oldestFirst(objects.routes).map((route) => {
+    let plan: RoutePlan | undefined;
+    const parents = (route.spec.parentRefs ?? []).flatMap((reference) => {
+      const { group = GATEWAY_GROUP, kind = 'Gateway', namespace = namespaceOf(route) } = reference;
+      const parent = plans.get(`${namespace}/${reference.name}`);
+      if (!parent || group !== GATEWAY_GROUP || kind !== 'Gateway') return [];
+      plan ??= planRoute(route, facts);
+      return { reference, plan, refusal: attach(parent, { route, plan, reference }, facts) };
+    });
+    return { route, parents };
+  });
+  return { gateways: [...plans.values()], routes };
+}
+
+function planGateway(gateway: Gateway, facts: Facts): GatewayPlan {
+  const { listeners: all, addresses = [] } = gateway.spec;
+  const refusal = whyRefused(gateway);
+  const listeners = all.map((listener) => {
+    const plan = planListener(gateway, listener, facts);
+    const { hostname = '' } = listener;
+    const certificates = plan.keyPairs.map((pair) => ({ ...pair, hostname }));
+    const scheme = refusal ? undefined : plan.scheme;
+    return { ...plan, scheme, routes: new Set<Route>(), site: { rules: [], certificates } };
+  });
+  const address = addresses.find(({ value }) => value)?.value ?? addressOf(gateway);
+  return { gateway, address, refusal, listeners };
+}
+
+function whyRefused({ spec }: Gateway): Problem | undefined {
+  if (spec.infrastructure?.parametersRef) {
+    return {
+      reason: 'InvalidParameters',
+      message: 'Gateways of this class do not accept parameters',
+    };
+  }
+  const unfit = spec.addresses?.find(({ value }) => value && !isIpv4Loopback(value));
+  const message = `${unfit?.value} is not a loopback address (127.x.x.x)`;
+  return unfit && { reason: 'UnsupportedAddress', message };
+}
+
+/** Of 127.128.0.0/10, which is neither of LoadBalancers nor of pods; it needs no book-keeping. */
+function addressOf(gateway: Gateway): string {
+  const hash = fnv32(uidOf(gateway));
+  return `127.${128 + (hash % 64)}.${(hash >>> 8) % 256}.${1 + ((hash >>> 16) % 254)}`;
+}
+
+/** Adds its rules to the listeners that take it; why none does, if so. */
+function attach(
+  { gateway, listeners }: GatewayPlan,
+  { route, plan, reference }: { route: Route; plan: RoutePlan; reference: ParentReference },
+  facts: Facts,
+): Problem | undefined {
+  const refusal = (reason: string, what: string) => ({
+    reason,
+    message: `no listener of the Gateway ${keyOf(gateway)} ${what}`,
+  });
+  const named = listeners.filter(
+    ({ listener: { name, port } }) =>
+      (reference.sectionName ?? name) === name && (reference.port ?? port) === port,
+  );
+  if (named.length === 0) return refusal('NoMatchingParent', 'has this name and port');
+  const allowing = named.filter((one) => allowsRoute(one, { gateway, route }, facts));
+  if (allowing.length === 0) {
+    return refusal('NotAllowedByListeners', `allows a ${route.kind} of ${namespaceOf(route)}`);
+  }
+  const wanted = route.spec.hostnames?.length ? route.spec.hostnames : [''];
+  const taking = allowing.filter(({ listener, routes, site }) => {
+    const hosts = wanted.flatMap((name) => commonHost(listener.hostname ?? '', name) ?? []);
+    if (hosts.length === 0 || routes.has(route)) return hosts.length > 0;
+    routes.add(route);
+    const place = { listenerPort: listener.port, unless: narrowerHosts(gateway, listener) };
+    for (const hostname of new Set(hosts)) {
+      for (const rule of plan.rules) site.rules.push({ ...rule, ...place, hostname });
+    }
+    return true;
+  });
+  if (taking.length === 0) return refusal('NoMatchingListenerHostname', 'has one of its hostnames');
+  return plan.isAllInvalid ? plan.invalid[0] : undefined;
+}
+
+/** A request belongs to one listener: to the one that names its host most exactly. */
+function narrowerHosts({ spec }: Gateway, own: ListenerPlan['listener']): string[] {
+  return spec.listeners
+    .filter(({ port, protocol }) => port === own.port && protocol === own.protocol)
+    .map(({ hostname = '' }) => hostname)
+    .filter((hostname) => bySpecificHost(hostname, own.hostname ?? '') < 0);
+}

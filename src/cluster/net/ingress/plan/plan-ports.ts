@@ -1,0 +1,70 @@
+// Which ports of the machine are opened for Ingresses and Gateways, and what is served at each.
+import { lastingPorts } from '../../../../core/api/core/pod/lasting-ports.ts';
+import type { Pod, Service } from '../../../../core/api/generated/types.ts';
+import { mergeSites } from './match-request.ts';
+import type { GatewayPlan } from './plan-gateways.ts';
+import type { IngressPlan } from './plan-ingress.ts';
+import { SCHEMES, type Scheme, type Site } from './routes.ts';
+
+export const LOOPBACK = '127.0.0.1';
+
+export interface PortPlan {
+  readonly address: string;
+  readonly port: number;
+  readonly scheme: Scheme;
+  readonly site: Site;
+}
+
+/** What all have in common at 127.0.0.1: there only hosts and paths tell them apart. */
+export function sharedSite(
+  scheme: Scheme,
+  { ingresses, gateways }: { ingresses: readonly IngressPlan[]; gateways: readonly GatewayPlan[] },
+): Site {
+  const listeners = gateways.flatMap((one) => one.listeners).filter((one) => one.scheme === scheme);
+  return mergeSites([...ingresses, ...listeners].map(({ site }) => site));
+}
+
+/** At its own address: the ports that it names, and those that stand for 80 and 443 here. */
+export function gatewayPorts(
+  { address, listeners }: GatewayPlan,
+  shared: Readonly<Partial<Record<Scheme, number>>>,
+): PortPlan[] {
+  const byPort = new Map<number, PortPlan>();
+  const add = (port: number | undefined, scheme: Scheme, sites: readonly { site: Site }[]) => {
+    if (port === undefined || byPort.has(port) || sites.length === 0) return;
+    byPort.set(port, { address, port, scheme, site: mergeSites(sites.map(({ site }) => site)) });
+  };
+  for (const { scheme, listener } of listeners) {
+    const beside = listeners.filter(
+      (other) => other.scheme && other.listener.port === listener.port,
+    );
+    if (scheme) add(listener.port, scheme, beside);
+  }
+  for (const scheme of SCHEMES) {
+    add(
+      shared[scheme],
+      scheme,
+      listeners.filter((one) => one.scheme === scheme),
+    );
+  }
+  const isShared = ({ port }: PortPlan) =>
+    address === LOOPBACK && Object.values(shared).includes(port);
+  return [...byPort.values()].filter((planned) => !isShared(planned));
+}
+
+/**
+ * Ports of the machine that a pod counts on, such as that of another Ingress controller. Plain
+ * processes listen on the machine at all of theirs.
+ */
+export function portsOfPod(pod: Pod, isPlain: boolean): number[] {
+  if (pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed') return [];
+  return lastingPorts(pod)
+    .filter(({ protocol = 'TCP' }) => protocol === 'TCP')
+    .flatMap(({ hostPort, containerPort }) => (isPlain ? containerPort : hostPort || []));
+}
+
+/** Pods need not declare their ports, but their Services do. */
+export function targetPorts({ spec }: Service): number[] {
+  const ports = spec?.selector ? (spec.ports ?? []) : [];
+  return ports.flatMap(({ targetPort }) => (typeof targetPort === 'number' ? targetPort : []));
+}

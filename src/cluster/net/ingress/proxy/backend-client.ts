@@ -1,0 +1,217 @@
+// Asks a pod, by HTTP/1.1 or HTTP/2, with Node's own clients.
+import { once } from 'node:events';
+import { Agent, request, type ClientRequest, type IncomingHttpHeaders } from 'node:http';
+import { connect as connectHttp2, constants, type ClientHttp2Session } from 'node:http2';
+import { connect, isIP, type Socket } from 'node:net';
+import type { Readable } from 'node:stream';
+import { connect as connectTls } from 'node:tls';
+import { errorMessage } from '../../../../core/base/errors.ts';
+import type { Headers } from '../plan/change-request.ts';
+import type { Upstream } from '../plan/routes.ts';
+import type { Target } from '../../services/plan/traffic.ts';
+import type { Content } from './exchange.ts';
+import { sendHeadersNow, withLengthLast, withSeparateChallenges } from './node-headers.ts';
+
+export interface Question {
+  readonly method: string;
+  readonly path: string;
+  readonly authority: string;
+  readonly headers: Headers;
+  readonly body: Readable | undefined;
+  /** The protocol that the client wants in the place of HTTP. */
+  readonly upgrade: string | undefined;
+  readonly signal: AbortSignal;
+  /** The answer has begun, and will not be whole. */
+  readonly onBroken: () => void;
+}
+
+export interface Answer {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly content?: Content | undefined;
+  /** The pod has agreed to the upgrade. */
+  readonly tunnel?: { readonly socket: Socket; readonly head: Buffer };
+}
+
+/** There was no connection: another pod may be asked. */
+export class NotAsked extends Error {
+  override name = 'NotAsked';
+}
+
+/** Request line and headers, in bytes: cookies of single sign-on are long. */
+export const HEADER_BYTES_MAX = 64 * 1024;
+/** A pod whose node is cut off does not even refuse. */
+const CONNECT_MS = 5000;
+/** Connections that nobody uses must not keep a pod from ending. */
+const IDLE_MS = 4000;
+/** Only these go by kept connections: they may be sent again when one turns out to be closed. */
+const HARMLESS = new Set(['GET', 'HEAD', 'OPTIONS']);
+
+type Protocol = Upstream['protocol'];
+
+export class BackendClient {
+  readonly #resolve: (name: string) => Promise<string>;
+  readonly #keeping = this.#agent(true);
+  readonly #single = this.#agent(false);
+  readonly #sessions = new Map<string, Promise<ClientHttp2Session>>();
+
+  /** `resolve` gives the address that the cluster has for a name. */
+  constructor(resolve: (name: string) => Promise<string>) {
+    this.#resolve = resolve;
+  }
+
+  /** Resolves with the head of the answer. Throws NotAsked, or Node's error. */
+  async ask(target: Target, protocol: Protocol, question: Question): Promise<Answer> {
+    if (protocol === 'h2c' || protocol === 'h2') {
+      return await askOnSession(await this.#session(target, protocol), question);
+    }
+    const { method, path, body, upgrade, signal } = question;
+    const mayRepeat = !body && !upgrade && HARMLESS.has(method);
+    const agent = (mayRepeat ? this.#keeping : this.#single)[protocol];
+    const options = { agent, method, path, host: target.address, port: target.port };
+    for (;;) {
+      signal.throwIfAborted();
+      const headers = plainHeaders(question);
+      const sent = request({ ...options, headers, maxHeaderSize: HEADER_BYTES_MAX });
+      try {
+        return await answerTo(sent, question);
+      } catch (error) {
+        if (!sent.reusedSocket) throw error;
+      }
+    }
+  }
+
+  stop(): void {
+    for (const agent of [this.#keeping, this.#single].flatMap(Object.values<Agent>))
+      agent.destroy();
+    for (const session of this.#sessions.values())
+      void session.then(
+        (one) => one.destroy(),
+        () => {},
+      );
+  }
+
+  #agent(keepAlive: boolean): Record<'http' | 'https', Agent> {
+    const agentOf = (protocol: Protocol) =>
+      Object.assign(new Agent(keepAlive ? { keepAlive, timeout: IDLE_MS } : {}), {
+        createConnection: (
+          { host, port }: { host: string; port: number },
+          done: (error: Error | null, socket?: Socket) => void,
+        ) =>
+          void this.#connect({ address: host, port }, protocol).then(
+            (socket) => done(null, socket),
+            done,
+          ),
+      });
+    return { http: agentOf('http'), https: agentOf('https') };
+  }
+
+  #session(target: Target, protocol: Protocol): Promise<ClientHttp2Session> {
+    const key = `${protocol} ${target.address}:${target.port}`;
+    const known = this.#sessions.get(key);
+    if (known) return known;
+    const forget = () => void (this.#sessions.get(key) === made && this.#sessions.delete(key));
+    const made = this.#connect(target, protocol).then((socket) => {
+      const origin = `${protocol === 'h2' ? 'https' : 'http'}://${target.address}:${target.port}`;
+      const session = connectHttp2(origin, { createConnection: () => socket });
+      // Open streams continue.
+      session.setTimeout(IDLE_MS, () => (forget(), session.close()));
+      return session.on('error', forget).on('goaway', forget).on('close', forget);
+    });
+    made.catch(forget);
+    this.#sessions.set(key, made);
+    return made;
+  }
+
+  /** Pods have certificates that no CA of ours knows: as ingress-nginx, we do not check. */
+  async #connect({ address, port }: Target, protocol: Protocol): Promise<Socket> {
+    let socket: Socket | undefined;
+    try {
+      const isName = isIP(address) === 0;
+      const at = { host: isName ? await this.#resolve(address) : address, port };
+      const isTls = protocol === 'https' || protocol === 'h2';
+      const ALPNProtocols = [protocol === 'h2' ? 'h2' : 'http/1.1'];
+      const tls = {
+        ALPNProtocols,
+        rejectUnauthorized: false,
+        ...(isName && { servername: address }),
+      };
+      const made = (socket = isTls ? connectTls({ ...at, ...tls }) : connect(at));
+      const giveUp = () => made.destroy(new Error(`${address}:${port} does not respond`));
+      made.setNoDelay().setTimeout(CONNECT_MS).once('timeout', giveUp);
+      await once(made, isTls ? 'secureConnect' : 'connect');
+      return made
+        .setTimeout(0)
+        .off('timeout', giveUp)
+        .on('error', () => {});
+    } catch (cause) {
+      socket?.destroy();
+      throw new NotAsked(errorMessage(cause), { cause });
+    }
+  }
+}
+
+function plainHeaders({ headers, authority, body, upgrade }: Question) {
+  return {
+    host: authority,
+    ...withLengthLast(headers),
+    ...(body && !headers.has('content-length') && { 'transfer-encoding': 'chunked' }),
+    ...(upgrade && { connection: 'Upgrade', upgrade }),
+  };
+}
+
+function answerTo(sent: ClientRequest, { body, signal, onBroken }: Question): Promise<Answer> {
+  return new Promise((resolve, reject) => {
+    const abort = () => sent.destroy();
+    signal.addEventListener('abort', abort, { once: true });
+    sent.on('error', reject).once('close', () => {
+      signal.removeEventListener('abort', abort);
+      // A pod may answer before it has read all: the client must get rid of the rest.
+      if (sent.socket) body?.unpipe(sent).resume();
+      reject(new Error('the connection has ended'));
+    });
+    sent.once('response', (reply) => {
+      reply.on('error', onBroken);
+      const content = { body: reply, trailers: () => reply.trailers };
+      resolve({
+        status: reply.statusCode ?? 502,
+        headers: withSeparateChallenges(reply.headers, reply.rawHeaders),
+        content,
+      });
+    });
+    sent.once('upgrade', ({ headers }, socket, head) =>
+      resolve({ status: 101, headers, tunnel: { socket, head } }),
+    );
+    // Not before there is a connection: the body can be read only once.
+    if (body) sent.once('socket', () => (sendHeadersNow(sent), body.pipe(sent)));
+    else sent.end();
+  });
+}
+
+function askOnSession(session: ClientHttp2Session, question: Question): Promise<Answer> {
+  const { method, path, authority, headers, body, signal, onBroken } = question;
+  signal.throwIfAborted();
+  const own = { ':method': method, ':path': path, ':authority': authority };
+  const stream = session.request({ ...Object.fromEntries(headers), ...own }, { endStream: !body });
+  signal.addEventListener('abort', () => stream.destroy(new Error('cancelled')), { once: true });
+  body?.pipe(stream);
+  let trailers: IncomingHttpHeaders = {};
+  stream.once('trailers', (all: IncomingHttpHeaders) => (trailers = all));
+  return new Promise((resolve, reject) => {
+    stream.on('error', reject).once('close', () => reject(new Error('the stream has ended')));
+    stream.once('response', (all, flags, raw: string[] = []) => {
+      // Node ends a stream that was cut as it ends a whole one.
+      const check = () => void (stream.rstCode && onBroken());
+      stream.once('error', onBroken).prependOnceListener('end', check).once('close', check);
+      // gRPC tells a failure by headers that end the stream, and wants them so.
+      const isEnd = (flags & constants.NGHTTP2_FLAG_END_STREAM) !== 0;
+      if (isEnd) stream.resume();
+      const content = isEnd ? undefined : { body: stream, trailers: () => trailers };
+      resolve({
+        status: all[':status'] ?? 502,
+        headers: withSeparateChallenges(all, raw),
+        content,
+      });
+    });
+  });
+}

@@ -1,0 +1,125 @@
+// The servers behind the ports of Ingresses and Gateways: HTTP/1.1 and HTTP/2 at each, with or
+// without TLS. Node's own modules read and write the protocols.
+import { createServer as createPlainServer, IncomingMessage } from 'node:http';
+import { createServer as createHttp2Server } from 'node:http2';
+import type { AddressInfo, Server, Socket } from 'node:net';
+import type { Clock } from '../../../../core/base/clock.ts';
+import type { HttpListener, HttpProxy } from '../http-listeners.ts';
+import type { Entrance } from '../plan/change-request.ts';
+import { NO_SITE } from '../plan/routes.ts';
+import type { ListenerSockets } from '../../services/listener-sockets.ts';
+import { BackendClient, HEADER_BYTES_MAX } from './backend-client.ts';
+import { plainExchange, streamExchange, upgradeExchange, type Exchange } from './exchange.ts';
+import { forwardRequest } from './forward-request.ts';
+import { TlsTermination, type TlsTerminationOptions } from './tls-termination.ts';
+
+export interface HttpProxyOptions extends Pick<TlsTerminationOptions, 'issue'> {
+  readonly listen: ListenerSockets['listen'];
+  /** The address that the cluster has for a name. */
+  readonly resolve: (name: string) => Promise<string>;
+  readonly clock: Clock;
+}
+
+/** For a client that says nothing; browsers open connections in advance. */
+const SILENCE_MS = 60_000;
+/** Longer than clients keep theirs, so that they are the ones to close. */
+const KEEP_ALIVE_MS = 120_000;
+/** The most rules and Services that have a counter. Beyond that, all counters are reset. */
+const TURNS_MAX = 10_000;
+/** How HTTP/2 begins where no TLS has agreed on it. */
+const PREFACE = 'PRI ';
+
+export function createHttpProxy({ listen, issue, resolve, clock }: HttpProxyOptions): HttpProxy {
+  const client = new BackendClient(resolve);
+  const sockets = new Set<Socket>();
+  const turns = new Map<string, number>();
+  const turn = (name: string) => {
+    const count = turns.get(name) ?? 0;
+    if (turns.size >= TURNS_MAX) turns.clear();
+    turns.set(name, count + 1);
+    return count;
+  };
+  const openListener = (server: Server, scheme: Entrance['scheme']): HttpListener => {
+    const { port } = server.address() as AddressInfo;
+    let entrance: Entrance = { scheme, port, site: NO_SITE, ports: {} };
+    const { speak, stop } = createSpeaker(
+      (exchange) => void forwardRequest(exchange, entrance, { client, clock, turn }),
+    );
+    const tls = new TlsTermination({
+      issue,
+      site: () => entrance.site,
+      onSecure: (socket) => speak(socket, socket.alpnProtocol === 'h2'),
+    });
+    server.on('error', () => {}); // no descriptor was left: the client asks again
+    server.on('connection', (socket: Socket) => {
+      sockets.add(socket.setNoDelay());
+      socket.on('error', () => {}).once('close', () => sockets.delete(socket));
+      const drop = () => socket.destroy();
+      socket.setTimeout(SILENCE_MS).once('timeout', drop);
+      socket.once('data', (first: Buffer) => {
+        socket.setTimeout(0).off('timeout', drop);
+        if (scheme === 'https') return tls.accept(socket, first);
+        socket.pause().unshift(first);
+        speak(socket, first.toString('latin1', 0, PREFACE.length) === PREFACE);
+      });
+    });
+    return {
+      port,
+      serve: (content) => void (entrance = { ...entrance, ...content }),
+      close() {
+        entrance = { ...entrance, site: NO_SITE };
+        server.close();
+        stop();
+      },
+    };
+  };
+  return {
+    open: async ({ address, port, scheme }) =>
+      openListener(await listen({ address, port }), scheme),
+    stop() {
+      for (const socket of sockets) socket.destroy();
+      client.stop();
+    },
+  };
+}
+
+/** Java and `curl --http2` offer HTTP/2 with every request, bodies and all: that is declined. */
+class Request extends IncomingMessage {
+  declare asksForUpgrade: boolean;
+
+  get upgrade(): boolean {
+    return this.asksForUpgrade && this.headers.upgrade !== 'h2c';
+  }
+
+  set upgrade(value: boolean) {
+    this.asksForUpgrade = value;
+  }
+}
+
+/** Takes connections whose protocol is known. */
+function createSpeaker(onExchange: (exchange: Exchange) => void) {
+  const plain = createPlainServer({
+    IncomingMessage: Request,
+    maxHeaderSize: HEADER_BYTES_MAX,
+    keepAliveTimeout: KEEP_ALIVE_MS,
+    headersTimeout: SILENCE_MS,
+    // An upload takes as long as it takes.
+    requestTimeout: 0,
+    connectionsCheckingInterval: SILENCE_MS / 6,
+  });
+  // Node enforces its timeouts only on a server that listens, and this one is given connections.
+  plain.emit('listening');
+  plain.on('request', (request, response) => onExchange(plainExchange(request, response)));
+  plain.on('upgrade', (request, socket, head) =>
+    onExchange(upgradeExchange(request, socket as Socket, head)),
+  );
+  const http2 = createHttp2Server();
+  http2.on('stream', (stream, headers) => onExchange(streamExchange(stream, headers)));
+  // Open streams continue.
+  http2.on('session', (session) => session.setTimeout(KEEP_ALIVE_MS, () => session.close()));
+  const speak = (socket: Socket, isHttp2: boolean) => {
+    (isHttp2 ? http2 : plain).emit('connection', socket);
+    if (!isHttp2) socket.resume();
+  };
+  return { speak, stop: () => void plain.close() };
+}

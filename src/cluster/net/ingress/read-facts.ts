@@ -1,0 +1,92 @@
+// What the plans of routes look at, from informers; only a change of what they have looked at wakes
+// them, for most Services and Secrets are nothing to them.
+import { serviceKeyOf } from '../../../core/api/discovery/slices-of-service.ts';
+import type { ReferenceGrant } from '../../../core/api/gateway/gateway-resources.ts';
+import type { Pod, Secret, Service } from '../../../core/api/generated/types.ts';
+import { keyOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { readKeyPair } from '../../../core/api/networking/tls-secret.ts';
+import {
+  endpointSlices,
+  namespaces,
+  pods,
+  secrets,
+  services,
+} from '../../../core/api/resources.ts';
+import type { Watch } from '../../../core/client/controller-context.ts';
+import type { Informer, InformerFactory } from '../../../core/client/informer.ts';
+import { watchMapped } from '../../../core/client/watches.ts';
+import type { Facts } from './plan/facts.ts';
+import { portsOfPod, targetPorts } from './plan/plan-ports.ts';
+import { mappedPort, type PortMapping } from '../services/plan/map-ports.ts';
+
+export interface FactReader {
+  readonly watches: readonly Watch[];
+  /** For a new plan. */
+  read(grants: (namespace: string) => readonly ReferenceGrant[]): Facts;
+  /** Who counts on this port of the machine. */
+  readonly claimOn: (port: number) => string | undefined;
+}
+
+const BY_SERVICE = 'traffic-service';
+const BY_PORT = 'machine-port';
+
+/** The watches wake `key`. */
+export function createFactReader(
+  informers: InformerFactory,
+  {
+    key,
+    arePodsPlain,
+    portMappings,
+  }: { key: string; arePodsPlain: boolean; portMappings: readonly PortMapping[] },
+): FactReader {
+  const [serviceInformer, slices] = [
+    informers.informer(services),
+    informers.informer(endpointSlices),
+  ];
+  const [secretInformer, spaces] = [informers.informer(secrets), informers.informer(namespaces)];
+  const podInformer = informers.informer(pods);
+  const ofPod = (pod: Pod) =>
+    portsOfPod(pod, arePodsPlain).map(
+      (port) => `${arePodsPlain ? port : (mappedPort(port, portMappings) ?? port)}`,
+    );
+  const ofService = (service: Service) => (arePodsPlain ? targetPorts(service).map(String) : []);
+  slices.addIndex(BY_SERVICE, (slice) => [serviceKeyOf(slice)]);
+  podInformer.addIndex(BY_PORT, ofPod);
+  serviceInformer.addIndex(BY_PORT, ofService);
+  const seen = new Set<string>();
+  const look = <T>(name: string, found: T) => (seen.add(name), found);
+  const watch = <T extends KubernetesObject>(informer: Informer<T>, names: (one: T) => string[]) =>
+    watchMapped(informer, (one) => (names(one).some((name) => seen.has(name)) ? [key] : []));
+  const pairs = new WeakMap<Secret, ReturnType<Facts['keyPair']>>();
+  return {
+    watches: [
+      watch(serviceInformer, (one) => [`Service ${keyOf(one)}`, ...ofService(one)]),
+      watch(slices, (one) => [`Service ${serviceKeyOf(one)}`]),
+      watch(secretInformer, (one) => [`Secret ${keyOf(one)}`]),
+      watch(spaces, (one) => [`Namespace ${keyOf(one)}`]),
+      watch(podInformer, ofPod),
+    ],
+    read(grants) {
+      seen.clear();
+      return {
+        grants,
+        service: (at) => look(`Service ${at.namespace}/${at.name}`, serviceInformer.lister.get(at)),
+        slices: (at) => slices.lister.byIndex(BY_SERVICE, `${at.namespace}/${at.name}`),
+        namespaceLabels: (name) =>
+          look(`Namespace ${name}`, spaces.lister.get({ name })?.metadata.labels),
+        keyPair(at) {
+          const name = `${at.namespace}/${at.name}`;
+          const secret = look(`Secret ${name}`, secretInformer.lister.get(at));
+          const pair = (secret && pairs.get(secret)) ?? readKeyPair(name, secret);
+          if (secret) pairs.set(secret, pair);
+          return pair;
+        },
+      };
+    },
+    claimOn(port) {
+      const [pod] = look(`${port}`, podInformer.lister.byIndex(BY_PORT, `${port}`));
+      const [service] = serviceInformer.lister.byIndex(BY_PORT, `${port}`);
+      return service ? `the Service ${keyOf(service)}` : pod && `the pod ${keyOf(pod)}`;
+    },
+  };
+}

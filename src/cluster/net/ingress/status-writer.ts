@@ -1,0 +1,132 @@
+// Writes to Ingresses, Gateways and routes what has become of them: their status, and events.
+import {
+  gatewayClasses,
+  gateways,
+  grpcRoutes,
+  httpRoutes,
+  type GatewayClass,
+} from '../../../core/api/gateway/gateway-resources.ts';
+import type { Ingress } from '../../../core/api/generated/types.ts';
+import { findCondition } from '../../../core/api/meta/conditions.ts';
+import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
+import { uidOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { isConflict, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { ingresses } from '../../../core/api/other-resources.ts';
+import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import type { Client } from '../../../core/client/client.ts';
+import type { EventRecorder } from '../../../core/client/controller-context.ts';
+import type { Problem } from './plan/facts.ts';
+import type { AttachedRoute, GatewayPlan } from './plan/plan-gateways.ts';
+import type { IngressPlan } from './plan/plan-ingress.ts';
+import {
+  classStatus,
+  gatewayStatus,
+  ingressStatus,
+  parentStatuses,
+  servedAt,
+  type Opened,
+} from './plan/plan-status.ts';
+
+export interface Served {
+  readonly ingresses: readonly IngressPlan[];
+  /** Ingresses of other classes. */
+  readonly foreign: readonly Ingress[];
+  readonly classes: readonly GatewayClass[];
+  readonly gateways: readonly GatewayPlan[];
+  readonly routes: readonly AttachedRoute[];
+}
+
+const SERVING = 'Serving';
+
+export class StatusWriter {
+  readonly #client: Client;
+  readonly #recorder: EventRecorder;
+  /** By uid: what events have said and still holds. */
+  #told = new Map<string, readonly string[]>();
+  /** By uid, of Ingresses: ours is taken back when another class takes one over. */
+  #written = new Map<string, Ingress['status']>();
+
+  constructor(client: Client, recorder: EventRecorder) {
+    this.#client = client;
+    this.#recorder = recorder;
+  }
+
+  /** Throws what the first write failed with, when all have been tried. */
+  async write(served: Served, opened: Opened): Promise<void> {
+    const [toldBefore, writtenBefore] = [this.#told, this.#written];
+    [this.#told, this.#written] = [new Map(), new Map()];
+    const left = served.foreign.filter(
+      (one) =>
+        writtenBefore.has(uidOf(one)) && jsonEqual(one.status, writtenBefore.get(uidOf(one))),
+    );
+    const results = await Promise.allSettled([
+      ...left.map((one) => {
+        this.#written.set(uidOf(one), one.status);
+        return this.#put(ingresses, one, { loadBalancer: {} });
+      }),
+      ...served.ingresses.map((plan) => {
+        const { ingress, site, problems } = plan;
+        const status = ingressStatus(plan, opened);
+        const hosts = site.rules.map(({ hostname }) => hostname);
+        const where = { reason: SERVING, message: `at ${servedAt(hosts, opened.ports)}` };
+        this.#tell(ingress, [where, ...problems], toldBefore);
+        this.#written.set(uidOf(ingress), status);
+        return this.#put(ingresses, ingress, status);
+      }),
+      ...served.classes.map((one) => this.#put(gatewayClasses, one, classStatus(one, opened.now))),
+      ...served.gateways.map((plan) => {
+        const status = gatewayStatus(plan, opened);
+        const {
+          status: holds,
+          reason = '',
+          message = '',
+        } = findCondition(status.conditions, 'Programmed') ?? {};
+        this.#tell(
+          plan.gateway,
+          [{ reason: holds === 'True' ? SERVING : reason, message }],
+          toldBefore,
+        );
+        return this.#put(gateways, plan.gateway, status);
+      }),
+      ...served.routes.map(async (attached) => {
+        const { route } = attached;
+        const parents = parentStatuses(attached, opened.now);
+        if (parents.length === 0 && !route.status) return;
+        await this.#put(route.kind === grpcRoutes.kind ? grpcRoutes : httpRoutes, route, {
+          parents,
+        });
+      }),
+    ]);
+    const failed = results.find((result) => result.status === 'rejected');
+    if (failed) throw failed.reason;
+  }
+
+  #tell(
+    object: KubernetesObject,
+    all: readonly Problem[],
+    before: ReadonlyMap<string, readonly string[]>,
+  ) {
+    for (const one of all) {
+      if (before.get(uidOf(object))?.includes(one.message)) continue;
+      this.#recorder.event(object, one.reason === SERVING ? 'Normal' : 'Warning', one);
+    }
+    this.#told.set(
+      uidOf(object),
+      all.map(({ message }) => message),
+    );
+  }
+
+  async #put<T extends KubernetesObject & { readonly status?: unknown }>(
+    resource: ResourceDefinition<T>,
+    object: T,
+    status: T['status'],
+  ): Promise<void> {
+    if (jsonEqual(object.status, status)) return;
+    try {
+      await this.#client.resource(resource).updateStatus({ ...object, status });
+    } catch (error) {
+      // The change that came in between brings a new plan.
+      if (!isConflict(error) && !isNotFound(error)) throw error;
+    }
+  }
+}

@@ -1,0 +1,15 @@
+import { expect, test } from 'vitest';
+import { ManualClock } from '../../../core/base/manual-clock.ts';
+import { WorkShare } from './work-share.ts';
+
+test('the pause grows with the work, up to a second', () => {
+  const clock = new ManualClock();
+  const share = new WorkShare(clock);
+  expect(share.waitMs).toBe(0);
+  share.count(() => clock.advance(2));
+  expect(share.waitMs).toBe(38);
+  share.count(() => clock.advance(500));
+  expect(share.waitMs).toBe(1000);
+  clock.advance(1000);
+  expect(share.waitMs).toBe(0);
+});

@@ -1,0 +1,32 @@
+// Keeps a pass over all routes to a small share of the time. Without that, adding N objects one by
+// one would cost N passes over up to N objects.
+import { steadyMs, type Clock } from '../../../core/base/clock.ts';
+
+/** A pass is followed by a pause that is so many times as long. */
+const PAUSE_FACTOR = 19;
+/** A change takes effect within this time, however many objects there are. */
+const PAUSE_MS_MAX = 1000;
+
+export class WorkShare {
+  readonly #clock: Clock;
+  #pauseUntilMs = -Infinity;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** How long the next pass has to wait. */
+  get waitMs(): number {
+    return Math.max(this.#pauseUntilMs - steadyMs(this.#clock), 0);
+  }
+
+  /** Runs synchronous work, and lengthens the pause for it. */
+  count<T>(work: () => T): T {
+    const startMs = steadyMs(this.#clock);
+    const result = work();
+    const endMs = steadyMs(this.#clock);
+    this.#pauseUntilMs =
+      endMs + Math.min(this.waitMs + (endMs - startMs) * PAUSE_FACTOR, PAUSE_MS_MAX);
+    return result;
+  }
+}

@@ -1,0 +1,115 @@
+// Enforces NetworkPolicies with kernel rules in the cluster's own network namespace, which stay in
+// effect while the server is down. No program is run until a policy isolates a pod.
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import type { Clock, Timer } from '../../../core/base/clock.ts';
+import { errorMessage } from '../../../core/base/errors.ts';
+import type { Logger } from '../../../core/base/logger.ts';
+import {
+  BRIDGE_NAME,
+  DNS_SERVICE_ADDRESS,
+  SERVICE_NETWORK,
+  EGRESS_ADDRESS,
+} from '../../node/runtime/cluster-network.ts';
+import { runOrThrow, type CommandRunner } from '../../node/runtime/command-runner.ts';
+import { BRIDGE_RULES, NO_POLICY_RULES, nftPolicies } from './plan/nft-policies.ts';
+import type { PolicyPlan } from './plan/plan-policies.ts';
+import type { PolicyEnforcer } from './policy-feeder.ts';
+
+export interface KernelPoliciesOptions {
+  /** In the cluster namespace. */
+  readonly runner: CommandRunner;
+  readonly podNetwork: string;
+  /** A file that exists while the kernel may have rules: the next server need not ask `nft`. */
+  readonly marker: string;
+  /** Why no rules are to be written at all. */
+  readonly refusal: () => string | undefined;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+const NETWORK = {
+  bridge: BRIDGE_NAME,
+  services: SERVICE_NETWORK,
+  served: [DNS_SERVICE_ADDRESS, EGRESS_ADDRESS],
+};
+const FAILURE = { code: 'ORD_NFT', what: 'the kernel rejected the NetworkPolicy rules' } as const;
+const RETRY_MS = 5000;
+/** `nft` repeats the rule that it minds, with all its addresses. */
+const REASON_LENGTH_MAX = 200;
+
+export class KernelPolicies implements PolicyEnforcer {
+  readonly #options: KernelPoliciesOptions;
+  #plan: () => PolicyPlan | undefined = () => undefined;
+  /** What the kernel has; undefined: rules of an earlier server. */
+  #written: string | undefined;
+  #failure: string | undefined;
+  #retry: Timer | undefined;
+  #listener = () => {};
+  #last: Promise<void> = Promise.resolve();
+  #isQueued = false;
+
+  constructor(options: KernelPoliciesOptions) {
+    this.#options = options;
+    this.#written = existsSync(options.marker) ? undefined : NO_POLICY_RULES;
+  }
+
+  obstacle(): string | undefined {
+    return this.#options.refusal() ?? this.#failure;
+  }
+
+  onObstacle(listener: () => void): void {
+    this.#listener = listener;
+  }
+
+  /** Without a plan: the last one again, as `refusal` has changed. */
+  enforce(plan = this.#plan): Promise<void> {
+    this.#plan = plan;
+    if (this.#isQueued) return this.#last;
+    this.#isQueued = true;
+    return (this.#last = this.#last.then(() => this.#takeTurn()));
+  }
+
+  /** After a failure the rules before hold, and keep closed the pods that they don't know. */
+  async #takeTurn(): Promise<void> {
+    const { clock, logger } = this.#options;
+    this.#isQueued = false;
+    this.#retry?.cancel();
+    try {
+      await this.#write();
+      this.#failure = undefined;
+    } catch (error) {
+      const [line = ''] = errorMessage(error).split('\n');
+      if (this.#failure === undefined)
+        logger.error('NetworkPolicies are not enforced', { error: line });
+      // The first reason stays: each try has other line numbers.
+      this.#failure ??= line.slice(0, REASON_LENGTH_MAX);
+      this.#retry = clock.schedule(RETRY_MS, () => void this.enforce());
+    }
+    this.#listener();
+  }
+
+  async #write(): Promise<void> {
+    const { runner, marker, refusal, logger, podNetwork: pods } = this.#options;
+    const wanted = this.#plan();
+    const plan = wanted && refusal() === undefined ? wanted : undefined;
+    const text = plan ? nftPolicies(plan, { ...NETWORK, pods }) : NO_POLICY_RULES;
+    const before = this.#written;
+    if (text === before) return;
+    const nft = (input: string) =>
+      runOrThrow(runner, ['nft', '--file', '-'], { ...FAILURE, input });
+    if (plan) writeFileSync(marker, '');
+    await nft(text);
+    this.#written = text;
+    if (!plan) {
+      await nft(BRIDGE_RULES.open).catch(() => {});
+      rmSync(marker, { force: true });
+    } else if (before === undefined || before === NO_POLICY_RULES) {
+      // Apart from the others: not every kernel has rules for bridges.
+      await nft(BRIDGE_RULES.closed).catch((error: unknown) => {
+        logger.warn('pods can bypass NetworkPolicies through the bridge', {
+          error: errorMessage(error),
+        });
+      });
+    }
+  }
+}

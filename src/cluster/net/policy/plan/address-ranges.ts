@@ -1,0 +1,52 @@
+// Sets of IPv4 addresses as ranges of numbers: nothing that a user has written is left in them.
+import type { IPBlock } from '../../../../core/api/generated/types.ts';
+import { canonicalIp, ipv4Number } from '../../../../core/api/meta/ip-address.ts';
+
+/** Both ends belong to it. */
+export type Range = readonly [first: number, last: number];
+
+export const EVERY_ADDRESS: Range = [0, 2 ** 32 - 1];
+
+/** Undefined for what is no address of IPv4. */
+export function addressNumber(text: string): number | undefined {
+  return ipv4Number(canonicalIp(text));
+}
+
+/** Nothing for a block of IPv6. */
+export function blockRanges({ cidr, except = [] }: IPBlock): Range[] {
+  return except.flatMap(cidrRanges).reduce(without, cidrRanges(cidr));
+}
+
+/** Stored policies may have bits set behind the prefix, or IPv4 written as IPv6. */
+function cidrRanges(cidr: string): Range[] {
+  const [address = '', prefix] = cidr.split('/');
+  const number = addressNumber(address);
+  const freeBits = (address.includes(':') ? 128 : 32) - Number(prefix);
+  if (number === undefined || !(freeBits >= 0 && freeBits <= 32)) return [];
+  const first = number - (number % 2 ** freeBits);
+  return [[first, first + 2 ** freeBits - 1]];
+}
+
+function without(ranges: readonly Range[], [from, to]: Range): Range[] {
+  return ranges
+    .flatMap(([first, last]): Range[] => [
+      [first, Math.min(last, from - 1)],
+      [Math.max(first, to + 1), last],
+    ])
+    .filter(([first, last]) => first <= last);
+}
+
+/** In order, and none touches another: the kernel takes no ranges that overlap. */
+export function merged(ranges: readonly Range[]): Range[] {
+  const result: [number, number][] = [];
+  for (const [first, last] of ranges.toSorted(([one], [other]) => one - other)) {
+    const previous = result.at(-1);
+    if (previous && first <= previous[1] + 1) previous[1] = Math.max(previous[1], last);
+    else result.push([first, last]);
+  }
+  return result;
+}
+
+export function isInRanges(ranges: readonly Range[], number: number | undefined): boolean {
+  return number !== undefined && ranges.some(([first, last]) => first <= number && number <= last);
+}

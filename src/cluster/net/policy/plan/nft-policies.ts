@@ -1,0 +1,105 @@
+// The plan of the policies as rules of the kernel (nftables). A text replaces all rules of ours
+// in one transaction. They come after those of Services, and so see the pod that has been chosen.
+import { prefixOf } from '../../../../core/api/core/node/pod-network.ts';
+import { ipv4Text } from '../../../../core/api/meta/ip-address.ts';
+import type { Range } from './address-ranges.ts';
+import type { Passage, PolicyPlan } from './plan-policies.ts';
+
+export interface PolicyNetwork {
+  /** The device by which all packets of pods come. */
+  readonly bridge: string;
+  readonly pods: string;
+  readonly services: string;
+  /** Addresses among those of Services at which a process of ours answers. */
+  readonly served: readonly string[];
+}
+
+const TABLE = 'ip ordinal-policies';
+const BRIDGE_TABLE = 'bridge ordinal-policies';
+
+/** Safe to repeat. */
+const removal = (table: string) => `add table ${table}\ndelete table ${table}\n`;
+
+export const NO_POLICY_RULES = removal(TABLE);
+
+/**
+ * Pods talk by way of the gateway, where the rules are. This closes the short cut over the bridge,
+ * which link-local addresses of IPv6 would take, as pods of earlier releases have them.
+ */
+export const BRIDGE_RULES = {
+  closed: `add table ${BRIDGE_TABLE}
+add chain ${BRIDGE_TABLE} forward { type filter hook forward priority 0; policy drop; }
+`,
+  open: removal(BRIDGE_TABLE),
+};
+
+/** For `nft --file`. */
+export function nftPolicies(plan: PolicyPlan, network: PolicyNetwork): string {
+  const { egress, ingress } = plan;
+  const own = plan.own.map((pair) => pair.map(ipv4Text).join(' . '));
+  // Pods with `hostNetwork` have such an address, and no policy isolates them.
+  const isOfNode = `& 255.255.0.255 == ${prefixOf(network.pods)}0.1`;
+  const first = [
+    `iifname != "${network.bridge}" accept`,
+    'ct state established,related accept',
+    `ip saddr ${isOfNode} accept`,
+    ...(own.length > 0 ? [`ip saddr . ip daddr ${oneOf(own)} accept`] : []),
+    'jump egress',
+  ];
+  const chains = {
+    egress: [...forAddresses('saddr', egress.open, 'return'), ...egress.passages.map(pass), 'drop'],
+    ingress: [
+      ...forAddresses('daddr', ingress.open, 'return'),
+      ...ingress.passages.map(pass),
+      ...forAddresses('daddr', plan.pods, 'drop'),
+      // As without policies, a connection to a deleted pod gets an error.
+      'reject with icmp type host-unreachable',
+    ],
+    input: first,
+    forward: [
+      ...first,
+      `ip daddr ${isOfNode} accept`,
+      `ip daddr ${network.pods} jump ingress`,
+      // A Service whose rules are still to come: the network process would carry it, as the node.
+      `ip daddr ${network.services} ip daddr != ${oneOf(network.served)} drop`,
+    ],
+  };
+  const lines = [
+    `add table ${TABLE}`,
+    `flush table ${TABLE}`,
+    ...['egress', 'ingress'].map((name) => `add chain ${TABLE} ${name}`),
+    ...['input', 'forward'].map(
+      (hook) => `add chain ${TABLE} ${hook} { type filter hook ${hook} priority 10; }`,
+    ),
+    ...Object.entries(chains).flatMap(([chain, rules]) =>
+      rules.map((rule) => `add rule ${TABLE} ${chain} ${rule}`),
+    ),
+  ];
+  return `${lines.join('\n')}\n`;
+}
+
+function forAddresses(field: string, ranges: readonly Range[], verdict: string): string[] {
+  return ranges.length === 0 ? [] : [`ip ${field} ${setOf(ranges, ipv4Text)} ${verdict}`];
+}
+
+function pass({ from, to, at }: Passage): string {
+  const ends = `ip saddr ${setOf(from, ipv4Text)} ip daddr ${setOf(to, ipv4Text)}`;
+  if (!at) return `${ends} return`;
+  const ports = `meta l4proto ${PROTOCOL_NUMBERS[at.protocol]} th dport ${setOf(at.ports, String)}`;
+  return `${ends} ${ports} return`;
+}
+
+/** Small machines have no file with their names. */
+const PROTOCOL_NUMBERS = { TCP: 6, UDP: 17, SCTP: 132 };
+
+/** A set of one would cost the kernel more than the rest of its rule. */
+function setOf(ranges: readonly Range[], text: (number: number) => string): string {
+  const texts = ranges.map(([first, last]) =>
+    first === last ? text(first) : `${text(first)}-${text(last)}`,
+  );
+  return texts.length === 1 ? texts.join('') : oneOf(texts);
+}
+
+function oneOf(values: readonly string[]): string {
+  return `{ ${values.join(', ')} }`;
+}

@@ -1,0 +1,165 @@
+// NetworkPolicies as addresses and ports: who may begin a connection to whom.
+import type {
+  NetworkPolicy,
+  NetworkPolicyPort,
+  Pod,
+} from '../../../../core/api/generated/types.ts';
+import { keyOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import { addressNumber, blockRanges, EVERY_ADDRESS, merged, type Range } from './address-ranges.ts';
+import {
+  isolates,
+  isPeer,
+  ownAddresses,
+  portRanges,
+  rulesOf,
+  type Direction,
+  type Party,
+  type PolicyRule,
+} from './policy-meaning.ts';
+
+/** A pod with a network of its own. */
+export interface Member extends Party {
+  readonly pod: Pod;
+}
+
+export interface PolicySnapshot {
+  readonly policies: readonly NetworkPolicy[];
+  /** One for an address. */
+  readonly members: readonly Member[];
+  /** Can be named as a peer, and is never isolated. */
+  readonly dns: Party;
+}
+
+export interface Passage {
+  readonly from: readonly Range[];
+  readonly to: readonly Range[];
+  /** Absent: by all protocols. */
+  readonly at?: { readonly protocol: Protocol; readonly ports: readonly Range[] };
+}
+
+export interface DirectionPlan {
+  /** Pods that no policy isolates. Said this way round, a pod that is not known yet is closed. */
+  readonly open: readonly Range[];
+  /** For all others. */
+  readonly passages: readonly Passage[];
+}
+
+export interface PolicyPlan {
+  readonly pods: readonly Range[];
+  /** From a pod to itself and to its node: always open. */
+  readonly own: readonly (readonly [from: number, to: number])[];
+  readonly egress: DirectionPlan;
+  readonly ingress: DirectionPlan;
+}
+
+const PROTOCOLS = ['TCP', 'UDP', 'SCTP'] as const;
+type Protocol = (typeof PROTOCOLS)[number];
+
+/** Undefined while no pod is isolated: there is nothing to enforce. */
+export function planPolicies(snapshot: PolicySnapshot): PolicyPlan | undefined {
+  const egress = planDirection(snapshot, 'Egress');
+  const ingress = planDirection(snapshot, 'Ingress');
+  const isolated = [...new Set([...egress.isolated, ...ingress.isolated])];
+  if (isolated.length === 0) return undefined;
+  const own = isolated.flatMap((member) =>
+    numbersOf([member.address]).flatMap((from) =>
+      numbersOf(ownAddresses(member)).map((to) => [from, to] as const),
+    ),
+  );
+  return { pods: rangesOf(snapshot.members), own, egress: egress.plan, ingress: ingress.plan };
+}
+
+function planDirection({ policies, members, dns }: PolicySnapshot, direction: Direction) {
+  const parties = [...members, dns];
+  const neighbours = new Map<string, Member[]>();
+  for (const member of members) append(neighbours, namespaceOf(member.pod), member);
+  const isolated = new Set<Member>();
+  const ordered = policies.toSorted((one, other) => (keyOf(one) < keyOf(other) ? -1 : 1));
+  const passages = ordered.flatMap((policy) => {
+    const near = neighbours.get(namespaceOf(policy)) ?? [];
+    const selected = near.filter(({ pod }) => isolates(policy, direction, pod));
+    if (selected.length === 0) return [];
+    for (const member of selected) isolated.add(member);
+    const own = { parties: selected, ranges: rangesOf(selected) };
+    return rulesOf(policy, direction).flatMap((rule) => {
+      const peers = peersOf(policy, rule, parties);
+      return direction === 'Ingress' ? passagesOf(rule, peers, own) : passagesOf(rule, own, peers);
+    });
+  });
+  const open = rangesOf(members.filter((member) => !isolated.has(member)));
+  return { isolated, plan: { open, passages: joined(passages, direction) } };
+}
+
+/**
+ * Many policies allow the same traffic, such as DNS, so their pods share a rule. The kernel accepts
+ * only a limited number of rules at once from a non-root user.
+ */
+function joined(passages: readonly Passage[], direction: Direction): Passage[] {
+  const [own, peers] =
+    direction === 'Ingress' ? (['to', 'from'] as const) : (['from', 'to'] as const);
+  const alike = new Map<string, Passage>();
+  for (const passage of passages) {
+    const key = JSON.stringify([passage[peers], passage.at]);
+    alike.set(key, {
+      ...passage,
+      [own]: merged([...(alike.get(key)?.[own] ?? []), ...passage[own]]),
+    });
+  }
+  return [...alike.values()];
+}
+
+/** Addresses, and those who are known at them. */
+interface End {
+  readonly ranges: readonly Range[];
+  readonly parties: readonly Party[];
+}
+
+function peersOf(policy: NetworkPolicy, rule: PolicyRule, all: readonly Party[]): End {
+  if (rule.peers.length === 0) return { ranges: [EVERY_ADDRESS], parties: all };
+  const parties = all.filter((party) => isPeer(policy, rule, party));
+  const blocks = rule.peers.flatMap(({ ipBlock }) => (ipBlock ? blockRanges(ipBlock) : []));
+  return { ranges: merged([...blocks, ...rangesOf(parties)]), parties };
+}
+
+function passagesOf({ ports }: PolicyRule, { ranges: from }: End, servers: End): Passage[] {
+  if (from.length === 0 || servers.ranges.length === 0) return [];
+  if (ports.length === 0) return [{ from, to: servers.ranges }];
+  return PROTOCOLS.flatMap((protocol) => {
+    const own = ports.filter((port) => (port.protocol ?? 'TCP') === protocol);
+    const numbered = merged(own.flatMap((port) => portRanges(port, undefined)));
+    const named = own.filter(({ port }) => typeof port === 'string');
+    return [
+      ...(numbered.length > 0 ? [{ to: servers.ranges, ports: numbered }] : []),
+      ...namedPorts(named, servers.parties),
+    ].map(({ to, ports: ranges }) => ({ from, to, at: { protocol, ports: ranges } }));
+  });
+}
+
+/** A name may stand for another number in each pod. */
+function namedPorts(named: readonly NetworkPolicyPort[], servers: readonly Party[]) {
+  const byNumber = new Map<number, Party[]>();
+  for (const port of named) {
+    for (const server of servers) {
+      for (const [number] of portRanges(port, server.pod)) append(byNumber, number, server);
+    }
+  }
+  return Array.from(byNumber, ([number, parties]) => ({
+    to: rangesOf(parties),
+    ports: [[number, number] as const],
+  }));
+}
+
+function numbersOf(addresses: readonly string[]): number[] {
+  return addresses.flatMap((address) => addressNumber(address) ?? []);
+}
+
+function rangesOf(parties: readonly Party[]): Range[] {
+  const numbers = numbersOf(parties.map(({ address }) => address));
+  return merged(numbers.map((number) => [number, number]));
+}
+
+function append<K, V>(lists: Map<K, V[]>, key: K, value: V): void {
+  const list = lists.get(key);
+  if (list) list.push(value);
+  else lists.set(key, [value]);
+}

@@ -1,0 +1,155 @@
+// What a NetworkPolicy means, for who enforces it and who explains it. Policies add up: a pod that
+// one of them isolates in a direction is open there to what any of them allows, and nothing else.
+import { lastingPorts } from '../../../../core/api/core/pod/lasting-ports.ts';
+import type {
+  LabelSelector,
+  NetworkPolicy,
+  NetworkPolicyPeer,
+  NetworkPolicyPort,
+  Pod,
+} from '../../../../core/api/generated/types.ts';
+import { matches, selectorFromObject } from '../../../../core/api/meta/labels.ts';
+import { namespaceOf } from '../../../../core/api/meta/object.ts';
+import { addressNumber, blockRanges, isInRanges, type Range } from './address-ranges.ts';
+
+/** On a policy that our cluster can't enforce, with the reason. */
+export const NOT_ENFORCED_ANNOTATION = 'ordinal.dev/not-enforced';
+
+export type Direction = 'Ingress' | 'Egress';
+
+/** One end of a connection. */
+export interface Party {
+  readonly address: string;
+  /** Absent: it is known by its address only. */
+  readonly pod?: Pod | undefined;
+  readonly namespaceLabels?: Readonly<Record<string, string>> | undefined;
+  /** Of the node that the pod is on. */
+  readonly nodeAddress?: string | undefined;
+}
+
+export interface Connection {
+  readonly from: Party;
+  readonly to: Party;
+  /** `TCP`, `UDP` or `SCTP`. */
+  readonly protocol: string;
+  /** Of the pod, not of a Service before it. */
+  readonly port: number;
+}
+
+/** An empty list stands for all. */
+export interface PolicyRule {
+  readonly peers: readonly NetworkPolicyPeer[];
+  readonly ports: readonly NetworkPolicyPort[];
+}
+
+/** What the policies of one end say. */
+export interface Verdict {
+  readonly isAllowed: boolean;
+  /** Those that allow it, or else all that isolate the pod; none: no policy has a say. */
+  readonly policies: readonly NetworkPolicy[];
+}
+
+export function isolates(policy: NetworkPolicy, direction: Direction, pod: Pod): boolean {
+  const { policyTypes = ['Ingress'], podSelector } = policy.spec ?? {};
+  return (
+    namespaceOf(policy) === namespaceOf(pod) &&
+    policyTypes.includes(direction) &&
+    hasOwnNetwork(pod) &&
+    selects(podSelector, pod.metadata.labels)
+  );
+}
+
+export function rulesOf({ spec }: NetworkPolicy, direction: Direction): PolicyRule[] {
+  return direction === 'Ingress'
+    ? (spec?.ingress ?? []).map(({ from = [], ports = [] }) => ({ peers: from, ports }))
+    : (spec?.egress ?? []).map(({ to = [], ports = [] }) => ({ peers: to, ports }));
+}
+
+/** Is the party among the peers of a rule of this policy? */
+export function isPeer(policy: NetworkPolicy, { peers }: PolicyRule, party: Party): boolean {
+  const { address, pod, namespaceLabels } = party;
+  const fits = ({ ipBlock, namespaceSelector, podSelector }: NetworkPolicyPeer) => {
+    if (ipBlock) return isInRanges(blockRanges(ipBlock), addressNumber(address));
+    if (!pod || !hasOwnNetwork(pod)) return false;
+    const isInNamespace = namespaceSelector
+      ? selects(namespaceSelector, namespaceLabels)
+      : namespaceOf(pod) === namespaceOf(policy);
+    return isInNamespace && selects(podSelector, pod.metadata.labels);
+  };
+  return peers.length === 0 || peers.some(fits);
+}
+
+const EVERY_PORT: Range = [0, 65_535];
+
+/** A name is that of a port of `server`, the pod that is connected to, which may not have it. */
+export function portRanges(
+  { protocol = 'TCP', port, endPort }: NetworkPolicyPort,
+  server: Pod | undefined,
+): Range[] {
+  if (port === undefined) return [EVERY_PORT];
+  if (typeof port === 'number') return [[port, endPort ?? port]];
+  return (server ? lastingPorts(server) : [])
+    .filter(({ name, protocol: own = 'TCP' }) => name === port && own === protocol)
+    .map(({ containerPort }) => [containerPort, containerPort]);
+}
+
+export function coversPort(
+  { ports }: PolicyRule,
+  { protocol, port }: Pick<Connection, 'protocol' | 'port'>,
+  server: Pod | undefined,
+): boolean {
+  const covers = (one: NetworkPolicyPort) =>
+    (one.protocol ?? 'TCP') === protocol && isInRanges(portRanges(one, server), port);
+  return ports.length === 0 || ports.some(covers);
+}
+
+/** No policy comes between a pod and these: itself, and its node. */
+export function ownAddresses({ address, nodeAddress }: Party): string[] {
+  return nodeAddress === undefined ? [address] : [address, nodeAddress];
+}
+
+/** A connection gets through if the `Egress` of its client and the `Ingress` of its server do. */
+export function judge(
+  policies: readonly NetworkPolicy[],
+  direction: Direction,
+  connection: Connection,
+): Verdict {
+  const { from, to } = connection;
+  const [own, other] = direction === 'Ingress' ? [to, from] : [from, to];
+  const { pod } = own;
+  if (!pod || ownAddresses(own).includes(other.address)) return { isAllowed: true, policies: [] };
+  const isolating = policies.filter((policy) => isolates(policy, direction, pod));
+  const allowing = isolating.filter((policy) =>
+    rulesOf(policy, direction).some(
+      (rule) => isPeer(policy, rule, other) && coversPort(rule, connection, to.pod),
+    ),
+  );
+  if (allowing.length > 0) return { isAllowed: true, policies: allowing };
+  return { isAllowed: isolating.length === 0, policies: isolating };
+}
+
+/** The cluster's DNS is no pod here, but policies name it as the pods that it is elsewhere. */
+export function dnsParty(address: string, namespaceLabels: Party['namespaceLabels']): Party {
+  const ports = [
+    { name: 'dns', protocol: 'UDP', containerPort: 53 },
+    { name: 'dns-tcp', protocol: 'TCP', containerPort: 53 },
+  ];
+  const pod: Pod = {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'coredns', namespace: DNS_NAMESPACE, labels: { 'k8s-app': 'kube-dns' } },
+    spec: { containers: [{ name: 'coredns', ports }] },
+  };
+  return { address, pod, namespaceLabels };
+}
+
+export const DNS_NAMESPACE = 'kube-system';
+
+/** A pod in its node's network counts as the node. */
+export function hasOwnNetwork({ spec }: Pod): boolean {
+  return spec?.hostNetwork !== true;
+}
+
+function selects(selector: LabelSelector | undefined, labels: Party['namespaceLabels']): boolean {
+  return matches(selectorFromObject(selector ?? {}), labels);
+}

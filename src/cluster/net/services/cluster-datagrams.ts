@@ -1,0 +1,107 @@
+// Datagrams to pods, from whoever asks at an address that is none of theirs: they go out under an
+// address and a number of ours, by which the answers find back.
+import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
+import type { Target } from './plan/traffic.ts';
+import { datagramOf, udpHeader, type Packet } from '../egress/packet.ts';
+import { isSame } from './service-table.ts';
+import type { Wire } from '../egress/packet-socket.ts';
+
+export interface Asked {
+  /** Who asks, and where. */
+  readonly key: string;
+  readonly data: Buffer;
+  /** Who may be asked now. */
+  readonly targets: readonly Target[];
+  /** One of them; called for the first datagram, and when the one chosen has gone. */
+  readonly choose: () => Target | undefined;
+  readonly answer: (data: Buffer) => void;
+}
+
+export interface ClusterDatagramsOptions {
+  readonly wire: Pick<Wire, 'send'>;
+  readonly clock: Clock;
+  /** What pods see as the sender. */
+  readonly address: string;
+}
+
+interface Flow {
+  readonly key: string;
+  readonly port: number;
+  target: Target;
+  answer: Asked['answer'];
+  lastMs: number;
+}
+
+const FIRST_PORT = 49_152;
+const PORTS = 16_384;
+const IDLE_MS = 180_000;
+const SWEEP_MS = 60_000;
+
+export class ClusterDatagrams {
+  readonly #options: ClusterDatagramsOptions;
+  readonly #byKey = new Map<string, Flow>();
+  readonly #byPort = new Map<number, Flow>();
+  #next = 0;
+  #sweep: Timer | undefined;
+
+  constructor(options: ClusterDatagramsOptions) {
+    this.#options = options;
+  }
+
+  /** False: nobody is there. */
+  send(asked: Asked): boolean {
+    const flow = this.#flowOf(asked);
+    if (!flow) return false;
+    const { wire, clock, address: source } = this.#options;
+    flow.answer = asked.answer;
+    flow.lastMs = steadyMs(clock);
+    const { address: destination, port: destinationPort } = flow.target;
+    const ends = { source, sourcePort: flow.port, destination, destinationPort };
+    wire.send(udpHeader(ends, asked.data.length), asked.data);
+    return true;
+  }
+
+  /** Passes an answer on; false: it is none. */
+  takes(packet: Packet): boolean {
+    const flow = this.#byPort.get(packet.destinationPort);
+    const from = { address: packet.source, port: packet.sourcePort };
+    const isAnswer = packet.destination === this.#options.address && flow;
+    if (!isAnswer || !isSame(flow.target, from)) return false;
+    flow.lastMs = steadyMs(this.#options.clock);
+    flow.answer(datagramOf(packet));
+    return true;
+  }
+
+  stop(): void {
+    this.#sweep?.cancel();
+    this.#byKey.clear();
+    this.#byPort.clear();
+  }
+
+  #flowOf({ key, targets, choose, answer }: Asked): Flow | undefined {
+    const known = this.#byKey.get(key);
+    if (known && targets.some((target) => isSame(target, known.target))) return known;
+    const target = choose();
+    if (!target) return undefined;
+    if (known) return Object.assign(known, { target });
+    const port = FIRST_PORT + (this.#next++ % PORTS);
+    const oldest = this.#byPort.get(port);
+    if (oldest) this.#byKey.delete(oldest.key);
+    const flow: Flow = { key, port, target, answer, lastMs: 0 };
+    this.#byKey.set(key, flow);
+    this.#byPort.set(port, flow);
+    this.#sweep ??= this.#options.clock.schedule(SWEEP_MS, () => this.#sweepIdle());
+    return flow;
+  }
+
+  #sweepIdle(): void {
+    const { clock } = this.#options;
+    for (const [port, { key, lastMs }] of this.#byPort) {
+      if (steadyMs(clock) - lastMs <= IDLE_MS) continue;
+      this.#byPort.delete(port);
+      this.#byKey.delete(key);
+    }
+    const again = () => clock.schedule(SWEEP_MS, () => this.#sweepIdle());
+    this.#sweep = this.#byPort.size === 0 ? undefined : again();
+  }
+}

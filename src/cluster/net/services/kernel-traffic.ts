@@ -1,0 +1,89 @@
+// Routes traffic to Services with kernel rules in the cluster's own network namespace. They stay in
+// effect while the server is down, and the machine's own rules are not touched.
+import { errorMessage } from '../../../core/base/errors.ts';
+import type { Logger } from '../../../core/base/logger.ts';
+import { BRIDGE_NAME } from '../../node/runtime/cluster-network.ts';
+import { runOrThrow, type CommandRunner } from '../../node/runtime/command-runner.ts';
+import { forgetFlows } from '../../node/runtime/sandbox/forget-flows.ts';
+import { nftRules, type NftRules } from './plan/nft-rules.ts';
+import type { Traffic } from './plan/traffic.ts';
+
+export interface KernelTraffic {
+  /** Soon nothing but this is carried. Changes that come while rules are written go together. */
+  carry(traffic: () => readonly Traffic[]): void;
+  /** Resolves when all that was asked for holds. */
+  settled(): Promise<void>;
+}
+
+export interface KernelTrafficOptions {
+  /** In the cluster namespace. */
+  readonly runner: CommandRunner;
+  /** For files of ours. */
+  readonly dir: string;
+  readonly logger: Logger;
+  /** Called once it is known whether the kernel does it. */
+  readonly onCarrier: (isKernel: boolean) => void;
+}
+
+const TABLE = 'ip ordinal';
+/** Also for programs of the nodes that ask at loopback; pods are kept from there by the rules. */
+const LEAD_FROM_LOOPBACK = `echo 1 >/proc/sys/net/ipv4/conf/${BRIDGE_NAME}/route_localnet`;
+const FAILURE = { code: 'ORD_NFT', what: 'nft could not apply the Service rules' } as const;
+
+export function createKernelTraffic(options: KernelTrafficOptions): KernelTraffic {
+  const { runner, dir, logger, onCarrier } = options;
+  let wanted: (() => readonly Traffic[]) | undefined;
+  let working: Promise<void> | undefined;
+  let isRefused = false;
+  /** Those of an earlier server are asked for: its sets remember the clients. */
+  let known: Pick<NftRules, 'sets' | 'marks'> | undefined;
+  const write = async (traffic: readonly Traffic[]) => {
+    const isFirst = known === undefined;
+    known ??= await knownRules(runner);
+    const { marks } = known;
+    const rules = nftRules(traffic, known.sets);
+    await runOrThrow(runner, ['nft', '--file', '-'], { ...FAILURE, input: rules.text });
+    known = rules;
+    if (isFirst) {
+      await runner.run(['sh', '-c', LEAD_FROM_LOOPBACK]);
+      onCarrier(true);
+    }
+    const gone = [...marks].filter((mark) => !rules.marks.has(mark));
+    if (gone.length === 0) return;
+    await forgetFlows(runner, dir, gone).catch((error: unknown) => {
+      logger.warn('UDP traffic may still be sent to deleted pods', {
+        error: errorMessage(error),
+      });
+    });
+  };
+  /** What finds no rule goes to the network process, which carries it instead. */
+  const giveUp = async (error: unknown) => {
+    isRefused = true;
+    logger.info('Service traffic falls back to a userspace proxy', { reason: errorMessage(error) });
+    await runner.run(['nft', 'delete', 'table', ...TABLE.split(' ')]).catch(() => {});
+    onCarrier(false);
+  };
+  const work = async () => {
+    while (wanted && !isRefused) {
+      const traffic = wanted;
+      wanted = undefined;
+      await write(traffic()).catch(giveUp);
+    }
+  };
+  return {
+    carry(traffic) {
+      wanted = traffic;
+      working ??= work().finally(() => (working = undefined));
+    },
+    settled: () => working ?? Promise.resolve(),
+  };
+}
+
+async function knownRules(runner: CommandRunner): Promise<Pick<NftRules, 'sets' | 'marks'>> {
+  const listing = await runOrThrow(runner, ['nft', '--terse', 'list', 'ruleset', 'ip'], FAILURE);
+  const all = (pattern: RegExp) => Array.from(listing.matchAll(pattern), ([, word = '']) => word);
+  return {
+    sets: new Set(all(/^\s*set (clients-\S+) \{/gm)),
+    marks: new Set(all(/ct mark set (\w+)/g).map(Number)),
+  };
+}

@@ -1,0 +1,175 @@
+// The traffic of a cluster as rules of the kernel (nftables). Each text replaces all rules of our
+// table at once, and only new connections ask them, so those that stand are left alone. Rules are a
+// plain list without chains of their own: the first comparison ends nearly all of them.
+import { fnv32 } from '../../../../core/api/meta/fnv.ts';
+import { everyTarget, type PortTraffic, type Target, type Traffic } from './traffic.ts';
+
+const TABLE = 'ip ordinal';
+
+/** Remembers whom a client was given; its name says all that it depends on. */
+interface AffinitySet {
+  readonly name: string;
+  readonly seconds: number;
+}
+
+export interface NftRules {
+  /** For `nft --file`. */
+  readonly text: string;
+  /** Names of the sets that it uses, which keep their elements. */
+  readonly sets: ReadonlySet<string>;
+  /** Of connections by UDP; each stands for a port of a Service and a target. */
+  readonly marks: ReadonlySet<number>;
+}
+
+/** `known` are the sets that the table has. */
+export function nftRules(all: readonly Traffic[], known: ReadonlySet<string>): NftRules {
+  const ports = all.flatMap((traffic) => traffic.ports).filter(({ inside }) => inside.length > 0);
+  const sets = new Map(ports.flatMap(affinitySets).map((set) => [set.name, set]));
+  const virtual = [...new Set(all.flatMap((traffic) => traffic.virtual))];
+  const stale = [...known].filter((name) => !sets.has(name));
+  const lines = [
+    `add table ${TABLE}`,
+    `flush table ${TABLE}`,
+    ...stale.map((name) => `delete set ${TABLE} ${name}`),
+    ...[...sets.values()].map(
+      ({ name, seconds }) =>
+        `add set ${TABLE} ${name} ` +
+        `{ type ipv4_addr; flags dynamic,timeout; timeout ${seconds}s; }`,
+    ),
+    ...CHAINS,
+    ...rules('services', [
+      ...(ports.length > 0 ? [`ip daddr != ${oneOf(frontendsOf(ports))} return`] : []),
+      ...ports.flatMap(portRules),
+    ]),
+    ...rules('refused', [
+      ...ports.flatMap(silentRules),
+      ...ports.flatMap(closedRules),
+      ...(virtual.length > 0 ? refusals(virtual) : []),
+    ]),
+    ...rules('own', [...ownRules(ports), LOOPBACK_SOURCES]),
+    ...rules('received', ['jump refused', LOOPBACK_GUARD]),
+  ];
+  const marks = ports.flatMap((port) => everyTarget(port).map((target) => markOf(port, target)));
+  return {
+    text: `${lines.join('\n')}\n`,
+    sets: new Set(sets.keys()),
+    marks: new Set(marks.filter((mark) => mark !== undefined)),
+  };
+}
+
+/** Connections of pods pass the first hook of a pair, those of the server the other. */
+const CHAINS = [
+  ...['services', 'refused'].map((name) => `add chain ${TABLE} ${name}`),
+  `add chain ${TABLE} prerouting { type nat hook prerouting priority -100; }`,
+  `add chain ${TABLE} output { type nat hook output priority -100; }`,
+  `add chain ${TABLE} forward { type filter hook forward priority 0; }`,
+  `add chain ${TABLE} sent { type filter hook output priority 0; }`,
+  `add chain ${TABLE} received { type filter hook input priority 0; }`,
+  `add chain ${TABLE} own { type nat hook postrouting priority 100; }`,
+  ...['prerouting', 'output'].flatMap((chain) => rules(chain, ['jump services'])),
+  ...['forward', 'sent'].flatMap((chain) => rules(chain, ['jump refused'])),
+];
+
+/** Nobody could answer a program that asks from loopback. */
+const LOOPBACK_SOURCES = 'ip saddr 127.0.0.0/8 oifname != "lo" masquerade';
+/** What leads from there to pods (`route_localnet`) would let them in as well. */
+const LOOPBACK_GUARD = 'ip daddr 127.0.0.0/8 iifname != "lo" ct state new drop';
+
+function rules(chain: string, texts: readonly string[]): string[] {
+  return texts.map((text) => `add rule ${TABLE} ${chain} ${text}`);
+}
+
+function oneOf(values: readonly string[]): string {
+  return `{ ${values.join(', ')} }`;
+}
+
+function frontendsOf(ports: readonly PortTraffic[]): string[] {
+  return [...new Set(ports.flatMap(({ inside }) => inside.map(({ address }) => address)))];
+}
+
+function portRules(port: PortTraffic): string[] {
+  const choices = port.near ?? [{ from: undefined, targets: port.targets }];
+  return port.inside.flatMap((frontend) =>
+    choices.flatMap(({ from, targets }) => {
+      const asked = `${from === undefined ? '' : `ip saddr ${from} `}${isAsked(port, frontend)}`;
+      return [...returningRules(port, asked, targets), ...choosingRules(port, asked, targets)];
+    }),
+  );
+}
+
+function isAsked({ protocol }: PortTraffic, { address, port }: Target): string {
+  return `ip daddr ${address} ${protocol} dport ${port}`;
+}
+
+/** For clients that were here before. */
+function returningRules(port: PortTraffic, asked: string, targets: readonly Target[]): string[] {
+  return targets.flatMap((target) => {
+    const set = affinitySet(port, target);
+    return set ? [`${asked} ip saddr @${set.name} ${given(port, target)}`] : [];
+  });
+}
+
+/** Each with the same chance: the first of three by one third, the next of the rest by half … */
+function choosingRules(port: PortTraffic, asked: string, targets: readonly Target[]): string[] {
+  return targets.map((target, index) => {
+    const left = targets.length - index;
+    const chance = left === 1 ? '' : `numgen random mod ${left} 0 `;
+    return `${asked} ${chance}${given(port, target)}`;
+  });
+}
+
+function given(port: PortTraffic, target: Target): string {
+  const set = affinitySet(port, target);
+  const remembered = set ? `update @${set.name} { ip saddr } ` : '';
+  const mark = markOf(port, target);
+  const marked = mark === undefined ? '' : `ct mark set ${mark} `;
+  return `${remembered}${marked}dnat to ${target.address}:${target.port}`;
+}
+
+/** TCP notices by itself that nobody answers any more. */
+function markOf({ name, protocol }: PortTraffic, { address, port }: Target): number | undefined {
+  return protocol === 'udp' ? fnv32(`${name} ${address} ${port}`) : undefined;
+}
+
+function affinitySets(port: PortTraffic): AffinitySet[] {
+  return everyTarget(port).flatMap((target) => affinitySet(port, target) ?? []);
+}
+
+function affinitySet(
+  { name, affinitySeconds: seconds }: PortTraffic,
+  { address, port }: Target,
+): AffinitySet | undefined {
+  if (seconds === undefined) return undefined;
+  return { name: `clients-${name}/${address}/${port}/${seconds}`, seconds };
+}
+
+/** The kernel sends only one other refusal a second. */
+function refusals(virtual: readonly string[]): string[] {
+  const asked = `ip daddr ${oneOf(virtual)}`;
+  return [`${asked} meta l4proto tcp reject with tcp reset`, `${asked} reject`];
+}
+
+/** There are endpoints, but none on the client's node. */
+function silentRules(port: PortTraffic): string[] {
+  if (!port.near || port.targets.length === 0) return [];
+  return port.inside.map((frontend) => `${isAsked(port, frontend)} drop`);
+}
+
+/**
+ * There is no target. At a node's own address the kernel would refuse the traffic too, but it would
+ * remember a UDP socket that keeps sending, and never route it to a later target.
+ */
+function closedRules(port: PortTraffic): string[] {
+  if (port.protocol === 'tcp' || port.targets.length > 0) return [];
+  return port.inside.map((frontend) => `${isAsked(port, frontend)} reject`);
+}
+
+/** A pod that is given itself would not take a packet from its own address. */
+function ownRules(ports: readonly PortTraffic[]): string[] {
+  const addresses = new Set(
+    ports.flatMap((port) => everyTarget(port).map(({ address }) => address)),
+  );
+  if (addresses.size === 0) return [];
+  const pairs = [...addresses].map((address) => `${address} . ${address}`);
+  return [`ip saddr . ip daddr ${oneOf(pairs)} masquerade`];
+}

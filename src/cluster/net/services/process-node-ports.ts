@@ -1,0 +1,45 @@
+// Node ports where pods are plain processes: the server itself carries connections from the
+// machine's loopback to them. Other ports of the machine belong to the programs of the pods.
+import { systemClock } from '../../../core/base/clock.ts';
+import { systemRandom } from '../../../core/base/random.ts';
+import { dialFirst } from '../transport/dial.ts';
+import { machineSockets } from './listener-sockets.ts';
+import { createServiceProxy } from './service-proxy.ts';
+import { processTraffic } from './plan/process-traffic.ts';
+import type { PolicyEnforcer } from '../policy/policy-feeder.ts';
+import type { PortReport, TrafficFollower } from './traffic-feeder.ts';
+
+export const PLAIN_POLICIES: PolicyEnforcer = {
+  obstacle: () => 'pods run as plain processes in the host network',
+};
+
+export function createProcessNodePorts(): TrafficFollower {
+  let report: PortReport = () => {};
+  /** Of each owner: ports that are not opened here. */
+  const refused = new Map<string, readonly string[]>();
+  const services = createServiceProxy({
+    clock: systemClock,
+    random: systemRandom,
+    connect: ({ address, port }) => dialFirst([address], port),
+    report: (owner, problems) => report(owner, [...problems, ...(refused.get(owner) ?? [])]),
+    // Only datagrams and pods of a network of their own need these.
+    wire: { send: () => {} },
+    address: '127.0.0.1',
+    nodeSockets: machineSockets,
+    isOfNode: () => false,
+  });
+  const redirect: TrafficFollower['redirect'] = (owner, all) => {
+    const { traffic, problems } = processTraffic(owner, all);
+    if (problems.length > 0) refused.set(owner, problems);
+    else refused.delete(owner);
+    services.redirect(owner, traffic);
+    if (traffic.ports.length === 0 && problems.length > 0) report(owner, problems);
+  };
+  return {
+    followTraffic(content, tell) {
+      report = tell;
+      for (const [owner, traffic] of content()) redirect(owner, traffic);
+    },
+    redirect,
+  };
+}

@@ -1,0 +1,82 @@
+// Which Service is meant by an address and port, and who gets a connection: the choice that the
+// kernel makes where it carries them itself.
+import { inNetwork } from '../../../core/api/meta/ip-address.ts';
+import { steadyMs, type Clock } from '../../../core/base/clock.ts';
+import type { Random } from '../../../core/base/random.ts';
+import type { PortTraffic, Target, Traffic } from './plan/traffic.ts';
+import type { Destination } from '../egress/plan/access.ts';
+
+/** Clients that are remembered; the one that was silent longest gives way. */
+const CLIENTS_MAX = 10_000;
+
+interface Remembered {
+  readonly target: Target;
+  readonly untilMs: number;
+}
+
+export class ServiceTable {
+  readonly #clock: Clock;
+  readonly #random: Random;
+  readonly #byOwner = new Map<string, Traffic>();
+  readonly #byFrontend = new Map<string, PortTraffic>();
+  /** By Service port and client. */
+  readonly #clients = new Map<string, Remembered>();
+
+  constructor({ clock, random }: { clock: Clock; random: Random }) {
+    this.#clock = clock;
+    this.#random = random;
+  }
+
+  replace(owner: string, traffic: Traffic): void {
+    for (const port of this.#byOwner.get(owner)?.ports ?? []) {
+      for (const frontend of port.inside)
+        this.#byFrontend.delete(frontendKey(port.protocol, frontend));
+    }
+    this.#byOwner.set(owner, traffic);
+    for (const port of traffic.ports) {
+      for (const frontend of port.inside)
+        this.#byFrontend.set(frontendKey(port.protocol, frontend), port);
+    }
+  }
+
+  /** What is asked for at an address of the cluster. */
+  find(protocol: PortTraffic['protocol'], frontend: Destination): PortTraffic | undefined {
+    return this.#byFrontend.get(frontendKey(protocol, frontend));
+  }
+
+  /** Does a Service have this address, at whatever port? */
+  has(address: string): boolean {
+    return [...this.#byOwner.values()].some(({ virtual }) => virtual.includes(address));
+  }
+
+  /** Undefined: nobody is there for this client. */
+  choose(port: PortTraffic, client: string): Target | undefined {
+    const { near, affinitySeconds } = port;
+    const own = near?.find(({ from }) => inNetwork(client, from));
+    const targets = near ? (own?.targets ?? []) : port.targets;
+    if (affinitySeconds === undefined) return this.#anyOf(targets);
+    const nowMs = steadyMs(this.#clock);
+    const key = `${port.name} ${client}`;
+    const known = this.#clients.get(key);
+    const isKnown = known !== undefined && known.untilMs > nowMs;
+    const same = isKnown ? targets.find((target) => isSame(target, known.target)) : undefined;
+    const target = same ?? this.#anyOf(targets);
+    this.#clients.delete(key); // to the end of the line
+    if (target) this.#clients.set(key, { target, untilMs: nowMs + affinitySeconds * 1000 });
+    const [oldest] = this.#clients.keys();
+    if (oldest !== undefined && this.#clients.size > CLIENTS_MAX) this.#clients.delete(oldest);
+    return target;
+  }
+
+  #anyOf(targets: readonly Target[]): Target | undefined {
+    return targets.length === 0 ? undefined : targets[this.#random.integer(targets.length)];
+  }
+}
+
+export function isSame(one: Target, other: Target): boolean {
+  return one.address === other.address && one.port === other.port;
+}
+
+function frontendKey(protocol: string, { address, port }: Destination): string {
+  return `${protocol} ${address} ${port}`;
+}

@@ -1,0 +1,25 @@
+// Connections to Services, from the API to those who carry them, and what they say back.
+import type { Runnable } from '../../../core/base/runnable.ts';
+import type { ControllerContext } from '../../../core/client/controller-context.ts';
+import { createPortReporter } from './port-reporter.ts';
+import { createTrafficFeeder, type TrafficFeederOptions } from './traffic-feeder.ts';
+
+/** Follows the informers from now on; start it once they have synced. */
+export function createServiceTraffic(
+  context: ControllerContext,
+  options: Pick<TrafficFeederOptions, 'served' | 'follower' | 'portMappings'>,
+): Runnable {
+  const reporter = createPortReporter(context);
+  const { report } = reporter;
+  const feeder = createTrafficFeeder({ ...options, informers: context.informers, report });
+  return {
+    async start() {
+      await reporter.start();
+      await feeder.start();
+    },
+    async stop() {
+      await feeder.stop();
+      await reporter.stop();
+    },
+  };
+}

@@ -1,0 +1,50 @@
+// Connects SOCKS clients: to names and addresses of the cluster, and directly to all others.
+import type { Server, Socket } from 'node:net';
+import { isDottedIpv4 } from '../../../core/api/meta/ip-address.ts';
+import { findInZone } from '../dns/search.ts';
+import type { Zone } from '../dns/zone.ts';
+import { dialFirst } from '../transport/dial.ts';
+import type { Services } from './service-proxy.ts';
+import { createSocksServer } from './socks-server.ts';
+
+export interface SocksDialerOptions {
+  readonly zone: () => Zone;
+  /** Of the cluster, or of one that it is linked to. */
+  readonly isInside: (address: string) => boolean;
+  readonly services: Pick<Services, 'connect'>;
+  readonly onError: (error: Error) => void;
+}
+
+export interface SocksDialer {
+  /** 0: nowhere. Connections that are open stay. */
+  listen(port: number): void;
+}
+
+export function createSocksDialer(options: SocksDialerOptions): SocksDialer {
+  const { zone, isInside, services, onError } = options;
+  const connect = async (host: string, port: number): Promise<Socket> => {
+    const found = isDottedIpv4(host) ? [host] : findInZone(zone(), host);
+    if (typeof found === 'string') return await dialFirst([found], port);
+    let failure: unknown;
+    for (const address of found) {
+      try {
+        const destination = { address, port };
+        return await (isInside(address)
+          ? services.connect(destination)
+          : dialFirst([address], port));
+      } catch (error) {
+        failure ??= error;
+      }
+    }
+    throw failure;
+  };
+  let current: { readonly port: number; readonly server: Server } | undefined;
+  return {
+    listen(port) {
+      if (current?.port === port) return;
+      current?.server.close();
+      current =
+        port === 0 ? undefined : { port, server: createSocksServer({ port, connect, onError }) };
+    },
+  };
+}

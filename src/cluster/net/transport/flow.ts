@@ -1,0 +1,115 @@
+// Opens a flow over a stream: the client sends the destination, and one byte says whether it is
+// open. The data follows, as bytes or as datagrams with their lengths.
+import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+import { systemErrorCode } from '../../../core/base/errors.ts';
+
+/** A connection, or the datagrams between two sockets. */
+export interface Flow {
+  readonly protocol: 'tcp' | 'udp';
+  /** The address of who asks, in its own cluster. */
+  readonly source: string;
+  readonly address: string;
+  readonly port: number;
+}
+
+/** Where the server takes flows from the network process: loopback of the cluster's network. */
+export const LINK_LISTENER = { address: '127.242.0.1', port: 24_790 } as const;
+
+/** Protocol, two addresses, port. */
+const REQUEST_BYTES = 11;
+const [TCP, UDP] = [6, 17];
+/** By the byte of the answer; what is not among them is the last. */
+const CODES = [undefined, 'ECONNREFUSED', 'ETIMEDOUT', 'ENETUNREACH', 'EHOSTUNREACH'];
+
+export const failure = (code: string, message: string): Error =>
+  Object.assign(new Error(message), { code });
+
+/** Resolves when the flow is open; else ends the stream and throws with the code of Node.js. */
+export async function askForFlow(stream: Duplex, flow: Flow): Promise<void> {
+  const octets = (address: string) => address.split('.').map(Number);
+  const protocol = flow.protocol === 'tcp' ? TCP : UDP;
+  const port = [flow.port >> 8, flow.port & 255];
+  stream.write(Buffer.from([protocol, ...octets(flow.source), ...octets(flow.address), ...port]));
+  const [answer = -1] = (await readBytes(stream, 1)) ?? [];
+  if (answer === 0) return;
+  stream.end().resume();
+  throw failure(CODES[answer] ?? 'EHOSTUNREACH', `${flow.address}:${flow.port} is unreachable`);
+}
+
+/** The other side of that: `open` gives what the stream is then joined to, or throws. */
+export async function answerFlow(
+  stream: Duplex,
+  open: (flow: Flow) => Promise<Duplex>,
+): Promise<void> {
+  const request = await readBytes(stream, REQUEST_BYTES);
+  if (!request) return void stream.destroy();
+  try {
+    const other = await open({
+      protocol: request[0] === TCP ? 'tcp' : 'udp',
+      source: request.subarray(1, 5).join('.'),
+      address: request.subarray(5, 9).join('.'),
+      port: request.readUInt16BE(9),
+    });
+    if (stream.writable) stream.write(Buffer.from([0]));
+    join(stream, other);
+  } catch (error) {
+    const known = CODES.indexOf(systemErrorCode(error) ?? '');
+    stream.end(Buffer.from([known < 0 ? CODES.length - 1 : known])).resume();
+  }
+}
+
+/** What follows them stays in the stream. Undefined: it ended before. */
+function readBytes(stream: Duplex, count: number): Promise<Buffer | undefined> {
+  return new Promise((resolve) => {
+    const done = (bytes?: Buffer) => {
+      stream.off('readable', look).off('end', done).off('close', ended);
+      resolve(bytes?.length === count ? bytes : undefined);
+    };
+    const ended = () => done();
+    const look = () => {
+      const bytes = stream.read(count) as Buffer | null;
+      if (bytes) done(bytes);
+    };
+    if (stream.destroyed) resolve(undefined);
+    else stream.on('readable', look).on('end', done).on('close', ended);
+  });
+}
+
+/** What one says the other hears; an end is passed on as an end, and a break as a break. */
+export function join(one: Duplex, other: Duplex): void {
+  follow(one, other);
+  follow(other, one);
+}
+
+function follow(from: Duplex, to: Duplex): void {
+  from.on('error', () => abort(to));
+  if (from.destroyed) return abort(to);
+  // A stream of HTTP/2 that is cut off still ends in good order.
+  const isCut = () => Boolean((from as { rstCode?: number }).rstCode);
+  from.pipe(to, { end: false });
+  from.once('end', () => (isCut() ? abort(to) : to.end()));
+  from.once('close', () => {
+    if (!from.readableEnded || !from.writableEnded || isCut()) abort(to);
+  });
+}
+
+const breakers = new WeakMap<Duplex, () => void>();
+
+/** Says how a stream is broken off, where that is not by destroying it. */
+export function breakBy(stream: Duplex, breakOff: () => void): void {
+  let isBroken = false;
+  breakers.set(stream, () => {
+    if (!isBroken) breakOff();
+    isBroken = true;
+  });
+}
+
+function abort(stream: Duplex): void {
+  if (stream.destroyed) return;
+  const breakOff = breakers.get(stream);
+  if (breakOff) breakOff();
+  else if ('resetAndDestroy' in stream && !stream.writableEnded)
+    (stream as Socket).resetAndDestroy();
+  else stream.destroy(new Error('the peer closed the connection'));
+}

@@ -1,0 +1,98 @@
+// Carries many connections over one, as HTTP/2 streams with their own flow control.
+import { connect, constants, createServer } from 'node:http2';
+import type { ClientHttp2Session, ClientHttp2Stream, Http2Session } from 'node:http2';
+import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from 'node:http2';
+import type { Duplex } from 'node:stream';
+import type { Clock } from '../../../core/base/clock.ts';
+import { breakBy } from './flow.ts';
+
+const BREAK = '/break';
+const MEBIBYTE = 2 ** 20;
+/** Enough to fill a fast line of some milliseconds; a reader that stalls holds no more. */
+const STREAM_WINDOW_BYTES = MEBIBYTE;
+const SESSION_WINDOW_BYTES = 16 * MEBIBYTE;
+const OPTIONS = {
+  settings: { initialWindowSize: STREAM_WINDOW_BYTES },
+  maxSessionMemory: 1024,
+  peerMaxConcurrentStreams: 10_000,
+};
+const PING_MS = 2000;
+/** After so many periods without an answer, the other side counts as gone. */
+const SILENT_PINGS_MAX = 6;
+
+export interface SessionOptions {
+  /** Sends pings by this clock, for a connection that can be lost without being closed. */
+  readonly pingClock?: Clock;
+}
+
+/** The side that opens streams. */
+export function connectSession(wire: Duplex, options: SessionOptions = {}): ClientHttp2Session {
+  const session = connect('https://link.invalid', { ...OPTIONS, createConnection: () => wire });
+  setUp(session, wire, options);
+  return session;
+}
+
+export function openStream(
+  session: ClientHttp2Session,
+  headers: OutgoingHttpHeaders,
+): ClientHttp2Stream {
+  const stream = session.request(headers);
+  // An HTTP/2 server hangs up on a client that resets many streams, and pods may break off as
+  // many connections as they like. So the server is asked to do the resetting.
+  breakBy(stream, () => {
+    if (session.closed || session.destroyed) return;
+    const asked = session.request({ ':path': BREAK, stream: stream.id }, { endStream: true });
+    // The container of an earlier release does not know this request, and answers it with data.
+    asked
+      .on('error', () => {})
+      .once('data', () => {
+        for (const one of [asked, stream]) one.close(constants.NGHTTP2_CANCEL);
+      });
+    stream.unpipe().resume();
+  });
+  return stream.on('error', () => {});
+}
+
+/** The side that accepts streams. */
+export function serveSession(
+  wire: Duplex,
+  onStream: (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => void,
+  options: SessionOptions = {},
+): void {
+  const server = createServer(OPTIONS);
+  const open = new Map<string, ServerHttp2Stream>();
+  server.on('session', (session) => setUp(session, wire, options));
+  server.on('stream', (stream: ServerHttp2Stream, headers) => {
+    stream.on('error', () => {});
+    if (stream.destroyed || stream.closed) return;
+    const isBreak = headers[':path'] === BREAK;
+    stream.respond({ ':status': 200 }, { endStream: isBreak });
+    if (isBreak) return void open.get(String(headers['stream']))?.destroy(new Error('broken off'));
+    const id = String(stream.id);
+    open.set(id, stream);
+    stream.once('close', () => open.delete(id));
+    onStream(stream, headers);
+  });
+  server.emit('connection', wire);
+}
+
+function setUp(session: Http2Session, wire: Duplex, { pingClock }: SessionOptions): void {
+  if (pingClock) keepAlive(session, pingClock);
+  session.on('error', () => wire.destroy()).once('close', () => wire.destroy());
+  session.once('localSettings', () => {
+    if (!session.destroyed) session.setLocalWindowSize(SESSION_WINDOW_BYTES);
+  });
+}
+
+/** Periods are counted, not time: a machine that has slept gives the other side its chance. */
+function keepAlive(session: Http2Session, clock: Clock): void {
+  let silent = 0;
+  const look = () => {
+    if (session.destroyed) return;
+    if (++silent > SILENT_PINGS_MAX) return session.destroy(new Error('the peer does not respond'));
+    if (silent === 1 && !session.closed) session.ping((error) => void (error || (silent = 0)));
+    timer = clock.schedule(PING_MS, look);
+  };
+  let timer = clock.schedule(PING_MS, look);
+  session.once('close', () => timer.cancel());
+}

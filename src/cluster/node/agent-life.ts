@@ -1,0 +1,114 @@
+// The life of a node agent: in which order its parts start and stop, and what wakes its pods.
+import { mkdir } from 'node:fs/promises';
+import type { Pod, Service } from '../../core/api/generated/types.ts';
+import type { Clock } from '../../core/base/clock.ts';
+import type { Logger } from '../../core/base/logger.ts';
+import type { Runnable } from '../../core/base/runnable.ts';
+import type { Informer } from '../../core/client/informer.ts';
+import { machineCapacity } from './node-facts.ts';
+import { OrphanCleaner } from './orphan-cleaner.ts';
+import type { PodWorkerOptions } from './pod-worker.ts';
+import type { PodWorkers } from './pod-workers.ts';
+import type { ContainerRuntime } from './runtime/runtime.ts';
+
+export interface AgentParts {
+  readonly nodeName: string;
+  readonly stateDir: string;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly runtime: ContainerRuntime;
+  readonly pods: Informer<Pod>;
+  readonly services: Informer<Service>;
+  readonly workers: PodWorkers;
+  readonly recorder: Runnable;
+  readonly statuses: { stop(): Promise<void> };
+  readonly garbage: Runnable | undefined;
+  readonly guard: Runnable;
+  /** Undefined where pods have no mounts of their own. */
+  readonly csi: Runnable | undefined;
+  readonly logs: Runnable | undefined;
+  /** Replaces what the machine has. */
+  readonly capacity: Readonly<Record<string, string>> | undefined;
+  /** Registers the node, and keeps telling how it is. */
+  makeKeeper(capacity: Record<string, string>): Runnable;
+  workerOptions(allocatable: Record<string, string>): PodWorkerOptions;
+}
+
+/**
+ * `start()` resolves when the node is registered and has taken over what still runs of its pods;
+ * `stop()` lets go of the pods without stopping them.
+ */
+export class AgentLife implements Runnable {
+  /** Resolves when the pods of the node are known, or never will be. */
+  readonly known: Promise<void>;
+  /** Resolves when the runtime has found its containers again, or never will. */
+  readonly adopted: Promise<void>;
+  readonly #parts: AgentParts;
+  #resolveAdopted = () => {};
+  #resolveKnown = () => {};
+  #keeper: Runnable | undefined;
+  #orphans: OrphanCleaner | undefined;
+  #closers: (() => void)[] = [];
+  #isStopped = false;
+
+  constructor(parts: AgentParts) {
+    this.#parts = parts;
+    this.known = new Promise((resolve) => (this.#resolveKnown = resolve));
+    this.adopted = new Promise((resolve) => (this.#resolveAdopted = resolve));
+  }
+
+  async start(): Promise<void> {
+    const { nodeName, stateDir, runtime, logger, recorder, pods, services } = this.#parts;
+    await mkdir(stateDir, { recursive: true })
+      .then(() => runtime.start())
+      .finally(this.#resolveAdopted);
+    await this.#parts.logs?.start();
+    await recorder.start();
+    const capacity = { ...(await machineCapacity(stateDir)), ...this.#parts.capacity };
+    this.#keeper = this.#parts.makeKeeper(capacity);
+    // Connections need not wait for more: a webhook in one of our pods may have to let us register.
+    const known = pods.synced().then(this.#resolveKnown);
+    await Promise.all([this.#keeper.start(), known, services.synced()]);
+    if (this.#isStopped) return; // it had no way to the API until then
+    await this.#parts.csi?.start();
+    const options = this.#parts.workerOptions(capacity);
+    this.#closers = this.#listen(options);
+    const isKnown = (uid: string) => this.#parts.workers.has(uid);
+    this.#orphans = new OrphanCleaner({ ...options, isKnown });
+    await this.#orphans.start();
+    await this.#parts.garbage?.start();
+    await this.#parts.guard.start();
+    logger.info('kubelet started', { node: nodeName, runtime: runtime.name });
+  }
+
+  async stop(): Promise<void> {
+    const { runtime, workers, recorder, statuses, garbage, guard, csi } = this.#parts;
+    this.#isStopped = true;
+    this.#resolveKnown();
+    for (const close of this.#closers) close();
+    this.#closers = [];
+    await Promise.all([this.#keeper?.stop(), garbage?.stop(), guard.stop()]);
+    await this.#orphans?.stop();
+    await workers.stop();
+    await csi?.stop();
+    await statuses.stop();
+    await recorder.stop();
+    await this.#parts.logs?.stop();
+    await runtime.stop();
+  }
+
+  /** What wakes pods; returns how it ends. */
+  #listen(options: PodWorkerOptions): (() => void)[] {
+    const { clock, runtime, pods, workers } = this.#parts;
+    return [
+      // The deadlines of pods are times of day.
+      clock.onJump?.(() => workers.pokeAll()) ?? (() => {}),
+      runtime.onContainerChange((id, sandboxId) => workers.containerChanged(id, sandboxId)),
+      pods.addEventHandler({
+        add: (pod) => workers.seen(pod, options),
+        update: (_previous, pod) => workers.seen(pod, options),
+        delete: (pod) => workers.deleted(pod),
+      }),
+    ];
+  }
+}

@@ -1,0 +1,69 @@
+// A new agent takes over from an earlier one: against the fake API and a runtime in memory.
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { pods } from '../../core/api/resources.ts';
+import type { RemoteProcess } from '../../core/base/node-connection.ts';
+import {
+  AgentHarness,
+  breathe,
+  isTrue,
+  testContainer,
+  testPod,
+  until,
+} from './testing/agent-harness.ts';
+
+let harness: AgentHarness;
+
+beforeEach(async () => {
+  harness = new AgentHarness();
+  await harness.startAgent();
+});
+
+afterEach(() => harness.close());
+
+test('a new agent adopts what runs: same container, no restart, ready all the time', async () => {
+  const readinessProbe = { exec: { command: ['ok'] }, periodSeconds: 1 };
+  await harness.client
+    .resource(pods)
+    .create(testPod('web-0', { containers: [testContainer('main', { readinessProbe })] }));
+  await until('container', () => harness.runtime.listContainers().length === 1);
+  await harness.advance(1000);
+  const before = await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
+  await harness.stopAgent();
+  await harness.startAgent();
+  for (let turn = 0; turn < 50; turn++) {
+    await breathe();
+    expect(isTrue(harness.pod('web-0') ?? testPod('gone'), 'Ready')).toBe(true);
+  }
+  const after = harness.pod('web-0');
+  expect(after?.status?.containerStatuses).toEqual(before.status?.containerStatuses);
+  expect(harness.runtime.container('main').status.attempt).toBe(0);
+});
+
+test('who connects while an agent starts waits until it knows what runs', async () => {
+  await harness.client.resource(pods).create(testPod('web-0'));
+  await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
+  await harness.stopAgent();
+  const { runtime } = harness;
+  const recovering = vi.spyOn(runtime, 'listContainers').mockReturnValue([]);
+  let process: Promise<RemoteProcess> | undefined;
+  vi.spyOn(runtime, 'start').mockImplementation(async () => {
+    const address = { namespace: 'default', pod: 'web-0', container: 'main' };
+    const request = { command: ['ok'], stdin: false, tty: false };
+    process = harness.agent?.connection.exec(address, request);
+    await breathe();
+    recovering.mockRestore();
+  });
+  await harness.startAgent();
+  expect(await (await process)?.exitCode).toBe(0);
+});
+
+test('orphans are removed once the pods are known', async () => {
+  await harness.client.resource(pods).create(testPod('web-0'));
+  await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
+  await harness.stopAgent();
+  await harness.client
+    .resource(pods)
+    .delete({ namespace: 'default', name: 'web-0' }, { gracePeriodSeconds: 0 });
+  await harness.startAgent();
+  expect(harness.runtime.listPodSandboxes()).toEqual([]);
+});

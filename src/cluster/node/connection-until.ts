@@ -1,0 +1,25 @@
+// The connection to a node's agent for as long as there is one: what is open breaks off with it.
+import { addAbortSignal, type Stream } from 'node:stream';
+import { unlessAborted } from '../../core/client/abort.ts';
+import type { NodeConnection, RemoteProcess } from '../../core/base/node-connection.ts';
+
+export function connectionUntil(broken: AbortSignal, connection: NodeConnection): NodeConnection {
+  const carried = <T extends Stream>(stream: T): T => {
+    stream.on('error', () => {}); // whoever reads it may have gone already
+    return addAbortSignal(broken, stream);
+  };
+  const carriedProcess = (process: RemoteProcess): RemoteProcess => {
+    carried(process.stdout);
+    if (process.stderr) carried(process.stderr);
+    const exitCode = unlessAborted(process.exitCode, broken);
+    exitCode.catch(() => {}); // the same
+    return { ...process, exitCode };
+  };
+  return {
+    ...connection,
+    containerLogs: async (...words) => carried(await connection.containerLogs(...words)),
+    exec: async (...words) => carriedProcess(await connection.exec(...words)),
+    attach: async (...words) => carriedProcess(await connection.attach(...words)),
+    dial: async (...words) => carried(await connection.dial(...words)),
+  };
+}

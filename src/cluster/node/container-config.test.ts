@@ -1,0 +1,59 @@
+// What the pod says against what its image says.
+import { expect, test } from 'vitest';
+import type { Container } from '../../core/api/generated/types.ts';
+import { containerConfig } from './container-config.ts';
+import type { NodeImage } from './image/image-service.ts';
+
+const CONFIG = {
+  architecture: undefined,
+  os: undefined,
+  variant: undefined,
+  entrypoint: ['/entry'],
+  cmd: ['serve'],
+  env: [] as string[],
+  user: '',
+  workingDir: '',
+  stopSignal: undefined,
+  volumes: [],
+  exposedPorts: [],
+  labels: {},
+  created: undefined,
+};
+
+function configOf(image: Partial<typeof CONFIG>, container: Partial<Container> = {}) {
+  const found = { lowerDirectories: ['/layer'], id: 'sha256:1', repoDigests: [] };
+  return containerConfig({
+    pod: { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web-0' } },
+    container: { name: 'main', ...container },
+    attempt: 0,
+    hostname: 'web-0',
+    environment: new Map((container.env ?? []).map(({ name, value = '' }) => [name, value])),
+    user: { uid: 0, gid: 0, supplementalGroups: [] },
+    volumes: new Map(),
+    logPath: '/log',
+    terminationMessageFile: '/message',
+    targetId: undefined,
+    oomScoreAdj: 0,
+    image: { ...found, config: { ...CONFIG, ...image } } as unknown as NodeImage,
+  });
+}
+
+test('HOSTNAME is that of the pod, over it the image’s, over it the container’s', async () => {
+  const value = (env: string) => [{ name: 'HOSTNAME', value: env }];
+  expect((await configOf({})).env).toEqual(value('web-0'));
+  const image = { env: ['HOSTNAME=0.0.0.0'] };
+  expect((await configOf(image)).env).toEqual(value('0.0.0.0'));
+  expect((await configOf(image, { env: value('mine') })).env).toEqual(value('mine'));
+});
+
+test('arguments may name the pod’s host', async () => {
+  expect((await configOf({}, { args: ['--name=$(HOSTNAME)'] })).argv).toEqual([
+    '/entry',
+    '--name=web-0',
+  ]);
+});
+
+test('an entry point that is an empty text is none', async () => {
+  expect((await configOf({ entrypoint: [''] })).argv).toEqual(['serve']);
+  expect((await configOf({ entrypoint: [''] }, { args: ['other'] })).argv).toEqual(['other']);
+});

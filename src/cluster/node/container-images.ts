@@ -1,0 +1,294 @@
+// Brings the images of one node's containers: decides with plan/choose-root.ts, fetches what is
+// missing and tells about it in a kubelet's words.
+import type { Container, ImageVolumeSource, Pod, Secret } from '../../core/api/generated/types.ts';
+import { goDurationText } from '../../core/api/meta/go-duration.ts';
+import { namespaceOf, uidOf } from '../../core/api/meta/object.ts';
+import { steadyMs, type Clock } from '../../core/base/clock.ts';
+import { errorMessage } from '../../core/base/errors.ts';
+import { ContainerStartError } from './container-error.ts';
+import {
+  ImageFailure,
+  type ImageService,
+  type NodeImage,
+  type PullProgress,
+} from './image/image-service.ts';
+import { chooseRoot, HOST_IMAGE, standIn, type RootChoice } from './plan/choose-root.ts';
+import type { ImageState } from './plan/pod-snapshot.ts';
+import type { PodEvents } from './pod-events.ts';
+import type { ObjectReader } from './volume/object-reader.ts';
+
+/** What a container starts from; without an image, the machine's own files. */
+export interface ContainerRoot {
+  readonly image: NodeImage | undefined;
+  /** Why the machine's programs are used instead of an image; undefined: they were asked for. */
+  readonly because?: string | undefined;
+  /** They replace an image that may still become available. */
+  readonly isImageMissing?: boolean;
+}
+
+export interface ContainerImages {
+  state(pod: Pod, container: Container): ImageState;
+  /** Fetches its image. Throws ContainerStartError if it can't start without. */
+  pull(pod: Pod, container: Container): Promise<void>;
+  /** For a container that starts now. Throws ContainerStartError. */
+  root(pod: Pod, container: Container): ContainerRoot;
+  /** The image lacks the program: what then. Undefined: an error is right. */
+  rootWithout(container: Container): ContainerRoot | undefined;
+  /** The machine lacks the program, too: from now on it waits for its image. Returns why. */
+  giveUpMachine(pod: Pod, container: Container): ContainerStartError;
+  /** Directories of an image that is a volume. Throws when it can't be had. */
+  volume(pod: Pod, source: ImageVolumeSource): Promise<readonly string[]>;
+  /** The container has started, so its state is reset for the next start. */
+  started(pod: Pod, container: Container, root: ContainerRoot): void;
+  forget(pod: Pod): void;
+}
+
+export interface ContainerImagesOptions {
+  readonly service: ImageService | undefined;
+  /** See RootFacts. */
+  readonly noImages: string | undefined;
+  /** A missing image never falls back to the programs of the machine. */
+  readonly isStrict?: boolean;
+  readonly reader: Pick<ObjectReader, 'secret'>;
+  readonly events: PodEvents;
+  readonly clock: Clock;
+}
+
+/** A long pull says how far it is this often. */
+const PROGRESS_EVENT_MS = 15_000;
+
+interface Pull {
+  readonly outcome: 'running' | 'done' | ImageFailure;
+  readonly image?: NodeImage;
+}
+
+const keyOf = (pod: Pod, { name }: Container) => `${uidOf(pod)}/${name}`;
+
+export function createContainerImages(options: ContainerImagesOptions): ContainerImages {
+  const { service } = options;
+  const noImages = options.noImages ?? (service ? undefined : 'asked');
+  /** By pod and container, until the container has started. */
+  const pulls = new Map<string, Pull>();
+  /** By pod and container: what the machine's programs could not replace. */
+  const lacking = new Map<string, string>();
+
+  const choose = (pod: Pod, container: Container, pull: Pull | undefined) => {
+    const lacksProgram =
+      options.isStrict || lacking.get(keyOf(pod, container)) === (container.image ?? '');
+    return chooseNow({ service, noImages, lacksProgram }, container, pull);
+  };
+
+  return {
+    state(pod, container) {
+      const pull = pulls.get(keyOf(pod, container));
+      if (pull?.outcome === 'running') return 'pulling';
+      return choose(pod, container, pull).choice.from === 'registry' ? 'missing' : 'ready';
+    },
+
+    async pull(pod, container) {
+      const key = keyOf(pod, container);
+      pulls.set(key, { outcome: 'running' });
+      let pull: Pull;
+      try {
+        pull = { outcome: 'done', image: await fetchImage(options, pod, container) };
+      } catch (error) {
+        pull = { outcome: asFailure(error) };
+      }
+      const { choice, failure } = choose(pod, container, pull);
+      if (choice.from !== 'nowhere') return void pulls.set(key, pull);
+      pulls.delete(key);
+      throw refusal(container, choice, failure);
+    },
+
+    root(pod, container) {
+      const pull = pulls.get(keyOf(pod, container));
+      const chosen = choose(pod, container, pull);
+      return rootOf({ ...options, noImages }, { pod, container, pull }, chosen);
+    },
+
+    rootWithout(container) {
+      const hasRun = options.isStrict || service?.hasRun(container.image ?? '') === true;
+      const choice = standIn({ container, hasRun }, `it has no program ${container.command?.[0]}`);
+      return choice?.from === 'machine' ? { image: undefined, because: choice.because } : undefined;
+    },
+
+    giveUpMachine(pod, container) {
+      const key = keyOf(pod, container);
+      lacking.set(key, container.image ?? '');
+      const { choice, failure } = choose(pod, container, pulls.get(key));
+      pulls.delete(key);
+      return refusal(container, choice, failure);
+    },
+
+    volume: (pod, source) => volumeLayers({ ...options, noImages }, pod, source),
+
+    started(pod, container, { image }) {
+      pulls.delete(keyOf(pod, container));
+      if (image) service?.noteRun(container.image ?? '');
+    },
+
+    forget(pod) {
+      for (const map of [pulls, lacking]) {
+        for (const key of map.keys()) if (key.startsWith(`${uidOf(pod)}/`)) map.delete(key);
+      }
+    },
+  };
+}
+
+/** Throws ContainerStartError. */
+function rootOf(
+  { service, noImages, events }: ContainerImagesOptions,
+  { pod, container, pull }: { pod: Pod; container: Container; pull: Pull | undefined },
+  { choice, failure, found }: ReturnType<typeof chooseNow>,
+): ContainerRoot {
+  if (choice.from === 'machine') {
+    const isImageMissing = noImages === undefined && choice.because !== undefined;
+    return { image: undefined, because: choice.because, isImageMissing };
+  }
+  const image = pull?.image ?? found;
+  if (choice.from !== 'image' || image === undefined) throw refusal(container, choice, failure);
+  service?.noteUse(image);
+  if (pull === undefined) {
+    const text = `Container image "${container.image}" already present on machine`;
+    events.about(pod, container.name).normal('Pulled', `${text} and can be accessed by the pod`);
+  }
+  return { image };
+}
+
+async function volumeLayers(
+  options: ContainerImagesOptions,
+  pod: Pod,
+  { reference = '', pullPolicy }: ImageVolumeSource,
+): Promise<readonly string[]> {
+  const { service, noImages } = options;
+  if (!service || noImages !== undefined) throw new Error('this node does not support images');
+  const found = pullPolicy === 'Always' ? undefined : service.find(reference);
+  if (found) return layersOf(service, found);
+  if (pullPolicy === 'Never') throw new Error(`image "${reference}" is not present`);
+  const secrets = await pullSecrets(options, pod);
+  const request = { image: reference, secrets, onProgress: () => {} };
+  return layersOf(service, await service.pull(request));
+}
+
+function layersOf(service: ImageService, image: NodeImage): readonly string[] {
+  service.noteUse(image);
+  return image.lowerDirectories;
+}
+
+/** The choice by what is known now, and what it was made from. */
+function chooseNow(
+  {
+    service,
+    noImages,
+    lacksProgram,
+  }: Pick<ContainerImagesOptions, 'service' | 'noImages'> & { lacksProgram: boolean },
+  container: Container,
+  pull: Pull | undefined,
+) {
+  const { image = '' } = container;
+  const mayBeHere = noImages === undefined && image !== HOST_IMAGE;
+  const known = mayBeHere ? find(service, image) : undefined;
+  const found = known instanceof ImageFailure ? undefined : known;
+  // A look at the disk, which only a missing image needs.
+  const isMissing = mayBeHere && known === undefined;
+  const outcome = pull?.outcome === 'running' ? undefined : pull?.outcome;
+  const failure = known instanceof ImageFailure ? known : outcome;
+  const choice = chooseRoot({
+    container,
+    noImages,
+    lacksProgram,
+    isPresent: found !== undefined,
+    hasRun: isMissing && service?.hasRun(image) === true,
+    pull: failure instanceof ImageFailure ? failure.kind : failure,
+  });
+  return { choice, failure: lacksProgram ? withoutStandIn(failure) : failure, found };
+}
+
+function withoutStandIn(failure: unknown): unknown {
+  if (!(failure instanceof ImageFailure)) return failure;
+  const text =
+    "The host file system cannot be used instead, because the container's program is not found there";
+  return new ImageFailure(failure.kind, `${failure.message.replace(/\.$/, '')}. ${text}.`);
+}
+
+/** What is here; the failure for what can't be a name. */
+function find(service: ImageService | undefined, image: string) {
+  try {
+    return service?.find(image);
+  } catch (error) {
+    const message = `Failed to apply default image tag "${image}": ${errorMessage(error)}`;
+    return new ImageFailure('name', message);
+  }
+}
+
+function asFailure(error: unknown): ImageFailure {
+  return error instanceof ImageFailure ? error : new ImageFailure('failing', errorMessage(error));
+}
+
+function refusal(
+  { image = '' }: Container,
+  choice: RootChoice,
+  failure: unknown,
+): ContainerStartError {
+  const reason = choice.from === 'nowhere' ? choice.reason : 'ErrImagePull';
+  const never = `Container image "${image}" is not present with pull policy of Never`;
+  const message =
+    reason === 'ErrImageNeverPull'
+      ? never
+      : errorMessage(failure ?? `image "${image}" was not found`);
+  return new ContainerStartError(reason, message);
+}
+
+async function fetchImage(
+  options: ContainerImagesOptions,
+  pod: Pod,
+  container: Container,
+): Promise<NodeImage> {
+  const { service, clock } = options;
+  const { image = '' } = container;
+  const events = options.events.about(pod, container.name);
+  if (!service) throw new ImageFailure('failing', 'this node does not support images');
+  const startMs = steadyMs(clock);
+  let toldMs = startMs;
+  const onProgress = ({ doneBytes, totalBytes }: PullProgress) => {
+    if (steadyMs(clock) - toldMs < PROGRESS_EVENT_MS) return;
+    toldMs = steadyMs(clock);
+    events.normal('Pulling', `Pulling image "${image}": ${megabytes(doneBytes, totalBytes)}`);
+  };
+  events.normal('Pulling', `Pulling image "${image}"`);
+  try {
+    const secrets = await pullSecrets(options, pod);
+    const pulled = await service.pull({ image, secrets, onProgress });
+    const took = goDurationText(steadyMs(clock) - startMs);
+    const size = `Image size: ${pulled.sizeBytes} bytes.`;
+    const text = `Successfully pulled image "${image}" in ${took} (${took} including waiting)`;
+    events.normal('Pulled', `${text}. ${size}`);
+    return pulled;
+  } catch (error) {
+    const failure = withWayAround(error, container);
+    events.warning('Failed', `Failed to pull image "${image}": ${errorMessage(failure)}`);
+    throw failure;
+  }
+}
+
+/** Where no image can be had, the machine's own programs can do, if somebody says which. */
+function withWayAround(error: unknown, { command = [] }: Container): unknown {
+  if (!(error instanceof ImageFailure) || command.length > 0) return error;
+  if (error.kind !== 'unreachable' && error.kind !== 'missing') return error;
+  const text =
+    'If the container had a `command`, it would run that program from this machine instead';
+  return new ImageFailure(error.kind, `${error.message.replace(/\.$/, '')}. ${text}.`);
+}
+
+/** Those that exist: a missing one is no fault of an image that needs none. */
+async function pullSecrets({ reader }: ContainerImagesOptions, pod: Pod): Promise<Secret[]> {
+  const namespace = namespaceOf(pod);
+  const names = (pod.spec?.imagePullSecrets ?? []).flatMap(({ name }) => name ?? []);
+  const found = await Promise.all(names.map((name) => reader.secret({ namespace, name })));
+  return found.filter((secret) => secret !== undefined);
+}
+
+function megabytes(done: number, total: number): string {
+  const [part, whole] = [done, total].map((bytes) => Math.round(bytes / 1_000_000));
+  return `${part} of ${whole} MB`;
+}

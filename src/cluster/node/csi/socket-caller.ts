@@ -1,0 +1,37 @@
+// Calls to whoever listens on a Unix socket.
+import { closeSync, openSync } from 'node:fs';
+import { connect, type Socket } from 'node:net';
+import { basename, dirname, join } from 'node:path';
+import type { Clock } from '../../../core/base/clock.ts';
+import { callUnary, type Method } from '../grpc/unary-call.ts';
+
+/** As long as a kubelet waits: mounting may mean to check a file system first. */
+const TIMEOUT_MS = 120_000;
+
+/** Throws GrpcError, or the error of a socket that nobody listens on. */
+export type Call = <Request, Reply>(
+  method: Method<Request, Reply>,
+  request: Request,
+) => Promise<Reply>;
+
+export function socketCaller(path: string, clock: Clock): Call {
+  return async (method, request) => {
+    const connection = await connectSocket(path);
+    return await callUnary(method, request, { connection, clock, timeoutMs: TIMEOUT_MS });
+  };
+}
+
+/** The kernel takes about a hundred bytes of a path; by way of its open directory any is short. */
+async function connectSocket(path: string): Promise<Socket> {
+  const directory = openSync(dirname(path), 'r');
+  try {
+    const socket = connect({ path: join(`/proc/self/fd/${directory}`, basename(path)) });
+    await new Promise<void>((resolve, reject) => {
+      socket.once('connect', resolve);
+      socket.once('error', reject);
+    });
+    return socket;
+  } finally {
+    closeSync(directory);
+  }
+}

@@ -1,0 +1,115 @@
+// Which volumes of CSI drivers the pods of a node have. Each has a directory in that of its pod,
+// with a file that says whose it is: the next agent finds them by it, and some drivers read it.
+import { mkdir, readdir, readFile, rm, rmdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { CsiIdentity } from '../../../core/api/storage/csi-volume.ts';
+import type { CsiVolume } from '../plan/csi-volume.ts';
+
+/** The words are a kubelet's. */
+interface VolumeData {
+  readonly specVolID: string;
+  readonly volumeHandle: string;
+  readonly driverName: string;
+  readonly nodeName: string;
+  /** Empty: its driver attaches nothing. */
+  readonly attachmentID: string;
+  readonly volumeLifecycleMode: 'Persistent' | 'Ephemeral';
+  /** A word of ours. */
+  readonly isBlock?: boolean;
+}
+
+export interface VolumeRecord extends CsiIdentity {
+  readonly podUid: string;
+  readonly name: string;
+  readonly attachmentID: string;
+  readonly lifecycle: 'Persistent' | 'Ephemeral';
+  readonly isBlock: boolean;
+}
+
+const CSI_VOLUMES = 'kubernetes.io~csi';
+const DATA_FILE = 'vol_data.json';
+
+export class VolumeRecords {
+  readonly #podsDirectory: string;
+  #recalled: Promise<VolumeRecord[]> | undefined;
+
+  constructor(podsDirectory: string) {
+    this.#podsDirectory = podsDirectory;
+  }
+
+  /** Those of earlier agents too. */
+  all(): Promise<VolumeRecord[]> {
+    return (this.#recalled ??= this.#recall());
+  }
+
+  async ofPod(podUid: string): Promise<VolumeRecord[]> {
+    return (await this.all()).filter((record) => record.podUid === podUid);
+  }
+
+  /** The directory that the driver gives the volume in. */
+  mountPath({ podUid, name }: Pick<VolumeRecord, 'podUid' | 'name'>): string {
+    return join(this.#directory(podUid, name), 'mount');
+  }
+
+  /** Call it before the driver is asked for anything. */
+  async add(
+    podUid: string,
+    volume: CsiVolume,
+    attachment: { nodeName: string; attachmentID: string },
+  ): Promise<void> {
+    const { name, driver, volumeHandle, lifecycle, isBlock } = volume;
+    const records = await this.all();
+    if (records.some((record) => record.podUid === podUid && record.name === name)) return;
+    const data: VolumeData = {
+      specVolID: name,
+      volumeHandle,
+      driverName: driver,
+      ...attachment,
+      volumeLifecycleMode: lifecycle,
+      ...(isBlock ? { isBlock } : {}),
+    };
+    const directory = this.#directory(podUid, name);
+    await mkdir(directory, { recursive: true, mode: 0o750 });
+    await writeFile(join(directory, DATA_FILE), JSON.stringify(data), { mode: 0o600 });
+    records.push({ podUid, name, driver, volumeHandle, lifecycle, isBlock, ...attachment });
+  }
+
+  /** The driver has taken it away. */
+  async remove(record: VolumeRecord): Promise<void> {
+    // Never what is in it: that may be the volume still.
+    await rmdir(this.mountPath(record)).catch(() => {});
+    const directory = this.#directory(record.podUid, record.name);
+    await rm(join(directory, DATA_FILE), { force: true });
+    await rmdir(directory).catch(() => {});
+    const records = await this.all();
+    records.splice(records.indexOf(record), 1);
+  }
+
+  #directory(podUid: string, name: string): string {
+    return join(this.#podsDirectory, podUid, 'volumes', CSI_VOLUMES, name);
+  }
+
+  async #recall(): Promise<VolumeRecord[]> {
+    const records: VolumeRecord[] = [];
+    for (const podUid of await readdir(this.#podsDirectory).catch(() => [])) {
+      const directory = join(this.#podsDirectory, podUid, 'volumes', CSI_VOLUMES);
+      for (const name of await readdir(directory).catch(() => [])) {
+        const text = await readFile(join(directory, name, DATA_FILE), 'utf8').catch(() => '');
+        // The machine may have failed while it was written: then the driver was not asked yet.
+        const data = parse(text);
+        if (data === undefined) continue;
+        const { driverName: driver, volumeLifecycleMode: lifecycle, isBlock, ...rest } = data;
+        records.push({ podUid, name, driver, lifecycle, isBlock: isBlock === true, ...rest });
+      }
+    }
+    return records;
+  }
+}
+
+function parse(text: string): VolumeData | undefined {
+  try {
+    return JSON.parse(text) as VolumeData;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,144 @@
+// Evicts pods that have written more to the node's disk than their limits say, and when the machine
+// runs short of memory or disk those that take it.
+import type { Pod } from '../../core/api/generated/types.ts';
+import type { KubernetesObject } from '../../core/api/meta/object.ts';
+import { sleep, steadyMs, type Clock } from '../../core/base/clock.ts';
+import { errorMessage } from '../../core/base/errors.ts';
+import type { Logger } from '../../core/base/logger.ts';
+import type { Runnable } from '../../core/base/runnable.ts';
+import { isShort, type Room } from './plan/node-pressure.ts';
+import { planEviction, type PodUse, type ScarceResource } from './plan/plan-eviction.ts';
+import type { PodVerdict } from './plan/pod-snapshot.ts';
+import { exceededStorage, hasStorageLimits } from './plan/storage-limits.ts';
+import type { PodEventSink } from './pod-events.ts';
+import type { ContainerRuntime } from './runtime/runtime.ts';
+import { runningContainers, storageUse, type StorageUseOptions } from './storage-use.ts';
+
+export interface GuardedPod {
+  readonly pod: Pod;
+  evict(verdict: PodVerdict): void;
+}
+
+/** How much the machine has left. */
+export interface RoomReader {
+  memory(): Promise<Room>;
+  disk(): Promise<Room>;
+}
+
+export interface EvictionGuardOptions extends StorageUseOptions {
+  readonly runtime: StorageUseOptions['runtime'] & Pick<ContainerRuntime, 'containerStats'>;
+  readonly nodeName: string;
+  readonly events: PodEventSink;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly room: RoomReader;
+  /** Removes images that nobody uses; absent: there are none. */
+  readonly removeImages?: (() => Promise<unknown>) | undefined;
+  /** Those that run. */
+  pods(): readonly GuardedPod[];
+}
+
+/** As often as a kubelet. */
+const LOOK_MS = 10_000;
+/** What an evicted pod had is free by then: nobody else goes before. */
+const RELIEF_MS = 30_000;
+/** A machine may be full for days, of other things: pods are not measured all the time then. */
+const IN_VAIN_MS = 60_000;
+
+export class EvictionGuard implements Runnable {
+  readonly #options: EvictionGuardOptions;
+  readonly #abort = new AbortController();
+  #flight: Promise<void> | undefined;
+  #restUntilMs = -Infinity;
+
+  constructor(options: EvictionGuardOptions) {
+    this.#options = options;
+  }
+
+  async start(): Promise<void> {
+    this.#flight = this.#repeat();
+  }
+
+  async stop(): Promise<void> {
+    this.#abort.abort();
+    await this.#flight;
+  }
+
+  async #repeat(): Promise<void> {
+    const { signal } = this.#abort;
+    const { clock, logger } = this.#options;
+    for (;;) {
+      await sleep(clock, LOOK_MS, signal);
+      if (signal.aborted) return;
+      try {
+        await this.#checkLimits();
+        if (steadyMs(clock) < this.#restUntilMs) continue;
+        if (!(await this.#relieveMemory())) await this.#relieveDisk();
+      } catch (error) {
+        logger.warn('cannot check the resource usage of the node', { error: errorMessage(error) });
+      }
+    }
+  }
+
+  /** Measuring reads whole directories: only where there is a limit. */
+  async #checkLimits(): Promise<void> {
+    const limited = this.#options.pods().filter(({ pod }) => hasStorageLimits(pod));
+    const uses = await storageUse(
+      this.#options,
+      limited.map(({ pod }) => pod),
+    );
+    for (const [index, use] of uses.entries()) {
+      const verdict = exceededStorage(use.pod, use);
+      if (verdict) limited[index]?.evict(verdict);
+    }
+  }
+
+  async #relieveMemory(): Promise<boolean> {
+    const { room, runtime } = this.#options;
+    const memory = await room.memory();
+    if (!isShort(memory)) return false;
+    const uses: PodUse<GuardedPod>[] = [];
+    for (const owner of this.#options.pods()) {
+      const containers = new Map<string, number>();
+      for (const { id, name } of runningContainers(this.#options, owner.pod)) {
+        containers.set(name, (await runtime.containerStats(id)).memoryBytes);
+      }
+      uses.push({ owner, pod: owner.pod, containers, elsewhere: 0 });
+    }
+    return this.#relieve('memory', memory, uses);
+  }
+
+  async #relieveDisk(): Promise<boolean> {
+    const { room, removeImages } = this.#options;
+    if (!isShort(await room.disk())) return false;
+    await removeImages?.();
+    const disk = await room.disk();
+    if (!isShort(disk)) return false;
+    const owners = this.#options.pods();
+    const measured = await storageUse(
+      this.#options,
+      owners.map(({ pod }) => pod),
+    );
+    const uses = measured.flatMap(({ pod, emptyDirs, containers }, index) => {
+      const owner = owners[index];
+      const elsewhere = [...emptyDirs.values()].reduce((sum, bytes) => sum + bytes, 0);
+      return owner ? [{ owner, pod, containers, elsewhere }] : [];
+    });
+    return this.#relieve('ephemeral-storage', disk, uses);
+  }
+
+  /** One pod at a time. */
+  #relieve(resource: ScarceResource, room: Room, uses: readonly PodUse<GuardedPod>[]): boolean {
+    const { clock, events, nodeName } = this.#options;
+    const eviction = planEviction(resource, room, uses);
+    this.#restUntilMs = steadyMs(clock) + (eviction ? RELIEF_MS : IN_VAIN_MS);
+    if (!eviction) return false;
+    // Events of nodes name them where others have an UID.
+    const metadata = { name: nodeName, uid: nodeName };
+    const node: KubernetesObject = { apiVersion: 'v1', kind: 'Node', metadata };
+    const message = `Attempting to reclaim ${resource}`;
+    events.event(node, 'Warning', { reason: 'EvictionThresholdMet', message });
+    eviction.owner.evict(eviction.verdict);
+    return true;
+  }
+}

@@ -1,0 +1,128 @@
+// Protobuf messages from tables of their fields: as much of the format as the protocols between a
+// node and its plug-ins use.
+import {
+  expectBytes,
+  expectVarint,
+  wireFields,
+  type Int64,
+  type WireValue,
+} from '../../../core/api/meta/protobuf/wire-reader.ts';
+
+/** A field by its number. */
+export interface Field<T> {
+  readonly number: number;
+  /** With the tag; empty for what is left out of a message. */
+  encode(value: T): Buffer;
+  /** `previous` is what the message had of it before. */
+  decode(value: WireValue, previous: T | undefined): T;
+}
+
+type Fields = Readonly<Record<string, Field<unknown>>>;
+type ValueOf<F> = F extends Field<infer T> ? T : never;
+
+/** Absent fields have the value that protobuf gives them: nothing, zero, false. */
+export type MessageOf<F extends Fields> = {
+  readonly [Name in keyof F]?: ValueOf<F[Name]> | undefined;
+};
+
+export interface Codec<T> {
+  encode(message: T): Buffer;
+  /** Throws ProtobufError. */
+  decode(bytes: Buffer): T;
+}
+
+export type Message<C> = C extends Codec<infer T> ? T : never;
+
+export function message<F extends Fields>(fields: F): Codec<MessageOf<F>> {
+  const names = new Map(Object.entries(fields).map(([name, { number }]) => [number, name]));
+  return {
+    encode(values) {
+      const present = Object.entries(fields).filter(([name]) => values[name] !== undefined);
+      return Buffer.concat(present.map(([name, field]) => field.encode(values[name])));
+    },
+    decode(bytes) {
+      const found: Record<string, unknown> = {};
+      for (const entry of wireFields(bytes, 'message')) {
+        const name = names.get(entry.number);
+        if (name !== undefined) found[name] = fields[name]?.decode(entry, found[name]);
+      }
+      return found as MessageOf<F>;
+    },
+  };
+}
+
+const VARINT = 0;
+const BYTES = 2;
+
+/** `value` is a whole number, not negative, that a double holds exactly. */
+function varint(value: number): Buffer {
+  const bytes: number[] = [];
+  let rest = value;
+  for (; rest > 0x7f; rest = Math.floor(rest / 0x80)) bytes.push((rest % 0x80) + 0x80);
+  return Buffer.from([...bytes, rest]);
+}
+
+const tag = (number: number, wireType: number) => varint(number * 8 + wireType);
+
+function lengthDelimited(number: number, content: Buffer): Buffer {
+  return Buffer.concat([tag(number, BYTES), varint(content.length), content]);
+}
+
+function signed({ low, high }: Int64): number {
+  return (high | 0) * 2 ** 32 + low;
+}
+
+export const text = (number: number): Field<string> => ({
+  number,
+  encode: (value) => (value === '' ? Buffer.alloc(0) : lengthDelimited(number, Buffer.from(value))),
+  decode: (value) => expectBytes(value, 'text').toString('utf8'),
+});
+
+/** Also for enumerations. */
+export const integer = (number: number): Field<number> => ({
+  number,
+  encode: (value) =>
+    value === 0 ? Buffer.alloc(0) : Buffer.concat([tag(number, VARINT), varint(value)]),
+  decode: (value) => signed(expectVarint(value, 'integer')),
+});
+
+export const flag = (number: number): Field<boolean> => ({
+  number,
+  encode: (value) => integer(number).encode(value ? 1 : 0),
+  decode: (value) => signed(expectVarint(value, 'flag')) !== 0,
+});
+
+/** A message in a message. */
+export const part = <T>(number: number, codec: Codec<T>): Field<T> => ({
+  number,
+  encode: (value) => lengthDelimited(number, codec.encode(value)),
+  decode: (value) => codec.decode(expectBytes(value, 'message')),
+});
+
+/** Any number of messages. */
+export const parts = <T>(number: number, codec: Codec<T>): Field<readonly T[]> => ({
+  number,
+  encode: (values) => Buffer.concat(values.map((value) => part(number, codec).encode(value))),
+  decode: (value, previous = []) => [...previous, codec.decode(expectBytes(value, 'message'))],
+});
+
+export const texts = (number: number): Field<readonly string[]> => ({
+  number,
+  encode: (values) =>
+    Buffer.concat(values.map((value) => lengthDelimited(number, Buffer.from(value)))),
+  decode: (value, previous = []) => [...previous, expectBytes(value, 'text').toString('utf8')],
+});
+
+const MAP_ENTRY = message({ key: text(1), value: text(2) });
+
+export const textMap = (number: number): Field<Readonly<Record<string, string>>> => {
+  const entries = parts(number, MAP_ENTRY);
+  return {
+    number,
+    encode: (map) => entries.encode(Object.entries(map).map(([key, value]) => ({ key, value }))),
+    decode(value, previous = {}) {
+      const { key = '', value: content = '' } = part(number, MAP_ENTRY).decode(value, undefined);
+      return { ...previous, [key]: content };
+    },
+  };
+};

@@ -1,0 +1,99 @@
+// The images of a data directory as a process of the machine works with them: it has the machine's
+// network, the user's logins and registries.yaml.
+import type { Secret } from '../../../core/api/generated/types.ts';
+import { systemClock } from '../../../core/base/clock.ts';
+import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
+import { ImageFailure, type PullProgress } from './image-service.ts';
+import { pullImage } from './pull-image.ts';
+import { createRegistryClient } from './registry/client.ts';
+import {
+  joinKeyrings,
+  registriesKeyring,
+  secretKeyring,
+  userKeyring,
+} from './registry/credentials.ts';
+import { linuxPlatform } from './platform.ts';
+import { loadRegistries } from './registry/load-registries.ts';
+import { ImagePullError } from './registry/pull-error.ts';
+import type { StoredImage } from './store/image-records.ts';
+import { openImageStore, type ImageStore } from './store/image-store.ts';
+
+/** Plain data: it also crosses to the process that pulls for a server. */
+export interface MachineImagesOptions {
+  /** Of the store. */
+  readonly directory: string;
+  readonly ids: 'all' | 'single';
+  /** Enters the user namespace of the cluster. */
+  readonly prefix: readonly string[];
+  /** registries.yaml; a missing one is none. */
+  readonly registriesFile: string;
+  /** `ordinal/0.1.0` */
+  readonly userAgent: string;
+}
+
+export interface MachinePull {
+  readonly image: string;
+  readonly secrets: readonly Secret[];
+  readonly signal: AbortSignal;
+  readonly onProgress: (progress: PullProgress) => void;
+  readonly onWarning: (text: string) => void;
+}
+
+export interface MachineImages {
+  readonly store: ImageStore;
+  /** Throws ImageFailure. */
+  pull(request: MachinePull): Promise<StoredImage>;
+}
+
+/** Whose logins, proxies and certificates count. */
+export interface MachineUser {
+  readonly env: Readonly<Record<string, string | undefined>>;
+  readonly home: string;
+  readonly uid: number;
+}
+
+export async function openMachineImages(
+  options: MachineImagesOptions,
+  user: MachineUser,
+): Promise<MachineImages> {
+  const { directory, ids, prefix, registriesFile, userAgent } = options;
+  const store = await openImageStore({ directory, ids, prefix });
+  return {
+    store,
+    async pull({ secrets, ...request }) {
+      try {
+        // Reread each time, because users correct the file while a pull is failing.
+        const registries = await loadRegistries(registriesFile);
+        for (const note of registries.notes) request.onWarning(`registries.yaml: ${note}`);
+        const own = [registriesKeyring(registries), userKeyring({ ...user, clock: systemClock })];
+        const keyring = joinKeyrings([secretKeyring(secrets), ...own]);
+        const client = createRegistryClient({
+          clock: systemClock,
+          env: user.env,
+          userAgent,
+          keyring,
+          registries,
+        });
+        try {
+          const platform = linuxPlatform(process.arch);
+          return await pullImage({ ...request, store, client, keyring, platform });
+        } finally {
+          await client.close();
+        }
+      } catch (error) {
+        throw asImageFailure(error);
+      }
+    },
+  };
+}
+
+function asImageFailure(error: unknown): ImageFailure {
+  const action = error instanceof OrdinalError ? error.action : undefined;
+  const message = action === undefined ? errorMessage(error) : `${errorMessage(error)}. ${action}`;
+  if (error instanceof ImagePullError) {
+    const { kind } = error;
+    return new ImageFailure(kind === 'invalid' ? 'failing' : kind, message);
+  }
+  const isName = error instanceof OrdinalError && error.code === 'ORD_IMAGE_NAME';
+  return new ImageFailure(isName ? 'name' : 'failing', message);
+}

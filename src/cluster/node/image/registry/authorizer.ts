@@ -1,0 +1,114 @@
+// Answers a registry that asks who we are: with a login (Basic), or with a token that its token
+// server gives for the login (Bearer). One for each endpoint, repository and login.
+import type { Clock } from '../../../../core/base/clock.ts';
+import { parseChallenges, type Challenge } from './challenge.ts';
+import type { Credential } from './credentials.ts';
+import type { Http, HttpReply } from './http.ts';
+import { RegistryFailure } from './registry-failure.ts';
+import { requestToken } from './token.ts';
+
+export interface Authorizer {
+  /** The header for the next request; renewed when it is about to run out. */
+  header(signal: AbortSignal): Promise<string | undefined>;
+  /**
+   * Takes up the challenge of an answer 401 to a request that was sent with `used`. Returns false
+   * when there is nothing better to offer. Throws RegistryFailure if the login is refused.
+   */
+  answer(reply: HttpReply, used: string | undefined, signal: AbortSignal): Promise<boolean>;
+  /** Takes all that was ever sent as proof out of a text. */
+  redact(text: string): string;
+}
+
+export interface AuthorizerOptions {
+  readonly http: Http;
+  readonly clock: Clock;
+  /** The registry as people name it. */
+  readonly host: string;
+  readonly plainHosts: ReadonlySet<string>;
+  /** Strangers have none. */
+  readonly credential: Credential | undefined;
+  /** The name of the repository there. */
+  readonly repository: string;
+}
+
+interface Grant {
+  readonly header: string;
+  readonly expiresMs: number;
+}
+
+/** A token is not used in its last moments: it has to arrive in time. */
+const MARGIN_MS = 10_000;
+
+export function createAuthorizer(options: AuthorizerOptions): Authorizer {
+  const { clock, credential } = options;
+  const { username = '', password = '', identityToken, registryToken } = credential ?? {};
+  const encoded = Buffer.from(`${username}:${password}`).toString('base64');
+  const login = username === '' ? undefined : `Basic ${encoded}`;
+  const secrets = new Set([password, identityToken, registryToken, encoded]);
+  let grant: Grant | undefined = registryToken
+    ? { header: `Bearer ${registryToken}`, expiresMs: Infinity }
+    : undefined;
+  /** The last one, to renew the token without being asked. */
+  let asked: { readonly challenge: Challenge; readonly from: URL } | undefined;
+  let renewal: Promise<void> | undefined;
+
+  const redact = (text: string) => withoutAll(text, secrets);
+
+  const fetchToken = async (
+    { challenge, from }: NonNullable<typeof asked>,
+    signal: AbortSignal,
+  ) => {
+    const scope = `repository:${options.repository}:pull`;
+    const request = { challenge, from, login, identityToken, scope, signal };
+    const { value, lifetimeMs } = await requestToken(request, { ...options, redact });
+    secrets.add(value);
+    grant = { header: `Bearer ${value}`, expiresMs: clock.now() + lifetimeMs - MARGIN_MS };
+  };
+
+  /** Downloads that run at the same time share one token. */
+  const renew = async (
+    challenge: NonNullable<typeof asked>,
+    signal: AbortSignal,
+  ): Promise<void> => {
+    try {
+      renewal ??= fetchToken(challenge, signal).finally(() => (renewal = undefined));
+      await renewal;
+    } catch (error) {
+      signal.throwIfAborted();
+      if (error instanceof RegistryFailure) throw error;
+      // Whoever had asked for it gave up.
+      await renew(challenge, signal);
+    }
+  };
+
+  return {
+    redact,
+    async header(signal) {
+      if (grant && asked && clock.now() >= grant.expiresMs) await renew(asked, signal);
+      return grant?.header;
+    },
+    async answer(reply, used, signal) {
+      // Somebody else has renewed it in the meantime.
+      if (grant && grant.header !== used) return true;
+      const challenges = parseChallenges(reply.headers['www-authenticate']);
+      const challenge = challenges.find(
+        ({ scheme, parameters }) => scheme === 'bearer' && parameters.has('realm'),
+      );
+      if (challenge && !registryToken) {
+        asked = { challenge, from: reply.url };
+        await renew(asked, signal);
+        return true;
+      }
+      const isBasic = challenges.some(({ scheme }) => scheme === 'basic');
+      if (!isBasic || login === undefined || used === login) return false;
+      grant = { header: login, expiresMs: Infinity };
+      return true;
+    },
+  };
+}
+
+function withoutAll(text: string, secrets: ReadonlySet<string | undefined>): string {
+  let safe = text;
+  for (const secret of secrets) if (secret) safe = safe.replaceAll(secret, '***');
+  return safe;
+}

@@ -1,0 +1,148 @@
+// Pulls images from registries: what an image consists of, and its layers into files. Where it is
+// looked for is in endpoints.ts, as whom in credentials.ts.
+import type { Clock } from '../../../../core/base/clock.ts';
+import type { ImageReference } from '../reference.ts';
+import { createConnections, type Connections } from './connections.ts';
+import type { Credential, Keyring } from './credentials.ts';
+import { configOf, endpointsOf, noRegistries, plainHostsOf } from './endpoints.ts';
+import type { Endpoint, Registries } from './endpoints.ts';
+import { createHttp } from './http.ts';
+import type { Descriptor } from './manifest.ts';
+import type { Environment } from '../../../../core/client/connection/proxy.ts';
+import { pullBlob, type BlobOptions } from './pull-blob.ts';
+import { describePullLimit, isRunningLow, limitAdvice } from './notices.ts';
+import { resolveImage, type ResolvedImage, type ResolveImageOptions } from './resolve-image.ts';
+import { createSession, type Session } from './session.ts';
+import { tryInTurn } from './try-in-turn.ts';
+
+export interface RemoteImage extends Omit<ResolvedImage, 'notices'> {
+  readonly reference: ImageReference;
+  /** Who had it: `docker.io`, `mirror.lan:5000`. */
+  readonly host: string;
+  /** Sentences for the user, each only once in the client's life. */
+  readonly warnings: readonly string[];
+}
+
+export interface ResolveOptions extends ResolveImageOptions {
+  /** The logins for this pull; default: those of the client. */
+  readonly keyring?: Keyring;
+}
+
+export interface RegistryClient {
+  /**
+   * Manifest (through an index, by platform) and configuration, each verified by digest. Throws
+   * ImagePullError.
+   */
+  resolve(reference: ImageReference, options: ResolveOptions): Promise<RemoteImage>;
+  /**
+   * Appends to `file` what is still missing of the blob and verifies it. Throws ImagePullError, and
+   * OrdinalError `ORD_IMAGE_FILE` for faults of the disk; the part that is there stays.
+   */
+  download(image: RemoteImage, blob: Descriptor, options: BlobOptions): Promise<void>;
+  /** Ends all connections. */
+  close(): Promise<void>;
+}
+
+export interface RegistryClientOptions {
+  /** Its timers keep no process alive: one that only pulls needs something else that does. */
+  readonly clock: Clock;
+  /** For HTTP_PROXY, HTTPS_PROXY, NO_PROXY, SSL_CERT_FILE and NODE_EXTRA_CA_CERTS. */
+  readonly env: Environment;
+  /** `ordinal/0.1.0 (linux/x64)` */
+  readonly userAgent: string;
+  readonly keyring: Keyring;
+  readonly registries?: Registries;
+  /** So long a server may be silent; default: a minute. */
+  readonly stallMs?: number;
+  /** Default: real ones. */
+  readonly connections?: Connections;
+}
+
+const STALL_MS = 60_000;
+const REMEMBERED_MAX = 1_000;
+/** With pauses about 8 s in all. */
+const TRIES = 5;
+/** Where there is another endpoint to turn to. */
+const TRIES_AT_MIRROR = 2;
+
+export function createRegistryClient(options: RegistryClientOptions): RegistryClient {
+  const { clock, env, userAgent, registries = noRegistries, stallMs = STALL_MS } = options;
+  const tlsOf = (host: string) => configOf(host, registries)?.tls;
+  const connections = options.connections ?? createConnections({ env, tlsOf });
+  const plainHosts = plainHostsOf(registries);
+  const http = createHttp({ connections, userAgent, stallMs, plainHosts });
+  const firstTime = createMemory();
+  /** Who had an image, and whose logins there were. */
+  const origins = new WeakMap<RemoteImage, { session: Session; keyring: Keyring }>();
+
+  const opener = (endpoints: readonly Endpoint[]) => {
+    return (endpoint: Endpoint, credential: Credential | undefined) => {
+      const tries = endpoint === endpoints.at(-1) ? TRIES : TRIES_AT_MIRROR;
+      return createSession({ http, clock, plainHosts, endpoint, credential, tries });
+    };
+  };
+
+  return {
+    async resolve(reference, { keyring = options.keyring, ...resolving }) {
+      const endpoints = endpointsOf(reference, registries);
+      const { value, session, refused } = await tryInTurn({
+        reference,
+        endpoints,
+        keyring,
+        signal: resolving.signal,
+        open: opener(endpoints),
+        attempt: (candidate) => resolveImage(candidate, reference, resolving),
+      });
+      const { notices, ...resolved } = value;
+      const { host } = session.endpoint;
+      const texts = [
+        ...refused.map((source) => `rejected the credentials of ${source}`),
+        ...notices,
+      ];
+      const warnings = texts.map((text) => `${host}: ${text}`).filter((text) => firstTime(text));
+      const { pullLimit: limit } = resolved;
+      // The number changes each time; the first will do.
+      if (limit && isRunningLow(limit) && firstTime(`limit of ${host}`)) {
+        warnings.push(`${host}: ${describePullLimit(limit)}. ${limitAdvice(host)}`);
+      }
+      const image = { ...resolved, reference, host, warnings };
+      origins.set(image, { session, keyring });
+      return image;
+    },
+
+    async download(image, blob, blobOptions) {
+      const { reference } = image;
+      const { session, keyring = options.keyring } = origins.get(image) ?? {};
+      const endpoints = endpointsOf(reference, registries);
+      const login = async (endpoint: Endpoint) => {
+        const { credentials } = await keyring.lookup(endpoint.host, endpoint.repository);
+        return opener(endpoints)(endpoint, credentials[0]);
+      };
+      // First where the image was found, then wherever else it may lie.
+      const others = endpoints.filter((endpoint) => !isSame(endpoint, session?.endpoint));
+      const places = [
+        ...(session ? [{ endpoint: session.endpoint, open: async () => session }] : []),
+        ...others.map((endpoint) => ({ endpoint, open: () => login(endpoint) })),
+      ];
+      const context = { http, clock, plainHosts, tries: TRIES, reference, places };
+      await pullBlob(blob, context, blobOptions);
+    },
+
+    close: () => connections.close(),
+  };
+}
+
+function isSame(a: Endpoint, b: Endpoint | undefined): boolean {
+  return a.base === b?.base && a.repository === b.repository;
+}
+
+/** Tells whether a text comes up for the first time. */
+function createMemory(): (text: string) => boolean {
+  const known = new Set<string>();
+  return (text) => {
+    const isNew = !known.has(text);
+    if (known.size >= REMEMBERED_MAX) known.clear();
+    known.add(text);
+    return isNew;
+  };
+}

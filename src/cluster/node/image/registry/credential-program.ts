@@ -1,0 +1,100 @@
+// Asks the programs that keep logins for Docker: `docker-credential-NAME get`. They may be missing,
+// fail or wait for somebody to click; a pull continues without them.
+import { spawn, type ChildProcess } from 'node:child_process';
+import { sleep, type Clock } from '../../../../core/base/clock.ts';
+import { isNotInstalled } from '../../runtime/command-runner.ts';
+import type { Login } from './docker-config.ts';
+import type { Environment } from '../../../../core/client/connection/proxy.ts';
+
+export interface HelperOptions {
+  readonly clock: Clock;
+  readonly env: Environment;
+  /** Default: 15 s. */
+  readonly timeoutMs?: number | undefined;
+}
+
+/** The login, or why there is none; both are undefined where the program knows of none. */
+export interface HelperAnswer {
+  readonly login?: Login;
+  readonly fault?: string;
+}
+
+const TIMEOUT_MS = 15_000;
+const OUTPUT_LENGTH_MAX = 1024 * 1024;
+
+/** `server` is the host, or for Docker Hub what `docker login` calls it. Never throws. */
+export async function askHelper(
+  name: string,
+  server: string,
+  { clock, env, timeoutMs = TIMEOUT_MS }: HelperOptions,
+): Promise<HelperAnswer> {
+  const program = `docker-credential-${name}`;
+  if (!/^[\w.-]+$/.test(name))
+    return { fault: `${JSON.stringify(program)} is not a valid program name` };
+  // A group of its own, so that what it starts ends with it.
+  const child = spawn(program, ['get'], {
+    env: { ...env },
+    stdio: ['pipe', 'pipe', 'ignore'],
+    detached: true,
+  });
+  const abort = new AbortController();
+  const late = sleep(clock, timeoutMs, abort.signal).then(() => undefined);
+  try {
+    const result = await Promise.race([outputOf(child, server), late]);
+    if (!result) {
+      stop(child);
+      return { fault: `${program} did not respond within ${timeoutMs / 1000} s` };
+    }
+    const { exitCode, output } = result;
+    return exitCode === 0 ? readAnswer(program, output) : readRefusal(program, output);
+  } catch (error) {
+    const isMissing = isNotInstalled(program, error);
+    return { fault: `${program} ${isMissing ? 'is not installed' : 'cannot be started'}` };
+  } finally {
+    abort.abort();
+  }
+}
+
+function stop(child: ChildProcess): void {
+  child.stdout?.destroy();
+  if (child.pid === undefined) return;
+  try {
+    process.kill(-child.pid, 'SIGKILL');
+  } catch {
+    // It has just ended.
+  }
+}
+
+function outputOf(child: ChildProcess, input: string) {
+  return new Promise<{ exitCode: number | null; output: string }>((resolve, reject) => {
+    let output = '';
+    child.stdout?.setEncoding('utf8').on('data', (text: string) => {
+      if (output.length < OUTPUT_LENGTH_MAX) output += text;
+    });
+    child.on('error', reject);
+    child.on('close', (exitCode) => resolve({ exitCode, output }));
+    // A program that ends without reading its input must not crash us.
+    child.stdin?.on('error', () => {});
+    child.stdin?.end(input);
+  });
+}
+
+function readAnswer(program: string, output: string): HelperAnswer {
+  try {
+    const { Username: username, Secret: secret } = JSON.parse(output);
+    if (typeof secret !== 'string' || secret === '') return {};
+    if (username === '<token>') return { login: { identityToken: secret } };
+    return { login: { username: String(username ?? ''), password: secret } };
+  } catch {
+    return { fault: `${program} did not return valid JSON` };
+  }
+}
+
+/** Helpers explain themselves on stdout. */
+function readRefusal(program: string, output: string): HelperAnswer {
+  if (/credentials not found/i.test(output)) return {};
+  const line = output.trim().split('\n', 1)[0] ?? '';
+  // What looks like an answer may hold a secret.
+  const reason = line === '' || /[{}"]/.test(line) ? 'no reason given' : line.slice(0, 200);
+  return { fault: `${program} failed: ${reason}` };
+}

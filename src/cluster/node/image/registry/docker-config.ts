@@ -1,0 +1,161 @@
+// Logins as Docker, podman and pull secrets write them down, `{"auths": {"HOST": {"auth": …}}}`,
+// and which of them are for an image, by the kubelet's rules. Pure.
+import { RE2JS } from 're2js';
+import { isJsonObject, type JsonObject } from '../../../../core/api/meta/object.ts';
+import { hostName } from './endpoints.ts';
+
+export interface Login {
+  readonly username?: string | undefined;
+  readonly password?: string | undefined;
+  /** For the token server only; takes the place of a password. */
+  readonly identityToken?: string | undefined;
+  /** Sent to the registry as it is. */
+  readonly registryToken?: string | undefined;
+}
+
+export interface LoginEntry {
+  /** `HOST[:PORT][/PATH]`; the host may have wildcards. */
+  readonly key: string;
+  readonly login: Login;
+}
+
+export interface DockerConfig {
+  readonly logins: readonly LoginEntry[];
+  /** Host → the program that knows the login: `docker-credential-NAME`. */
+  readonly helpers: ReadonlyMap<string, string>;
+  /** The program for all other hosts. */
+  readonly store: string | undefined;
+  /** Entries that can't be read; their content is left out. */
+  readonly faults: readonly string[];
+}
+
+/**
+ * Reads `config.json`, `auth.json` and both kinds of pull secrets; the old kind has the hosts at
+ * the top. Throws Error without any of the content.
+ */
+export function parseDockerConfig(
+  text: string,
+  { isOldKind = false }: { isOldKind?: boolean } = {},
+): DockerConfig {
+  const document = parseObject(text);
+  const auths = isOldKind ? document : member(document, 'auths');
+  const faults: string[] = [];
+  const logins: LoginEntry[] = [];
+  for (const [name, value] of Object.entries(auths)) {
+    const login = isJsonObject(value) ? readLogin(value) : undefined;
+    if (login) logins.push({ key: keyOf(name), login });
+    // Docker leaves an empty entry where a helper has the login.
+    else if (!isJsonObject(value) || value['auth'])
+      faults.push(`the credentials for ${name} are malformed`);
+  }
+  const helpers = Object.entries(member(document, 'credHelpers')).filter(
+    (entry): entry is [string, string] => typeof entry[1] === 'string',
+  );
+  const store = document['credsStore'];
+  return {
+    logins,
+    helpers: new Map(helpers.map(([host, helper]) => [hostName(host), helper])),
+    store: typeof store === 'string' && store !== '' ? store : undefined,
+    faults,
+  };
+}
+
+function parseObject(text: string): JsonObject {
+  // As Docker: an empty file is no fault.
+  if (text.trim() === '') return {};
+  let value: unknown;
+  try {
+    value = JSON.parse(text);
+  } catch {
+    // The parser's message quotes the text.
+    throw new Error('is not valid JSON');
+  }
+  if (!isJsonObject(value)) throw new Error('is not a JSON object');
+  return value;
+}
+
+function member(object: JsonObject, name: string): JsonObject {
+  const value = object[name];
+  return isJsonObject(value) ? value : {};
+}
+
+/** Undefined when there is none in it, or an unreadable one. */
+function readLogin(entry: JsonObject): Login | undefined {
+  const text = (name: string) => {
+    const value = entry[name];
+    return typeof value === 'string' && value !== '' ? value : undefined;
+  };
+  const auth = text('auth');
+  const decoded = auth === undefined ? undefined : parseLogin(auth);
+  if (auth !== undefined && decoded === undefined) return undefined;
+  const username = decoded?.username ?? text('username');
+  const password = decoded?.password ?? text('password');
+  const identityToken = text('identitytoken');
+  const registryToken = text('registrytoken');
+  if (!identityToken && !registryToken && username === undefined) return undefined;
+  return { username, password, identityToken, registryToken };
+}
+
+/** `USERNAME:PASSWORD` in base64; undefined for anything else. */
+export function parseLogin(auth: string): { username: string; password: string } | undefined {
+  if (!/^[A-Za-z0-9+/\s]+=*\s*$/.test(auth)) return undefined;
+  const text = Buffer.from(auth, 'base64').toString();
+  const colon = text.indexOf(':');
+  if (colon < 0) return undefined;
+  // Old clients of Docker fill it up with zeros.
+  return { username: text.slice(0, colon), password: text.slice(colon + 1).replace(/\0+$/, '') };
+}
+
+/** `https://index.docker.io/v1/` → `docker.io` */
+function keyOf(name: string): string {
+  const [, host = '', path = ''] = /^(?:https?:\/\/)?([^/]*)(.*)$/.exec(name) ?? [];
+  const rest = path.replace(/^\/v[12]\//, '/');
+  return `${hostName(host)}${rest === '/v1' || rest === '/v2' || rest === '/' ? '' : rest}`;
+}
+
+/**
+ * The logins for `HOST/REPOSITORY`, the most exact first: `quay.io/coreos` before `quay.io`, hosts
+ * in full before those with wildcards.
+ */
+export function loginsFor(name: string, entries: readonly LoginEntry[]): Login[] {
+  const target = splitKey(name);
+  return entries
+    .filter(({ key }) => covers(splitKey(key), target))
+    .toSorted((a, b) => (a.key === b.key ? 0 : a.key > b.key ? -1 : 1))
+    .map(({ login }) => login);
+}
+
+interface Key {
+  readonly host: readonly string[];
+  readonly port: string;
+  readonly path: string;
+}
+
+function splitKey(key: string): Key {
+  const [, host = '', port = '', path = ''] = /^([^/]*?)(?::(\d+))?(\/.*)?$/.exec(key) ?? [];
+  return { host: host.split('.'), port, path };
+}
+
+/** Wildcards stand for characters of one part of the host; a path covers all that begins so. */
+function covers(key: Key, target: Key): boolean {
+  return (
+    key.port === target.port &&
+    key.host.length === target.host.length &&
+    target.path.startsWith(key.path) &&
+    key.host.every((part, index) => isMatch(part, target.host[index] ?? ''))
+  );
+}
+
+/** Go's `filepath.Match` for a part of a host: `*`, `?` and `[a-c]`. */
+function isMatch(pattern: string, text: string): boolean {
+  if (!/[*?[\\]/.test(pattern)) return pattern === text;
+  const source = pattern.replace(/\\.|\[\^?[^\]]+\]|[^]/g, (term) => {
+    if (term.length > 1) return term;
+    return { '*': '.*', '?': '.' }[term] ?? RE2JS.quote(term);
+  });
+  try {
+    return RE2JS.matches(source, text);
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,137 @@
+// Where an image is looked for, in order: the mirrors of its registry, then the registry itself.
+// Pure; the semantics are those of k3s' registries.yaml.
+import { isLoopback } from '../../../../core/api/meta/ip-address.ts';
+import { OrdinalError } from '../../../../core/base/errors.ts';
+import { isRepository, type ImageReference } from '../reference.ts';
+import type { TlsFiles } from './tls-context.ts';
+
+/** What registries.yaml says (registries-file.ts reads it). */
+export interface Registries {
+  /** By registry as in names of images, or `*` for all that have no entry of their own. */
+  readonly mirrors: ReadonlyMap<string, Mirror>;
+  /** By `host[:port]`, or `*` likewise. */
+  readonly configs: ReadonlyMap<string, HostConfig>;
+}
+
+export interface Mirror {
+  readonly endpoints: readonly MirrorEndpoint[];
+  /** The repository's name there. */
+  readonly rewrite: (repository: string) => string;
+}
+
+export interface MirrorEndpoint {
+  /** `http:` or `https:` */
+  readonly protocol: string;
+  /** With the port if one is written, be it the usual one. */
+  readonly host: string;
+  /** `/v2`, or what the user wrote instead. */
+  readonly path: string;
+}
+
+export interface HostConfig {
+  readonly login?: HostLogin | undefined;
+  readonly tls?: TlsFiles | undefined;
+}
+
+export interface HostLogin {
+  readonly username?: string | undefined;
+  readonly password?: string | undefined;
+  readonly identityToken?: string | undefined;
+}
+
+/** One place that may have the image. */
+export interface Endpoint {
+  /** `https://registry-1.docker.io/v2`, without a slash at its end. */
+  readonly base: string;
+  /** The image's name there. */
+  readonly repository: string;
+  /** As people name it and log in to it: `docker.io`, `mirror.lan:5000`. */
+  readonly host: string;
+  /** The registry that it mirrors, if any. */
+  readonly mirrorOf: string | undefined;
+}
+
+export const noRegistries: Registries = { mirrors: new Map(), configs: new Map() };
+
+export const DOCKER_HUB_HOST = 'registry-1.docker.io';
+const DOCKER_HUB_HOSTS = [DOCKER_HUB_HOST, 'index.docker.io', 'docker.io'];
+
+/** `docker.io` for all names of Docker Hub; other hosts without the port that https has anyway. */
+export function hostName(host: string): string {
+  const plain = host.toLowerCase().replace(/:443$/, '');
+  return DOCKER_HUB_HOSTS.includes(plain) ? 'docker.io' : plain;
+}
+
+/** Throws OrdinalError `ORD_REGISTRIES_FILE` when a rewrite makes a name that can't be. */
+export function endpointsOf(
+  { registry, repository }: ImageReference,
+  registries: Registries,
+): Endpoint[] {
+  const own = ownEndpoint(registry, registries);
+  const mirror = entryOf(registries.mirrors, registry);
+  const mirrors = (mirror?.endpoints ?? [])
+    // The registry itself is always last and knows nothing of rewrites; written otherwise, with
+    // its port, it counts as a mirror and does.
+    .filter((endpoint) => addressOf(endpoint) !== addressOf(own))
+    .map((endpoint) => ({ endpoint, name: rewritten(repository, mirror) }));
+  // Where the user says http, there is nothing to be found behind https on the same port.
+  const isPlain = mirrors.some(
+    ({ endpoint }) => endpoint.protocol === 'http:' && endpoint.host === own.host,
+  );
+  const all = [...mirrors, ...(isPlain ? [] : [{ endpoint: own, name: repository }])];
+  const places = all.map(({ endpoint, name }): Endpoint => {
+    const host = hostName(endpoint.host);
+    const mirrorOf = host === hostName(registry) ? undefined : registry;
+    return { base: addressOf(endpoint), repository: name, host, mirrorOf };
+  });
+  const key = ({ base, repository: name }: Endpoint) => `${base.replace(/:443\//, '/')} ${name}`;
+  return places.filter((place, index) => places.findIndex((p) => key(p) === key(place)) === index);
+}
+
+/** Is this where the registry's images come from anyway? Rewrites don't apply there. */
+export function isOwnEndpoint(registry: string, endpoint: MirrorEndpoint): boolean {
+  return addressOf(endpoint) === addressOf(ownEndpoint(registry, noRegistries));
+}
+
+/** The settings of a host of a URL. An entry of its own hides `*`, also an empty one. */
+export function configOf(host: string, { configs }: Registries): HostConfig | undefined {
+  const name = hostName(host);
+  return configs.get(name) ?? configs.get('*');
+}
+
+/** Hosts that the user wants to be spoken to without TLS. */
+export function plainHostsOf({ mirrors }: Registries): ReadonlySet<string> {
+  const endpoints = [...mirrors.values()].flatMap((mirror) => mirror.endpoints);
+  const plain = endpoints.filter(({ protocol }) => protocol === 'http:');
+  return new Set(plain.map(({ host }) => host.toLowerCase().replace(/:80$/, '')));
+}
+
+function entryOf<T>(entries: ReadonlyMap<string, T>, registry: string): T | undefined {
+  return entries.get(hostName(registry)) ?? entries.get('*');
+}
+
+function ownEndpoint(registry: string, registries: Registries): MirrorEndpoint {
+  const host = registry === 'docker.io' ? DOCKER_HUB_HOST : registry;
+  const [, hostname = '', port] = /^(.*?)(?::(\d+))?$/.exec(host) ?? [];
+  // Many resolvers do not know that these names are the machine (RFC 6761).
+  if (hostname.endsWith('.localhost') && port !== '443' && !configOf(host, registries)) {
+    return { protocol: 'http:', host: host.replace(hostname, 'localhost'), path: '/v2' };
+  }
+  // Registries that people start on their own machine rarely have certificates.
+  const isPlain =
+    isLoopback(hostname) && port !== '443' && configOf(host, registries)?.tls === undefined;
+  return { protocol: isPlain ? 'http:' : 'https:', host, path: '/v2' };
+}
+
+function addressOf({ protocol, host, path }: MirrorEndpoint): string {
+  return `${protocol}//${host}${path}`;
+}
+
+function rewritten(repository: string, mirror: Mirror | undefined): string {
+  const name = mirror?.rewrite(repository) ?? repository;
+  if (isRepository(name)) return name;
+  const message = `registries.yaml rewrites ${repository} to ${JSON.stringify(name)}`;
+  throw new OrdinalError('ORD_REGISTRIES_FILE', message, {
+    action: 'Correct the rewrite so that it produces a valid repository name.',
+  });
+}

@@ -1,0 +1,93 @@
+// Pulls a blob of an image from wherever it lies: the endpoints of the image, and the addresses
+// that its manifest names. The digest decides, so any place will do.
+import { present } from '../../../../core/base/pure/assert.ts';
+import type { Clock } from '../../../../core/base/clock.ts';
+import type { ImageReference } from '../reference.ts';
+import { downloadBlob, type BlobSource } from './download.ts';
+import type { Endpoint } from './endpoints.ts';
+import { requireSafe, type Http } from './http.ts';
+import type { Descriptor } from './manifest.ts';
+import { pullError } from './pull-error.ts';
+import { invalid, RegistryFailure } from './registry-failure.ts';
+import { failureOf } from './reply.ts';
+import type { Session } from './session.ts';
+
+export interface BlobOptions {
+  /** May have the first part of the blob already. */
+  readonly file: string;
+  readonly signal: AbortSignal;
+  /** The bytes of the blob that the file has so far. The number falls if the download restarts. */
+  readonly onProgress: (bytes: number) => void;
+}
+
+export interface BlobPlace {
+  readonly endpoint: Endpoint;
+  /** Asked with the first request only. */
+  readonly open: () => Promise<Session>;
+}
+
+export interface PullBlobOptions {
+  readonly http: Http;
+  readonly clock: Clock;
+  readonly plainHosts: ReadonlySet<string>;
+  readonly tries: number;
+  readonly reference: ImageReference;
+  /** In order. */
+  readonly places: readonly BlobPlace[];
+}
+
+/** Throws ImagePullError, and OrdinalError `ORD_IMAGE_FILE` for faults of the disk. */
+export async function pullBlob(
+  blob: Descriptor,
+  options: PullBlobOptions,
+  { file, signal, onProgress }: BlobOptions,
+): Promise<void> {
+  const { reference, places, clock, tries } = options;
+  const { endpoint } = present(places[0], 'an endpoint');
+  const from = new URL(endpoint.base);
+  const sources = [
+    ...places.map(({ open }) => sessionSource(blob.digest, open)),
+    ...blob.urls.map((url) => linkSource(url, from, options)),
+  ];
+  try {
+    await downloadBlob(blob, sources, { file, signal, onProgress, clock, tries });
+  } catch (error) {
+    signal.throwIfAborted();
+    if (!(error instanceof RegistryFailure)) throw error;
+    const failure = error.notFound ? lostBlob(blob, error) : error;
+    throw pullError(reference, [{ endpoint, source: undefined, failure }]);
+  }
+}
+
+function sessionSource(digest: string, open: () => Promise<Session>): BlobSource {
+  let session: Promise<Session> | undefined;
+  return async (request) => {
+    session ??= open();
+    return (await session).open({ ...request, path: `blobs/${digest}` });
+  };
+}
+
+/** A stranger's server: it gets no login, also if it asks for one (CVE-2020-15157). */
+function linkSource(
+  link: string,
+  from: URL,
+  { http, clock, plainHosts }: PullBlobOptions,
+): BlobSource {
+  return async ({ headers, accepts, signal }) => {
+    if (!URL.canParse(link)) throw invalid('the manifest contains an invalid URL');
+    const url = new URL(link);
+    requireSafe(url, { from, plainHosts });
+    const reply = await http.send({ url, headers, signal });
+    if (reply.statusCode === 200 || accepts.includes(reply.statusCode)) return reply;
+    const redact = (text: string) => text;
+    throw await failureOf(reply, { host: url.host, signal, redact, nowMs: clock.now() });
+  };
+}
+
+/** The image is there, so this is not "no such image". */
+function lostBlob({ digest }: Descriptor, cause: RegistryFailure): RegistryFailure {
+  return invalid(`a part of the image is missing, ${digest}: ${cause.message}`, {
+    advice: 'Push the image again, or use another tag.',
+    cause,
+  });
+}

@@ -1,0 +1,111 @@
+// Talks to one endpoint about one repository, as one user.
+import type { Clock } from '../../../../core/base/clock.ts';
+import { createAuthorizer, type Authorizer } from './authorizer.ts';
+import type { Credential } from './credentials.ts';
+import type { Endpoint } from './endpoints.ts';
+import { discard, type Http, type HttpReply, type HttpRequest } from './http.ts';
+import { failureOf, readBody } from './reply.ts';
+import { retrying } from './retrying.ts';
+
+export interface Session {
+  readonly endpoint: Endpoint;
+  /**
+   * Asks once for `blobs/sha256:…` and the like. Throws RegistryFailure unless the status is 200
+   * or one that the caller `accepts`.
+   */
+  open(request: SessionRequest): Promise<HttpReply>;
+  /** Loads something small as a whole, with patience. */
+  load(request: SessionRequest & { readonly bytesMax: number }): Promise<LoadedReply>;
+}
+
+export interface SessionRequest extends Pick<HttpRequest, 'headers' | 'signal'> {
+  /** Below the repository. */
+  readonly path: string;
+  readonly method?: 'GET' | 'HEAD';
+  readonly accepts?: readonly number[];
+}
+
+export interface LoadedReply {
+  readonly statusCode: number;
+  readonly headers: HttpReply['headers'];
+  readonly bytes: Buffer;
+}
+
+export interface SessionOptions {
+  readonly http: Http;
+  readonly clock: Clock;
+  readonly plainHosts: ReadonlySet<string>;
+  readonly endpoint: Endpoint;
+  readonly credential: Credential | undefined;
+  /** How patient to be: there may be other endpoints. */
+  readonly tries: number;
+}
+
+export function createSession(options: SessionOptions): Session {
+  const { http, clock, endpoint, tries } = options;
+  const { base, repository, host, mirrorOf } = endpoint;
+  const authorizer = createAuthorizer({ ...options, host, repository });
+  const stranger = { ...options, repository, credential: undefined };
+  const send = createSender(http, authorizer, (address) =>
+    createAuthorizer({ ...stranger, host: address }),
+  );
+  const query = mirrorOf === undefined ? '' : `?ns=${encodeURIComponent(mirrorOf)}`;
+
+  const open = async (request: SessionRequest): Promise<HttpReply> => {
+    const { path, headers = {}, method = 'GET', accepts = [], signal } = request;
+    const url = new URL(`${base}/${repository}/${path}${query}`);
+    const reply = await send({ url, headers, method, signal });
+    if (reply.statusCode === 200 || accepts.includes(reply.statusCode)) return reply;
+    const redact = (text: string) => authorizer.redact(text);
+    throw await failureOf(reply, { host, signal, redact, nowMs: clock.now() });
+  };
+
+  return {
+    endpoint,
+    open,
+    async load(request) {
+      const { signal, bytesMax } = request;
+      const attempt = async () => {
+        const reply = await open(request);
+        const { statusCode, headers } = reply;
+        return { statusCode, headers, bytes: await readBody(reply, { bytesMax, signal }) };
+      };
+      return retrying(attempt, { clock, signal, tries });
+    },
+  };
+}
+
+/** Sends requests as `own`, and once again if that is not enough. */
+function createSender(
+  http: Http,
+  own: Authorizer,
+  createStranger: (host: string) => Authorizer,
+): (request: HttpRequest) => Promise<HttpReply> {
+  /** By host: as whom we go where the registry sends us. Nobody there hears of our login. */
+  const strangers = new Map<string, Authorizer>();
+
+  const sendAs = async (who: Authorizer, request: HttpRequest): Promise<HttpReply> => {
+    const { url, signal } = request;
+    const authorization = await who.header(signal);
+    const reply = await http.send({ ...request, authorization });
+    if (reply.statusCode !== 401) return reply;
+    const { host } = reply.url;
+    if (host !== url.host) {
+      if (who !== own) return reply;
+      await discard(reply);
+      // Whoever it leads to has a token server of its own, for anybody.
+      const stranger = strangers.get(host) ?? createStranger(host);
+      strangers.set(host, stranger);
+      return sendAs(stranger, { ...request, url: reply.url });
+    }
+    try {
+      if (!(await who.answer(reply, authorization, signal))) return reply;
+    } catch (error) {
+      await discard(reply);
+      throw error;
+    }
+    await discard(reply);
+    return http.send({ ...request, authorization: await who.header(signal) });
+  };
+  return (request) => sendAs(own, request);
+}

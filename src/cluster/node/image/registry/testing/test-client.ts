@@ -1,0 +1,52 @@
+// A client whose every host is one of the test's own servers. A host that is none of them does not
+// exist: no test ever leaves the machine.
+import { Agent } from 'undici';
+import { isLoopback } from '../../../../../core/api/meta/ip-address.ts';
+import {
+  createRegistryClient,
+  type RegistryClient,
+  type RegistryClientOptions,
+} from '../client.ts';
+import type { Connections } from '../connections.ts';
+import type { Credential, Keyring } from '../credentials.ts';
+import { HurriedClock } from './hurried-clock.ts';
+
+/** `routes`: host → URL of a server on loopback. The server sees the host as `x-host`. */
+function connectionsTo(routes: Readonly<Record<string, string>>): Connections {
+  const agent = new Agent();
+  return {
+    async to(url) {
+      const origin = routes[url.host] ?? (isLoopback(url.hostname) ? url.origin : undefined);
+      if (origin === undefined) {
+        const error = new Error(`getaddrinfo ENOTFOUND ${url.hostname}`);
+        throw Object.assign(error, { code: 'ENOTFOUND' });
+      }
+      return agent.compose((dispatch) => (options, handler) => {
+        const headers = { ...(options.headers as Record<string, string>), 'x-host': url.host };
+        return dispatch({ ...options, origin, headers }, handler);
+      });
+    },
+    trustMachine: () => {},
+    close: () => agent.destroy(),
+  };
+}
+
+/** Logins by host. */
+export function keyringOf(logins: Readonly<Record<string, readonly Credential[]>>): Keyring {
+  return { lookup: async (host) => ({ credentials: logins[host] ?? [], notes: [] }) };
+}
+
+export interface TestClientOptions extends Partial<RegistryClientOptions> {
+  readonly routes?: Readonly<Record<string, string>>;
+}
+
+export function createTestClient({ routes = {}, ...options }: TestClientOptions): RegistryClient {
+  return createRegistryClient({
+    clock: new HurriedClock(),
+    env: {},
+    userAgent: 'test/1',
+    keyring: keyringOf({}),
+    connections: connectionsTo(routes),
+    ...options,
+  });
+}

@@ -1,0 +1,78 @@
+// The CAs and client certificates of TLS connections: the CAs of Node.js, the files that the user
+// names for a host, and if necessary the machine's own CAs.
+import { readFile } from 'node:fs/promises';
+import { createSecureContext, rootCertificates, type SecureContext } from 'node:tls';
+import { decodePemFile } from '../../../../core/api/meta/text-encoding.ts';
+import { errorMessage, systemErrorCode } from '../../../../core/base/errors.ts';
+import type { Environment } from '../../../../core/client/connection/proxy.ts';
+import { RegistryFailure } from './registry-failure.ts';
+
+/** `tls` of a host in registries.yaml. */
+export interface TlsFiles {
+  readonly caFile?: string | undefined;
+  readonly certFile?: string | undefined;
+  readonly keyFile?: string | undefined;
+  readonly insecureSkipVerify?: boolean | undefined;
+}
+
+/** Where distributions keep the CAs that a machine trusts. */
+const MACHINE_AUTHORITIES = [
+  '/etc/ssl/certs/ca-certificates.crt',
+  '/etc/pki/tls/certs/ca-bundle.crt',
+  '/etc/ssl/ca-bundle.pem',
+  '/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem',
+  '/etc/ssl/cert.pem',
+];
+
+/**
+ * A context for connections to a host. `authorities` are trusted besides those of its files; none
+ * at all means those of Node.js. Throws RegistryFailure that names the file.
+ */
+export async function createTlsContext(
+  { caFile, certFile, keyFile }: TlsFiles,
+  authorities: readonly string[],
+): Promise<SecureContext> {
+  const own = caFile === undefined ? [] : [await readPem('ca_file', caFile)];
+  const ca = [...own, ...authorities];
+  const options = {
+    // As in Go any of these certificates is an anchor, be it the server's own.
+    ...(ca.length === 0 ? {} : { ca, allowPartialTrustChain: true }),
+    ...(certFile === undefined ? {} : { cert: await readPem('cert_file', certFile) }),
+    ...(keyFile === undefined ? {} : { key: await readPem('key_file', keyFile) }),
+  };
+  try {
+    return createSecureContext(options);
+  } catch (cause) {
+    const names = [caFile, certFile, keyFile].filter((name) => name !== undefined).join(', ');
+    throw fileFault(`cannot use the certificates of ${names}: ${errorMessage(cause)}`, cause);
+  }
+}
+
+/** All that Node.js, the machine and the user's environment trust. Never fails. */
+export async function machineAuthorities(env: Environment): Promise<string[]> {
+  const read = (file: string) => readFile(file, 'utf8').catch(() => '');
+  const texts: string[] = [];
+  for (const file of [env['SSL_CERT_FILE'], env['NODE_EXTRA_CA_CERTS']]) {
+    if (file) texts.push(await read(file));
+  }
+  for (const file of MACHINE_AUTHORITIES) {
+    const text = await read(file);
+    texts.push(text);
+    if (text !== '') break;
+  }
+  return [...rootCertificates, ...texts.filter((text) => text !== '')];
+}
+
+async function readPem(field: string, file: string): Promise<string> {
+  try {
+    return decodePemFile(await readFile(file));
+  } catch (cause) {
+    const reason = systemErrorCode(cause) ?? errorMessage(cause);
+    throw fileFault(`cannot read the ${field} ${file}: ${reason}`, cause);
+  }
+}
+
+function fileFault(message: string, cause: unknown): RegistryFailure {
+  const advice = 'Correct the tls entry of this host in registries.yaml.';
+  return new RegistryFailure('unreachable', message, { advice, cause });
+}

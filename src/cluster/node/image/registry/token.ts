@@ -1,0 +1,89 @@
+// Gets a token from the token server that a registry names. Logins go there and nowhere else.
+import type { Clock } from '../../../../core/base/clock.ts';
+import type { Challenge } from './challenge.ts';
+import { requireSafe, type Http, type HttpRequest } from './http.ts';
+import { parseObject } from './manifest.ts';
+import { invalid, RegistryFailure } from './registry-failure.ts';
+import { failureOf, readBody } from './reply.ts';
+
+export interface TokenOptions {
+  readonly http: Http;
+  readonly clock: Clock;
+  /** The registry as people name it. */
+  readonly host: string;
+  readonly plainHosts: ReadonlySet<string>;
+  readonly redact: (text: string) => string;
+}
+
+export interface TokenRequest {
+  readonly challenge: Challenge;
+  /** Whose challenge it is. */
+  readonly from: URL;
+  /** `Basic …`; strangers have none. */
+  readonly login: string | undefined;
+  readonly identityToken: string | undefined;
+  /** What is wanted of a registry that does not say what it is. */
+  readonly scope: string;
+  readonly signal: AbortSignal;
+}
+
+export interface Token {
+  readonly value: string;
+  readonly lifetimeMs: number;
+}
+
+/** What a token server means that does not say it. */
+const LIFETIME_SECONDS = 60;
+const TOKEN_BYTES_MAX = 1024 * 1024;
+/** Names us in the logs of token servers. */
+const CLIENT_ID = 'ordinal';
+
+/** One try. Throws RegistryFailure, `missing` and `denied` when the login is refused. */
+export async function requestToken(
+  wanted: TokenRequest,
+  { http, clock, host, plainHosts, redact }: TokenOptions,
+): Promise<Token> {
+  const { from, signal } = wanted;
+  const request = requestOf(wanted);
+  requireSafe(request.url, { from, plainHosts });
+  const reply = await http.send({ ...request, signal });
+  if (reply.statusCode !== 200) {
+    const failure = await failureOf(reply, { host, signal, redact, nowMs: clock.now() });
+    // It is the token server that is not found, not the image.
+    throw failure.notFound ? new RegistryFailure('failing', failure.message) : failure;
+  }
+  const bytes = await readBody(reply, { bytesMax: TOKEN_BYTES_MAX, signal });
+  const { token, access_token: accessToken, expires_in: seconds } = parseObject(bytes, 'the token');
+  const value = accessToken || token;
+  if (typeof value !== 'string' || !/^[\x21-\x7e]+$/.test(value)) {
+    throw invalid(`the token server of ${host} returned no token`);
+  }
+  const isKnown = typeof seconds === 'number' && seconds > 0;
+  return { value, lifetimeMs: (isKnown ? seconds : LIFETIME_SECONDS) * 1000 };
+}
+
+/** Asks for what the challenge names; less may be granted, which the registry will tell. */
+function requestOf({
+  challenge: { parameters },
+  from,
+  login,
+  identityToken,
+  scope: usualScope,
+}: TokenRequest): Omit<HttpRequest, 'signal'> {
+  const realm = parameters.get('realm') ?? '';
+  if (!URL.canParse(realm, from.href)) throw invalid(`${from.host} did not specify a token server`);
+  const url = new URL(realm, from);
+  const service = parameters.get('service') ?? '';
+  const scope = parameters.get('scope') || usualScope;
+  if (identityToken) {
+    // In the body, where no log of addresses has it.
+    const grant = { grant_type: 'refresh_token', refresh_token: identityToken };
+    const form = new URLSearchParams({ ...grant, client_id: CLIENT_ID, service, scope });
+    const headers = { 'content-type': 'application/x-www-form-urlencoded' };
+    return { url, method: 'POST', headers, body: form.toString() };
+  }
+  if (service !== '') url.searchParams.append('service', service);
+  for (const one of scope.split(' ')) if (one !== '') url.searchParams.append('scope', one);
+  url.searchParams.append('client_id', CLIENT_ID);
+  return { url, authorization: login };
+}

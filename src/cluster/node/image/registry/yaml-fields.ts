@@ -1,0 +1,109 @@
+// Reads a small YAML file of settings field by field; what is wrong is named with its line.
+import { LineCounter, parseDocument, type Document } from 'yaml';
+import { yamlFault } from '../../../../core/client/connection/yaml-fault.ts';
+import { isJsonObject } from '../../../../core/api/meta/object.ts';
+
+/** Names from the top of the file to a field. */
+export type FieldPath = readonly string[];
+
+export interface YamlFields {
+  /** The members of a map; empty for one without any, or when it is not there. */
+  members(path: FieldPath): ReadonlyMap<string, FieldPath>;
+  /** Undefined when it is not there or empty. As written: `0123` stays `0123`. */
+  text(path: FieldPath): string | undefined;
+  flag(path: FieldPath): boolean;
+  /** A single text counts as a list of one. */
+  texts(path: FieldPath): readonly string[];
+  /** `line 7: configs."host:5000".auth: …` */
+  describe(path: FieldPath, message: string): string;
+}
+
+/** The file is not what it should be; the message names line and field, never their contents. */
+export class FieldError extends Error {
+  override name = 'FieldError';
+}
+
+const YES = /^(true|yes|y|on)$/i;
+const NO = /^(false|no|n|off|)$/i;
+/** What empty values are written as. */
+const NOTHING = ['', '~', 'null'];
+
+/** Throws FieldError if the text is not YAML. */
+export function parseYamlFields(content: string): YamlFields {
+  // The parser takes no other ends of lines, and a comment at the top would hide the whole file.
+  const text = content.replace(/\r\n?/g, '\n');
+  const lines = new LineCounter();
+  // All values are texts in this schema: passwords of digits must not become numbers.
+  const options = { schema: 'failsafe', merge: true, logLevel: 'silent' } as const;
+  const document = parseDocument(text, { ...options, lineCounter: lines, prettyErrors: false });
+  refuseErrors(document, { text, lines });
+  const root = toValue(document);
+
+  const find = (path: FieldPath) =>
+    path.reduce<unknown>((at, name) => {
+      return isJsonObject(at) && Object.hasOwn(at, name) ? at[name] : undefined;
+    }, root);
+
+  const describe = (path: FieldPath, message: string) => {
+    const node = document.getIn(path, true) as { range?: readonly number[] } | undefined;
+    const offset = node?.range?.[0];
+    const line = offset === undefined ? '' : `line ${lines.linePos(offset).line}: `;
+    return `${line}${path.map(shownName).join('.') || 'the file'} ${message}`;
+  };
+  const fail = (path: FieldPath, message: string) => new FieldError(describe(path, message));
+
+  const textOf = (value: unknown, path: FieldPath) => {
+    if (value === undefined || value === '') return undefined;
+    if (typeof value !== 'string') throw fail(path, 'must be a string');
+    return value;
+  };
+
+  return {
+    describe,
+    members(path) {
+      const value = find(path);
+      if (value === undefined || NOTHING.includes(value as string)) return new Map();
+      if (!isJsonObject(value)) throw fail(path, 'must be a map');
+      return new Map(Object.keys(value).map((name) => [name, [...path, name]]));
+    },
+    text: (path) => textOf(find(path), path),
+    flag(path) {
+      const value = textOf(find(path), path) ?? '';
+      if (!YES.test(value) && !NO.test(value)) throw fail(path, 'must be true or false');
+      return YES.test(value);
+    },
+    texts(path) {
+      const value = find(path);
+      const list: readonly unknown[] = Array.isArray(value) ? value : [value];
+      return list.flatMap((item) => textOf(item, path) ?? []);
+    },
+  };
+}
+
+function refuseErrors(
+  { errors, warnings }: Document.Parsed,
+  { text, lines }: { text: string; lines: LineCounter },
+): void {
+  const error = errors[0] ?? warnings[0];
+  if (!error) return;
+  const star = /^[ \t]*\*[ \t]*:/m.exec(text);
+  if (star) {
+    const { line } = lines.linePos(star.index);
+    throw new FieldError(`line ${line}: * must be written in quotes: "*"`);
+  }
+  const { line } = lines.linePos(error.pos[0]);
+  throw new FieldError(`line ${line}: not valid YAML: ${yamlFault(error)}`);
+}
+
+function toValue(document: Document.Parsed): unknown {
+  try {
+    return document.toJS() ?? {};
+  } catch {
+    throw new FieldError('not valid YAML: a string that begins with * must be written in quotes');
+  }
+}
+
+/** Names of hosts have dots of their own. */
+function shownName(name: string): string {
+  return /^\w+$/.test(name) ? name : `"${name}"`;
+}

@@ -1,0 +1,183 @@
+// Which images an archive has: as `docker save` lists them in manifest.json, or as an OCI layout
+// does in index.json. Archives of today's tools have both; then the first counts, as for Docker.
+import { OrdinalError } from '../../../../core/base/errors.ts';
+import { choosePlatform, formatPlatform, type Platform } from '../platform.ts';
+import type { ArchiveFiles } from './archive-files.ts';
+import { digestName, isDigest, sha256 } from './digest.ts';
+import { isObject } from './image-config.ts';
+import { damaged } from '../../../../core/archive/tar-entry.ts';
+
+export interface ArchivedImage {
+  readonly config: Buffer;
+  /** Files of the archive, lowest layer first. */
+  readonly layers: readonly string[];
+  /** As they were written: `postgres:17`, `docker.io/library/postgres:17`, or only a tag. */
+  readonly names: readonly string[];
+  readonly manifestDigest: string | undefined;
+}
+
+interface Descriptor {
+  readonly digest: string;
+  readonly platform: Platform | undefined;
+  readonly annotations?: Readonly<Record<string, string>>;
+}
+
+/** Lists of lists of images do not go deeper. */
+const INDEX_DEPTH_MAX = 3;
+
+/** Annotations with the name of an image, the fullest first. */
+const NAME_ANNOTATIONS = ['io.containerd.image.name', 'org.opencontainers.image.ref.name'];
+
+/** None when the files are something else. */
+export async function listArchivedImages(
+  files: ArchiveFiles,
+  platform: Platform,
+): Promise<ArchivedImage[]> {
+  const manifest = await readJson(files, 'manifest.json');
+  const index = await readJson(files, 'index.json');
+  if (Array.isArray(manifest) && manifest.length > 0) {
+    const digests = await digestsByConfig(files, index);
+    return Promise.all(manifest.map((entry: unknown) => dockerImage(files, entry, digests)));
+  }
+  const descriptors = isObject(index) ? descriptorsOf(index['manifests']) : [];
+  const images: ArchivedImage[] = [];
+  for (const descriptor of withOneOfEachName(descriptors, platform)) {
+    images.push(await ociImage(files, descriptor, { platform, depth: 0 }));
+  }
+  return images;
+}
+
+/** Newer Dockers write an OCI layout beside their own list: by it an image has its digest. */
+async function digestsByConfig(
+  files: ArchiveFiles,
+  index: unknown,
+): Promise<ReadonlyMap<string, string>> {
+  const digests = new Map<string, string>();
+  for (const { digest } of isObject(index) ? descriptorsOf(index['manifests']) : []) {
+    const outer = await readManifest(files, digest);
+    const inner = isObject(outer) ? descriptorsOf(outer['manifests']) : [];
+    // Those for other machines are left out of the archive.
+    const others = await Promise.all(inner.map((one) => readManifest(files, one.digest)));
+    for (const manifest of [outer, ...others]) {
+      const [config] = isObject(manifest) ? descriptorsOf([manifest['config']]) : [];
+      if (config) digests.set(config.digest, digest);
+    }
+  }
+  return digests;
+}
+
+/** Undefined if it is missing, or not what its name says. */
+async function readManifest(files: ArchiveFiles, digest: string): Promise<unknown> {
+  const bytes = isDigest(digest) ? await files.read(blobPath(digest)) : undefined;
+  if (!bytes || sha256(bytes) !== digest) return undefined;
+  return await readJson(files, blobPath(digest));
+}
+
+async function dockerImage(
+  files: ArchiveFiles,
+  entry: unknown,
+  digests: ReadonlyMap<string, string>,
+): Promise<ArchivedImage> {
+  const { Config, Layers, RepoTags } = isObject(entry) ? entry : {};
+  const config = typeof Config === 'string' ? await files.read(Config) : undefined;
+  if (!config || !Array.isArray(Layers)) throw damaged('manifest.json refers to missing files');
+  const names = Array.isArray(RepoTags) ? RepoTags.map(String) : [];
+  const manifestDigest = digests.get(sha256(config));
+  return { config, layers: Layers.map(String), names, manifestDigest };
+}
+
+/** Images for several machines can stand side by side under one name, or without any. */
+function withOneOfEachName(descriptors: readonly Descriptor[], platform: Platform): Descriptor[] {
+  const groups = new Map<string, Descriptor[]>();
+  for (const descriptor of descriptors) {
+    const key = descriptor.platform ? (nameOf(descriptor) ?? '') : descriptor.digest;
+    groups.set(key, [...(groups.get(key) ?? []), descriptor]);
+  }
+  return Array.from(groups.values(), (group) => chooseOne(group, platform));
+}
+
+function chooseOne(candidates: readonly Descriptor[], platform: Platform): Descriptor {
+  const chosen = candidates.length === 1 ? candidates[0] : choosePlatform(candidates, platform);
+  if (chosen) return chosen;
+  const there = candidates.flatMap((candidate) => candidate.platform ?? []).map(formatPlatform);
+  const known = there.filter((name) => !name.startsWith('unknown')).join(', ') || 'nothing';
+  const wanted = formatPlatform(platform);
+  throw new OrdinalError('ORD_IMAGE_PLATFORM', `the image is for ${known}, not for ${wanted}`);
+}
+
+async function ociImage(
+  files: ArchiveFiles,
+  descriptor: Descriptor,
+  { platform, depth }: { platform: Platform; depth: number },
+): Promise<ArchivedImage> {
+  const manifest = JSON.parse((await readBlob(files, descriptor.digest)).toString()) as unknown;
+  if (!isObject(manifest)) throw damaged(`the manifest ${descriptor.digest} is not a JSON object`);
+  const { manifests, layers, config } = manifest;
+  // CVE-2021-41190: what is a list for one reader and an image for the next can't be trusted.
+  if (manifests !== undefined && layers !== undefined) {
+    throw damaged(`the manifest ${descriptor.digest} is both a list and an image`);
+  }
+  if (manifests !== undefined && depth < INDEX_DEPTH_MAX) {
+    const inner = chooseOne(descriptorsOf(manifests), platform);
+    const image = await ociImage(files, inner, { platform, depth: depth + 1 });
+    return { ...image, names: namesOf(descriptor), manifestDigest: descriptor.digest };
+  }
+  const [configDescriptor] = descriptorsOf([config]);
+  if (!configDescriptor)
+    throw damaged(`the manifest ${descriptor.digest} does not specify a configuration`);
+  return {
+    config: await readBlob(files, configDescriptor.digest),
+    layers: descriptorsOf(layers).map(({ digest }) => blobPath(digest)),
+    names: namesOf(descriptor),
+    manifestDigest: descriptor.digest,
+  };
+}
+
+function descriptorsOf(value: unknown): Descriptor[] {
+  const items: readonly unknown[] = Array.isArray(value) ? value : [];
+  return items
+    .filter(
+      (item): item is Omit<Descriptor, 'platform'> & Record<string, unknown> =>
+        isObject(item) && typeof item['digest'] === 'string',
+    )
+    .map((item) => ({ ...item, platform: platformOf(item['platform']) }));
+}
+
+function platformOf(value: unknown): Platform | undefined {
+  if (!isObject(value)) return undefined;
+  const [os = '', architecture = '', variant] = ['os', 'architecture', 'variant'].map((key) => {
+    const text = value[key];
+    return typeof text === 'string' ? text : undefined;
+  });
+  return { os, architecture, variant };
+}
+
+function nameOf({ annotations }: Descriptor): string | undefined {
+  return NAME_ANNOTATIONS.map((key) => annotations?.[key]).find((name) => name !== undefined);
+}
+
+function namesOf(descriptor: Descriptor): string[] {
+  const name = nameOf(descriptor);
+  return name === undefined ? [] : [name];
+}
+
+function blobPath(digest: string): string {
+  return `blobs/${digestName(digest).replace('-', '/')}`;
+}
+
+async function readBlob(files: ArchiveFiles, digest: string): Promise<Buffer> {
+  const content = await files.read(blobPath(digest));
+  if (!content) throw damaged(`the archive refers to a missing file: ${digest}`);
+  if (!digest.startsWith('sha256:') || sha256(content) === digest) return content;
+  throw damaged(`a file in the archive is damaged: ${digest}`);
+}
+
+async function readJson(files: ArchiveFiles, name: string): Promise<unknown> {
+  const content = await files.read(name);
+  if (!content) return undefined;
+  try {
+    return JSON.parse(content.toString());
+  } catch {
+    throw damaged(`${name} in the archive is not valid JSON`);
+  }
+}

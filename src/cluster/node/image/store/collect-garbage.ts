@@ -1,0 +1,123 @@
+// Carries out what plan-garbage.ts decides. What goes is first moved away, in one turn that other
+// processes wait for, and then removed at leisure.
+import { existsSync, mkdirSync, renameSync, rmSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { systemErrorCode } from '../../../../core/base/errors.ts';
+import { dropName, imageFile, readNames, readRecords } from './image-records.ts';
+import { readLayer } from './layer-store.ts';
+import { planGarbage, type GarbageOptions, type GarbagePlan } from './plan-garbage.ts';
+import {
+  DOWNLOADS,
+  importsOf,
+  LAYERS,
+  LINKS,
+  removeTrees,
+  type StoreContext,
+} from './store-context.ts';
+import { imageUsers } from './store-users.ts';
+import { createWorkspace, namesIn, whileCollecting, type Workspace } from './workspace.ts';
+
+export interface CollectedGarbage {
+  /** Ids of the removed images. */
+  readonly images: readonly string[];
+  /** Sizes of the removed layers, unpacked. */
+  readonly freedBytes: number;
+  /** Names that the removed images had. */
+  readonly names: readonly string[];
+  /** Names of unused images that stay, as they were loaded by hand, though room is missing. */
+  readonly kept: readonly string[];
+}
+
+/** Partial downloads are kept for so long. */
+const DOWNLOAD_KEPT_MS = 24 * 3_600_000;
+
+/** Before the id of an image, in the names of claims. */
+export const IMAGE_CLAIM = 'image-';
+
+export async function collectGarbage(
+  context: StoreContext,
+  options: GarbageOptions,
+): Promise<CollectedGarbage> {
+  const workspace = createWorkspace(importsOf(context));
+  try {
+    return whileCollecting(workspace, (claimed) => {
+      const names = readNames(context);
+      const plan = decide(context, { claimed, names }, options);
+      const { images, freedBytes, kept = [] } = plan;
+      removeRecords(context, plan, names);
+      moveLayers(context, workspace, plan.layers);
+      removeOldDownloads(context);
+      return { images, freedBytes, names: tagsOf(names, images), kept: tagsOf(names, kept) };
+    });
+  } finally {
+    await removeTrees(context, [workspace.path]);
+  }
+}
+
+type Names = ReadonlyMap<string, string>;
+
+/** As people type them: without digests. */
+function tagsOf(names: Names, images: readonly string[]): string[] {
+  const tags = [...names].filter(([name, image]) => !name.includes('@') && images.includes(image));
+  return tags.map(([name]) => name).sort();
+}
+
+function decide(
+  context: StoreContext,
+  { claimed, names }: { claimed: ReadonlySet<string>; names: Names },
+  options: GarbageOptions,
+): GarbagePlan {
+  const layers = namesIn(join(context.directory, LAYERS));
+  const images = [...claimed]
+    .filter((name) => name.startsWith(IMAGE_CLAIM))
+    .map((name) => name.slice(IMAGE_CLAIM.length).replace('-', ':'));
+  // What came from a registry has a name with its digest. Version 0.1.0 did not mark the others.
+  const pulled = new Set([...names].flatMap(([name, image]) => (name.includes('@') ? image : [])));
+  const snapshot = {
+    now: context.clock.now(),
+    images: readRecords(context).map((record) => {
+      return { ...record, isLoaded: record.isLoaded === true || !pulled.has(record.id) };
+    }),
+    layers: new Map(layers.map((name) => [name, readLayer(context, name)?.sizeBytes ?? 0])),
+    named: new Set(names.values()),
+    claimed: new Set([...claimed, ...images]),
+  };
+  const users = imageUsers(context.directory, snapshot.now);
+  return planGarbage(snapshot, { ...options, inUse: [...(options.inUse ?? []), ...users.keys()] });
+}
+
+function removeRecords(context: StoreContext, { images }: GarbagePlan, names: Names): void {
+  const removed = new Set(images);
+  for (const [name, image] of names) {
+    if (removed.has(image)) dropName(context, name);
+  }
+  for (const id of images) rmSync(imageFile(context, id), { force: true });
+}
+
+function moveLayers(
+  { directory }: StoreContext,
+  workspace: Workspace,
+  names: readonly string[],
+): void {
+  mkdirSync(join(workspace.path, 'trash'));
+  for (const name of names) {
+    try {
+      renameSync(join(directory, LAYERS, name), join(workspace.path, 'trash', name));
+    } catch (error) {
+      // Another collector was faster.
+      if (systemErrorCode(error) !== 'ENOENT') throw error;
+    }
+  }
+  for (const link of namesIn(join(directory, LINKS))) {
+    const path = join(directory, LINKS, link);
+    if (!existsSync(path)) rmSync(path, { force: true });
+  }
+}
+
+function removeOldDownloads({ directory, clock }: StoreContext): void {
+  for (const name of namesIn(join(directory, DOWNLOADS))) {
+    const path = join(directory, DOWNLOADS, name);
+    const modified = statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
+    if (clock.now() - modified > DOWNLOAD_KEPT_MS) rmSync(path, { force: true });
+  }
+}

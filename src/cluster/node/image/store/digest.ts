@@ -1,0 +1,37 @@
+// Digests as images use them: `sha256:<hex>`. They come from registries, so their form is checked
+// before one becomes the name of a file.
+import { createHash } from 'node:crypto';
+import { OrdinalError } from '../../../../core/base/errors.ts';
+
+const DIGEST = /^(sha256:[0-9a-f]{64}|sha512:[0-9a-f]{128})$/;
+
+export function isDigest(text: string): boolean {
+  return DIGEST.test(text);
+}
+
+/** The name of a file or directory for what has this digest. */
+export function digestName(digest: string): string {
+  if (isDigest(digest)) return digest.replace(':', '-');
+  throw new OrdinalError('ORD_IMAGE_DIGEST', `${JSON.stringify(digest)} is not a valid digest`, {
+    action: 'The image is damaged or has an unknown format; pull it again.',
+  });
+}
+
+export function sha256(data: Buffer | string): string {
+  return `sha256:${createHash('sha256').update(data).digest('hex')}`;
+}
+
+/**
+ * For each layer, bottom first, the name of it with all that is below: a layer's files depend on
+ * what it lies on. As the image specification defines it.
+ */
+export function chainIdsOf(diffIds: readonly string[]): string[] {
+  const chain: string[] = [];
+  for (const diffId of diffIds) chain.push(chainId(chain.at(-1), diffId));
+  return chain;
+}
+
+export function chainId(parent: string | undefined, diffId: string): string {
+  digestName(diffId);
+  return parent === undefined ? diffId : sha256(`${parent} ${diffId}`);
+}

@@ -1,0 +1,97 @@
+// Mount options have to fit into one page, which about 60 layers do. Of an image with more, the
+// lowest become one directory, which shares their files by hard links.
+import { join } from 'node:path';
+import { present } from '../../../../core/base/pure/assert.ts';
+import { digestName } from './digest.ts';
+import { DEFAULT_ATTRIBUTES, DirectoryNode, SymlinkNode } from './layer-tree.ts';
+import {
+  FILES,
+  installLayer,
+  layerPath,
+  linkLayer,
+  makeTree,
+  readLayer,
+  readTree,
+} from './layer-store.ts';
+import { removeTrees, type StoreContext } from './store-context.ts';
+import { encodeEntry, type OutgoingEntry } from '../../../../core/archive/tar-encode.ts';
+import { TarExtraction } from './tar-extraction.ts';
+import { claim, type Workspace } from './workspace.ts';
+
+/** How a layer's files are named from the files of one that is being written in a workspace. */
+export function lowerFile(chainId: string, path: string): string {
+  return `../../../../${layerPath(chainId)}/${FILES}/${path}`;
+}
+
+export interface OverlayLayers {
+  /** Names of layer directories besides those of the chain. */
+  readonly made: readonly string[];
+  /** Top first, relative to the store. */
+  readonly lower: readonly string[];
+}
+
+/** The directories of an overlay that shows the layers of a chain, which is given bottom first. */
+export async function overlayLayers(
+  context: StoreContext,
+  workspace: Workspace,
+  chain: readonly string[],
+): Promise<OverlayLayers> {
+  const links = chain.map((id) => linkLayer(context, digestName(id)));
+  const bytesOf = (link: string) => join(context.directory, link).length + 1;
+  const longest = Math.max(0, ...links.map(bytesOf)) + 1;
+  const isSingle = chain.slice(1).some((id) => readLayer(context, digestName(id))?.lacksWhiteouts);
+  const countMax = isSingle ? 1 : Math.max(1, Math.floor(context.lowerBytesMax / longest));
+  if (links.length > 0 && links.length <= countMax) return { made: [], lower: links.reverse() };
+  const flattened = chain.slice(0, chain.length - countMax + 1);
+  const name = await flatten(context, workspace, flattened);
+  const above = links.slice(flattened.length).reverse();
+  return { made: [name], lower: [...above, linkLayer(context, name)] };
+}
+
+/** Makes one directory of the lowest layers of an image, or an empty one of none. */
+async function flatten(
+  context: StoreContext,
+  workspace: Workspace,
+  chain: readonly string[],
+): Promise<string> {
+  const top = chain.at(-1);
+  const name = top === undefined ? 'flat-empty' : `flat-${digestName(top)}`;
+  await claim(workspace, name, context.clock);
+  if (readLayer(context, name)) return name;
+  const tree = makeTree(workspace.path, name);
+  const { runner, ids } = context;
+  const extraction = new TarExtraction({ runner, ids, directory: join(tree, FILES) });
+  try {
+    const mapAttributes = await context.attributes();
+    for (const entry of mergedEntries(readTree(context, chain), chain, '.')) {
+      const attributes = mapAttributes(entry.attributes);
+      extraction.write(encodeEntry({ ...entry, attributes }));
+      // A million entries at once would be a lot of memory.
+      if (entry.type === 'directory') await extraction.flush();
+    }
+    await extraction.finish();
+    installLayer(context, tree, { name, parent: undefined, sizeBytes: 0, listing: '' });
+    return name;
+  } finally {
+    await extraction.abort();
+    await removeTrees(context, [tree]);
+  }
+}
+
+/** A merged tree as an archive: its directories, and hard links to the files of the layers. */
+function* mergedEntries(
+  directory: DirectoryNode,
+  chain: readonly string[],
+  path: string,
+): Generator<OutgoingEntry> {
+  yield { name: path, type: 'directory', attributes: directory.attributes };
+  for (const [name, node] of directory.entries) {
+    const at = `${path}/${name}`;
+    if (node instanceof DirectoryNode) yield* mergedEntries(node, chain, at);
+    else {
+      const layer = node instanceof SymlinkNode ? node.layer : node;
+      const linkName = lowerFile(present(chain[layer], 'a layer of the chain'), at);
+      yield { name: at, type: 'link', linkName, attributes: DEFAULT_ATTRIBUTES };
+    }
+  }
+}

@@ -1,0 +1,93 @@
+// What an image says about the containers that are made of it. Images come from anywhere, so a
+// field of another type than expected counts as absent.
+import { damaged } from '../../../../core/archive/tar-entry.ts';
+
+export interface ImageConfig {
+  readonly architecture: string | undefined;
+  readonly os: string | undefined;
+  readonly variant: string | undefined;
+  readonly entrypoint: readonly string[];
+  readonly cmd: readonly string[];
+  /** `NAME=value` */
+  readonly env: readonly string[];
+  /** `user`, `uid`, `user:group`, …; empty for root. */
+  readonly user: string;
+  readonly workingDir: string;
+  /** `SIGQUIT`, `3`, …; undefined for SIGTERM. */
+  readonly stopSignal: string | undefined;
+  /** Paths. */
+  readonly volumes: readonly string[];
+  /** `5432/tcp` */
+  readonly exposedPorts: readonly string[];
+  readonly labels: Readonly<Record<string, string>>;
+  /** When it was built: RFC 3339. */
+  readonly created: string | undefined;
+}
+
+export interface ParsedConfig {
+  readonly config: ImageConfig;
+  /** Digests of the unpacked layers, bottom first. */
+  readonly diffIds: readonly string[];
+}
+
+type Json = Readonly<Record<string, unknown>>;
+
+/** Throws OrdinalError `ORD_IMAGE_LAYER` when it is no configuration of an image. */
+export function parseImageConfig(text: string): ParsedConfig {
+  const image = parseObject(text);
+  const { rootfs } = image;
+  const diffIds = isObject(rootfs) ? rootfs['diff_ids'] : undefined;
+  if (!Array.isArray(diffIds)) throw damaged('the configuration of the image lists no layers');
+  const config = isObject(image['config']) ? image['config'] : {};
+  return {
+    diffIds: diffIds.map(String),
+    config: {
+      architecture: textOf(image['architecture']),
+      os: textOf(image['os']),
+      variant: textOf(image['variant']),
+      entrypoint: textsOf(config['Entrypoint']),
+      cmd: textsOf(config['Cmd']),
+      env: textsOf(config['Env']),
+      user: textOf(config['User']) ?? '',
+      workingDir: textOf(config['WorkingDir']) ?? '',
+      stopSignal: textOf(config['StopSignal']),
+      volumes: keysOf(config['Volumes']),
+      exposedPorts: keysOf(config['ExposedPorts']),
+      labels: labelsOf(config['Labels']),
+      created: textOf(image['created']),
+    },
+  };
+}
+
+function parseObject(text: string): Json {
+  try {
+    const value: unknown = JSON.parse(text);
+    if (isObject(value)) return value;
+  } catch {
+    // Said below.
+  }
+  throw damaged('the configuration of the image is not a JSON object');
+}
+
+export function isObject(value: unknown): value is Json {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+function textOf(value: unknown): string | undefined {
+  return typeof value === 'string' && value !== '' ? value : undefined;
+}
+
+function textsOf(value: unknown): string[] {
+  return Array.isArray(value) ? value.filter((item) => typeof item === 'string') : [];
+}
+
+function keysOf(value: unknown): string[] {
+  return isObject(value) ? Object.keys(value) : [];
+}
+
+function labelsOf(value: unknown): Record<string, string> {
+  const entries = isObject(value) ? Object.entries(value) : [];
+  return Object.fromEntries(
+    entries.filter((entry): entry is [string, string] => typeof entry[1] === 'string'),
+  );
+}

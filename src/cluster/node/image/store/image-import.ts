@@ -1,0 +1,255 @@
+// One image on its way into the store: blobs are downloaded, layers unpacked one after the other,
+// and at the end the image gets its names. What it needs is claimed until it is closed.
+import { mkdirSync, renameSync, rmSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Readable } from 'node:stream';
+import { OrdinalError, systemErrorCode } from '../../../../core/base/errors.ts';
+import { IMAGE_CLAIM } from './collect-garbage.ts';
+import { chainId, chainIdsOf, digestName, sha256 } from './digest.ts';
+import { lowerFile, overlayLayers } from './flatten-layers.ts';
+import { parseImageConfig } from './image-config.ts';
+import {
+  imageFile,
+  putFile,
+  putName,
+  readImage,
+  touchImage,
+  type ImageRecord,
+  type StoredImage,
+} from './image-records.ts';
+import {
+  chainTo,
+  FILES,
+  installLayer,
+  makeTree,
+  readLayer,
+  readTree,
+  syncLayers,
+  adoptLayer,
+} from './layer-store.ts';
+import { applyLayer, DEFAULT_ATTRIBUTES, DirectoryNode, formatListing } from './layer-tree.ts';
+import { DOWNLOADS, importsOf, removeTrees, type StoreContext } from './store-context.ts';
+import { unpackLayer } from './unpack-layer.ts';
+import { claim, createWorkspace, namesIn, type Workspace } from './workspace.ts';
+
+export interface NewLayer {
+  /** A file's path, or the bytes as they come; packed with gzip, zstd or not at all. */
+  readonly source: string | Readable;
+  /** Digest of the unpacked archive, as the image's configuration has it. */
+  readonly diffId: string;
+  /** Chain id of the layer below; undefined for the lowest. */
+  readonly parent: string | undefined;
+  readonly signal?: AbortSignal | undefined;
+  /** Called with the number of further bytes, unpacked. */
+  readonly onProgress?: ((bytes: number) => void) | undefined;
+}
+
+export interface NewImage {
+  /** The configuration, byte for byte: its digest is the image's id. */
+  readonly config: Buffer;
+  readonly manifestDigest?: string | undefined;
+  /** Canonical: `docker.io/library/postgres:17`. They are taken from images that have them. */
+  readonly references: readonly string[];
+  /** `docker.io/library/postgres@sha256:…` */
+  readonly repoDigests?: readonly string[];
+  /** By hand: no registry may have it. */
+  readonly isLoaded?: boolean;
+}
+
+const BLOBS = 'blobs';
+
+export class ImageImport {
+  readonly #context: StoreContext;
+  readonly #workspace: Workspace;
+  /** The merged tree of the layers that were added last: most imports continue from there. */
+  #merged: { chain: readonly string[]; tree: DirectoryNode } | undefined;
+  #closed: Promise<void> | undefined;
+
+  constructor(context: StoreContext) {
+    this.#context = context;
+    this.#workspace = createWorkspace(importsOf(context));
+    mkdirSync(join(this.#workspace.path, BLOBS));
+  }
+
+  /**
+   * A file to download a blob into. It has what an earlier import got of it, so ask for the rest
+   * only; whoever downloads compares the digest. It is kept when the import fails.
+   */
+  blobFile(digest: string): string {
+    const name = digestName(digest);
+    const file = join(this.#workspace.path, BLOBS, name);
+    moveIfThere(join(this.#context.directory, DOWNLOADS, name), file);
+    return file;
+  }
+
+  /** A file for whatever the import needs; it is gone with it. */
+  scratchFile(name: string): string {
+    return join(this.#workspace.path, `scratch-${name}`);
+  }
+
+  /** The blob is not needed any more. */
+  dropBlob(digest: string): void {
+    rmSync(join(this.#workspace.path, BLOBS, digestName(digest)), { force: true });
+  }
+
+  /** True when the store has this layer, which then stays at least until the import is closed. */
+  async hasLayer(id: string): Promise<boolean> {
+    const name = digestName(id);
+    await claim(this.#workspace, name, this.#context.clock);
+    return readLayer(this.#context, name) !== undefined;
+  }
+
+  /** Unpacks a layer and returns its chain id. One after the other, from the lowest up. */
+  async addLayer(layer: NewLayer): Promise<string> {
+    const id = chainId(layer.parent, layer.diffId);
+    if (!(await this.hasLayer(id))) await this.#unpack(id, layer);
+    else if (typeof layer.source !== 'string') layer.source.destroy();
+    return id;
+  }
+
+  /** Takes over the directory of a layer that another store has written. */
+  adoptLayer(id: string, tree: string): void {
+    adoptLayer(this.#context, tree, digestName(id));
+  }
+
+  /** The image is there with its names from now on; after close() also when the power fails. */
+  async commit(image: NewImage): Promise<StoredImage> {
+    const { clock } = this.#context;
+    const config = image.config.toString();
+    const id = sha256(image.config);
+    const chain = chainIdsOf(parseImageConfig(config).diffIds);
+    for (const layer of chain) {
+      if (await this.hasLayer(layer)) continue;
+      throw new OrdinalError('ORD_IMAGE_STORE', `a layer of the image is missing: ${layer}`);
+    }
+    await claim(this.#workspace, `${IMAGE_CLAIM}${digestName(id)}`, clock);
+    const { made, lower } = await overlayLayers(this.#context, this.#workspace, chain);
+    const names = chain.map(digestName);
+    const sizes = names.map((name) => readLayer(this.#context, name)?.sizeBytes ?? 0);
+    const record: ImageRecord = {
+      id,
+      config,
+      ...(image.manifestDigest === undefined ? {} : { manifestDigest: image.manifestDigest }),
+      sizeBytes: sizes.reduce((sum, size) => sum + size, 0),
+      layers: [...names, ...made],
+      lower,
+      ...(image.isLoaded ? { isLoaded: true } : {}),
+    };
+    putFile(this.#workspace, imageFile(this.#context, id), record);
+    for (const name of [...image.references, ...(image.repoDigests ?? [])]) {
+      putName(this.#context, this.#workspace, { name, image: id });
+    }
+    const stored = readImage(this.#context, id);
+    if (stored) return stored;
+    throw new OrdinalError('ORD_IMAGE_STORE', `cannot read back the record of the image ${id}`);
+  }
+
+  /** Brings everything to disk and gives up the claims. Partial downloads stay for the next one. */
+  close(): Promise<void> {
+    return (this.#closed ??= this.#close());
+  }
+
+  async #close(): Promise<void> {
+    try {
+      await syncLayers(this.#context);
+    } finally {
+      await removeWorkspaces(this.#context, [this.#workspace]);
+    }
+  }
+
+  async #unpack(id: string, { source, diffId, parent, signal, onProgress }: NewLayer) {
+    const context = this.#context;
+    const { chain, tree } = await this.#below(parent);
+    // A failure would leave it half changed.
+    this.#merged = undefined;
+    const name = digestName(id);
+    const takesWhiteouts = await context.takesWhiteouts(this.#workspace.path);
+    const directory = makeTree(this.#workspace.path, name);
+    try {
+      const { own, archiveBytes } = await unpackLayer({
+        source,
+        diffId,
+        directory: join(directory, FILES),
+        runner: context.runner,
+        ids: context.ids,
+        limits: context.limits,
+        lower: tree,
+        layer: chain.length,
+        lowerFile: (index, path) => lowerFile(chain[index] ?? '', path),
+        mapAttributes: await context.attributes(),
+        takesWhiteouts,
+        signal,
+        onProgress,
+      });
+      const listing = formatListing(own);
+      const record = { parent, sizeBytes: archiveBytes, lacksWhiteouts: !takesWhiteouts };
+      installLayer(context, directory, { name, listing, ...record });
+      const merged = tree ?? new DirectoryNode(DEFAULT_ATTRIBUTES);
+      applyLayer(merged, own);
+      this.#merged = { chain: [...chain, id], tree: merged };
+    } finally {
+      await removeTrees(context, [directory]);
+    }
+  }
+
+  /** What the next layer lies on. */
+  async #below(
+    parent: string | undefined,
+  ): Promise<{ chain: readonly string[]; tree: DirectoryNode | undefined }> {
+    if (parent === undefined) return { chain: [], tree: undefined };
+    if (this.#merged?.chain.at(-1) === parent) return this.#merged;
+    await this.hasLayer(parent);
+    const chain = chainTo(this.#context, parent);
+    for (const id of chain) await this.hasLayer(id);
+    return { chain, tree: readTree(this.#context, chain) };
+  }
+}
+
+/** Undefined if there is no such image; while it gets its names, nobody removes it. */
+export async function nameImage(
+  context: StoreContext,
+  id: string,
+  references: readonly string[],
+): Promise<StoredImage | undefined> {
+  const workspace = createWorkspace(importsOf(context));
+  try {
+    await claim(workspace, `${IMAGE_CLAIM}${digestName(id)}`, context.clock);
+    if (!readImage(context, id)) return undefined;
+    for (const name of references) putName(context, workspace, { name, image: id });
+    touchImage(context, id);
+    return readImage(context, id);
+  } finally {
+    await removeWorkspaces(context, [workspace]);
+  }
+}
+
+/** Removes workspaces, but keeps what was downloaded in them. */
+export async function removeWorkspaces(
+  context: StoreContext,
+  workspaces: readonly Workspace[],
+): Promise<void> {
+  for (const { path } of workspaces) {
+    for (const name of namesIn(join(path, BLOBS))) {
+      const kept = join(context.directory, DOWNLOADS, name);
+      const blob = join(path, BLOBS, name);
+      if (sizeOf(blob) > sizeOf(kept)) moveIfThere(blob, kept);
+    }
+  }
+  await removeTrees(
+    context,
+    workspaces.map(({ path }) => path),
+  );
+}
+
+function sizeOf(path: string): number {
+  return statSync(path, { throwIfNoEntry: false })?.size ?? 0;
+}
+
+/** Two processes may want the same file: one gets it. */
+function moveIfThere(from: string, to: string): void {
+  try {
+    renameSync(from, to);
+  } catch (error) {
+    if (systemErrorCode(error) !== 'ENOENT') throw error;
+  }
+}

@@ -1,0 +1,166 @@
+// The images of this machine: layers as directories that overlays are mounted of, shared by images
+// and containers. Several processes may use one store; each may be killed at any moment.
+import { mkdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { systemClock, type Clock } from '../../../../core/base/clock.ts';
+import { commandRunner, type CommandRunner } from '../../runtime/command-runner.ts';
+import { collectGarbage, type CollectedGarbage } from './collect-garbage.ts';
+import { ImageImport, nameImage, removeWorkspaces } from './image-import.ts';
+import {
+  dropName,
+  imageFile,
+  imageIdOf,
+  nameIn,
+  readImage,
+  readNames,
+  readRecords,
+  touchImage,
+  type StoredImage,
+} from './image-records.ts';
+import { tornLayers } from './layer-store.ts';
+import { imageUsers } from './store-users.ts';
+import type { ImageUser } from '../../runtime/images-in-use.ts';
+import { attributeMap, type AttributeMap } from './owner-map.ts';
+import type { GarbageOptions } from './plan-garbage.ts';
+import {
+  importsOf,
+  LAYERS,
+  removeTrees,
+  STORE_DIRECTORIES,
+  type StoreContext,
+} from './store-context.ts';
+import { DEFAULT_LIMITS, type LayerLimits } from './unpack-layer.ts';
+import { listWorkspaces, namesIn } from './workspace.ts';
+
+export interface ImageStoreOptions {
+  /** Absolute; made if it is missing. Short is better: an overlay names each layer in it. */
+  readonly directory: string;
+  /**
+   * Command that enters the user namespace in which layers are written and removed, such as
+   * `unshare --user --map-root-user`; empty for the machine's root.
+   */
+  readonly prefix?: readonly string[];
+  /** `single`: the namespace has one user, who becomes the owner of everything. */
+  readonly ids: 'all' | 'single';
+  readonly limits?: Partial<LayerLimits>;
+  /** Room for `lowerdir=` in the options of a mount. */
+  readonly lowerBytesMax?: number;
+  readonly clock?: Clock;
+}
+
+export interface RemovedImage extends CollectedGarbage {
+  /** The names that are gone. */
+  readonly names: readonly string[];
+}
+
+export interface ImageStore {
+  readonly directory: string;
+  /**
+   * By canonical reference (`docker.io/library/postgres:17`), name with digest, or image id. Reads
+   * a few small files.
+   */
+  find(reference: string): StoredImage | undefined;
+  list(): StoredImage[];
+  beginImport(): ImageImport;
+  /**
+   * Drops a name, or all names of an image id; with its last an image goes, unless it is in use.
+   */
+  remove(reference: string, options?: Pick<GarbageOptions, 'inUse'>): Promise<RemovedImage>;
+  /** Removes images without a name and layers without an image, and more if it is asked for. */
+  collectGarbage(options: GarbageOptions): Promise<CollectedGarbage>;
+  /** The image was used now. */
+  touch(imageId: string): void;
+  /** Who uses which image, in all clusters that share the store. */
+  users(): ReadonlyMap<string, readonly ImageUser[]>;
+  /** Gives an image that is here further names; undefined if it is not here. */
+  name(imageId: string, references: readonly string[]): Promise<StoredImage | undefined>;
+}
+
+/** The options of a mount are at most 4096 bytes; the rest is for the container's directories. */
+const LOWER_BYTES_MAX = 3072;
+
+/** Opens a store, and removes what killed processes and power failures have left in it. */
+export async function openImageStore(options: ImageStoreOptions): Promise<ImageStore> {
+  const { directory, ids, prefix = [], clock = systemClock } = options;
+  const runner = commandRunner(prefix);
+  let attributes: Promise<AttributeMap> | undefined;
+  let takesWhiteouts: Promise<boolean> | undefined;
+  const context: StoreContext = {
+    directory,
+    ids,
+    clock,
+    runner,
+    attributes: () => (attributes ??= attributeMap(runner, ids)),
+    takesWhiteouts: (workspace) => (takesWhiteouts ??= tryWhiteout(runner, workspace)),
+    limits: { ...DEFAULT_LIMITS, ...options.limits },
+    lowerBytesMax: options.lowerBytesMax ?? LOWER_BYTES_MAX,
+  };
+  // Other users must not be able to run the setuid programs of images.
+  mkdirSync(directory, { recursive: true, mode: 0o700 });
+  for (const name of STORE_DIRECTORIES) mkdirSync(join(directory, name), { recursive: true });
+  await removeLeftovers(context);
+  return {
+    directory,
+    find(reference) {
+      const id = imageIdOf(context, reference);
+      return id === undefined ? undefined : readImage(context, id);
+    },
+    list() {
+      const names = readNames(context);
+      return readRecords(context).flatMap(({ id }) => readImage(context, id, names) ?? []);
+    },
+    beginImport: () => new ImageImport(context),
+    remove: (reference, garbage = {}) => removeImage(context, reference, garbage),
+    collectGarbage: (garbage) => collectGarbage(context, garbage),
+    touch: (imageId) => touchImage(context, imageId),
+    users: () => imageUsers(directory, clock.now()),
+    name: (imageId, references) => nameImage(context, imageId, references),
+  };
+}
+
+async function tryWhiteout(runner: CommandRunner, workspace: string): Promise<boolean> {
+  const trial = join(workspace, 'whiteout');
+  const { exitCode } = await runner.run(['mknod', trial, 'c', '0', '0']);
+  rmSync(trial, { force: true });
+  return exitCode === 0;
+}
+
+async function removeLeftovers(context: StoreContext): Promise<void> {
+  const torn = tornLayers(context);
+  const whole = namesIn(join(context.directory, LAYERS)).filter((name) => !torn.includes(name));
+  for (const { id, layers } of readRecords(context)) {
+    if (layers.every((name) => whole.includes(name))) continue;
+    rmSync(imageFile(context, id), { force: true });
+  }
+  await removeTrees(
+    context,
+    torn.map((name) => join(context.directory, LAYERS, name)),
+  );
+  const dead = listWorkspaces(importsOf(context)).filter(({ isAlive }) => !isAlive);
+  await removeWorkspaces(context, dead);
+}
+
+async function removeImage(
+  context: StoreContext,
+  reference: string,
+  garbage: Pick<GarbageOptions, 'inUse'>,
+): Promise<RemovedImage> {
+  const id = imageIdOf(context, reference);
+  const image = id === undefined ? undefined : readImage(context, id);
+  if (!image) return { names: [], kept: [], images: [], freedBytes: 0 };
+  const names = namesToDrop(image, nameIn(reference));
+  for (const name of names) dropName(context, name);
+  return { ...(await collectGarbage(context, garbage)), names };
+}
+
+/** With the last tag of a repository its digests go too, as Docker does it. */
+function namesToDrop({ references, repoDigests }: StoredImage, reference: string): string[] {
+  const all = [...references, ...repoDigests];
+  if (!all.includes(reference)) return all;
+  const repository = (name: string) => name.replace(/@.*$|:[^:/]+$/, '');
+  const isLast = !references.some(
+    (other) => other !== reference && repository(other) === repository(reference),
+  );
+  const digests = repoDigests.filter((name) => repository(name) === repository(reference));
+  return [reference, ...(isLast && !reference.includes('@') ? digests : [])];
+}

@@ -1,0 +1,285 @@
+// Turns the archive of a layer into one that GNU tar can write as an overlay layer: every name led
+// to where it belongs, whiteouts as devices 0:0 for exactly what they hide below. Nothing of the
+// archive's headers reaches tar unread.
+import { DEFAULT_ATTRIBUTES, DirectoryNode, SymlinkNode, WHITEOUT } from './layer-tree.ts';
+import {
+  entryAt,
+  partsOf,
+  pathOf,
+  resolveDirectory,
+  rootPlace,
+  visibleBelow,
+  type Place,
+} from './layer-view.ts';
+import {
+  dataPadding,
+  encodeEntry,
+  type OutgoingEntry,
+} from '../../../../core/archive/tar-encode.ts';
+import { damaged, type FileAttributes, type TarEntry } from '../../../../core/archive/tar-entry.ts';
+import type { TarHandler } from '../../../../core/archive/tar-reader.ts';
+import { listHidden } from './whiteouts.ts';
+
+/** What takes the new archive. */
+export interface RewriterOutput {
+  write(bytes: Buffer): void;
+  /** What was written at this path so far has to go before anything else is written. */
+  remove(path: string): void;
+}
+
+export interface RewriterOptions {
+  readonly output: RewriterOutput;
+  /** The merged tree of the layers below. */
+  readonly lower: DirectoryNode | undefined;
+  /** Number of this layer. */
+  readonly layer: number;
+  /** What of the attributes can be written here. */
+  readonly mapAttributes: (attributes: FileAttributes) => FileAttributes;
+  /** Name for tar of a file of a layer below, for a hard link to it. */
+  readonly lowerFile: (layer: number, path: string) => string;
+  /** Otherwise what is below is hidden by whoever merges the layers. */
+  readonly takesWhiteouts: boolean;
+  /** Entries beyond this number are refused. */
+  readonly entriesMax: number;
+}
+
+const WHITEOUT_ATTRIBUTES: FileAttributes = { ...DEFAULT_ATTRIBUTES, mode: 0 };
+
+const WHITEOUT_PREFIX = '.wh.';
+const OPAQUE = '.wh..wh..opq';
+/** Directories at the root that AUFS kept its own things in. */
+const AUFS_PREFIX = '.wh..wh.';
+
+/** The kernel takes no longer targets of links. */
+const TARGET_BYTES_MAX = 4095;
+
+/** Where an entry goes, with all links followed. */
+interface Target {
+  readonly place: Place;
+  readonly name: string;
+  readonly path: string;
+}
+
+export class LayerRewriter implements TarHandler {
+  /** The layer's own tree; complete after finish(). */
+  readonly own: DirectoryNode;
+  readonly #options: RewriterOptions;
+  readonly #root: Place;
+  /** Paths of devices, which are left out: a container has its own /dev. */
+  readonly #devices = new Set<string>();
+  /** The last entry's directory, which most of the time is the next one's too. */
+  #last: { directory: string; place: Place } | undefined;
+  #entries = 0;
+  /** Of the current entry; undefined when its data is left out. */
+  #dataSize: number | undefined;
+  #removed = false;
+
+  constructor(options: RewriterOptions) {
+    this.#options = options;
+    this.own = new DirectoryNode(options.lower?.attributes ?? DEFAULT_ATTRIBUTES);
+    this.#root = rootPlace(this.own, options.lower);
+  }
+
+  entry(entry: TarEntry): void {
+    this.#dataSize = undefined;
+    if (++this.#entries > this.#options.entriesMax) {
+      throw damaged(`the layer has more than ${this.#options.entriesMax} entries`);
+    }
+    const parts = partsOf(entry.name);
+    const name = parts.pop();
+    if (name === undefined) this.#setRoot(entry);
+    else if ((parts[0] ?? name).startsWith(AUFS_PREFIX) && name !== OPAQUE) return;
+    else {
+      const place = this.#resolve(parts);
+      const target = { place, name, path: pathOf(place, name) };
+      if (name.startsWith(WHITEOUT_PREFIX)) this.#whiteout(target);
+      else this.#add(target, entry);
+    }
+  }
+
+  data(chunk: Buffer): void {
+    if (this.#dataSize !== undefined) this.#options.output.write(chunk);
+  }
+
+  dataEnd(): void {
+    if (this.#dataSize !== undefined) this.#options.output.write(dataPadding(this.#dataSize));
+  }
+
+  /** Writes what can be known only at the end: what is hidden, and the root's attributes. */
+  finish(): void {
+    for (const { path, directory } of listHidden(this.own, this.#options.lower)) {
+      const whiteout = { type: 'character-device', attributes: WHITEOUT_ATTRIBUTES } as const;
+      if (!directory && !this.#options.takesWhiteouts) continue;
+      const implied = directory && { type: 'directory' as const, attributes: directory.attributes };
+      this.#emit({ name: path, ...(implied ?? whiteout) });
+    }
+    // Another tar process has forgotten the times of directories that it writes into.
+    if (this.#removed) this.#repeatDirectories(this.own, '');
+    this.#emit({ name: './', type: 'directory', attributes: this.own.attributes });
+  }
+
+  #setRoot({ type, attributes }: TarEntry): void {
+    if (type !== 'directory') throw damaged(`the archive makes the root of the image a ${type}`);
+    this.own.attributes = attributes;
+  }
+
+  #resolve(parts: readonly string[]): Place {
+    const directory = parts.join('/');
+    if (this.#last?.directory === directory) return this.#last.place;
+    const place = resolveDirectory(this.#root, parts);
+    this.#last = { directory, place };
+    return place;
+  }
+
+  #whiteout({ place, name, path }: Target): void {
+    if (name === WHITEOUT_PREFIX) {
+      throw damaged(`the archive has a whiteout without a name: ${path}`);
+    }
+    if (name !== OPAQUE) this.#hide(place, name.slice(WHITEOUT_PREFIX.length));
+    // Without anything below there is nothing to hide.
+    else if (place.lower) this.#imply(place).hidesLower = true;
+    this.#last = undefined;
+  }
+
+  /** Hides `name` of the layers below; what this layer has there stays. */
+  #hide(place: Place, name: string): void {
+    const own = place.own?.entries.get(name);
+    const isAbsent = own === undefined || (own instanceof DirectoryNode && own.isImplied);
+    if (isAbsent && visibleBelow(place)?.entries.has(name)) {
+      this.#imply(place).entries.set(name, WHITEOUT);
+    } else if (own instanceof DirectoryNode) own.hidesLower = true;
+  }
+
+  #add(target: Target, entry: TarEntry): void {
+    const { type, attributes, linkName, size, sparse } = entry;
+    const { path } = target;
+    if (type === 'directory') this.#addDirectory(target, attributes);
+    else if (type === 'link') this.#addLink(target, linkName);
+    else if (type === 'symlink') {
+      if (linkName === '' || linkName.length > TARGET_BYTES_MAX) {
+        throw damaged(`the archive has a link with an invalid target: ${path}`);
+      }
+      this.#replace(target, new SymlinkNode(linkName, this.#options.layer));
+      this.#emit({ name: path, type, attributes, linkName });
+    } else if (type === 'file' || type === 'fifo') {
+      this.#replace(target, this.#options.layer);
+      this.#dataSize = size;
+      this.#emit({ name: path, type, attributes, size, ...(sparse ? { sparse } : {}) });
+    } else this.#leaveOut(target);
+  }
+
+  #leaveOut(target: Target): void {
+    this.#remove(target);
+    this.#hide(target.place, target.name);
+    this.#devices.add(target.path);
+  }
+
+  #addDirectory(target: Target, attributes: FileAttributes): void {
+    const existing = this.#ensure(target.place).entries.get(target.name);
+    if (existing instanceof DirectoryNode) {
+      existing.attributes = attributes;
+      existing.isImplied = false;
+    } else this.#makeDirectory(target, attributes);
+    this.#emit({ name: target.path, type: 'directory', attributes });
+  }
+
+  #addLink(link: Target, linkName: string): void {
+    const parts = partsOf(linkName);
+    const name = parts.pop();
+    const place = resolveDirectory(this.#root, parts);
+    const path = pathOf(place, name);
+    if (this.#devices.has(path)) return this.#leaveOut(link);
+    const node = name === undefined ? this.own : entryAt(place, name);
+    if (node === undefined || node === WHITEOUT || node instanceof DirectoryNode) {
+      const what = node instanceof DirectoryNode ? 'a directory' : 'missing';
+      throw damaged(`the archive has a hard link, ${link.path}, to ${path}, which is ${what}`);
+    }
+    if (path === link.path) return;
+    const { layer, lowerFile } = this.#options;
+    const isSymlink = node instanceof SymlinkNode;
+    this.#replace(link, isSymlink ? new SymlinkNode(node.target, layer) : layer);
+    // Layers never change, so they can share the file instead of copying it.
+    const holder = isSymlink ? node.layer : node;
+    const file = holder === layer ? path : lowerFile(holder, path);
+    this.#emit({ name: link.path, type: 'link', linkName: file, attributes: DEFAULT_ATTRIBUTES });
+  }
+
+  #replace(target: Target, node: number | SymlinkNode): void {
+    const { place, name, path } = target;
+    const existing = place.own?.entries.get(name);
+    if (existing instanceof DirectoryNode) this.#remove(target);
+    // Else tar replaces it by itself.
+    else if (existing !== undefined) this.#last = undefined;
+    this.#ensure(place).entries.set(name, node);
+    this.#devices.delete(path);
+    if (node instanceof SymlinkNode) this.#last = undefined;
+  }
+
+  /** Takes away what this layer has written there. */
+  #remove({ place, name, path }: Target): void {
+    const existing = place.own?.entries.get(name);
+    if (existing === undefined || existing === WHITEOUT) return;
+    place.own?.entries.delete(name);
+    this.#last = undefined;
+    if (existing instanceof DirectoryNode && existing.isImplied) return;
+    this.#removed = true;
+    this.#options.output.remove(path);
+  }
+
+  /** The directory `place` in this layer, made with the attributes it has below if it is new. */
+  #ensure(place: Place): DirectoryNode {
+    const { parent, name, own } = place;
+    if (!parent) return this.own;
+    if (own && !own.isImplied) return own;
+    const existing = this.#ensure(parent).entries.get(name);
+    const path = pathOf(place);
+    const attributes = place.lower?.attributes ?? DEFAULT_ATTRIBUTES;
+    const isThere = existing instanceof DirectoryNode;
+    const directory = isThere
+      ? existing
+      : this.#makeDirectory({ place: parent, name, path }, attributes);
+    place.own = directory;
+    if (isThere && !existing.isImplied) return directory;
+    directory.isImplied = false;
+    this.#emit({ name: path, type: 'directory', attributes: directory.attributes });
+    return directory;
+  }
+
+  /** A directory of the layers below in which something is to be hidden. */
+  #imply(place: Place): DirectoryNode {
+    const { parent, name, lower } = place;
+    if (!parent) return this.own;
+    const siblings = this.#imply(parent).entries;
+    const existing = siblings.get(name);
+    if (existing instanceof DirectoryNode) return existing;
+    const directory = new DirectoryNode(lower?.attributes ?? DEFAULT_ATTRIBUTES);
+    directory.isImplied = true;
+    siblings.set(name, directory);
+    return directory;
+  }
+
+  #makeDirectory(target: Target, attributes: FileAttributes): DirectoryNode {
+    const siblings = this.#ensure(target.place).entries;
+    const directory = new DirectoryNode(attributes);
+    // Whatever was there until now had replaced what is below.
+    directory.hidesLower = siblings.has(target.name);
+    // Not every tar would replace a link to a directory instead of following it.
+    this.#remove(target);
+    siblings.set(target.name, directory);
+    this.#last = undefined;
+    return directory;
+  }
+
+  #repeatDirectories(directory: DirectoryNode, path: string): void {
+    for (const [name, node] of directory.entries) {
+      if (!(node instanceof DirectoryNode)) continue;
+      this.#repeatDirectories(node, `${path}${name}/`);
+      this.#emit({ name: `${path}${name}`, type: 'directory', attributes: node.attributes });
+    }
+  }
+
+  #emit(entry: OutgoingEntry): void {
+    const attributes = this.#options.mapAttributes(entry.attributes);
+    this.#options.output.write(encodeEntry({ ...entry, attributes }));
+  }
+}

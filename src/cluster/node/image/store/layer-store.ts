@@ -1,0 +1,157 @@
+// The layers of a store: `layers/<chain id>/` with `files/` (one directory of an overlay),
+// `listing.json` (their names) and `layer.json`. Each appears there as a whole and never changes.
+import {
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  readlinkSync,
+  renameSync,
+  symlinkSync,
+  writeFileSync,
+  rmSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { OrdinalError, systemErrorCode } from '../../../../core/base/errors.ts';
+import { runOrThrow } from '../../runtime/command-runner.ts';
+import { readRecord } from '../../runtime/disk-record.ts';
+import { ownIdentity } from '../../runtime/process-identity.ts';
+import { digestName } from './digest.ts';
+import { applyLayer, DEFAULT_ATTRIBUTES, DirectoryNode, parseListing } from './layer-tree.ts';
+import { LAYERS, LINKS, type StoreContext } from './store-context.ts';
+import { namesIn } from './workspace.ts';
+
+export interface LayerRecord {
+  readonly parent: string | undefined;
+  /** Of its archive, unpacked. */
+  readonly sizeBytes: number;
+  /** Nothing in it hides what is below: it can't be a layer of an overlay above others. */
+  readonly lacksWhiteouts?: boolean;
+  /** When it was written. Until it is known to be on disk it is lost with that boot. */
+  readonly bootId: string;
+}
+
+/** Marks a layer that a power failure can't tear any more. */
+const DURABLE = 'durable';
+const RECORD = 'layer.json';
+const LISTING = 'listing.json';
+export const FILES = 'files';
+
+/** Of the name of a short link: enough for all layers of a machine. */
+const LINK_NAME_LENGTH = 8;
+
+/** `layers/<chain id>`, relative to the store. */
+export function layerPath(chainId: string): string {
+  return `${LAYERS}/${digestName(chainId)}`;
+}
+
+/** What is known of a layer directory; undefined when there is none, or it is torn. */
+export function readLayer({ directory }: StoreContext, name: string): LayerRecord | undefined {
+  return readRecord<LayerRecord>(join(directory, LAYERS, name, RECORD));
+}
+
+/**
+ * Puts a written directory in its place as the layer `name`; false when another process was
+ * faster, and `tree` is still there.
+ */
+export function installLayer(
+  { directory }: StoreContext,
+  tree: string,
+  layer: Omit<LayerRecord, 'bootId'> & { readonly name: string; readonly listing: string },
+): boolean {
+  const { name, listing, ...record } = layer;
+  const { bootId } = ownIdentity();
+  writeFileSync(join(tree, LISTING), listing);
+  writeFileSync(join(tree, RECORD), JSON.stringify({ ...record, bootId }));
+  try {
+    renameSync(tree, join(directory, LAYERS, name));
+    return true;
+  } catch (error) {
+    const exists = ['ENOTEMPTY', 'EEXIST'].includes(systemErrorCode(error) ?? '');
+    if (exists) return false;
+    throw error;
+  }
+}
+
+/** As `installLayer`, for a whole layer directory of another store, which is not on disk yet. */
+export function adoptLayer(context: StoreContext, tree: string, name: string): void {
+  const record = readRecord<LayerRecord>(join(tree, RECORD));
+  if (!record) throw new OrdinalError('ORD_IMAGE_STORE', `the layer ${name} has no record`);
+  rmSync(join(tree, DURABLE), { force: true });
+  installLayer(context, tree, {
+    ...record,
+    name,
+    listing: readFileSync(join(tree, LISTING), 'utf8'),
+  });
+}
+
+/** The chain ids from the lowest layer up to this one. */
+export function chainTo(context: StoreContext, chainId: string | undefined): string[] {
+  const chain: string[] = [];
+  for (let id = chainId; id !== undefined;) {
+    const layer = readLayer(context, digestName(id));
+    if (!layer) throw new OrdinalError('ORD_IMAGE_STORE', `the layer ${id} is not in the store`);
+    chain.unshift(id);
+    id = layer.parent;
+  }
+  return chain;
+}
+
+/** The merged tree of layers, bottom first; its nodes have their positions in the chain. */
+export function readTree({ directory }: StoreContext, chain: readonly string[]): DirectoryNode {
+  const merged = new DirectoryNode(DEFAULT_ATTRIBUTES);
+  for (const [index, id] of chain.entries()) {
+    const listing = readFileSync(join(directory, layerPath(id), LISTING), 'utf8');
+    applyLayer(merged, parseListing(listing, index));
+  }
+  return merged;
+}
+
+/** Makes sure that there is a short link to the files of a layer; returns its path. */
+export function linkLayer({ directory }: StoreContext, name: string): string {
+  const target = `../${LAYERS}/${name}/${FILES}`;
+  const hex = name.slice(name.lastIndexOf('-') + 1);
+  for (let length = LINK_NAME_LENGTH; ; length++) {
+    // Another kind of directory for the same layer has another first letter.
+    const link = `${LINKS}/${name.startsWith('flat') ? 'f' : ''}${hex.slice(0, length)}`;
+    try {
+      symlinkSync(target, join(directory, link));
+      return link;
+    } catch (error) {
+      if (systemErrorCode(error) !== 'EEXIST') throw error;
+      if (readlinkSync(join(directory, link)) === target) return link;
+    }
+  }
+}
+
+/** Waits until all layers are on disk, so that they outlive a power failure. */
+export async function syncLayers({ directory, runner }: StoreContext): Promise<void> {
+  const layers = join(directory, LAYERS);
+  const isNew = (name: string) => !existsSync(join(layers, name, DURABLE));
+  const fresh = namesIn(layers).filter(isNew);
+  if (fresh.length === 0) return;
+  await runOrThrow(runner, ['sync', '-f', directory], {
+    code: 'ORD_IMAGE_STORE',
+    what: 'cannot flush the layers to disk',
+  });
+  for (const name of fresh) {
+    // Another process may have collected it.
+    if (existsSync(join(layers, name))) writeFileSync(join(layers, name, DURABLE), '');
+  }
+}
+
+/** Names of layers that a power failure may have torn. */
+export function tornLayers(context: StoreContext): string[] {
+  const { bootId } = ownIdentity();
+  return namesIn(join(context.directory, LAYERS)).filter((name) => {
+    const layer = readLayer(context, name);
+    const isDurable = existsSync(join(context.directory, LAYERS, name, DURABLE));
+    return !layer || !(isDurable || layer.bootId === bootId);
+  });
+}
+
+/** A new directory for the files of a layer, in a workspace. */
+export function makeTree(workspace: string, name: string): string {
+  const tree = join(workspace, name);
+  mkdirSync(join(tree, FILES), { recursive: true });
+  return tree;
+}

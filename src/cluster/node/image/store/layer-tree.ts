@@ -1,0 +1,82 @@
+// The names in an image, as a tree: what layers mean depends on what is below them. Files are only
+// numbers in it, because an image can have a million.
+import type { FileAttributes } from '../../../../core/archive/tar-entry.ts';
+
+/** A file (or anything without entries): the number of the layer that has it. */
+type FileNode = number;
+
+export type TreeNode = FileNode | SymlinkNode | DirectoryNode;
+
+/** Hides an entry of the layers below. */
+export const WHITEOUT = -1;
+
+export class SymlinkNode {
+  readonly target: string;
+  readonly layer: number;
+
+  constructor(target: string, layer: number) {
+    this.target = target;
+    this.layer = layer;
+  }
+}
+
+export class DirectoryNode {
+  attributes: FileAttributes;
+  /** Nothing of this directory in the layers below is to be seen. Of no use in a merged tree. */
+  hidesLower = false;
+  /**
+   * Here only because something in it is hidden: the layer itself does not have it (yet), and when
+   * more is hidden, it goes too.
+   */
+  isImplied = false;
+  readonly entries = new Map<string, TreeNode>();
+
+  constructor(attributes: FileAttributes) {
+    this.attributes = attributes;
+  }
+}
+
+/** Of directories that no layer describes. */
+export const DEFAULT_ATTRIBUTES: FileAttributes = { mode: 0o755, uid: 0, gid: 0, mtime: '0' };
+
+/** Lays a layer's own tree over the merged tree of those below it, which it changes. */
+export function applyLayer(merged: DirectoryNode, own: DirectoryNode): void {
+  merged.attributes = own.attributes;
+  for (const [name, node] of own.entries) {
+    const below = merged.entries.get(name);
+    if (node === WHITEOUT) merged.entries.delete(name);
+    else if (node instanceof DirectoryNode) {
+      const target = below instanceof DirectoryNode ? below : new DirectoryNode(node.attributes);
+      merged.entries.set(name, target);
+      applyLayer(target, node);
+    } else merged.entries.set(name, node);
+  }
+}
+
+/** JSON: `[attributes, {name: entry}]`; a link is its target, a file 0, a whiteout null. */
+type Listed = string | 0 | null | readonly [FileAttributes, Readonly<Record<string, unknown>>];
+
+/** A layer's own tree as text. */
+export function formatListing(own: DirectoryNode): string {
+  const list = (node: TreeNode): Listed => {
+    if (node instanceof SymlinkNode) return node.target;
+    if (!(node instanceof DirectoryNode)) return node === WHITEOUT ? null : 0;
+    const entries = Array.from(node.entries, ([name, entry]) => [name, list(entry)]);
+    return [node.attributes, Object.fromEntries(entries)];
+  };
+  return JSON.stringify(list(own));
+}
+
+/** The own tree of the layer with this number, from its listing. */
+export function parseListing(text: string, layer: number): DirectoryNode {
+  const read = ([attributes, entries]: Exclude<Listed, string | 0 | null>): DirectoryNode => {
+    const directory = new DirectoryNode(attributes);
+    for (const [name, entry] of Object.entries(entries) as [string, Listed][]) {
+      if (typeof entry === 'string') directory.entries.set(name, new SymlinkNode(entry, layer));
+      else if (typeof entry === 'object' && entry) directory.entries.set(name, read(entry));
+      else directory.entries.set(name, entry === 0 ? layer : WHITEOUT);
+    }
+    return directory;
+  };
+  return read(JSON.parse(text) as Exclude<Listed, string | 0 | null>);
+}

@@ -1,0 +1,101 @@
+// The image as it looks while a layer is being written: its own tree over the merged one below.
+// Paths are followed as they would be inside a container whose root this is.
+import { damaged } from '../../../../core/archive/tar-entry.ts';
+import { DirectoryNode, SymlinkNode, WHITEOUT, type TreeNode } from './layer-tree.ts';
+
+/** A place where a directory is, or would be. */
+export interface Place {
+  /** From the root of the layer, which has none. */
+  readonly path: string;
+  readonly name: string;
+  /** Undefined at the root. */
+  readonly parent: Place | undefined;
+  /** The directory in the layer that is being written. */
+  own: DirectoryNode | undefined;
+  /** The directory in the layers below, as far as it can be seen. */
+  readonly lower: DirectoryNode | undefined;
+}
+
+/** As many as the kernel follows. */
+const LINKS_MAX = 40;
+
+/** The kernel takes no longer names. */
+const PATH_BYTES_MAX = 4095;
+
+/**
+ * The parts of a name in an archive; none for the root. Absolute names are meant from the root of
+ * the image: `ko` and others write them. Throws for those that leave it.
+ */
+export function partsOf(name: string): string[] {
+  const parts: string[] = [];
+  for (const part of name.split('/')) {
+    if (part === '' || part === '.') continue;
+    if (part !== '..') parts.push(part);
+    else if (parts.pop() === undefined) {
+      throw damaged(`the archive has a path that points outside the image: ${name.slice(0, 200)}`);
+    }
+  }
+  if (name.length > PATH_BYTES_MAX) {
+    throw damaged(`the archive has a name of ${name.length} bytes: ${name.slice(0, 100)}…`);
+  }
+  return parts;
+}
+
+export function rootPlace(own: DirectoryNode, lower: DirectoryNode | undefined): Place {
+  return { path: '', name: '', parent: undefined, own, lower };
+}
+
+/** What is at `name` in the directory `place`: of this layer, or of those below. */
+export function entryAt(place: Place, name: string): TreeNode | undefined {
+  const own = place.own?.entries.get(name);
+  return own ?? visibleBelow(place)?.entries.get(name);
+}
+
+/** The directory below `place` unless this layer hides it. */
+export function visibleBelow(place: Place): DirectoryNode | undefined {
+  return place.own?.hidesLower ? undefined : place.lower;
+}
+
+/** Where the directory `parts` is when all links are followed; it need not exist. */
+export function resolveDirectory(root: Place, parts: readonly string[]): Place {
+  const pending = [...parts].reverse();
+  let place = root;
+  let links = 0;
+  for (let name = pending.pop(); name !== undefined; name = pending.pop()) {
+    if (name === '' || name === '.') continue;
+    if (name === '..') {
+      place = place.parent ?? root;
+      continue;
+    }
+    const node = entryAt(place, name);
+    if (!(node instanceof SymlinkNode)) {
+      place = step(place, name);
+      continue;
+    }
+    if (++links > LINKS_MAX)
+      throw damaged(`the archive has a path with a symbolic link loop: ${name}`);
+    if (node.target.startsWith('/')) place = root;
+    pending.push(...node.target.split('/').reverse());
+  }
+  return place;
+}
+
+/** Path of a place from the root of the layer, or of `name` in it. */
+export function pathOf({ path: directory }: Place, name = ''): string {
+  const path = directory === '' || name === '' ? directory + name : `${directory}/${name}`;
+  if (path.length <= PATH_BYTES_MAX) return path;
+  throw damaged(`the archive has a path that resolves to ${path.length} bytes`);
+}
+
+function step(parent: Place, name: string): Place {
+  const own = parent.own?.entries.get(name);
+  const lower = visibleBelow(parent)?.entries.get(name);
+  const isHidden = own === WHITEOUT || (own !== undefined && !(own instanceof DirectoryNode));
+  return {
+    path: pathOf(parent, name),
+    name,
+    parent,
+    own: own instanceof DirectoryNode ? own : undefined,
+    lower: lower instanceof DirectoryNode && !isHidden ? lower : undefined,
+  };
+}

@@ -1,0 +1,71 @@
+// What of a file's attributes can be written where we run: owners that the namespace has, extended
+// attributes that mean the same here as in the image.
+import { runOrThrow, type CommandRunner } from '../../runtime/command-runner.ts';
+import type { FileAttributes } from '../../../../core/archive/tar-entry.ts';
+
+export type AttributeMap = (attributes: FileAttributes) => FileAttributes;
+
+interface IdRange {
+  readonly first: number;
+  readonly count: number;
+}
+
+/** The kernel shows it for owners that a namespace lacks. */
+const NOBODY = 65_534;
+
+/** Attributes that say something about files, wherever they are. */
+const PORTABLE = /^(user\.|trusted\.|security\.capability$|system\.posix_acl_)/;
+
+/** An overlay would take these for its own; with this prefix it shows them as they were. */
+const OVERLAY = /^(user|trusted)\.overlay\./;
+
+/** Finds out which owners there are by asking inside the runner's namespace. */
+export async function attributeMap(
+  runner: CommandRunner,
+  ids: 'all' | 'single',
+): Promise<AttributeMap> {
+  const read = (file: string) =>
+    runOrThrow(runner, ['cat', `/proc/self/${file}`], {
+      code: 'ORD_IMAGE_STORE',
+      what: 'cannot enter the user namespace for layers',
+    });
+  const [users, groups] = [parseMap(await read('uid_map')), parseMap(await read('gid_map'))];
+  // Only the machine's root may write trusted attributes.
+  const isMachine = users.some(({ first, count }) => first === 0 && count >= 2 ** 32 - 1);
+  return (attributes) => {
+    const { uid, gid, xattrs } = attributes;
+    return {
+      ...attributes,
+      uid: ids === 'single' ? 0 : available(uid, users),
+      gid: ids === 'single' ? 0 : available(gid, groups),
+      ...(xattrs ? { xattrs: writableXattrs(xattrs, isMachine) } : {}),
+    };
+  };
+}
+
+/** Lines "<first id inside> <first id outside> <count>". */
+function parseMap(text: string): IdRange[] {
+  return text
+    .split('\n')
+    .map((line) => line.trim().split(/\s+/).map(Number))
+    .flatMap(([first, , count]) => (count === undefined ? [] : [{ first: first ?? 0, count }]));
+}
+
+function available(id: number, ranges: readonly IdRange[]): number {
+  const has = (wanted: number) =>
+    ranges.some(({ first, count }) => wanted >= first && wanted < first + count);
+  if (has(id)) return id;
+  return has(NOBODY) ? NOBODY : 0;
+}
+
+function writableXattrs(
+  xattrs: Readonly<Record<string, string>>,
+  isMachine: boolean,
+): Record<string, string> {
+  const kept = Object.entries(xattrs).filter(
+    ([name]) => PORTABLE.test(name) && (isMachine || !name.startsWith('trusted.')),
+  );
+  return Object.fromEntries(
+    kept.map(([name, value]) => [name.replace(OVERLAY, '$1.overlay.overlay.'), value]),
+  );
+}

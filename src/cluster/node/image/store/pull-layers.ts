@@ -1,0 +1,91 @@
+// Brings the layers of an image into the store: several are downloaded at a time, and each is
+// unpacked as soon as it is there and those below it are done.
+import { chainIdsOf } from './digest.ts';
+import type { ImageImport } from './image-import.ts';
+import { damaged } from '../../../../core/archive/tar-entry.ts';
+
+export interface PullOptions<Descriptor extends { readonly digest: string }> {
+  readonly into: Pick<ImageImport, 'addLayer' | 'blobFile' | 'dropBlob' | 'hasLayer'>;
+  /** As the manifest has them, lowest first. */
+  readonly layers: readonly Descriptor[];
+  /** `rootfs.diff_ids` of the configuration. */
+  readonly diffIds: readonly string[];
+  /** Writes the blob into the file, which may have its beginning, and compares its digest. */
+  readonly download: (layer: Descriptor, file: string, signal: AbortSignal) => Promise<void>;
+  readonly signal?: AbortSignal | undefined;
+  /** Called when a layer is in the store; `was` tells if it was there before. */
+  readonly onLayer?: (layer: Descriptor, was: 'present' | 'pulled') => void;
+}
+
+/** As Docker and containerd do it: more would only share the line. */
+const DOWNLOADS_AT_ONCE = 3;
+
+/** Returns the chain ids. Layers that the store has already are not downloaded. */
+export async function pullLayers<Descriptor extends { readonly digest: string }>(
+  options: PullOptions<Descriptor>,
+): Promise<string[]> {
+  const { into, layers, diffIds, signal, onLayer } = options;
+  if (layers.length !== diffIds.length) {
+    const counts = `${layers.length} and ${diffIds.length}`;
+    throw damaged(`the manifest and the configuration have ${counts} layers`);
+  }
+  const chain = chainIdsOf(diffIds);
+  const isPresent = await Promise.all(chain.map((id) => into.hasLayer(id)));
+  const missing = layers.filter((_, index) => !isPresent[index]);
+  const failure = new AbortController();
+  const stop = AbortSignal.any([failure.signal, ...(signal ? [signal] : [])]);
+  const downloads = startDownloads({ ...options, layers: missing, signal: stop });
+  // The first download that fails ends everything, and says why.
+  for (const download of downloads.values()) download.catch((error) => failure.abort(error));
+  try {
+    for (const [index, layer] of layers.entries()) {
+      const parent = chain[index - 1];
+      const diffId = diffIds[index] ?? '';
+      if (!isPresent[index]) {
+        const source = await downloads.get(layer.digest);
+        await into.addLayer({ source: source ?? '', diffId, parent, signal: stop });
+        const isLastUse = !layers.slice(index + 1).some(({ digest }) => digest === layer.digest);
+        if (isLastUse) into.dropBlob(layer.digest);
+      }
+      onLayer?.(layer, isPresent[index] ? 'present' : 'pulled');
+    }
+    return chain;
+  } finally {
+    failure.abort();
+    // Nothing may write into the files of an import that is closed.
+    await Promise.allSettled(downloads.values());
+  }
+}
+
+/** By digest, because an image can have the same layer twice: the file when it is whole. */
+function startDownloads<Descriptor extends { readonly digest: string }>(
+  options: PullOptions<Descriptor> & { readonly signal: AbortSignal },
+): Map<string, Promise<string>> {
+  const { into, layers, download, signal } = options;
+  const inTurn = turnstile(DOWNLOADS_AT_ONCE);
+  const fetch = async (layer: Descriptor) => {
+    signal.throwIfAborted();
+    const file = into.blobFile(layer.digest);
+    await download(layer, file, signal);
+    return file;
+  };
+  const unique = new Map(layers.map((layer) => [layer.digest, layer]));
+  return new Map(Array.from(unique, ([digest, layer]) => [digest, inTurn(() => fetch(layer))]));
+}
+
+/** Lets so many calls run at once; the others wait, first come, first served. */
+function turnstile(places: number): <T>(work: () => Promise<T>) => Promise<T> {
+  const waiting: (() => void)[] = [];
+  let free = places;
+  return async (work) => {
+    if (free > 0) free--;
+    else await new Promise<void>((resolve) => waiting.push(resolve));
+    try {
+      return await work();
+    } finally {
+      const next = waiting.shift();
+      if (next) next();
+      else free++;
+    }
+  };
+}

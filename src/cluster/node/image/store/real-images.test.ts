@@ -1,0 +1,111 @@
+// Images made by umoci of files of this machine: what the overlay of our layers shows is what umoci
+// unpacks.
+import { createReadStream } from 'node:fs';
+import { createHash, type Hash } from 'node:crypto';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { commandRunner, missingTools, runOrThrow } from '../../runtime/command-runner.ts';
+import { loadArchive } from './load.ts';
+import {
+  layerBench,
+  OWN_NAMESPACE,
+  overlayRefusal,
+  runInImage,
+} from './testing/overlay-test-kit.ts';
+import type { TarEntry } from '../../../../core/archive/tar-entry.ts';
+import { TarReader } from '../../../../core/archive/tar-reader.ts';
+
+const bench = await layerBench(OWN_NAMESPACE);
+const missing = missingTools(['umoci', 'skopeo', 'setcap']);
+const refusal =
+  missing.length > 0 ? `${missing.join(', ')} not installed` : await overlayRefusal(bench);
+const isRoot = process.getuid?.() === 0;
+if (refusal !== undefined) process.stderr.write(`real images can't be made here: ${refusal}\n`);
+
+/** $1 is a directory. Each repack makes a layer of what was changed since the last. */
+const BUILD = `set -e
+cd "$1"
+umoci init --layout image
+umoci new --image image:v1
+umoci insert --image image:v1 /etc /etc
+umoci insert --image image:v1 /usr/share/perl5 /usr/lib/perl
+layer() { umoci unpack --image image:v1 bundle; cd bundle/rootfs; }
+done_() { cd "$1"; umoci repack --refresh-bundle --image image:v1 bundle; rm -rf bundle; }
+layer
+mkdir -p srv/data/deep opt/old/sub
+ln -s usr/lib lib
+ln -s /srv/data opt/link
+echo one >srv/data/file
+ln srv/data/file srv/data/deep/hard
+mkfifo srv/pipe
+touch -d 2001-02-03 usr usr/lib
+cp /bin/true srv/able
+setcap cap_net_raw+ep srv/able
+chown -R 70:71 srv/data
+chmod 2750 srv/data/deep
+touch -d 2001-02-03T04:05:06.789 srv/data/file opt/old opt/old/a opt/old/sub/b
+done_ "$1"
+layer
+rm -rf etc/default etc/passwd opt/old
+mkdir -p opt/old/sub
+echo new >opt/old/sub/c
+echo changed >>etc/hostname
+rm opt/link
+mkdir opt/link
+echo x >opt/link/x
+ln srv/data/file srv/data/again
+chown 0:70 srv/data
+done_ "$1"
+umoci insert --opaque --image image:v1 /etc/apt /usr/lib/perl
+umoci unpack --image image:v1 bundle
+skopeo copy -q oci:image:v1 docker-archive:docker.tar:docker.io/library/real:v1
+`;
+
+const canTest = (refusal === undefined && isRoot) || process.env['NOTHING_MISSING'] === 'true';
+describe.skipIf(!canTest)('real images', () => {
+  test('the same files, owners, modes, times, links and attributes as umoci', async () => {
+    const { directory, store } = bench;
+    const runner = commandRunner();
+    const failure = { code: 'ORD_IMAGE_BUILD', what: 'no image' } as const;
+    await runOrThrow(runner, ['sh', '-c', BUILD, 'build', directory], failure);
+    const platform = { os: 'linux', architecture: 'amd64' };
+    const options = { platform, canonicalName: (name: string) => name, repository: 'real' };
+    const [image] = await loadArchive(store, { ...options, source: join(directory, 'image') });
+    const [again] = await loadArchive(store, { ...options, source: join(directory, 'docker.tar') });
+    expect(again?.id).toBe(image?.id);
+    const pack = (name: string) => {
+      const form = ['--format=pax', '--numeric-owner', '--sort=name', '--xattrs'];
+      const all = ['--xattrs-include=*', '--pax-option=delete=atime,delete=ctime'];
+      return ['tar', '-cf', join(directory, name), ...form, ...all, '.'];
+    };
+    await runInImage(bench, image ?? { lowerDirectories: [] }, pack('ours.tar'));
+    const rootfs = join(directory, 'bundle/rootfs');
+    await runOrThrow(commandRunner(['env', '-C', rootfs]), pack('theirs.tar'), failure);
+    const [ours, theirs] = await Promise.all(
+      ['ours.tar', 'theirs.tar'].map((name) => contentsOf(join(directory, name))),
+    );
+    expect(theirs?.size).toBeGreaterThan(500);
+    expect(ours).toEqual(theirs);
+  });
+});
+
+/** Everything that an archive says of its files, with the digests of their contents. */
+async function contentsOf(archive: string): Promise<Map<string, unknown>> {
+  const found = new Map<string, unknown>();
+  let hash: Hash;
+  let entry: TarEntry;
+  const reader = new TarReader({
+    entry(next) {
+      entry = next;
+      hash = createHash('sha256');
+      found.set(entry.name, entry);
+    },
+    data: (chunk) => void hash.update(chunk),
+    dataEnd: () => void found.set(entry.name, { ...entry, content: hash.digest('hex') }),
+  });
+  for await (const chunk of createReadStream(archive)) reader.write(chunk as Buffer);
+  reader.end();
+  // The root's attributes are those of the container's own directory.
+  found.delete('./');
+  return found;
+}

@@ -1,0 +1,66 @@
+// Where things are in a store's directory, and what all its parts work with.
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { sleep, type Clock } from '../../../../core/base/clock.ts';
+import { OrdinalError } from '../../../../core/base/errors.ts';
+import type { CommandRunner } from '../../runtime/command-runner.ts';
+import type { AttributeMap } from './owner-map.ts';
+import type { LayerLimits } from './unpack-layer.ts';
+
+export interface StoreContext {
+  readonly directory: string;
+  /** Runs programs that may change the files of layers. */
+  readonly runner: CommandRunner;
+  readonly ids: 'all' | 'single';
+  /** What of files' attributes can be written by the runner. */
+  readonly attributes: () => Promise<AttributeMap>;
+  /** Tried once. False on an overlay, such as a container's own disk: it keeps them for itself. */
+  readonly takesWhiteouts: (workspace: string) => Promise<boolean>;
+  readonly clock: Clock;
+  readonly limits: LayerLimits;
+  /** For the `lowerdir` of a mount, whose options have to fit into one page. */
+  readonly lowerBytesMax: number;
+}
+
+/** Directories of a store. */
+export const LAYERS = 'layers';
+/** Short links to the layers' files, because mount options must be short. */
+export const LINKS = 'l';
+export const IMAGES = 'images';
+/** One file for each name of an image. */
+export const NAMES = 'names';
+/** Workspaces: what is under way. */
+const IMPORTS = 'imports';
+/** Blobs of which a part was downloaded. */
+export const DOWNLOADS = 'downloads';
+
+/** A folder for each cluster. */
+export const USERS = 'users';
+
+export const STORE_DIRECTORIES = [LAYERS, LINKS, IMAGES, NAMES, IMPORTS, DOWNLOADS, USERS];
+
+/** A program whose parent was killed writes on for a moment, until it has read all that it got. */
+const REMOVAL_TRIES = 40;
+const REMOVAL_PAUSE_MS = 50;
+
+/** Removes directories that may have files of other owners in them. */
+export async function removeTrees(
+  { runner, clock }: Pick<StoreContext, 'runner' | 'clock'>,
+  paths: readonly string[],
+): Promise<void> {
+  const present = paths.filter((path) => existsSync(path));
+  if (present.length === 0) return;
+  for (let tries = 1; ; tries++) {
+    const { exitCode, stderr } = await runner.run(['rm', '-rf', '--', ...present]);
+    if (exitCode === 0) return;
+    if (tries === REMOVAL_TRIES) {
+      const what = 'cannot remove unused image data';
+      throw new OrdinalError('ORD_IMAGE_STORE', `${what}: ${stderr.trim()}`);
+    }
+    await sleep(clock, REMOVAL_PAUSE_MS);
+  }
+}
+
+export function importsOf({ directory }: Pick<StoreContext, 'directory'>): string {
+  return join(directory, IMPORTS);
+}

@@ -1,0 +1,69 @@
+// Clusters that share a store: what the containers of one need, no other removes.
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { skipWithout } from '../../runtime/needs-tools.fixture.ts';
+import { ManualClock } from '../../../../core/base/manual-clock.ts';
+import { archive, buildImage, importImage } from './testing/archive-builder.ts';
+import { recordContainer } from './container-record.fixture.ts';
+import { openImageStore, type ImageStore } from './image-store.ts';
+import { noteUse, registerCluster } from './store-users.ts';
+
+beforeEach((context) => skipWithout(context, ['tar']));
+
+const DAY_MS = 24 * 3_600_000;
+const ALL = { unusedMs: -1 };
+
+let directory: string;
+let clock: ManualClock;
+let store: ImageStore;
+let image: string;
+
+beforeEach(async () => {
+  directory = mkdtempSync(join(tmpdir(), 'ordinal-users-'));
+  clock = new ManualClock();
+  store = await openImageStore({ directory: join(directory, 'store'), ids: 'single', clock });
+  const into = store.beginImport();
+  const layers = [await archive([{ name: 'program' }])];
+  const stored = await importImage(into, buildImage(layers), ['docker.io/library/app:dev']);
+  await into.close();
+  image = stored.id;
+});
+afterEach(() => rmSync(directory, { recursive: true, force: true }));
+
+function register(name: string): string {
+  const runtime = join(directory, name);
+  registerCluster(store.directory, runtime, clock.now());
+  return runtime;
+}
+
+test('what a container of any cluster uses stays until that cluster is gone', async () => {
+  const [here, there] = [register('here'), register('there')];
+  mkdirSync(here);
+  recordContainer(there, image);
+  expect(store.users().get(image)).toEqual([{ pod: 'pod', image: 'app:dev' }]);
+  expect(await store.collectGarbage(ALL)).toMatchObject({ images: [] });
+  expect((await store.remove('docker.io/library/app:dev')).images).toEqual([]);
+  rmSync(there, { recursive: true });
+  expect(await store.collectGarbage(ALL)).toMatchObject({ images: [image] });
+  expect(readdirSync(join(store.directory, 'users'))).toHaveLength(1);
+});
+
+test('an image that is a volume of a pod stays, also if only a part is mounted', async () => {
+  const [layer = ''] = store.list()[0]?.lowerDirectories ?? [];
+  recordContainer(register('here'), undefined, [`${layer}/etc`]);
+  expect(await store.collectGarbage(ALL)).toMatchObject({ images: [] });
+});
+
+test('a cluster in another container counts for a week after its last sign of life', async () => {
+  const runtime = register('elsewhere');
+  noteUse(store.directory, runtime, image);
+  const [folder = ''] = readdirSync(join(store.directory, 'users'));
+  const file = join(store.directory, 'users', folder, 'cluster.json');
+  writeFileSync(file, JSON.stringify({ runtimeDirectory: runtime, seenFrom: 'elsewhere' }));
+  clock.advance(Date.now() - clock.now() + 6 * DAY_MS);
+  expect(await store.collectGarbage(ALL)).toMatchObject({ images: [] });
+  clock.advance(2 * DAY_MS);
+  expect(await store.collectGarbage(ALL)).toMatchObject({ images: [image] });
+});

@@ -1,0 +1,160 @@
+// Writes a stream of rewritten entries into a directory with GNU tar, which knows owners, extended
+// attributes, links and devices, as Node does not.
+import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { OrdinalError } from '../../../../core/base/errors.ts';
+import { runOrThrow, type CommandRunner } from '../../runtime/command-runner.ts';
+import type { RewriterOutput } from './layer-rewriter.ts';
+import { ARCHIVE_END } from '../../../../core/archive/tar-encode.ts';
+
+/** Enough of what tar says to explain its failure. */
+const ERROR_TEXT_MAX = 4000;
+
+/** Of 512 bytes: as much as comes in one piece. */
+const READ_BLOCKS = 512;
+
+const DISK_FULL = /No space left|Wrote only|quota exceeded/i;
+
+export interface ExtractionOptions {
+  readonly runner: CommandRunner;
+  readonly directory: string;
+  /** `single`: there is only one owner to give. */
+  readonly ids: 'all' | 'single';
+}
+
+export class TarExtraction implements RewriterOutput {
+  readonly #options: ExtractionOptions;
+  /** Bytes to write and paths to remove, in order. */
+  #queue: (Buffer | string)[] = [];
+  #tar: RunningTar | undefined;
+
+  constructor(options: ExtractionOptions) {
+    this.#options = options;
+  }
+
+  write(bytes: Buffer): void {
+    if (bytes.length > 0) this.#queue.push(bytes);
+  }
+
+  remove(path: string): void {
+    this.#queue.push(path);
+  }
+
+  /** Passes on what was written; resolves when more may come. */
+  async flush(): Promise<void> {
+    const queue = this.#queue;
+    this.#queue = [];
+    let bytes: Buffer[] = [];
+    for (const item of queue) {
+      if (typeof item !== 'string') bytes.push(item);
+      else {
+        await this.#write(bytes);
+        bytes = [];
+        await this.#remove(item);
+      }
+    }
+    await this.#write(bytes);
+  }
+
+  /** Resolves when everything is in the directory. */
+  async finish(): Promise<void> {
+    await this.flush();
+    await this.#endTar();
+  }
+
+  /** Gives up; resolves when nothing is written any more. */
+  async abort(): Promise<void> {
+    this.#queue = [];
+    this.#tar?.process.stdin?.destroy();
+    await this.#tar?.closed;
+    this.#tar = undefined;
+  }
+
+  async #write(bytes: readonly Buffer[]): Promise<void> {
+    if (bytes.length === 0) return;
+    this.#tar ??= startTar(this.#options);
+    await this.#tar.write(bytes);
+  }
+
+  /** tar can't remove, so this one ends and the next continues. */
+  async #remove(path: string): Promise<void> {
+    await this.#endTar();
+    const { runner, directory } = this.#options;
+    await runOrThrow(runner, ['rm', '-rf', '--', `${directory}/${path}`], {
+      code: 'ORD_IMAGE_STORE',
+      what: 'cannot unpack the layer',
+    });
+  }
+
+  async #endTar(): Promise<void> {
+    const tar = this.#tar;
+    if (!tar) return;
+    await tar.write([ARCHIVE_END]);
+    tar.process.stdin?.end();
+    this.#tar = undefined;
+    await tar.closed;
+    if (tar.process.exitCode !== 0) throw tar.failure();
+  }
+}
+
+interface RunningTar {
+  readonly process: ChildProcess;
+  /** Never rejects. */
+  readonly closed: Promise<unknown>;
+  /** Resolves when it takes more, which is before it has all; throws when it has ended. */
+  write(bytes: readonly Buffer[]): Promise<void>;
+  failure(): OrdinalError;
+}
+
+function startTar({ runner, directory, ids }: ExtractionOptions): RunningTar {
+  const owners = ids === 'all' ? ['--same-owner', '--numeric-owner'] : ['--no-same-owner'];
+  const attributes = ['--preserve-permissions', '--xattrs', '--xattrs-include=*'];
+  // It reads much at once: each read is a change between two processes.
+  const input = ['--file=-', `--blocking-factor=${READ_BLOCKS}`];
+  const argv = ['tar', '--extract', ...input, '--directory', directory, ...owners, ...attributes];
+  // All names are ours, so tar need not look for dangerous ones, which would cost it a second pass
+  // over links. Directories get their times when everything is in them.
+  const order = ['--absolute-names', '--delay-directory-restore', '--warning=no-timestamp'];
+  const child = runner.spawn([...argv, ...order], ['pipe', 'ignore', 'pipe']);
+  let errors = '';
+  let isOver = false;
+  let taken = Promise.resolve();
+  const closed = once(child, 'close').catch((error: Error) => (errors += error.message));
+  void closed.then(() => (isOver = true));
+  child.stderr?.setEncoding('utf8').on('data', (text: string) => {
+    if (errors.length < ERROR_TEXT_MAX) errors += text;
+    // tar would continue with the next file, and keep the disk full for as long as it takes.
+    if (DISK_FULL.test(errors)) child.stdin?.destroy();
+  });
+  // A broken pipe means that tar has ended, and why is in its own words.
+  child.stdin?.on('error', () => {});
+  const failure = () => tarFailure(errors, child.exitCode);
+  return {
+    process: child,
+    closed,
+    failure,
+    async write(bytes) {
+      const before = taken;
+      // One write of many small parts costs a tenth of as many writes.
+      const [first = ARCHIVE_END] = bytes;
+      const all = bytes.length === 1 ? first : Buffer.concat(bytes);
+      taken = new Promise((resolve) => child.stdin?.write(all, () => resolve()));
+      // While tar takes this, the next part is made.
+      await Promise.race([before, closed]);
+      if (isOver) throw failure();
+    },
+  };
+}
+
+function tarFailure(errors: string, exitCode: number | null): OrdinalError {
+  const lines = errors.trim().split('\n').slice(0, 3).join('; ');
+  const detail = lines || `tar exited with code ${exitCode}`;
+  if (DISK_FULL.test(errors)) {
+    return new OrdinalError('ORD_IMAGE_STORE_FULL', `cannot unpack the layer: ${detail}`, {
+      action: 'Free space on the disk of the data directory.',
+    });
+  }
+  const isForeign = /not found|No such file or directory$|ENOENT|unrecognized option/.test(errors);
+  const hint = isForeign ? { action: 'Install GNU tar (Debian: tar).' } : {};
+  return new OrdinalError('ORD_IMAGE_STORE', `cannot unpack the layer: ${detail}`, hint);
+}

@@ -1,0 +1,91 @@
+// A directory that belongs to one living process: for what is under way, and for claims on things
+// that must not be collected meanwhile. The name says whose it is, so it has an owner from its
+// first moment, and the next process can tell what a dead one left.
+import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { sleep, type Clock } from '../../../../core/base/clock.ts';
+import { systemErrorCode } from '../../../../core/base/errors.ts';
+import { isAlive, ownIdentity } from '../../runtime/process-identity.ts';
+
+export interface Workspace {
+  readonly path: string;
+  /** False when its process has ended. */
+  readonly isAlive: boolean;
+}
+
+/** `<boot id>.<pid>.<start>.<number>` */
+const NAME = /^([0-9a-f-]+)\.(\d+)\.(\d+)\.\d+$/;
+
+const CLAIMS = 'claims';
+const COLLECTING = 'collecting';
+
+/** A collector decides and renames within milliseconds. */
+const COLLECTOR_POLL_MS = 5;
+
+/** Distinguishes the workspaces of one process. */
+let count = 0;
+
+/** Makes a workspace of this process in the directory `parent`. */
+export function createWorkspace(parent: string): Workspace {
+  const { bootId, pid, startTicks } = ownIdentity();
+  for (;;) {
+    const path = join(parent, `${bootId}.${pid}.${startTicks}.${count++}`);
+    try {
+      mkdirSync(path);
+      mkdirSync(join(path, CLAIMS));
+      return { path, isAlive: true };
+    } catch (error) {
+      // Another thread of this process counts by itself.
+      if (systemErrorCode(error) !== 'EEXIST') throw error;
+    }
+  }
+}
+
+export function listWorkspaces(parent: string): Workspace[] {
+  return readdirSync(parent).map((name) => {
+    const [, bootId = '', pid, startTicks] = NAME.exec(name) ?? [];
+    const owner = { bootId, pid: Number(pid), startTicks: Number(startTicks) };
+    return { path: join(parent, name), isAlive: bootId !== '' && isAlive(owner) };
+  });
+}
+
+/**
+ * Keeps what has this name from being collected as long as the workspace is there. Afterwards it
+ * either exists and stays, or does not exist.
+ */
+export async function claim(workspace: Workspace, name: string, clock: Clock): Promise<void> {
+  writeFileSync(join(workspace.path, CLAIMS, name), '');
+  // A collector that has begun may not have seen the claim; one that begins now will.
+  while (isCollectorAtWork(join(workspace.path, '..'))) await sleep(clock, COLLECTOR_POLL_MS);
+}
+
+/** Runs `collect`, which must not wait for anything, with the names that are claimed. */
+export function whileCollecting<T>(
+  workspace: Workspace,
+  collect: (claimed: ReadonlySet<string>) => T,
+): T {
+  const flag = join(workspace.path, COLLECTING);
+  writeFileSync(flag, '');
+  try {
+    const living = listWorkspaces(join(workspace.path, '..')).filter((other) => other.isAlive);
+    return collect(new Set(living.flatMap(({ path }) => namesIn(join(path, CLAIMS)))));
+  } finally {
+    rmSync(flag, { force: true });
+  }
+}
+
+function isCollectorAtWork(parent: string): boolean {
+  return listWorkspaces(parent).some(
+    ({ path, isAlive: lives }) => lives && existsSync(join(path, COLLECTING)),
+  );
+}
+
+/** Names in a directory; none when it is gone. */
+export function namesIn(directory: string): string[] {
+  try {
+    return readdirSync(directory);
+  } catch (error) {
+    if (systemErrorCode(error) === 'ENOENT') return [];
+    throw error;
+  }
+}

@@ -1,0 +1,202 @@
+// The images of a server's nodes: read from the store by the server itself, fetched by a process in
+// the machine's network when one is missing.
+import { existsSync, mkdirSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Clock } from '../../../core/base/clock.ts';
+import { systemErrorCode } from '../../../core/base/errors.ts';
+import type { Logger } from '../../../core/base/logger.ts';
+import { bytesToFree, type DiskUse } from '../plan/node-images.ts';
+import type { ImageChannel, ImageReply, ImageRequest } from './image-messages.ts';
+import {
+  ImageFailure,
+  type ImageService,
+  type NodeImage,
+  type PullRequest,
+  type RoomMade,
+} from './image-service.ts';
+import type { MachineImagesOptions } from './machine-images.ts';
+import { formatReference, parseImageReference } from './reference.ts';
+import { digestName, sha256 } from './store/digest.ts';
+import { imageFile, imageIdOf, readImage, readNames, readRecords } from './store/image-records.ts';
+import { NAMES } from './store/store-context.ts';
+import { noteUse, registerCluster } from './store/store-users.ts';
+
+export interface StoredImagesOptions {
+  readonly machine: MachineImagesOptions;
+  readonly channel: ImageChannel;
+  /** The records of this cluster's containers. */
+  readonly runtimeDirectory: string;
+  /** Of the file system with this directory. */
+  readonly diskUse: (directory: string) => DiskUse;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** An image that was used just now may be that of a container which is being made. */
+const YOUNG_MS = 120_000;
+
+/** Names from which containers have run, a file each. */
+const RAN = 'ran';
+
+type Done = Extract<ImageReply, { kind: 'done' }>;
+
+interface Waiting {
+  readonly listeners: Set<PullRequest['onProgress']>;
+  readonly resolve: (reply: Done) => void;
+  readonly reject: (error: Error) => void;
+}
+
+export function createStoredImages(options: StoredImagesOptions): ImageService {
+  const { clock, runtimeDirectory } = options;
+  const { directory } = options.machine;
+  registerCluster(directory, runtimeDirectory, clock.now());
+  const images = cachedImages(directory, clock);
+  const pulls = new Map<string, { done: Promise<NodeImage>; listeners: Waiting['listeners'] }>();
+  const ask = requester(options);
+  const ranFile = (folder: string, image: string) =>
+    join(folder, RAN, digestName(sha256(canonical(image))));
+  const ran = new Set<string>();
+  const hasRun = (image: string) => {
+    // Version 0.1.0 has noted it beside the images, which then were one cluster's.
+    const isNoted = () =>
+      [runtimeDirectory, directory].some((at) => existsSync(ranFile(at, image)));
+    if (!ran.has(image) && isNoted()) ran.add(image);
+    return ran.has(image);
+  };
+
+  const fetch = async (request: PullRequest, listeners: Waiting['listeners']) => {
+    const { image, secrets } = request;
+    await ask((id) => ({ kind: 'pull', id, image, secrets }), listeners);
+    images.forget();
+    const found = images.find(canonical(image));
+    if (found) return found;
+    throw new ImageFailure('failing', `${image} was removed immediately after it was pulled`);
+  };
+
+  let makingRoom: Promise<RoomMade> | undefined;
+  const makeRoom = async (): Promise<RoomMade> => {
+    const enough = { wantedBytes: 0, freedBytes: 0, names: [], kept: [] };
+    if (!existsSync(directory)) return enough;
+    registerCluster(directory, runtimeDirectory, clock.now());
+    const wantedBytes = bytesToFree(options.diskUse(directory));
+    if (wantedBytes === 0) return enough;
+    const garbage = { bytes: wantedBytes, youngMs: YOUNG_MS };
+    const { collected } = await ask((id) => ({ kind: 'collect', id, garbage }), new Set());
+    return { ...enough, ...collected, wantedBytes };
+  };
+
+  return {
+    find: (image) => images.find(canonical(image)),
+    list: () => images.list(),
+    pull(request) {
+      const name = canonical(request.image);
+      // With other logins the answer may be another.
+      const key = JSON.stringify([name, request.secrets.map(({ data }) => data)]);
+      const running = pulls.get(key);
+      running?.listeners.add(request.onProgress);
+      if (running) return running.done;
+      const listeners = new Set([request.onProgress]);
+      const done = fetch(request, listeners).finally(() => pulls.delete(key));
+      pulls.set(key, { done, listeners });
+      return done;
+    },
+    hasRun,
+    noteUse({ id }) {
+      touch(imageFile(options.machine, id), clock);
+      noteUse(directory, runtimeDirectory, id);
+    },
+    noteRun(image) {
+      if (hasRun(image)) return;
+      mkdirSync(join(runtimeDirectory, RAN), { recursive: true });
+      writeFileSync(ranFile(runtimeDirectory, image), `${canonical(image)}\n`);
+    },
+    makeRoom: () => (makingRoom ??= makeRoom().finally(() => (makingRoom = undefined))),
+  };
+}
+
+/** The time of an image's file is when it was used last. */
+function touch(file: string, clock: Clock): void {
+  const seconds = clock.now() / 1000;
+  try {
+    utimesSync(file, seconds, seconds);
+  } catch (error) {
+    // Somebody has removed the image, which its container has open.
+    if (systemErrorCode(error) !== 'ENOENT') throw error;
+  }
+}
+
+function canonical(image: string): string {
+  return formatReference(parseImageReference(image));
+}
+
+/** Two changes within a tick of the file system's clock look like one. */
+const TICK_MS = 20;
+
+/** Every look at a pod asks, so the files are read only when a name has changed. */
+function cachedImages(directory: string, clock: Clock) {
+  const context = { directory };
+  let changedMs: number | undefined;
+  const found = new Map<string, NodeImage | undefined>();
+  let all: readonly NodeImage[] | undefined;
+  const forget = () => {
+    found.clear();
+    all = undefined;
+  };
+  const fresh = () => {
+    const nowMs = statSync(join(directory, NAMES), { throwIfNoEntry: false })?.mtimeMs;
+    if (nowMs !== changedMs || clock.now() - (nowMs ?? 0) < TICK_MS) forget();
+    changedMs = nowMs;
+    return nowMs !== undefined;
+  };
+  return {
+    forget,
+    find(name: string): NodeImage | undefined {
+      if (!fresh()) return undefined;
+      if (!found.has(name)) {
+        const id = imageIdOf(context, name);
+        found.set(name, id === undefined ? undefined : readImage(context, id));
+      }
+      return found.get(name);
+    },
+    list(): readonly NodeImage[] {
+      if (!fresh()) return [];
+      if (all) return all;
+      const names = readNames(context);
+      all = readRecords(context).flatMap(({ id }) => readImage(context, id, names) ?? []);
+      return all;
+    },
+  };
+}
+
+/** Sends requests and settles them as the replies come. */
+function requester({ machine, channel, logger }: StoredImagesOptions) {
+  const waiting = new Map<number, Waiting>();
+  let lastId = 0;
+  let isOpen = false;
+  channel.listen((reply) => {
+    if (reply) return settle(waiting, reply, logger);
+    isOpen = false;
+    const ended = new ImageFailure('failing', 'the process that pulls images has exited');
+    for (const { reject } of waiting.values()) reject(ended);
+    waiting.clear();
+  });
+  return (request: (id: number) => ImageRequest, listeners: Waiting['listeners']) => {
+    if (!isOpen) channel.send({ kind: 'open', options: machine });
+    isOpen = true;
+    const id = ++lastId;
+    return new Promise<Done>((resolve, reject) => {
+      waiting.set(id, { listeners, resolve, reject });
+      channel.send(request(id));
+    });
+  };
+}
+
+function settle(waiting: Map<number, Waiting>, reply: ImageReply, logger: Logger): void {
+  const call = waiting.get(reply.id);
+  if (reply.kind === 'warning') logger.warn(reply.text);
+  if (reply.kind === 'progress') for (const tell of call?.listeners ?? []) tell(reply.progress);
+  if (reply.kind !== 'done' && reply.kind !== 'failed') return;
+  waiting.delete(reply.id);
+  if (reply.kind === 'done') call?.resolve(reply);
+  else call?.reject(new ImageFailure(reply.failure.kind, reply.failure.message));
+}

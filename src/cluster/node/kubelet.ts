@@ -1,0 +1,299 @@
+// The kubelet: runs the pods that are bound to this node, and reports their status to the API
+// server. This file assembles its parts; read agent-life.ts and pod-workers.ts first.
+import type { Pod } from '../../core/api/generated/types.ts';
+import { nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
+import { pods, services } from '../../core/api/resources.ts';
+import type { Clock } from '../../core/base/clock.ts';
+import type { Logger } from '../../core/base/logger.ts';
+import type { Random } from '../../core/base/random.ts';
+import type { Runnable } from '../../core/base/runnable.ts';
+import type { Client } from '../../core/client/client.ts';
+import { createEventRecorder } from '../../core/client/event-recorder.ts';
+import type { EventRecorder } from '../../core/client/controller-context.ts';
+import type { Informer, InformerFactory } from '../../core/client/informer.ts';
+import { AgentLife } from './agent-life.ts';
+import { createNodeConnection } from './connection.ts';
+import { createContainerImages, type ContainerImages } from './container-images.ts';
+import { createContainerLauncher } from './container-launcher.ts';
+import { createCsi } from './csi/create-csi.ts';
+import { hostDns, mayChangeOwner } from './host-files.ts';
+import type { ImageService } from './image/image-service.ts';
+import { ImageGarbage } from './image-garbage.ts';
+import type { NodeConnection } from '../../core/base/node-connection.ts';
+import { EvictionGuard, type RoomReader } from './eviction-guard.ts';
+import { NodeLogs } from './logs/node-logs.ts';
+import { diskRoom, memoryRoom, nodeInfo } from './node-facts.ts';
+import { NodeStatusKeeper } from './node-status.ts';
+import { admitPod, admitResize } from './plan/admit-pod.ts';
+import { podDirectories } from './pod-directories.ts';
+import { createPodEvents } from './pod-events.ts';
+import type { PodWorkerOptions } from './pod-worker.ts';
+import { PodWorkers } from './pod-workers.ts';
+import { createProbeManager } from './probe/probe-manager.ts';
+import type { DnsSettings } from './plan/pod-dns.ts';
+import type { ContainerRuntime } from './runtime/runtime.ts';
+import { commandRunner } from './runtime/command-runner.ts';
+import { StatusManager } from './status-manager.ts';
+import { nodeStorage } from './node-storage.ts';
+import { CloudDisks } from './volume/cloud-disks.ts';
+import { createObjectReader } from './volume/object-reader.ts';
+import { createTokenSource } from './volume/token-source.ts';
+import type { VolumeDisks } from './volume/volume-disks.ts';
+import type { NodeMount } from './volume/node-mounts.ts';
+import { createVolumeManager, type VolumeManager } from './volume/volume-manager.ts';
+
+/** What users configure for all kubelets; see `ordinal up --help`. */
+export interface KubeletSettings {
+  /** The longest delay of CrashLoopBackOff; default: 5 minutes. */
+  readonly maxRestartDelayMs?: number | undefined;
+  /** `anonymous`: each VOLUME of an image gets a directory of its own. Default: `ignore`. */
+  readonly imageVolumes?: 'ignore' | 'anonymous' | undefined;
+}
+
+export interface NodeAgentOptions extends KubeletSettings {
+  readonly nodeName: string;
+  readonly client: Client;
+  /** Started by whoever made it, before or while the agent starts. */
+  readonly informers: InformerFactory;
+  /** Not started; the agent starts and stops it. */
+  readonly runtime: ContainerRuntime;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  /** For everything the agent keeps about its pods; only this agent may use it. */
+  readonly stateDir: string;
+  readonly clusterDns: { readonly ip: string; readonly domain: string };
+  /** How the machine looks up names now; default: by its own file, as it was at the start. */
+  readonly hostDns?: (() => DnsSettings) | undefined;
+  /** Where pods find the API server. */
+  readonly apiServerAddress: { readonly host: string; readonly port: number };
+  /** Paths of the node that are others on the machine. */
+  readonly mounts?: readonly NodeMount[] | undefined;
+  /** InternalIP of the node and hostIP of its pods. */
+  readonly address: string;
+  /** Where others are answered in its name; default: as for kubelets. */
+  readonly port?: (() => Promise<number | undefined>) | undefined;
+  /** Where it connects from to reach its pods, now; undefined: from anywhere. */
+  readonly agentAddress?: (() => string | undefined) | undefined;
+  /** Called with a pod's address before each start of a container, which waits for its policies. */
+  readonly guardPod?: PodWorkerOptions['guardPod'];
+  /** Has the node send heartbeats more often than every 10 s. */
+  readonly heartbeatMs?: number;
+  /** Version shown by `kubectl get nodes`: `v1.36.0`. */
+  readonly version: string;
+  /** Undefined: containers have the machine's own files only. */
+  readonly images?: ImageService | undefined;
+  /** `machine`: they are not used although there are some. */
+  readonly imageMode?: 'images' | 'only-images' | 'machine';
+  /** Undefined: volumes are directories. */
+  readonly disks?: VolumeDisks | undefined;
+  /** Replaces what the machine has: `{ cpu: '4', memory: '8Gi', pods: '110' … }`. */
+  readonly capacity?: Readonly<Record<string, string>>;
+}
+
+export interface NodeAgent extends Runnable {
+  /** For the API server: logs, exec, attach, port-forward. */
+  readonly connection: NodeConnection;
+  /** Resolves when the runtime knows the containers that were running before the start. */
+  readonly adopted: Promise<void>;
+}
+
+/** See AgentLife for its start and its end. */
+export function createNodeAgent(options: NodeAgentOptions): NodeAgent {
+  const { nodeName, client, clock, random, logger, informers, runtime, stateDir } = options;
+  const component = { component: 'kubelet', host: nodeName };
+  const recorder = createEventRecorder({ client, clock, random, logger, ...component });
+  const workers = new PodWorkers(runtime);
+  const ownPods = informers.informer(pods, { fieldSelector: `spec.nodeName=${nodeName}` });
+  const statuses = new StatusManager({ client, clock, logger, cached: cachedIn(ownPods) });
+  const shared = createSharedParts(options, { recorder, workers });
+  const life = new AgentLife({
+    ...options,
+    capacity: options.capacity,
+    pods: ownPods,
+    services: informers.informer(services),
+    workers,
+    recorder,
+    statuses,
+    garbage: shared.garbage,
+    guard: shared.guard,
+    csi: shared.csi?.registry,
+    logs: shared.logs,
+    makeKeeper: shared.makeKeeper,
+    workerOptions: (allocatable) =>
+      workerOptions(options, { ...shared, workers, statuses, allocatable }),
+  });
+  const connection = createNodeConnection({
+    runtime,
+    clock,
+    logger,
+    claimsOf: (uid) => workers.claimsOf(uid),
+    storage: () => nodeStorage(shared.storage, stateDir, ownPods.lister.list()),
+    probes: () => shared.probes.counts(),
+    known: life.known,
+    findPod: (name) => {
+      const pod = ownPods.lister.get(name);
+      return pod && { pod, status: statuses.current(pod) };
+    },
+  });
+  return { connection, adopted: life.adopted, start: () => life.start(), stop: () => life.stop() };
+}
+
+/** The pod as it is in the cache, unless that is another one of its name. */
+function cachedIn({ lister }: Informer<Pod>): (pod: Pod) => Pod | undefined {
+  return (pod) => {
+    const cached = lister.get({ namespace: namespaceOf(pod), name: nameOf(pod) });
+    return cached !== undefined && uidOf(cached) === uidOf(pod) ? cached : undefined;
+  };
+}
+
+type SharedParts = ReturnType<typeof createSharedParts>;
+
+/** What the node has once, for itself and all its pods. */
+function createSharedParts(
+  options: NodeAgentOptions,
+  { recorder, workers }: { recorder: EventRecorder; workers: PodWorkers },
+) {
+  const { client, clock, logger, nodeName, runtime, stateDir, version, images: service } = options;
+  const events = createPodEvents(recorder);
+  const reader = createObjectReader(client, clock);
+  const tokens = createTokenSource(reader, clock);
+  const room: RoomReader = { memory: memoryRoom, disk: () => diskRoom(stateDir) };
+  const storage = { runtime, directories: podDirectories(stateDir), runner: commandRunner() };
+  const garbage =
+    service && new ImageGarbage({ service, nodeName, events: recorder, clock, logger });
+  const guard = new EvictionGuard({
+    ...options,
+    ...storage,
+    events: recorder,
+    room,
+    removeImages: garbage && (() => garbage.makeRoom()),
+    pods: () => workers.occupying(),
+  });
+  let keeper: NodeStatusKeeper | undefined;
+  const reportInUse = async () => keeper?.report();
+  const cloud = new CloudDisks({ nodeName, directories: storage.directories, reader, reportInUse });
+  const csi = runtime.abilities.mounts
+    ? createCsi({ ...options, directory: stateDir, reader, tokens, events, reportInUse })
+    : undefined;
+  const makeKeeper = (capacity: Record<string, string>) => {
+    const volumesInUse = async () => [
+      ...((await csi?.volumes.inUse()) ?? []),
+      ...(await cloud.inUse()),
+    ];
+    const own = { capacity, info: nodeInfo(version, runtime), room, volumesInUse };
+    return (keeper = new NodeStatusKeeper({ ...options, ...own }));
+  };
+  const logs = runtime.abilities.mounts ? new NodeLogs({ ...options, ...storage }) : undefined;
+  const userAgent = `kube-probe/${version.replace(/^v?(\d+\.\d+).*$/, '$1')}`;
+  const onResult = (uid: string) => workers.poke(uid);
+  const probes = createProbeManager({ ...options, userAgent, events, onResult });
+  return {
+    events,
+    reader,
+    tokens,
+    storage,
+    garbage,
+    guard,
+    csi,
+    cloud,
+    makeKeeper,
+    userAgent,
+    probes,
+    logs,
+  };
+}
+
+interface WorkerParts extends SharedParts {
+  readonly workers: PodWorkers;
+  readonly statuses: StatusManager;
+  readonly allocatable: Record<string, string>;
+}
+
+function workerOptions(options: NodeAgentOptions, parts: WorkerParts): PodWorkerOptions {
+  const { clock, clusterDns, address, informers } = options;
+  const { events, reader, statuses, workers, allocatable } = parts;
+  const { directories } = parts.storage;
+  // Read for each pod: it changes with the network that the machine is in.
+  const machineDns = options.hostDns ?? (() => hostDns());
+  const images = createContainerImages({
+    service: options.images,
+    noImages: noImages(options),
+    isStrict: options.imageMode === 'only-images',
+    reader,
+    events,
+    clock,
+  });
+  const { lister } = informers.informer(services);
+  return {
+    ...options,
+    hostIP: address,
+    allocatable,
+    userAgent: parts.userAgent,
+    directories,
+    events,
+    images,
+    dns: {
+      clusterIp: clusterDns.ip,
+      clusterDomain: clusterDns.domain,
+      get host() {
+        return machineDns();
+      },
+    },
+    statuses,
+    launcher: createContainerLauncher({
+      ...options,
+      images,
+      reader,
+      directories,
+      logs: parts.logs,
+      events,
+      services: (namespace) => lister.list(namespace),
+    }),
+    volumes: podVolumes(options, parts, images),
+    probes: parts.probes,
+    admit: (pod) => admitPod(pod, workers.beside(pod), allocatable),
+    admitResize: (pod) => admitResize(pod, workers.beside(pod), allocatable),
+    async exists(pod) {
+      if (parts.tokens.vouchesFor(uidOf(pod))) return true;
+      const live = await reader.pod({ namespace: namespaceOf(pod), name: nameOf(pod) });
+      return live !== undefined && uidOf(live) === uidOf(pod);
+    },
+    mayStart: (pod) => !workers.hasPredecessor(pod),
+    onGone: (pod) => workers.forget(pod),
+  };
+}
+
+function podVolumes(
+  options: NodeAgentOptions,
+  { reader, tokens, csi, cloud, storage }: SharedParts,
+  images: ContainerImages,
+): VolumeManager {
+  const { nodeName, clock, random, runtime, stateDir, disks } = options;
+  return createVolumeManager({
+    nodeName,
+    podsDirectory: storage.directories.podsDirectory,
+    reader,
+    tokens,
+    clock,
+    random,
+    mayChangeOwner: mayChangeOwner(),
+    mayMount: runtime.abilities.mounts,
+    disks,
+    cloud,
+    directory: runtime.abilities.mounts ? stateDir : undefined,
+    mounts: options.mounts,
+    csi: csi?.volumes,
+    image: (pod, volume) => images.volume(pod, volume),
+  });
+}
+
+/** See RootFacts in plan/choose-root.ts. */
+function noImages({ runtime, imageMode }: NodeAgentOptions): string | undefined {
+  if (imageMode === 'machine') return 'asked';
+  if (runtime.abilities.mounts) return undefined;
+  return (
+    'pods run as plain processes on this machine and have no root file system of their own ' +
+    '(see `ordinal doctor`)'
+  );
+}

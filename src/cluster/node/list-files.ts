@@ -1,0 +1,94 @@
+// Lists the regular files below a directory to which a container writes. It never follows a link,
+// not even one that the container puts in the place of a directory meanwhile.
+import { closeSync, constants, lstatSync, opendirSync, openSync, type Stats } from 'node:fs';
+import { join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { WrittenFile } from '../../core/api/ordinal/written-files.ts';
+
+/** It keeps the answer below a megabyte or so. */
+const FILES_MAX = 5000;
+/** Directories and links count too, so that the walk ends. */
+const ENTRIES_PER_FILE = 4;
+/** Each level keeps two descriptors open. */
+const DEPTH_MAX = 40;
+/** Synchronous calls are several times faster. Other work gets a turn after this many entries. */
+const ENTRIES_PER_TURN = 500;
+
+type ListedFile = Omit<WrittenFile, 'storage' | 'volume'>;
+
+/** Gets a path on the machine, and may return more facts about the file. */
+export type Inspector = (
+  file: string,
+  size: number,
+) => Promise<Pick<ListedFile, 'sqlite'>> | undefined;
+
+export interface Listing {
+  readonly files: ListedFile[];
+  truncated: boolean;
+}
+
+interface ListOptions {
+  /** The path of the directory in the container. */
+  readonly at: string;
+  /** The paths there to leave out. */
+  readonly hidden: ReadonlySet<string>;
+  readonly inspect?: Inspector | undefined;
+  readonly filesMax?: number;
+}
+
+export async function listFiles(
+  source: string,
+  { at, hidden, inspect, filesMax = FILES_MAX }: ListOptions,
+): Promise<Listing> {
+  const listing: Listing = { files: [], truncated: false };
+  let entries = 0;
+  const isFull = () => entries >= ENTRIES_PER_FILE * filesMax || listing.files.length >= filesMax;
+  const visit = async (file: string, path: string, depth: number): Promise<void> => {
+    if (hidden.has(path)) return;
+    if (++entries % ENTRIES_PER_TURN === 0) await nextTurn();
+    const stats = lstatSync(file);
+    if (stats.isFile()) {
+      const [facts, more] = [factsOf(path, stats), inspect?.(file, stats.size)];
+      listing.files.push(more ? { ...facts, ...(await more) } : facts);
+    }
+    if (!stats.isDirectory()) return;
+    const descriptor = openSync(file, constants.O_DIRECTORY | constants.O_NOFOLLOW);
+    try {
+      const directory = `/proc/self/fd/${descriptor}`;
+      for (const name of namesIn(directory)) {
+        if (isFull() || depth === DEPTH_MAX) {
+          listing.truncated = true;
+          return;
+        }
+        await visit(`${directory}/${name}`, join(path, name), depth + 1).catch(skip);
+      }
+    } finally {
+      closeSync(descriptor);
+    }
+  };
+  const skip = ({ code = '' }: NodeJS.ErrnoException) => {
+    listing.truncated ||= !REPLACED.includes(code);
+  };
+  await visit(source, at, 0).catch(skip);
+  return listing;
+}
+
+/** The container has removed or replaced the file since its directory was read. */
+const REPLACED = ['ENOENT', 'ENOTDIR', 'ELOOP'];
+
+const factsOf = (path: string, { size, mode, mtimeMs, birthtimeMs }: Stats): ListedFile => ({
+  path,
+  size,
+  mode: mode & 0o7777,
+  modifiedMs: Math.round(mtimeMs),
+  createdMs: Math.round(birthtimeMs) || undefined,
+});
+
+function* namesIn(path: string): Generator<string> {
+  const directory = opendirSync(path, { bufferSize: ENTRIES_PER_TURN });
+  try {
+    for (let entry; (entry = directory.readSync());) yield entry.name;
+  } finally {
+    directory.closeSync();
+  }
+}

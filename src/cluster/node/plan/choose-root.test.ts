@@ -1,0 +1,83 @@
+// What a container is started from, as a table of cases.
+import { describe, expect, test } from 'vitest';
+import type { Container } from '../../../core/api/generated/types.ts';
+import { chooseRoot, type RootFacts } from './choose-root.ts';
+import { imageUser } from './image-user.ts';
+
+const facts = (container: Partial<Container>, more: Partial<RootFacts> = {}): RootFacts => ({
+  container: { name: 'main', image: 'postgres:17', imagePullPolicy: 'IfNotPresent', ...container },
+  noImages: undefined,
+  isPresent: false,
+  hasRun: false,
+  pull: undefined,
+  ...more,
+});
+const command = ['node', '-e', ''];
+
+describe('chooseRoot()', () => {
+  test('image: host is the machine, whatever else is said', () => {
+    const host = facts({ image: 'host', imagePullPolicy: 'Always' }, { isPresent: true });
+    expect(chooseRoot(host)).toEqual({ from: 'machine', because: undefined });
+  });
+
+  test('pull policies', () => {
+    const from = (policy: string, isPresent: boolean) =>
+      chooseRoot(facts({ imagePullPolicy: policy as 'Always' }, { isPresent })).from;
+    expect(from('IfNotPresent', false)).toBe('registry');
+    expect(from('IfNotPresent', true)).toBe('image');
+    expect(from('Always', true)).toBe('registry');
+    expect(from('Never', true)).toBe('image');
+    expect(chooseRoot(facts({ imagePullPolicy: 'Never' }))).toEqual({
+      from: 'nowhere',
+      reason: 'ErrImageNeverPull',
+    });
+  });
+
+  test.for([
+    ['missing', 'machine'],
+    ['unreachable', 'machine'],
+    ['failing', 'nowhere'],
+    ['name', 'nowhere'],
+  ] as const)('a command, and the image is %s: %s', ([pull, from]) => {
+    expect(chooseRoot(facts({ command }, { pull })).from).toBe(from);
+    // Without a command nobody knows what to run instead.
+    expect(chooseRoot(facts({}, { pull })).from).toBe('nowhere');
+    // What was an image once stays one.
+    expect(chooseRoot(facts({ command }, { pull, hasRun: true })).from).toBe('nowhere');
+  });
+
+  test('without a network what is here is used, also with policy Always', () => {
+    const here = facts({ imagePullPolicy: 'Always' }, { isPresent: true, pull: 'unreachable' });
+    expect(chooseRoot(here)).toEqual({ from: 'image' });
+    expect(chooseRoot({ ...here, pull: 'failing' }).from).toBe('nowhere');
+  });
+
+  test('a node without images', () => {
+    const because = 'plain processes';
+    expect(chooseRoot(facts({}, { noImages: because }))).toEqual({ from: 'machine', because });
+    const asked = chooseRoot(facts({}, { noImages: 'asked' }));
+    expect(asked).toEqual({ from: 'machine', because: undefined });
+  });
+});
+
+describe('imageUser()', () => {
+  const files = {
+    passwd: 'root:x:0:0::/root:/bin/sh\npostgres:x:999:998::/var/lib/postgresql:/bin/bash\n',
+    group: 'root:x:0:\npostgres:x:998:\nssl-cert:x:101:www,postgres\n',
+  };
+  test.for([
+    ['', { uid: 0, gid: 0, name: undefined }],
+    ['postgres', { uid: 999, gid: 998, name: 'postgres' }],
+    ['999', { uid: 999, gid: 998, name: undefined }],
+    ['1001', { uid: 1001, gid: 0, name: undefined }],
+    ['1001:ssl-cert', { uid: 1001, gid: 101, name: undefined }],
+    ['postgres:0', { uid: 999, gid: 0, name: 'postgres' }],
+  ] as const)('%j', ([user, expected]) => {
+    expect(imageUser(user, files)).toEqual(expected);
+  });
+
+  test('a name that the image lacks', () => {
+    expect(() => imageUser('app', files)).toThrow('unable to find user app');
+    expect(() => imageUser('0:app', files)).toThrow('unable to find group app');
+  });
+});

@@ -1,0 +1,100 @@
+// Decides what has to be done about one pod now (upstream: computePodActions). Pure: the pod worker
+// carries the actions out and asks again whenever something has changed.
+import type { Container } from '../../../core/api/generated/types.ts';
+import { ActionList } from './action-list.ts';
+import { deadlineOf } from './grant-pod.ts';
+import { planEnding } from './plan-ending.ts';
+import { planInit } from './plan-init.ts';
+import { planRunning } from './plan-running.ts';
+import { withGarbage, withVolumes } from './plan-upkeep.ts';
+import { NO_ACTIONS, earliest } from './pod-actions.ts';
+import type { PodActions } from './pod-actions.ts';
+import { newestContainer, steadyTime } from './pod-snapshot.ts';
+import type { PodSnapshot, SandboxView } from './pod-snapshot.ts';
+import { shouldRestart, supersededRunning, withSuperseded } from './restart-rules.ts';
+
+/** True for a pod that must not run (any more), whatever its containers do. */
+function mustEnd({ pod, gone, verdict }: PodSnapshot): boolean {
+  const phase = pod.status?.phase;
+  return (
+    gone ||
+    verdict !== undefined ||
+    pod.metadata.deletionTimestamp !== undefined ||
+    phase === 'Failed' ||
+    phase === 'Succeeded'
+  );
+}
+
+/** True if the container's last attempt means that it is never started again. */
+function isFinished(snapshot: PodSnapshot, container: Container): boolean {
+  const last = newestContainer(snapshot, container.name);
+  if (last?.state !== 'exited' || last.isSuperseded) return false;
+  return !shouldRestart(snapshot.pod.spec, container, last.exitCode);
+}
+
+/** The pod has no working sandbox: makes one if there is still something to run. */
+function planSandbox(snapshot: PodSnapshot): PodActions {
+  const spec = snapshot.pod.spec;
+  const lost = snapshot.containers.filter(({ state }) => state !== 'exited');
+  if (lost.length > 0) {
+    const actions = new ActionList(snapshot);
+    for (const container of lost)
+      actions.stop(container, 'Pod sandbox changed, it will be killed and re-created.', 0);
+    return actions.actions();
+  }
+  const started = snapshot.containers.length > 0;
+  const hasOwnPolicy = spec?.containers.some(({ restartPolicy }) => restartPolicy !== undefined);
+  if (started && spec?.restartPolicy === 'Never' && !hasOwnPolicy) return planEnding(snapshot);
+  const left = (spec?.containers ?? []).filter((container) => !isFinished(snapshot, container));
+  return left.length === 0 ? planEnding(snapshot) : { ...NO_ACTIONS, createSandbox: true };
+}
+
+/** Containers proper. Returns false if nothing of them runs or ever will again. */
+function planContainers(actions: ActionList, snapshot: PodSnapshot, sandbox: SandboxView): boolean {
+  let alive = false;
+  for (const container of snapshot.pod.spec?.containers ?? []) {
+    const latest = newestContainer(snapshot, container.name, sandbox.id);
+    if (latest !== undefined && latest.state !== 'exited') {
+      alive = true;
+      if (latest.state === 'running') {
+        planRunning(actions, { snapshot, container, running: latest });
+        // A hook holds up the containers after it.
+        if (snapshot.hooking.has(latest.id)) break;
+      } else if (latest.state === 'unknown') {
+        actions.stop(latest, `Container ${latest.name} is in unknown state`, 0);
+      }
+    } else if (!isFinished(snapshot, container)) {
+      alive = true;
+      actions.start(container);
+    }
+  }
+  return alive;
+}
+
+/** The next actions for the pod; see PodActions. Throws nothing, changes nothing. */
+export function computePodActions(seen: PodSnapshot): PodActions {
+  const snapshot = withSuperseded(seen);
+  if (mustEnd(snapshot)) return planEnding(snapshot);
+  const sandbox = snapshot.sandboxes.find(({ ready }) => ready);
+  const actions = sandbox === undefined ? planSandbox(snapshot) : planPod(snapshot, sandbox);
+  if (actions.ending) return actions;
+  const deadlineMs = deadlineOf(snapshot.pod);
+  const leftMs = deadlineMs === undefined ? undefined : deadlineMs - snapshot.nowMs;
+  const overMs = leftMs === undefined ? undefined : steadyTime(snapshot) + leftMs;
+  const wakeAtMs = earliest(actions.wakeAtMs, overMs);
+  return withGarbage(withVolumes({ ...actions, wakeAtMs }, snapshot), snapshot);
+}
+
+function planPod(snapshot: PodSnapshot, sandbox: SandboxView): PodActions {
+  const actions = new ActionList(snapshot);
+  const superseded = supersededRunning(snapshot);
+  for (const view of superseded) actions.stop(view, 'All containers of the pod are restarted', 0);
+  if (superseded.length > 0) return actions.actions();
+  const progress = planInit(actions, snapshot, sandbox.id);
+  if (progress === 'failed') return planEnding(snapshot);
+  for (const container of snapshot.pod.spec?.ephemeralContainers ?? []) {
+    if (newestContainer(snapshot, container.name) === undefined) actions.start(container);
+  }
+  if (progress === 'busy') return actions.actions();
+  return planContainers(actions, snapshot, sandbox) ? actions.actions() : planEnding(snapshot);
+}

@@ -1,0 +1,79 @@
+// Everything that is decided about a pod in one sync: the resources that the node grants it, the
+// actions, its status and its probes. Pure: the worker carries it out, and syncs again after a
+// change.
+import type { Container, Pod, PodStatus } from '../../../core/api/generated/types.ts';
+import { computePodActions } from './compute-pod-actions.ts';
+import { grantPod, type Grant, type GrantView, type PodEvent } from './grant-pod.ts';
+import { earliest, type PodActions } from './pod-actions.ts';
+import { allContainers, steadyTime, type PodSnapshot } from './pod-snapshot.ts';
+import { podStatus } from './pod-status.ts';
+import { withAllocation } from './resize.ts';
+
+export interface PodView extends GrantView {
+  readonly grant: Grant;
+  readonly snapshot: Omit<PodSnapshot, 'verdict' | 'resizePending'>;
+  readonly runtimeName: string;
+  readonly hostIP: string;
+}
+
+export interface ProbedContainer {
+  readonly container: Container;
+  readonly containerId: string;
+  readonly startedAtMs: number;
+}
+
+export interface PodDecision {
+  readonly grant: Grant;
+  /** With the resources that the node has granted it. */
+  readonly pod: Pod;
+  readonly told: readonly PodEvent[];
+  readonly actions: PodActions;
+  /** Undefined: nobody wants to know any more. */
+  readonly status: PodStatus | undefined;
+  readonly probed: readonly ProbedContainer[];
+  /** Empty while it has none. */
+  readonly podIP: string;
+}
+
+/** Other pods may have made room for a resize by then. */
+const RESIZE_RETRY_MS = 10_000;
+
+export function decidePod(view: PodView): PodDecision {
+  const { grant, told } = grantPod(view.grant, view);
+  const { verdict, resizePending } = grant;
+  const pod = withAllocation(view.pod, grant.allocation);
+  const snapshot: PodSnapshot = { ...view.snapshot, pod, verdict, resizePending };
+  const planned = computePodActions(snapshot);
+  const isDeferred = resizePending?.reason === 'Deferred';
+  const retryMs = isDeferred ? steadyTime(snapshot) + RESIZE_RETRY_MS : undefined;
+  const actions = { ...planned, wakeAtMs: earliest(planned.wakeAtMs, retryMs) };
+  return {
+    grant,
+    pod,
+    told,
+    actions,
+    status: view.gone ? undefined : statusOf(snapshot, actions, view),
+    probed: probedOf(snapshot, actions),
+    podIP: snapshot.sandboxes.find(({ ready }) => ready)?.ip ?? '',
+  };
+}
+
+function statusOf(
+  snapshot: PodSnapshot,
+  { waits, ended }: PodActions,
+  { status: previous, runtimeName, hostIP }: PodView,
+): PodStatus {
+  return podStatus({ snapshot, waits, previous, runtimeName, hostIP, ended });
+}
+
+/** What runs, but not what is stopped while the pod keeps running. */
+function probedOf(snapshot: PodSnapshot, { ending, stop }: PodActions): ProbedContainer[] {
+  const isStopped = (id: string) =>
+    snapshot.stopping.has(id) || stop.some(({ containerId }) => containerId === id);
+  return snapshot.containers.flatMap(({ id, name, state, startedAtMs }) => {
+    const container = allContainers(snapshot.pod).find((item) => item.name === name);
+    if (state !== 'running' || container === undefined) return [];
+    if (!ending && isStopped(id)) return [];
+    return [{ container, containerId: id, startedAtMs: startedAtMs ?? snapshot.nowMs }];
+  });
+}

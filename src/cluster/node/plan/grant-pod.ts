@@ -1,0 +1,100 @@
+// What the node grants a pod: whether it may run here, how long, and with which resources.
+import type { Pod, PodStatus } from '../../../core/api/generated/types.ts';
+import { parseTime } from '../../../core/base/pure/time.ts';
+import type { PodVerdict } from './pod-snapshot.ts';
+import { allocationOf, withAllocation, type Allocation } from './resize.ts';
+
+export interface Grant {
+  /** It has its share of the node, or was refused it. */
+  readonly admitted: boolean;
+  /** Why the pod as a whole was given up. */
+  readonly verdict: PodVerdict | undefined;
+  /** Resources by container. */
+  readonly allocation: Allocation;
+  /** Why it does not have those it asks for now. */
+  readonly resizePending: PodVerdict | undefined;
+}
+
+export interface GrantView {
+  /** As the API has it. */
+  readonly pod: Pod;
+  /** Its last reported status. */
+  readonly status: PodStatus;
+  /** Its object was deleted from the API. */
+  readonly gone: boolean;
+  /** Nothing of it will run again. */
+  readonly finished: boolean;
+  /** The time of day. */
+  readonly nowMs: number;
+  /** May it run beside the other pods of the node? */
+  readonly admit: (pod: Pod) => PodVerdict | undefined;
+  /** May it have the resources that it asks for now? */
+  readonly admitResize: (pod: Pod) => PodVerdict | undefined;
+}
+
+/** An event about the pod. */
+export interface PodEvent {
+  readonly type: 'Normal' | 'Warning';
+  readonly reason: string;
+  readonly message: string;
+}
+
+export interface Granting {
+  readonly grant: Grant;
+  readonly told: readonly PodEvent[];
+}
+
+/** When the pod runs out of spec.activeDeadlineSeconds, in milliseconds since the epoch. */
+export function deadlineOf(pod: Pod): number | undefined {
+  const seconds = pod.spec?.activeDeadlineSeconds;
+  const startMs = parseTime(pod.status?.startTime);
+  if (seconds === undefined || startMs === undefined) return undefined;
+  return startMs + seconds * 1000;
+}
+
+/** The next grant; what changed is reported. */
+export function grantPod(before: Grant, view: GrantView): Granting {
+  const judged = judge(before, view);
+  const resized = allocate(judged.grant, view);
+  return { grant: resized.grant, told: [...judged.told, ...resized.told] };
+}
+
+/** Gives up pods that may not run here or have run too long. */
+function judge(before: Grant, view: GrantView): Granting {
+  const { pod, status, gone, finished, nowMs } = view;
+  const { phase } = pod.status ?? {};
+  const isOver = phase === 'Failed' || phase === 'Succeeded' || gone;
+  if (isOver || pod.metadata.deletionTimestamp !== undefined || before.verdict !== undefined) {
+    return { grant: before, told: [] };
+  }
+  const refusal = before.admitted ? undefined : view.admit(pod);
+  const told: PodEvent[] = refusal ? [warning(refusal.reason, refusal.message)] : [];
+  const grant = { ...before, admitted: true, verdict: refusal };
+  const deadlineMs = deadlineOf({ ...pod, status });
+  if (deadlineMs === undefined || nowMs < deadlineMs || finished) return { grant, told };
+  const message = 'Pod was active on the node longer than the specified deadline';
+  const verdict = { reason: 'DeadlineExceeded', message };
+  return { grant: { ...grant, verdict }, told: [...told, { type: 'Normal', ...verdict }] };
+}
+
+/** Grants the resources that the pod asks for now, unless they do not fit. */
+function allocate(before: Grant, { pod, admitResize }: GrantView): Granting {
+  const isResized = withAllocation(pod, before.allocation) !== pod;
+  const resizePending = isResized ? admitResize(pod) : undefined;
+  if (!resizePending) {
+    return { grant: { ...before, resizePending, allocation: allocationOf(pod) }, told: [] };
+  }
+  const { reason, message } = resizePending;
+  const isNew = reason !== before.resizePending?.reason;
+  const text = `Pod resize ${reason}: ${message}`;
+  return {
+    grant: { ...before, resizePending },
+    told: isNew ? [warning(`Resize${reason}`, text)] : [],
+  };
+}
+
+const warning = (reason: string, message: string): PodEvent => ({
+  type: 'Warning',
+  reason,
+  message,
+});

@@ -1,0 +1,79 @@
+// Whom the node evicts when it is short of memory or disk: in a kubelet's order and words, but only
+// someone whose end helps. What fills a laptop is seldom a pod.
+import type { Pod } from '../../../core/api/generated/types.ts';
+import {
+  formatQuantity,
+  parseQuantity,
+  quantityToNumber,
+} from '../../../core/api/meta/quantity.ts';
+import { isShort, leastBytes, missingBytes, type Room } from './node-pressure.ts';
+import type { PodVerdict } from './pod-snapshot.ts';
+import { evicted } from './storage-limits.ts';
+
+export type ScarceResource = 'memory' | 'ephemeral-storage';
+
+/** What a pod uses of the resource, in bytes. */
+export interface PodUse<T> {
+  readonly owner: T;
+  readonly pod: Pod;
+  /** By name. */
+  readonly containers: ReadonlyMap<string, number>;
+  /** Its emptyDirs. */
+  readonly elsewhere: number;
+}
+
+/** From this priority on a pod is critical for its cluster. */
+const CRITICAL = 2_000_000_000;
+
+interface Candidate<T> {
+  readonly use: PodUse<T>;
+  readonly usedBytes: number;
+  readonly excessBytes: number;
+  readonly priority: number;
+}
+
+/** Returns undefined if no pod has to be evicted. */
+export function planEviction<T>(
+  resource: ScarceResource,
+  room: Room,
+  uses: readonly PodUse<T>[],
+): { readonly owner: T; readonly verdict: PodVerdict } | undefined {
+  if (!isShort(room)) return undefined;
+  const [first] = uses
+    .map((use) => candidate(resource, use))
+    .filter(({ priority, excessBytes }) => priority < CRITICAL && excessBytes > 0)
+    .filter(({ usedBytes }) => usedBytes >= missingBytes(room))
+    .toSorted((a, b) => a.priority - b.priority || b.excessBytes - a.excessBytes);
+  if (!first) return undefined;
+  const sizes = `Threshold quantity: ${text(leastBytes(room))}, available: ${text(room.freeBytes)}. `;
+  const message = `The node was low on resource: ${resource}. ${sizes}${excesses(resource, first.use)}`;
+  return { owner: first.use.owner, verdict: evicted(message) };
+}
+
+function candidate<T>(resource: ScarceResource, use: PodUse<T>): Candidate<T> {
+  const { spec } = use.pod;
+  const sum = (list: Iterable<number>) => [...list].reduce((total, one) => total + one, 0);
+  const requested = sum((spec?.containers ?? []).map(({ name }) => requestOf(use, name, resource)));
+  const usedBytes = sum(use.containers.values()) + use.elsewhere;
+  const priority = spec?.priority ?? 0;
+  return { use, usedBytes, excessBytes: usedBytes - requested, priority };
+}
+
+function requestOf<T>({ pod }: PodUse<T>, name: string, resource: ScarceResource): number {
+  const container = pod.spec?.containers?.find((one) => one.name === name);
+  return quantityToNumber(parseQuantity(container?.resources?.requests?.[resource] ?? '0'));
+}
+
+function excesses<T>(resource: ScarceResource, use: PodUse<T>): string {
+  return [...use.containers]
+    .filter(([name, bytes]) => bytes > requestOf(use, name, resource))
+    .map(([name, bytes]) => {
+      const request = text(requestOf(use, name, resource));
+      const what = `Container ${name} was using ${text(bytes)}, request is ${request}`;
+      return `${what}, has larger consumption of ${resource}. `;
+    })
+    .join('');
+}
+
+const text = (bytes: number) =>
+  formatQuantity({ ...parseQuantity(String(Math.floor(bytes))), format: 'BinarySI' });

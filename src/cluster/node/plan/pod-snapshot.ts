@@ -1,0 +1,157 @@
+// Everything that is known about one pod at one moment: what the planners decide from.
+// The shapes are the parts of runtime.ts that matter to them, so that planning stays pure.
+import type { Container, Pod, ResourceRequirements } from '../../../core/api/generated/types.ts';
+import type { RestartBackoff } from './restart-backoff.ts';
+
+export interface SandboxView {
+  readonly id: string;
+  readonly ip: string;
+  readonly createdAtMs: number;
+  readonly ready: boolean;
+}
+
+export interface ContainerView {
+  readonly id: string;
+  readonly sandboxId: string;
+  readonly name: string;
+  readonly attempt: number;
+  readonly state: 'created' | 'running' | 'exited' | 'unknown';
+  readonly startedAtMs: number | undefined;
+  readonly finishedAtMs: number | undefined;
+  /** The same by the steady clock; absent: as that. */
+  readonly endedMs?: number | undefined;
+  readonly exitCode: number | undefined;
+  readonly signal: number | undefined;
+  readonly reason: string | undefined;
+  /** Termination message, already read from its file or the log. */
+  readonly message: string | undefined;
+  /** The image it was started for; undefined if that is no longer known. */
+  readonly image?: string | undefined;
+  /** By which its image is known; absent: it has the machine's own files. */
+  readonly imageDigest?: string | undefined;
+  /** The resources it runs with; undefined if that is no longer known. */
+  readonly resources?: ResourceRequirements | undefined;
+  /** All containers of the pod have been restarted since, or are about to be. */
+  readonly isSuperseded?: boolean;
+}
+
+/** Newest probe results of a container; undefined while there is none (or no probe). */
+export interface ProbeResults {
+  readonly startup: boolean | undefined;
+  readonly liveness: boolean | undefined;
+  readonly readiness: boolean | undefined;
+}
+
+/** Why the last try to start a container came to nothing. */
+export interface StartFailure {
+  readonly reason: string;
+  readonly message: string;
+  /** Not tried again before this time. */
+  readonly retryAtMs: number;
+  /** What is said of it from some time on. */
+  readonly later?: { readonly fromMs: number; readonly reason: string; readonly message: string };
+}
+
+/** What a container is started from is here, has to be fetched, or is on its way. */
+export type ImageState = 'ready' | 'missing' | 'pulling';
+
+export interface VolumesView {
+  readonly mounted: boolean;
+  /** What they show of the pod has changed. */
+  readonly isStale: boolean;
+  /** When they are to be mounted (again), or brought up to date. */
+  readonly nextMs: number;
+}
+
+/** The pod as a whole was given up: refused, past its deadline, or evicted. */
+export interface PodVerdict {
+  readonly reason: string;
+  readonly message: string;
+  /** Instead of the pod's own grace period. */
+  readonly graceSeconds?: number;
+}
+
+export interface PodSnapshot {
+  /** With the resources that the node has granted it. */
+  readonly pod: Pod;
+  /** Why it does not have those it asks for now. */
+  readonly resizePending?: PodVerdict | undefined;
+  /** All sandboxes of the pod, newest first. */
+  readonly sandboxes: readonly SandboxView[];
+  /** All containers of the pod that the runtime still knows, of all attempts. */
+  readonly containers: readonly ContainerView[];
+  /** By container id. */
+  readonly probes: ReadonlyMap<string, ProbeResults>;
+  /** Ids of containers that are being stopped. */
+  readonly stopping: ReadonlySet<string>;
+  /** Ids of containers whose postStart hook has not ended yet. */
+  readonly hooking: ReadonlySet<string>;
+  /** By container name. */
+  readonly backoffs: ReadonlyMap<string, RestartBackoff>;
+  /** Absent: upstream's default. */
+  readonly maxRestartDelayMs?: number | undefined;
+  /** By container name. */
+  readonly startFailures: ReadonlyMap<string, StartFailure>;
+  /** By container name; absent: all are ready. */
+  readonly images?: ReadonlyMap<string, ImageState>;
+  /** Absent: the pod has none. */
+  readonly volumes?: VolumesView | undefined;
+  readonly verdict: PodVerdict | undefined;
+  /** True once the object was deleted from the API: everything goes at once. */
+  readonly gone: boolean;
+  /** The time of day. */
+  readonly nowMs: number;
+  /** Now by the clock of all that is to last for some time; absent: the time of day. */
+  readonly steadyMs?: number;
+}
+
+export function steadyTime({ steadyMs, nowMs }: PodSnapshot): number {
+  return steadyMs ?? nowMs;
+}
+
+/** The latest attempt of a container. With a sandbox: of the pod's present run in it. */
+export function newestContainer(
+  snapshot: PodSnapshot,
+  name: string,
+  sandboxId?: string,
+): ContainerView | undefined {
+  let newest: ContainerView | undefined;
+  for (const container of snapshot.containers) {
+    if (container.name !== name) continue;
+    if (sandboxId !== undefined && (container.sandboxId !== sandboxId || container.isSuperseded))
+      continue;
+    if (newest === undefined || container.attempt > newest.attempt) newest = container;
+  }
+  return newest;
+}
+
+/** The latest attempt before `attempt`. */
+export function previousContainer(
+  snapshot: PodSnapshot,
+  name: string,
+  attempt: number,
+): ContainerView | undefined {
+  let previous: ContainerView | undefined;
+  for (const container of snapshot.containers) {
+    if (container.name !== name || container.attempt >= attempt) continue;
+    if (previous === undefined || container.attempt > previous.attempt) previous = container;
+  }
+  return previous;
+}
+
+/** Every container of the pod's definition. */
+export function allContainers({ spec }: Pod): Container[] {
+  const { initContainers = [], containers = [], ephemeralContainers = [] } = spec ?? {};
+  return [...initContainers, ...containers, ...ephemeralContainers];
+}
+
+/** True for an init container that keeps running beside the others (a sidecar). */
+export function isSidecar(container: Container): boolean {
+  return container.restartPolicy === 'Always';
+}
+
+/** `web-0_default(uid)`: how a kubelet names a pod in its messages. */
+export function podText(pod: Pod): string {
+  const { name, namespace, uid } = pod.metadata;
+  return `${name}_${namespace}(${uid})`;
+}

@@ -1,0 +1,58 @@
+// Resizing pods in place: which containers run with other resources than their pod has by now, and
+// what the node has granted.
+import type { Container, Pod, ResourceRequirements } from '../../../core/api/generated/types.ts';
+import { mustRestart } from '../../../core/api/core/pod/resize-rules.ts';
+import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
+import type { ContainerView } from './pod-snapshot.ts';
+
+/** Resources by container name. */
+export type Allocation = ReadonlyMap<string, ResourceRequirements>;
+
+/** Those of its resources that the running container has otherwise. */
+function changedResources({ resources }: Container, running: ContainerView): string[] {
+  const { resources: actual } = running;
+  if (actual === undefined) return [];
+  return ['cpu', 'memory'].filter(
+    (name) =>
+      resources?.requests?.[name] !== actual.requests?.[name] ||
+      resources?.limits?.[name] !== actual.limits?.[name],
+  );
+}
+
+/** What has to be done to a running container so that it has its resources; undefined: nothing. */
+export function resizeOf(
+  container: Container,
+  running: ContainerView,
+): 'update' | 'restart' | undefined {
+  const changed = changedResources(container, running);
+  if (changed.length === 0) return undefined;
+  return mustRestart(container, changed) ? 'restart' : 'update';
+}
+
+/** What the pod asks for now. */
+export function allocationOf({ spec }: Pod): Allocation {
+  const containers = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
+  return new Map(containers.map(({ name, resources }) => [name, resources ?? {}]));
+}
+
+/** What an earlier agent had granted, as the API shows it. */
+export function shownAllocation(pod: Pod): Allocation {
+  const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
+  const shown = [...initContainerStatuses, ...containerStatuses].flatMap(({ name, resources }) =>
+    resources === undefined ? [] : [[name, resources] as const],
+  );
+  return new Map([...allocationOf(pod), ...shown]);
+}
+
+/** The pod with those resources; the same object if it asks for nothing else. */
+export function withAllocation(pod: Pod, allocation: Allocation): Pod {
+  const { spec } = pod;
+  const granted = ({ name }: Container) => allocation.get(name) ?? {};
+  const asked = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
+  if (!spec || asked.every((one) => jsonEqual(one.resources ?? {}, granted(one)))) return pod;
+  const grant = (container: Container) => ({ ...container, resources: granted(container) });
+  const { initContainers } = spec;
+  const containers = spec.containers.map(grant);
+  const init = initContainers === undefined ? {} : { initContainers: initContainers.map(grant) };
+  return { ...pod, spec: { ...spec, ...init, containers } };
+}

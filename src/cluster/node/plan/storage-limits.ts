@@ -1,0 +1,82 @@
+// Detects that a pod has exceeded its limit on the node's disk, and provides the message.
+import type { Pod, PodStatus } from '../../../core/api/generated/types.ts';
+import {
+  addQuantities,
+  formatQuantity,
+  parseQuantity,
+  quantityToNumber,
+} from '../../../core/api/meta/quantity.ts';
+import type { PodVerdict } from './pod-snapshot.ts';
+
+/** What a pod has on the disk, in bytes. */
+export interface StorageUse {
+  /** By name of the volume. */
+  readonly emptyDirs: ReadonlyMap<string, number>;
+  /** Files outside of volumes, and logs; by name of the container. */
+  readonly containers: ReadonlyMap<string, number>;
+}
+
+const RESOURCE = 'ephemeral-storage';
+
+interface Limit {
+  readonly name: string;
+  readonly limit: string;
+}
+
+function emptyDirLimits({ spec }: Pod): Limit[] {
+  return (spec?.volumes ?? []).flatMap(({ name, emptyDir }) => {
+    const limit = emptyDir?.sizeLimit;
+    return limit === undefined || bytesOf(limit) === 0 ? [] : [{ name, limit }];
+  });
+}
+
+function containerLimits({ spec }: Pod): Limit[] {
+  return (spec?.containers ?? []).flatMap(({ name, resources }) => {
+    const limit = resources?.limits?.[RESOURCE];
+    return limit === undefined ? [] : [{ name, limit }];
+  });
+}
+
+const bytesOf = (quantity: string) => quantityToNumber(parseQuantity(quantity));
+
+/** Only such pods are worth measuring. */
+export function hasStorageLimits(pod: Pod): boolean {
+  return emptyDirLimits(pod).length > 0 || containerLimits(pod).length > 0;
+}
+
+/** Why the pod is evicted, in a kubelet's order and words; undefined: it keeps its limits. */
+export function exceededStorage(pod: Pod, use: StorageUse): PodVerdict | undefined {
+  const volume = emptyDirLimits(pod).find(
+    ({ name, limit }) => (use.emptyDirs.get(name) ?? 0) > bytesOf(limit),
+  );
+  if (volume) {
+    const { name, limit } = volume;
+    return evicted(`Usage of EmptyDir volume "${name}" exceeds the limit "${limit}". `);
+  }
+  const limits = containerLimits(pod);
+  if (limits.length === 0) return undefined;
+  const total = limits
+    .map(({ limit }) => parseQuantity(limit))
+    .reduce((sum, limit) => addQuantities(sum, limit));
+  const used = [...use.emptyDirs.values(), ...use.containers.values()];
+  if (used.reduce((sum, bytes) => sum + bytes, 0) > quantityToNumber(total)) {
+    const what = 'Pod ephemeral local storage usage exceeds the total limit of containers';
+    return evicted(`${what} ${formatQuantity(total)}. `);
+  }
+  const container = limits.find(
+    ({ name, limit }) => (use.containers.get(name) ?? 0) > bytesOf(limit),
+  );
+  if (!container) return undefined;
+  const { name, limit } = container;
+  return evicted(`Container ${name} exceeded its local ephemeral storage limit "${limit}". `);
+}
+
+export const EVICTED = 'Evicted';
+
+/** It is not to write on while it ends. */
+export function evicted(message = ''): PodVerdict {
+  return { reason: EVICTED, message, graceSeconds: 1 };
+}
+
+/** Of a pod whose eviction an earlier agent has begun. */
+export const evictionOf = ({ message }: PodStatus): PodVerdict => evicted(message);

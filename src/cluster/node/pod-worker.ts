@@ -1,0 +1,275 @@
+// Looks after one pod: whenever something has changed it takes a snapshot, has all decided from it
+// and carries that out, one look at a time. Stops and hooks run beside it and report back.
+import { claimNameOf } from '../../core/api/core/volume/claims-of-pod.ts';
+import { isEndedByNode, SHUTDOWN } from '../../core/api/core/node/node-shutdown.ts';
+import type { Pod } from '../../core/api/generated/types.ts';
+import { keyOf, uidOf } from '../../core/api/meta/object.ts';
+import { steadyMs, type Clock, type Timer } from '../../core/base/clock.ts';
+import { errorMessage } from '../../core/base/errors.ts';
+import type { Logger } from '../../core/base/logger.ts';
+import type { ContainerRuntime } from './runtime/runtime.ts';
+import { decidePod, type PodView } from './plan/decide-pod.ts';
+import type { Grant } from './plan/grant-pod.ts';
+import { EVICTED, evictionOf } from './plan/storage-limits.ts';
+import { podText } from './plan/pod-snapshot.ts';
+import type { PodVerdict } from './plan/pod-snapshot.ts';
+import { earliest } from './plan/pod-actions.ts';
+import type { ContainerWait } from './plan/pod-actions.ts';
+import type { PodEvents } from './pod-events.ts';
+import { allocationOf, shownAllocation, withAllocation } from './plan/resize.ts';
+import { PodRunner } from './pod-runner.ts';
+import type { PodRunnerOptions } from './pod-runner.ts';
+import { PodState, type PodResult } from './pod-state.ts';
+import type { ProbeManager } from './probe/probe-manager.ts';
+import type { ClaimPlace } from './usage-meter.ts';
+import type { StatusManager } from './status-manager.ts';
+
+export interface PodWorkerOptions extends Omit<PodRunnerOptions, 'poke' | 'report'> {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly runtime: ContainerRuntime;
+  readonly probes: ProbeManager;
+  readonly statuses: StatusManager;
+  readonly events: PodEvents;
+  readonly hostIP: string;
+  /** May the pod run on this node? Asked once, before anything of it has run. */
+  readonly admit: (pod: Pod) => PodVerdict | undefined;
+  /** May the pod have the resources that it asks for now, while it runs? */
+  readonly admitResize: (pod: Pod) => PodVerdict | undefined;
+  /** Has the API the pod still? Asked once, before anything of it has run. */
+  exists(pod: Pod): Promise<boolean>;
+  /** False while an earlier pod of the same name still ends. */
+  mayStart(pod: Pod): boolean;
+  /** Nothing of the pod is left on the node. */
+  onGone(pod: Pod): void;
+}
+
+const RETRY_MS = 1000;
+
+export class PodWorker {
+  readonly uid: string;
+  /** `namespace/name`: that of its successor, too. */
+  readonly key: string;
+  readonly #options: PodWorkerOptions;
+  readonly #state: PodState;
+  readonly #runner: PodRunner;
+  /** Containers whose back-off has been reported in an event, by id. */
+  readonly #told = new Set<string>();
+  #pod: Pod;
+  #grant: Grant;
+  #gone = false;
+  #finished = false;
+  #stopped = false;
+  #confirmed = false;
+  #again = false;
+  #flight: Promise<void> | undefined;
+  #timer: Timer | undefined;
+  #refresh: Timer | undefined;
+
+  constructor(options: PodWorkerOptions, pod: Pod) {
+    this.#options = options;
+    [this.uid, this.key] = [uidOf(pod), keyOf(pod)];
+    this.#pod = pod;
+    this.#state = new PodState(options);
+    const report = (result: PodResult) => this.#state.note(result);
+    this.#runner = new PodRunner({ ...options, report, poke: () => this.poke() }, this.#state);
+    this.#state.recover(pod);
+    const admitted = this.#state.sandboxes(uidOf(pod)).length > 0;
+    this.#confirmed = admitted;
+    this.#grant = {
+      admitted,
+      verdict: this.#earlierVerdict(pod),
+      allocation: admitted ? shownAllocation(pod) : allocationOf(pod),
+      resizePending: undefined,
+    };
+  }
+
+  /** What an earlier agent had come to. */
+  #earlierVerdict(pod: Pod): PodVerdict | undefined {
+    if (pod.status?.reason === EVICTED) return evictionOf(pod.status);
+    // One that runs on has outlived a server that was killed while it stopped.
+    const runs = this.#state.containers(uidOf(pod)).some(({ state }) => state === 'running');
+    return isEndedByNode(pod) && !runs ? SHUTDOWN : undefined;
+  }
+
+  /** With the resources that the node has granted it. */
+  get pod(): Pod {
+    return withAllocation(this.#pod, this.#grant.allocation);
+  }
+
+  /** Where the claims of the pod are mounted. */
+  get claims(): ClaimPlace[] {
+    const mounted = this.#state.mounted(this.#pod);
+    return (this.#pod.spec?.volumes ?? []).flatMap((volume) => {
+      const claim = claimNameOf(this.#pod, volume);
+      const { hostPath: path, isDevice } = mounted?.get(volume.name) ?? {};
+      // Nobody but its user knows how full a device is.
+      if (claim === undefined || path === undefined || isDevice) return [];
+      return [{ name: volume.name, claim, path }];
+    });
+  }
+
+  /** True from the moment the pod has its share of the node until nothing of it runs any more. */
+  get occupies(): boolean {
+    const { admitted, verdict } = this.#grant;
+    return admitted && verdict === undefined && !this.#finished && !this.#gone;
+  }
+
+  /** True once nothing of the pod runs or will run again. */
+  get finished(): boolean {
+    return this.#finished;
+  }
+
+  /** A newer version of the pod's object. */
+  update(pod: Pod): void {
+    this.#pod = pod;
+    this.poke();
+  }
+
+  /** The node does not keep it any longer. */
+  evict(verdict: PodVerdict): void {
+    this.#grant = { ...this.#grant, verdict: this.#grant.verdict ?? verdict };
+    this.#options.events.warning(this.#pod, verdict.reason, verdict.message);
+    this.poke();
+  }
+
+  /** The object is gone from the API. */
+  remove(): void {
+    this.#gone = true;
+    this.#options.statuses.forget(uidOf(this.#pod));
+    this.poke();
+  }
+
+  /** Something has changed: have a look soon. */
+  poke(): void {
+    this.#again = true;
+    this.#begin(() => this.#run());
+  }
+
+  /** Nothing is begun while something is under way: that sees to what is due. */
+  #begin(work: () => Promise<void>): void {
+    if (this.#stopped || this.#flight !== undefined) return;
+    this.#flight = work().finally(() => {
+      this.#flight = undefined;
+      if (this.#again) this.poke();
+    });
+  }
+
+  /** Lets go of the pod without stopping it. */
+  async stop(): Promise<void> {
+    this.#stopped = true;
+    this.#timer?.cancel();
+    this.#refresh?.cancel();
+    this.#options.probes.remove(uidOf(this.#pod));
+    await this.#flight;
+  }
+
+  async #run(): Promise<void> {
+    while (this.#again && !this.#stopped) {
+      this.#again = false;
+      try {
+        await this.#sync();
+      } catch (error) {
+        const pod = podText(this.#pod);
+        this.#options.logger.warn('cannot sync the pod', { pod, error: errorMessage(error) });
+        this.#wakeAt(steadyMs(this.#options.clock) + RETRY_MS);
+      }
+    }
+  }
+
+  async #sync(): Promise<void> {
+    await this.#state.readMessages(this.#pod);
+    const { grant, pod, told, actions, status, probed, podIP } = decidePod(this.#view());
+    this.#grant = grant;
+    const { events, statuses, probes, clock } = this.#options;
+    for (const { type, reason, message } of told) {
+      if (type === 'Warning') events.warning(pod, reason, message);
+      else events.normal(pod, reason, message);
+    }
+    if (status) statuses.set(pod, status);
+    this.#reportWaits(pod, actions.waits);
+    probes.sync(pod, probed, { podIP, ending: actions.ending });
+    const isTooEarly = actions.createSandbox && !(await this.#mayStart(pod));
+    const retryAtMs = isTooEarly
+      ? steadyMs(clock) + RETRY_MS
+      : await this.#runner.apply(pod, actions, { gone: this.#gone });
+    const wakeAtMs = earliest(actions.wakeAtMs, retryAtMs);
+    this.#refreshAt(actions.ending || actions.ended ? undefined : this.#state.refreshAtMs);
+    this.#wakeAt(actions.ended ? earliest(wakeAtMs, await this.#end(pod)) : wakeAtMs);
+  }
+
+  /** All that is known of the pod at this moment. */
+  #view(): PodView {
+    const { clock, statuses, runtime, hostIP, admit, admitResize } = this.#options;
+    const [pod, gone, finished, nowMs] = [this.#pod, this.#gone, this.#finished, clock.now()];
+    return {
+      pod,
+      gone,
+      finished,
+      nowMs,
+      status: statuses.current(pod),
+      admit,
+      admitResize,
+      grant: this.#grant,
+      snapshot: this.#state.snapshot(pod, { gone, nowMs, steadyMs: steadyMs(clock) }),
+      runtimeName: runtime.name,
+      hostIP,
+    };
+  }
+
+  /** A node that was cut off hears late that others have replaced its pods. */
+  async #mayStart(pod: Pod): Promise<boolean> {
+    this.#confirmed ||= await this.#options.exists(pod);
+    return this.#confirmed && !this.#gone && this.#options.mayStart(pod);
+  }
+
+  #reportWaits(pod: Pod, waits: readonly ContainerWait[]): void {
+    for (const { container, containerId } of waits) {
+      if (this.#told.has(containerId)) continue;
+      this.#told.add(containerId);
+      const { name } = container;
+      const message = `Back-off restarting failed container ${name} in pod ${podText(pod)}`;
+      this.#options.events.about(pod, name).warning('BackOff', message);
+    }
+  }
+
+  /**
+   * Nothing runs any more: frees what the pod held, then lets its object be deleted. Returns when
+   * to continue that.
+   */
+  async #end(pod: Pod): Promise<number | undefined> {
+    this.#finished = true;
+    this.#options.probes.remove(uidOf(pod));
+    const retryAtMs = await this.#runner.release(pod);
+    if (retryAtMs !== undefined) return retryAtMs;
+    const { deletionTimestamp, deletionGracePeriodSeconds } = pod.metadata;
+    if (this.#gone) {
+      await this.#runner.erase(pod);
+      this.#stopped = true;
+      this.#options.onGone(pod);
+    } else if (deletionTimestamp !== undefined && deletionGracePeriodSeconds !== 0) {
+      this.#options.statuses.remove(pod);
+    }
+    return undefined;
+  }
+
+  /** An idle pod needs no more than that, which costs far less than a full sync. */
+  #refreshAt(atMs: number | undefined): void {
+    const { clock } = this.#options;
+    this.#refresh?.cancel();
+    if (atMs === undefined || this.#stopped) return;
+    const refresh = () =>
+      this.#runner.mountVolumes(this.pod).then(
+        () => this.#refreshAt(this.#state.refreshAtMs),
+        () => this.poke(),
+      );
+    this.#refresh = clock.schedule(Math.max(atMs - steadyMs(clock), 0), () => this.#begin(refresh));
+  }
+
+  #wakeAt(atMs: number | undefined): void {
+    this.#timer?.cancel();
+    if (atMs === undefined || this.#stopped) return;
+    const delayMs = Math.max(atMs - steadyMs(this.#options.clock), 0);
+    this.#timer = this.#options.clock.schedule(delayMs, () => this.poke());
+  }
+}

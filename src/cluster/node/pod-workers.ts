@@ -1,0 +1,86 @@
+// The pods of the node, each with its worker: who is there, who runs beside whom, and who waits
+// until an earlier pod of its name is gone.
+import type { Pod } from '../../core/api/generated/types.ts';
+import { keyOf, uidOf } from '../../core/api/meta/object.ts';
+import { PodWorker, type PodWorkerOptions } from './pod-worker.ts';
+import type { ContainerRuntime } from './runtime/runtime.ts';
+import type { ClaimPlace } from './usage-meter.ts';
+
+export class PodWorkers {
+  readonly #runtime: ContainerRuntime;
+  readonly #workers = new Map<string, PodWorker>();
+
+  constructor(runtime: ContainerRuntime) {
+    this.#runtime = runtime;
+  }
+
+  /** A pod of this node as the API has it now. */
+  seen(pod: Pod, options: PodWorkerOptions): void {
+    const known = this.#workers.get(uidOf(pod));
+    if (known !== undefined) return known.update(pod);
+    const worker = new PodWorker(options, pod);
+    this.#workers.set(uidOf(pod), worker);
+    worker.poke();
+  }
+
+  /** Its object is gone from the API. */
+  deleted(pod: Pod): void {
+    this.#workers.get(uidOf(pod))?.remove();
+  }
+
+  has(uid: string): boolean {
+    return this.#workers.has(uid);
+  }
+
+  poke(uid: string): void {
+    this.#workers.get(uid)?.poke();
+  }
+
+  pokeAll(): void {
+    for (const worker of this.#workers.values()) worker.poke();
+  }
+
+  /** `sandboxId`: where a container was removed from, which is no longer known then. */
+  containerChanged(containerId: string, sandboxId?: string): void {
+    const container = this.#runtime.listContainers().find(({ id }) => id === containerId);
+    const own = sandboxId ?? container?.sandboxId;
+    const sandbox = this.#runtime.listPodSandboxes().find(({ id }) => id === own);
+    if (sandbox !== undefined) this.poke(sandbox.uid);
+  }
+
+  /** Those that have a share of the node. */
+  occupying(): PodWorker[] {
+    return [...this.#workers.values()].filter((worker) => worker.occupies);
+  }
+
+  /** Other pods that have a share of the node, with the resources that they were granted. */
+  beside(pod: Pod): Pod[] {
+    const others = this.occupying().filter(({ uid }) => uid !== uidOf(pod));
+    return others.map((worker) => worker.pod);
+  }
+
+  /** Does an earlier pod of the same name still run? Two at once must never be. */
+  hasPredecessor(pod: Pod): boolean {
+    const [uid, key] = [uidOf(pod), keyOf(pod)];
+    return [...this.#workers.values()].some(
+      (worker) => worker.key === key && worker.uid !== uid && !worker.finished,
+    );
+  }
+
+  /** Nothing is left of the pod: its successor may start. */
+  forget(pod: Pod): void {
+    this.#workers.delete(uidOf(pod));
+    const key = keyOf(pod);
+    for (const worker of this.#workers.values()) if (worker.key === key) worker.poke();
+  }
+
+  claimsOf(uid: string): ClaimPlace[] {
+    return this.#workers.get(uid)?.claims ?? [];
+  }
+
+  /** Lets go of all pods without stopping them. */
+  async stop(): Promise<void> {
+    await Promise.all([...this.#workers.values()].map((worker) => worker.stop()));
+    this.#workers.clear();
+  }
+}

@@ -1,0 +1,85 @@
+// Pods are resized in place: the agent against the fake API and a runtime in memory.
+import { afterEach, expect, test } from 'vitest';
+import type { Container, Pod } from '../../core/api/generated/types.ts';
+import { pods } from '../../core/api/resources.ts';
+import { AgentHarness, isTrue, testContainer, testPod } from './testing/agent-harness.ts';
+
+let harness: AgentHarness;
+
+afterEach(() => harness.close());
+
+const cpu = (text: string) => ({ requests: { cpu: text }, limits: { cpu: text } });
+
+const status = (pod: Pod) => pod.status?.containerStatuses?.[0];
+
+const condition = (pod: Pod, wanted: string) =>
+  pod.status?.conditions?.find(({ type }) => type === wanted);
+
+/** A ready pod whose container has one processor, on a node with four. */
+async function startPod(name: string, more: Partial<Container> = {}): Promise<Pod> {
+  const containers = [testContainer('main', { resources: cpu('1'), ...more })];
+  await harness.client.resource(pods).create(testPod(name, { containers }));
+  return harness.untilPod(name, 'ready', (one) => isTrue(one, 'Ready'));
+}
+
+async function resize(name: string, text: string): Promise<void> {
+  const pod = await harness.client.resource(pods).get({ namespace: 'default', name });
+  const containers = (pod.spec?.containers ?? []).map((one) => ({ ...one, resources: cpu(text) }));
+  await harness.client.resource(pods).update({ ...pod, spec: { ...pod.spec, containers } });
+}
+
+async function start(): Promise<void> {
+  harness = new AgentHarness({ capacity: { cpu: '4', pods: '110' } });
+  await harness.startAgent();
+}
+
+const hasCpu = (text: string) => (pod: Pod) => status(pod)?.resources?.limits?.['cpu'] === text;
+
+test('API-706: a container gets other resources while it runs', async () => {
+  await start();
+  const before = await startPod('web-0');
+  expect(status(before)).toMatchObject({ allocatedResources: { cpu: '1' }, resources: cpu('1') });
+  await resize('web-0', '2');
+  const after = await harness.untilPod('web-0', 'resized', hasCpu('2'));
+  expect(harness.runtime.container('main').config.limits).toMatchObject({ cpuMillis: 2000 });
+  expect(status(after)).toMatchObject({ restartCount: 0, allocatedResources: { cpu: '2' } });
+  expect(status(after)?.containerID).toBe(status(before)?.containerID);
+  await harness.untilPod('web-0', 'done', (one) => !isTrue(one, 'PodResizeInProgress'));
+});
+
+test('API-706: a container is restarted where its resize policy says so', async () => {
+  await start();
+  const resizePolicy = [{ resourceName: 'cpu', restartPolicy: 'RestartContainer' }];
+  await startPod('web-0', { resizePolicy });
+  await resize('web-0', '2');
+  await harness.untilPod('web-0', 'restarted', (one) => status(one)?.restartCount === 1);
+  expect(harness.runtime.container('main').config.limits).toMatchObject({ cpuMillis: 2000 });
+});
+
+test('API-706: what never fits the node is not granted, also by a later agent', async () => {
+  await start();
+  await startPod('web-0');
+  await resize('web-0', '5');
+  const refused = (one: Pod) => condition(one, 'PodResizePending')?.reason === 'Infeasible';
+  const pod = await harness.untilPod('web-0', 'refused', refused);
+  expect(status(pod)).toMatchObject({ allocatedResources: { cpu: '1' }, resources: cpu('1') });
+  await harness.stopAgent();
+  await harness.startAgent();
+  await harness.advance(1000);
+  expect(harness.pod('web-0')?.status).toMatchObject(pod.status ?? {});
+  expect(harness.runtime.container('main').config.limits).toMatchObject({ cpuMillis: 1000 });
+});
+
+test('API-706: what does not fit beside the other pods waits for them', async () => {
+  await start();
+  await startPod('web-0');
+  await startPod('web-1');
+  await resize('web-0', '4');
+  const waits = (one: Pod) => condition(one, 'PodResizePending')?.reason === 'Deferred';
+  await harness.untilPod('web-0', 'waiting', waits);
+  const name = { namespace: 'default', name: 'web-1' };
+  await harness.client.resource(pods).delete(name, { gracePeriodSeconds: 0 });
+  await harness.advance(10_000);
+  const pod = await harness.untilPod('web-0', 'resized', hasCpu('4'));
+  expect(condition(pod, 'PodResizePending')).toBeUndefined();
+});

@@ -1,0 +1,292 @@
+// Writes down system calls for the program in machine-code.ts: a small assembler with labels, words
+// for results and a message for each call that may fail.
+import { assert } from '../../../../core/base/pure/assert.ts';
+import { callNumber, type CallName } from './linux-calls.ts';
+import { ERROR_TEXT_BYTES, errorTextsAddress, LIST_ADDRESS } from './machine-code.ts';
+
+/** Address of eight bytes whose value is known only when the program runs. */
+export interface Word {
+  readonly word: number;
+}
+
+/** A place in the list. */
+export interface Label {
+  entry: number | undefined;
+}
+
+/** What is known now (numbers, addresses), or what a word then holds. */
+export type Argument = number | Word;
+
+export interface CallOptions {
+  /** Takes the result. */
+  readonly result?: Word;
+  /**
+   * Where it continues after an error: the next call, a label, or, when absent, the end of the
+   * program with this message and the kernel's reason.
+   */
+  readonly onError?: 'continue' | Label;
+  readonly failure?: string;
+  /** Where it continues after 0; absent: with the next call. */
+  readonly onZero?: Label;
+  /** Where it continues after a positive result; absent: with the next call. */
+  readonly onPositive?: Label;
+}
+
+export interface CallListOptions {
+  readonly architecture?: NodeJS.Architecture;
+  /** Descriptor for messages about failures. */
+  readonly errors: number;
+  /** Follows the message: a mark for those who read it. */
+  readonly errorMark?: string;
+}
+
+/** Exit code after a failure, as of shells that could not start a command. */
+const FAILURE_EXIT_CODE = 125;
+
+const WORD_BYTES = 8;
+const ENTRY_WORDS = 11;
+/** The word of an entry that says who takes the result. */
+const RESULT = 7;
+/**
+ * From this word on an entry specifies where to continue: after an error, after 0, after a positive
+ * result.
+ */
+const NEXT = 8;
+const SUM = -1;
+const ALL_BITS = -1;
+const LOW_HALF = 0xffff_ffff;
+
+/** A place in the list that is known by now, or will be. */
+type Place = number | Label;
+
+export class CallList {
+  readonly #architecture: NodeJS.Architecture;
+  /** Eight bytes hold two halves: for big integers an object each would have to be made. */
+  #code = new Int32Array(2 * ENTRY_WORDS * 128);
+  #entries = 0;
+  /** Three for each entry. */
+  readonly #next: Place[] = [];
+  /** Pairs: a word, and the place in the code whose address it takes. */
+  readonly #pointers: number[] = [];
+  #data = Buffer.alloc(8192);
+  #dataBytes = WORD_BYTES; // the first word points to the first entry
+  readonly #lastResult: Word;
+  readonly #nowhere: Word;
+  readonly #errors: number;
+  readonly #errorMark: string;
+  readonly #failures = new Map<string, Label>();
+
+  constructor({ architecture = process.arch, errors, errorMark = '' }: CallListOptions) {
+    this.#architecture = architecture;
+    this.#errors = errors;
+    this.#errorMark = errorMark;
+    this.#lastResult = this.word();
+    this.#nowhere = this.word();
+  }
+
+  /** Room for one result. */
+  word(): Word {
+    return { word: LIST_ADDRESS + this.#room(WORD_BYTES) };
+  }
+
+  /** Address of a copy of `bytes`. */
+  bytes(bytes: Buffer): number {
+    const start = this.#room(bytes.length);
+    this.#data.set(bytes, start);
+    return LIST_ADDRESS + start;
+  }
+
+  /** Address of `text` with the zero that ends it. */
+  text(text: string): number {
+    assert(!text.includes('\0'), 'text for the kernel has no zero inside');
+    const start = this.#room(Buffer.byteLength(text) + 1);
+    this.#data.write(text, start);
+    return LIST_ADDRESS + start;
+  }
+
+  /** Address of an array of addresses of `texts`, with the null pointer that ends it. */
+  texts(texts: readonly string[]): number {
+    const addresses = texts.map((text) => this.text(text));
+    const start = this.#room((addresses.length + 1) * WORD_BYTES);
+    addresses.forEach((address, index) => {
+      this.#data.writeUInt32LE(address, start + index * WORD_BYTES);
+    });
+    return LIST_ADDRESS + start;
+  }
+
+  label(): Label {
+    return { entry: undefined };
+  }
+
+  /** The next call is the one that `label` means. */
+  place(label: Label): void {
+    assert(label.entry === undefined, 'a label is placed once');
+    label.entry = this.#entries;
+  }
+
+  call(name: CallName, args: readonly Argument[], options: CallOptions = {}): void {
+    const { result, onError, failure = name, onZero, onPositive } = options;
+    const position = this.#entries + args.filter(isWord).length;
+    args.forEach((argument, index) => {
+      if (!isWord(argument)) return;
+      // Copied into the entry before its turn.
+      this.#pointers.push(this.#entries * ENTRY_WORDS + RESULT, position * ENTRY_WORDS + index + 1);
+      this.#sum({ from: argument, to: 0 });
+    });
+    const next = position + (result === undefined ? 1 : 2);
+    const error = onError === 'continue' ? next : (onError ?? this.#failure(failure));
+    const [afterZero, afterPositive] = [onZero ?? next, onPositive ?? next];
+    const word =
+      result === undefined
+        ? this.#entry(error, afterZero, afterPositive)
+        : this.#entry(error, position + 1, position + 1);
+    this.#set(word, callNumber(name, this.#architecture));
+    args.forEach((argument, index) => {
+      if (!isWord(argument)) this.#set(word + 1 + index, argument);
+    });
+    this.#set(word + RESULT, this.#lastResult.word);
+    if (result === undefined) return;
+    this.#sum({ from: this.#lastResult, to: result.word }, [next, afterZero, afterPositive]);
+  }
+
+  /** `to` = ((`from` rotated right by `rotate`) and `mask`) + `add`. */
+  compute(
+    to: Word,
+    from: Word,
+    how: { readonly rotate?: number; readonly mask?: number; readonly add?: number },
+  ): void {
+    this.#sum({ ...how, from, to: to.word });
+  }
+
+  /** Jumps to one of two places, by whether some bit of `mask` is set in `word`. */
+  branch(word: Word, { mask, set, clear }: { mask: number; set: Label; clear: Label }): void {
+    this.#sum({ from: word, to: this.#nowhere.word, mask }, [set, clear, set]);
+  }
+
+  /** Jumps to `label`. */
+  jump(label: Label): void {
+    this.#sum({ from: this.#nowhere, to: this.#nowhere.word }, [label, label, label]);
+  }
+
+  /** Ends the program, as a failed call does, unless the low half of `word` is 0. */
+  check(word: Word, failure: string): void {
+    const [failed, fine] = [this.label(), this.label()];
+    this.branch(word, { mask: LOW_HALF, set: failed, clear: fine });
+    this.place(failed);
+    this.compute(this.#lastResult, word, { mask: LOW_HALF, add: -(2 ** 32) });
+    this.jump(this.#failure(failure));
+    this.place(fine);
+  }
+
+  exit(code: Argument): void {
+    this.call('exit_group', [code], { onError: 'continue' });
+  }
+
+  /** The finished list, for a file. */
+  toBuffer(): Buffer {
+    this.#writeFailures();
+    const start = LIST_ADDRESS + this.#dataBytes;
+    this.#next.forEach((place, index) => {
+      const entry = typeof place === 'number' ? place : place.entry;
+      assert(entry !== undefined, 'every label is placed');
+      const word = Math.floor(index / 3) * ENTRY_WORDS + NEXT + (index % 3);
+      this.#set(word, start + entry * ENTRY_WORDS * WORD_BYTES);
+    });
+    for (let index = 0; index < this.#pointers.length; index += 2) {
+      this.#set(this.#pointers[index]!, start + this.#pointers[index + 1]! * WORD_BYTES);
+    }
+    this.#data.writeUInt32LE(start);
+    const code = Buffer.from(this.#code.buffer, 0, this.#entries * ENTRY_WORDS * WORD_BYTES);
+    return Buffer.concat([this.#data.subarray(0, this.#dataBytes), code]);
+  }
+
+  /** The start of so many bytes, which are zeros. */
+  #room(length: number): number {
+    const start = this.#dataBytes;
+    this.#dataBytes += Math.ceil(length / WORD_BYTES) * WORD_BYTES;
+    if (this.#dataBytes > this.#data.length) {
+      const larger = Buffer.alloc(2 * this.#dataBytes);
+      this.#data.copy(larger);
+      this.#data = larger;
+    }
+    return start;
+  }
+
+  /** The first word of a new entry, which continues at these places. */
+  #entry(error: Place, zero: Place, positive: Place): number {
+    const word = this.#entries * ENTRY_WORDS;
+    this.#entries += 1;
+    this.#next.push(error, zero, positive);
+    if (2 * this.#entries * ENTRY_WORDS > this.#code.length) {
+      const larger = new Int32Array(2 * this.#code.length);
+      larger.set(this.#code);
+      this.#code = larger;
+    }
+    return word;
+  }
+
+  #set(word: number, value: number): void {
+    this.#code[2 * word] = value;
+    this.#code[2 * word + 1] = Math.floor(value / 2 ** 32);
+  }
+
+  #sum({ from, to, rotate = 0, mask = ALL_BITS, add = 0 }: Sum, places?: readonly Place[]): void {
+    const next = this.#entries + 1;
+    const [error = next, zero = next, positive = next] = places ?? [];
+    const word = this.#entry(error, zero, positive);
+    this.#set(word, SUM);
+    this.#set(word + 1, from.word);
+    this.#set(word + 2, rotate);
+    this.#set(word + 3, mask);
+    this.#set(word + 4, add);
+    this.#set(word + RESULT, to);
+  }
+
+  #failure(message: string): Label {
+    const label = this.#failures.get(message) ?? this.label();
+    this.#failures.set(message, label);
+    return label;
+  }
+
+  /** Says what failed and why, and ends. */
+  #writeFailures(): void {
+    const reason = this.label();
+    const error = this.word();
+    const say = (address: Argument, length: number) => {
+      this.call('write', [this.#errors, address, length], { onError: 'continue' });
+    };
+    for (const [message, label] of this.#failures) {
+      this.place(label);
+      this.compute(error, this.#lastResult, {});
+      const text = Buffer.from(`${message}: `);
+      say(this.bytes(text), text.length);
+      this.jump(reason);
+    }
+    this.place(reason);
+    // The texts stand backwards, so that the negative number leads to its own.
+    const bits = Math.log2(ERROR_TEXT_BYTES);
+    this.compute(error, error, {
+      rotate: 64 - bits,
+      mask: -ERROR_TEXT_BYTES,
+      add: errorTextsAddress(),
+    });
+    say(error, ERROR_TEXT_BYTES);
+    const mark = Buffer.from(this.#errorMark);
+    say(this.bytes(mark), mark.length);
+    this.exit(FAILURE_EXIT_CODE);
+  }
+}
+
+function isWord(argument: Argument): argument is Word {
+  return typeof argument !== 'number';
+}
+
+interface Sum {
+  readonly from: Word;
+  /** Address of what takes it. */
+  readonly to: number;
+  readonly rotate?: number;
+  /** A negative number has all higher bits. */
+  readonly mask?: number;
+  readonly add?: number;
+}

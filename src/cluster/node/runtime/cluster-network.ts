@@ -1,0 +1,78 @@
+// The address plan of the cluster namespace, in one place.
+import { prefixOf, USUAL_POD_NETWORK } from '../../../core/api/core/node/pod-network.ts';
+import { inNetwork } from '../../../core/api/meta/ip-address.ts';
+import { assert } from '../../../core/base/pure/assert.ts';
+
+/** All pods of all nodes share one bridge. */
+export const BRIDGE_NAME = 'ordinal0';
+/**
+ * Fixed: an automatic MAC changes when a pod leaves, and the others lose their gateway for 30 s.
+ */
+export const BRIDGE_MAC = '02:6f:72:64:00:01';
+export const POD_NETWORK_PREFIX_LENGTH = 16;
+export const SERVICE_NETWORK = '10.96.0.0/12';
+/** ClusterIP of `kubernetes.default`; the server can listen on it. */
+export const KUBERNETES_SERVICE_ADDRESS = '10.96.0.1';
+/** ClusterIP of the cluster DNS; the server can listen on it. */
+export const DNS_SERVICE_ADDRESS = '10.96.0.10';
+
+/**
+ * The gateway of the cluster, and what pods know as the machine. The last address of its network,
+ * which no Service is ever given.
+ */
+export const EGRESS_ADDRESS = '10.111.255.255';
+
+/** Nodes and pods per node that fit in the plan. */
+const NODES_MAX = 256;
+export const POD_HOST_NUMBERS = { first: 2, last: 254 } as const;
+
+/** What depends on the network of the pods. */
+export interface AddressPlan {
+  readonly podNetwork: string;
+  /** The bridge's own address: the pods' default gateway and the address of node 0. */
+  readonly gateway: string;
+  readonly clusterNetworks: readonly string[];
+  /** True for an IPv4 address of a pod, a node or a service; a name is none. */
+  readonly isClusterAddress: (address: string) => boolean;
+  /** Address of node `nodeIndex` (0 to 255) on the bridge. */
+  readonly nodeAddress: (nodeIndex: number) => string;
+  readonly isNodeAddress: (address: string) => boolean;
+  /** Of the pods of node `nodeIndex`. */
+  readonly nodePodNetwork: (nodeIndex: number) => string;
+  /** Address number `hostNumber` of the node's pod network. */
+  readonly podAddress: (nodeIndex: number, hostNumber: number) => string;
+}
+
+export function addressPlan(podNetwork = USUAL_POD_NETWORK): AddressPlan {
+  const prefix = prefixOf(podNetwork);
+  const clusterNetworks = [podNetwork, SERVICE_NETWORK];
+  const podAddress = (nodeIndex: number, hostNumber: number) => {
+    assert(nodeIndex >= 0 && nodeIndex < NODES_MAX, `node index ${nodeIndex} fits the plan`);
+    return `${prefix}${nodeIndex}.${hostNumber}`;
+  };
+  return {
+    podNetwork,
+    gateway: gatewayOf(podNetwork),
+    clusterNetworks,
+    isClusterAddress: (address) => clusterNetworks.some((one) => inNetwork(address, one)),
+    nodeAddress: (nodeIndex) => podAddress(nodeIndex, 1),
+    isNodeAddress: (address) => address.startsWith(prefix) && address.endsWith('.1'),
+    nodePodNetwork: (nodeIndex) => `${podAddress(nodeIndex, 0)}/24`,
+    podAddress,
+  };
+}
+
+/** For the pod or node of this address. */
+export const gatewayOf = (address: string): string => `${prefixOf(address)}0.1`;
+
+/** Loopback counterpart for pods without a network namespace. */
+export function loopbackAddress(nodeIndex: number, hostNumber: number): string {
+  assert(nodeIndex >= 0 && nodeIndex < NODES_MAX, `node index ${nodeIndex} fits the plan`);
+  return `127.244.${nodeIndex}.${hostNumber}`;
+}
+
+/** MAC that follows from an address, so that neighbours' caches stay right if it is used again. */
+export function macOfAddress(address: string): string {
+  const hex = address.split('.').map((part) => Number(part).toString(16).padStart(2, '0'));
+  return `0a:58:${hex.join(':')}`;
+}

@@ -1,0 +1,173 @@
+// How the runtime starts programs of the machine. The server lives inside the cluster namespace,
+// so its prefix is empty; tests live outside and prefix every command with nsenter.
+import { spawn, type ChildProcess, type StdioOptions } from 'node:child_process';
+import { accessSync, constants, realpathSync } from 'node:fs';
+import type { Duplex } from 'node:stream';
+import type { ErrorCode } from '../../../core/base/error-codes.ts';
+import { OrdinalError, systemErrorCode } from '../../../core/base/errors.ts';
+import { leakingDescriptors, openNothing } from './leaking-descriptors.ts';
+
+export interface CommandResult {
+  /** 128 + n after signal n. */
+  readonly exitCode: number;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+/** By number of descriptor. */
+type Stdio = Exclude<StdioOptions, string>;
+
+export interface CommandRunner {
+  /** Starts `argv` in a session of its own, in `/`, with a minimal environment and `stdio` only. */
+  spawn(argv: readonly string[], stdio: Stdio): ChildProcess;
+  /** Runs `argv` to its end, giving it `input` on stdin. */
+  run(argv: readonly string[], input?: string): Promise<CommandResult>;
+  /**
+   * Starts `argv`, which keeps running without us. Resolves when nobody has its descriptor READY
+   * open any more, with what is to be called once it has ended.
+   */
+  start(argv: readonly string[]): Promise<() => void>;
+}
+
+/** A program that is started closes it when it is ready, and a failure does. */
+export const READY = 4;
+
+/** Copies of tools that may make namespaces where AppArmor refuses it to others. */
+export const ALLOWED_TOOLS = '/usr/local/libexec/ordinal';
+
+/** Ordinary Debian users have no sbin in PATH although the tools are there. */
+export const TOOL_PATH = `${ALLOWED_TOOLS}:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin`;
+
+/** An environment in which the machine's tools are found, after what its PATH has already. */
+export function withToolPath(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  const own = environment['PATH'] ?? '';
+  return { ...environment, PATH: own === '' ? TOOL_PATH : `${ALLOWED_TOOLS}:${own}:${TOOL_PATH}` };
+}
+
+const SIGNAL_NUMBERS: Readonly<Record<string, number>> = {
+  SIGHUP: 1,
+  SIGINT: 2,
+  SIGQUIT: 3,
+  SIGABRT: 6,
+  SIGKILL: 9,
+  SIGSEGV: 11,
+  SIGPIPE: 13,
+  SIGALRM: 14,
+  SIGTERM: 15,
+};
+
+/** Runner that puts `prefix` before every command. */
+export function commandRunner(prefix: readonly string[] = []): CommandRunner {
+  const runner: CommandRunner = {
+    spawn(argv, stdio) {
+      const [command = '', ...args] = [...prefix, ...argv];
+      return spawn(command, args, {
+        cwd: '/',
+        env: { PATH: TOOL_PATH, LC_ALL: 'C' },
+        stdio: withoutLeaks(stdio),
+        detached: true,
+      });
+    },
+    run(argv, input) {
+      const child = runner.spawn(argv, ['pipe', 'pipe', 'pipe']);
+      return collect(child, input);
+    },
+    async start(argv) {
+      const child = runner.spawn(argv, ['ignore', 'ignore', 'ignore', 'ignore', 'pipe']);
+      const channel = child.stdio[READY] as Duplex;
+      await new Promise((resolve, reject) => {
+        child.once('error', reject);
+        channel.once('close', resolve);
+        channel.on('error', () => {});
+        channel.resume();
+      });
+      child.unref();
+      return () => {};
+    },
+  };
+  return runner;
+}
+
+let leaks: { readonly numbers: readonly number[]; readonly nothing: number } | undefined;
+
+/**
+ * Found out once: the server opens its database before it starts any program, and nothing else
+ * makes more of them.
+ */
+function withoutLeaks(stdio: Stdio): Stdio {
+  leaks ??= { nothing: openNothing(), numbers: leakingDescriptors() };
+  const { numbers, nothing } = leaks;
+  const length = Math.max(stdio.length, ...numbers.map((fd) => fd + 1));
+  return Array.from({ length }, (_, fd) => {
+    if (fd < stdio.length) return stdio[fd];
+    return numbers.includes(fd) ? nothing : 'ignore';
+  });
+}
+
+/** Runs `argv`; throws OrdinalError `code` with its stderr unless it exits with 0. */
+export async function runOrThrow(
+  runner: CommandRunner,
+  argv: readonly string[],
+  failure: { code: ErrorCode; what: string; input?: string },
+): Promise<string> {
+  const result = await runner.run(argv, failure.input);
+  if (result.exitCode === 0) return result.stdout;
+  const detail = result.stderr.trim() || `exit code ${result.exitCode}`;
+  throw new OrdinalError(failure.code, `${failure.what}: ${detail}`);
+}
+
+/** Exit code of a finished child the way shells count it. */
+export function shellExitCode(code: number | null, signal: string | null): number {
+  if (code !== null) return code;
+  return 128 + (SIGNAL_NUMBERS[signal ?? ''] ?? 0);
+}
+
+/** Those of BusyBox have the names, but not the options that we need. */
+const NOT_OF_BUSYBOX = ['fallocate', 'ip', 'nsenter', 'setpriv', 'tar', 'unshare'];
+
+/** The names among `tools` that no directory of the tool path has. */
+export function missingTools(tools: readonly string[]): string[] {
+  const isUsable = (directory: string, tool: string) => {
+    const path = `${directory}/${tool}`;
+    try {
+      accessSync(path, constants.X_OK);
+      return !NOT_OF_BUSYBOX.includes(tool) || !/busybox[^/]*$/.test(realpathSync(path));
+    } catch {
+      return false;
+    }
+  };
+  const directories = TOOL_PATH.split(':');
+  return tools.filter((tool) => !directories.some((directory) => isUsable(directory, tool)));
+}
+
+/** Why `command` could not be started: a folder of the PATH that is closed to us hides the rest. */
+export function isNotInstalled(command: string, error: unknown): boolean {
+  const code = systemErrorCode(error);
+  return code === 'ENOENT' || (code === 'EACCES' && !command.includes('/'));
+}
+
+/** Ends what `child`, which led its session, has left behind there. */
+function endGroup({ pid }: ChildProcess): void {
+  try {
+    if (pid !== undefined) process.kill(-pid, 'SIGKILL');
+  } catch {
+    // Nothing is left, as usual.
+  }
+}
+
+function collect(child: ChildProcess, input: string | undefined): Promise<CommandResult> {
+  return new Promise((resolve, reject) => {
+    const output = { stdout: '', stderr: '' };
+    // A refused `unshare --map-auto` leaves a helper behind, which holds its output open for ever.
+    child.on('exit', () => endGroup(child));
+    child.stdout?.setEncoding('utf8').on('data', (text: string) => (output.stdout += text));
+    child.stderr?.setEncoding('utf8').on('data', (text: string) => (output.stderr += text));
+    child.on('error', reject);
+    child.on('close', (code, signal) =>
+      resolve({ exitCode: shellExitCode(code, signal), ...output }),
+    );
+    // A command that ends without reading its input must not crash us.
+    child.stdin?.on('error', () => {});
+    child.stdin?.end(input);
+  });
+}

@@ -1,0 +1,362 @@
+// One container's life as the agent sees it: derived from the files its shim writes, so that a
+// container started by an earlier agent is followed exactly like one of our own.
+import { existsSync, statSync, watch, type FSWatcher } from 'node:fs';
+import { join } from 'node:path';
+import { sleep, steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
+import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
+import type { Logger } from '../../../core/base/logger.ts';
+import { ContainerLog, type OutputListener } from './container-log.ts';
+import { writeRecord } from './disk-record.ts';
+import {
+  holdProcess,
+  isAlive,
+  readIdentity,
+  readText,
+  sendSignal,
+  type HeldProcess,
+  type ProcessIdentity,
+} from './process-identity.ts';
+import { recordOutcome, type ContainerRecord, type Outcome, type PodRecord } from './records.ts';
+import type { ContainerLimits, ContainerStatus } from './runtime.ts';
+import type { RuntimeDriver } from './runtime-driver.ts';
+import { forgetLaunch, launchShim, releaseInput, setupFailure } from './shim.ts';
+import { stopSignalNumber } from './stop-signal.ts';
+import type { Ticker } from './ticker.ts';
+
+/** How often to look for a shim that was killed: it can't tell, its exit file stays empty. */
+export const LIVENESS_CHECK_MS = 2000;
+/** Every so many of those its files are read too: the kernel may drop news of them. */
+const LOOKS_A_CHECK = 30;
+/** From the start of the shim's shell to its first line, on a busy machine. */
+const SHIM_WAIT_MS_MAX = 2000;
+const START_POLL_MS = 10;
+/** A client that starts a container to work with it (`kubectl run -i`) is there by then. */
+const FIRST_ATTACH_MS_MAX = 10_000;
+const EXIT_CODE_KILLED = 137;
+/** What containerd reports for a container whose program could not be started. */
+const EXIT_CODE_NOT_STARTED = 128;
+
+export interface ContainerOptions {
+  readonly record: ContainerRecord;
+  readonly dir: string;
+  readonly driver: RuntimeDriver;
+  /** The program that makes system calls. */
+  readonly caller: string;
+  readonly clock: Clock;
+  /** With a period of LIVENESS_CHECK_MS. */
+  readonly ticker: Ticker;
+  readonly logger: Logger;
+  readonly onChange: (containerId: string) => void;
+  /** An earlier agent ended before its program ran, which it never will now. */
+  readonly onNeverRun: (containerId: string) => void;
+}
+
+export class Container {
+  readonly dir: string;
+  readonly log: ContainerLog;
+  /** Resolves with the exit code once the end has been recorded and the log is complete. */
+  readonly ended: Promise<number>;
+  readonly #options: ContainerOptions;
+  #record: ContainerRecord;
+  #init: ProcessIdentity | undefined;
+  #startedAtMs: number | undefined;
+  /** `new` until its processes exist, `following` until its end or until the agent lets go. */
+  #phase: 'new' | 'following' | 'ending' | 'released' = 'new';
+  #isAdopted = false;
+  #followedSinceMs = 0;
+  #launching: Promise<void> | undefined;
+  #forgetShim: () => void = () => {};
+  #attached = false;
+  #watcher: FSWatcher | undefined;
+  #timer: Timer | undefined;
+  #shim: HeldProcess | undefined;
+  #looks = 0;
+  #resolveEnded: (exitCode: number) => void = () => {};
+
+  constructor(options: ContainerOptions) {
+    const { record, dir, clock, logger, driver } = options;
+    this.#options = options;
+    this.#record = record;
+    this.dir = dir;
+    const { logPath } = record.config;
+    this.log = new ContainerLog({ dir, logPath, clock, logger, runner: driver.runner });
+    this.ended = new Promise((resolve) => (this.#resolveEnded = resolve));
+  }
+
+  get record(): ContainerRecord {
+    return this.#record;
+  }
+
+  /** First process of a running container; throws OrdinalError `ORD_CONTAINER_NOT_RUNNING`. */
+  get init(): ProcessIdentity {
+    if (this.#init && !this.#record.outcome) return this.#init;
+    const message = `container ${this.#record.id} (${this.#record.config.name}) is not running`;
+    throw new OrdinalError('ORD_CONTAINER_NOT_RUNNING', message);
+  }
+
+  /** Starts it in `pod`. Throws OrdinalError if it can't be started; nothing of it runs then. */
+  launch(pod: PodRecord): Promise<void> {
+    this.#launching = this.#launch(pod);
+    return this.#launching;
+  }
+
+  /** Adopts a container that an earlier agent started (or was about to start). */
+  adopt(): void {
+    if (this.#record.outcome) {
+      this.#readStart();
+      this.#resolveEnded(this.#record.outcome.exitCode);
+      return;
+    }
+    // An agent that died in between must not have its container started late.
+    if (!readIdentity(join(this.dir, 'shim'))) forgetLaunch(this.dir);
+    this.#isAdopted = true;
+    this.#follow();
+  }
+
+  /** SIGTERM (or its stop signal), after `graceSeconds` SIGKILL; resolves when it has ended. */
+  async stop(graceSeconds: number): Promise<void> {
+    const init = await this.#startedOrEnded();
+    if (this.#record.outcome || !init) return;
+    const { clock, driver } = this.#options;
+    const kill = () => driver.killContainer(this.#record, init);
+    if (graceSeconds <= 0) kill();
+    else sendSignal(init.pid, stopSignalNumber(this.#record.config.stopSignal));
+    const timer = clock.schedule(graceSeconds * 1000, kill);
+    await this.ended;
+    timer.cancel();
+  }
+
+  /** Sets other limits while it runs. */
+  update(limits: ContainerLimits): void {
+    const { driver } = this.#options;
+    const { memoryBytes = Infinity } = limits;
+    const used = driver.cgroupMemoryBytes(this.#record) ?? 0;
+    if (used > memoryBytes) {
+      // The kernel would end it, or refuse.
+      const message = `memory limit ${memoryBytes} is below the ${used} bytes in use`;
+      throw new OrdinalError('ORD_CONTAINER_UPDATE', message);
+    }
+    const record = { ...this.#record, config: { ...this.#record.config, limits } };
+    this.#save({ ...record, cgroups: driver.updateCgroups(record, this.init) });
+  }
+
+  /** Processes that it starts meanwhile are caught too. */
+  freeze(isFrozen: boolean): void {
+    const { driver } = this.#options;
+    if (!isFrozen && !this.#record.frozen) return;
+    if (isFrozen !== (this.#record.frozen ?? false))
+      this.#save({ ...this.#record, frozen: isFrozen });
+    const signal = isFrozen ? 'SIGSTOP' : 'SIGCONT';
+    const known = new Set<number>();
+    for (;;) {
+      const fresh = driver.containerPids(this.#record, this.init).filter((pid) => !known.has(pid));
+      if (fresh.length === 0) return;
+      for (const pid of fresh) {
+        known.add(pid);
+        sendSignal(pid, signal);
+      }
+    }
+  }
+
+  status(): ContainerStatus {
+    const { id, sandboxId, config, outcome, frozen } = this.#record;
+    const running = this.#init !== undefined && outcome === undefined;
+    return {
+      id,
+      ...(config.imageDigest === undefined ? {} : { imageDigest: config.imageDigest }),
+      sandboxId,
+      name: config.name,
+      attempt: config.attempt,
+      state: outcome ? 'exited' : running ? 'running' : 'created',
+      pid: running ? this.#init?.pid : undefined,
+      startedAtMs: this.#startedAtMs,
+      finishedAtMs: outcome?.finishedAtMs,
+      exitCode: outcome?.exitCode,
+      signal: undefined,
+      reason: outcome?.reason,
+      message: outcome?.message,
+      logPath: config.logPath,
+      ...(running && frozen ? { frozen } : {}),
+    };
+  }
+
+  /** Subscribes a client to its output; the first one of a young container misses nothing. */
+  follow(listener: OutputListener): () => void {
+    const ageMs = this.#options.clock.now() - (this.#startedAtMs ?? 0);
+    const fromStart = this.#record.config.stdin && !this.#attached && ageMs < FIRST_ATTACH_MS_MAX;
+    this.#attached = true;
+    return this.log.subscribe(listener, { fromStart });
+  }
+
+  /** Lets go of it without stopping it. */
+  release(): void {
+    this.#phase = 'released';
+    this.#stopLooking();
+    this.log.close();
+  }
+
+  #stopLooking(): void {
+    this.#watcher?.close();
+    this.#timer?.cancel();
+    this.#shim?.release();
+    this.#shim = undefined;
+  }
+
+  async #launch(pod: PodRecord): Promise<void> {
+    const { driver } = this.#options;
+    this.#save({ ...this.#record, cgroups: driver.createCgroups(this.#record) });
+    const plan = driver.prepareContainer(pod, this.#record, this.dir);
+    const { stdin: hasStdin, stdinOnce, tty, user } = this.#record.config;
+    const stdin = !hasStdin ? 'none' : stdinOnce ? 'once' : 'always';
+    const { dir } = this;
+    const { caller } = this.#options;
+    const { runner } = driver;
+    const io = { stdin, tty, uid: user.uid } as const;
+    this.#forgetShim = await launchShim({ runner, caller, dir, plan, ...io });
+    this.#follow();
+  }
+
+  /** Its first process; undefined when there never was one and never will be. */
+  async #startedOrEnded(): Promise<ProcessIdentity | undefined> {
+    // Whoever launches it deals with a failure.
+    await this.#launching?.catch(() => {});
+    while (this.#phase === 'following' && !this.#init) {
+      await sleep(this.#options.clock, START_POLL_MS);
+      this.#check();
+    }
+    if (this.#phase === 'ending') await this.ended;
+    return this.#init;
+  }
+
+  #follow(): void {
+    this.#phase = 'following';
+    this.#followedSinceMs = steadyMs(this.#options.clock);
+    this.#readStart();
+    this.log.open();
+    try {
+      this.#watcher = watch(this.dir, { persistent: false }, (_event, file) => {
+        if (file === 'out' || file === 'err') this.log.pump();
+        else if (file === 'exit') this.#check();
+      });
+      this.#watcher.on('error', () => (this.#watcher = undefined));
+    } catch (error) {
+      // Out of inotify watches: the timer below still notices everything, only later.
+      this.#options.logger.warn('cannot watch the container directory', { error: String(error) });
+    }
+    this.#timer = this.#options.ticker.every(() => this.#look());
+    this.#check();
+  }
+
+  #look(): void {
+    const isQuiet = this.#watcher && this.#init && this.#shim?.isAlive();
+    if (!isQuiet || ++this.#looks % LOOKS_A_CHECK === 0) this.#check();
+  }
+
+  #readStart(): void {
+    this.#init = readIdentity(join(this.dir, 'init'));
+    if (this.#init) this.#startedAtMs = Math.round(statSync(join(this.dir, 'init')).mtimeMs);
+  }
+
+  #check(): void {
+    if (this.#phase !== 'following' || this.#record.outcome) return;
+    if (!this.#init) this.#readStart();
+    this.log.pump();
+    const outcome = this.#observe();
+    if (outcome === 'never-run') {
+      this.release();
+      this.#options.driver.sweepContainer(this.#record);
+      this.#options.onNeverRun(this.#record.id);
+      return;
+    }
+    if (outcome) {
+      const { logger } = this.#options;
+      this.#end(outcome).catch((error: unknown) => {
+        logger.error('cannot record the exit of the container', { error: errorMessage(error) });
+      });
+    }
+  }
+
+  /** How it ended, or undefined while it runs. */
+  #observe(): Outcome | 'never-run' | undefined {
+    // In this order: the shim writes the exit code just before it ends.
+    const shim = readIdentity(join(this.dir, 'shim'));
+    this.#shim ??= shim && holdProcess(shim);
+    const shimAlive = isAlive(shim) || (!shim && this.#mayStillStart());
+    const exit = readExit(join(this.dir, 'exit'));
+    if (exit) return this.#outcome(exit);
+    if (shimAlive) return undefined;
+    return this.#lost();
+  }
+
+  /** An earlier agent may have started the shell that becomes the shim just before it died. */
+  #mayStillStart(): boolean {
+    return steadyMs(this.#options.clock) - this.#followedSinceMs < SHIM_WAIT_MS_MAX;
+  }
+
+  #outcome({ exitCode, finishedAtMs }: { exitCode: number; finishedAtMs: number }): Outcome {
+    const failure = setupFailure(this.dir);
+    if (failure !== undefined) return notStarted(failure, finishedAtMs);
+    const oomKilled = exitCode !== 0 && this.#options.driver.wasOomKilled(this.#record);
+    const reason = oomKilled ? 'OOMKilled' : exitCode === 0 ? 'Completed' : 'Error';
+    return { exitCode, reason, message: undefined, finishedAtMs };
+  }
+
+  #lost(): Outcome | 'never-run' {
+    const finishedAtMs = this.#options.clock.now();
+    if (!this.#init && this.#isAdopted) return 'never-run';
+    if (!this.#init) return notStarted('it was killed while it was starting', finishedAtMs);
+    if (isAlive(this.#init)) this.#options.driver.killContainer(this.#record, this.#init);
+    return {
+      exitCode: EXIT_CODE_KILLED,
+      reason: 'ContainerStatusUnknown',
+      message: 'The process that waited for the container was killed or the machine restarted',
+      finishedAtMs,
+    };
+  }
+
+  async #end(outcome: Outcome): Promise<void> {
+    this.#phase = 'ending';
+    this.#options.driver.sweepContainer(this.#record);
+    releaseInput(this.dir);
+    await this.log.finish();
+    this.#stopLooking();
+    this.#record = { ...this.#record, outcome };
+    this.#saveOutcome(outcome);
+    // The outcome already has everything that the cgroups report, and a stopped server leaves none
+    // behind.
+    await this.#options.driver.cleanUpContainer(this.#record);
+    this.#forgetShim();
+    this.#resolveEnded(outcome.exitCode);
+    this.#options.onChange(this.#record.id);
+  }
+
+  /** The disk may be full. Callers that wait for the end are notified anyway. */
+  #saveOutcome(outcome: Outcome): void {
+    try {
+      recordOutcome(this.dir, outcome);
+    } catch (error) {
+      const { logger, clock } = this.#options;
+      logger.error('cannot record the exit of the container', { error: errorMessage(error) });
+      const isThere = existsSync(this.dir) && this.#phase === 'ending';
+      if (isThere)
+        this.#timer = clock.schedule(LIVENESS_CHECK_MS, () => this.#saveOutcome(outcome));
+    }
+  }
+
+  #save(record: ContainerRecord): void {
+    writeRecord(join(this.dir, 'container.json'), record);
+    this.#record = record;
+  }
+}
+
+/** The end of a container that never ran. */
+export function notStarted(message: string, finishedAtMs: number): Outcome {
+  return { exitCode: EXIT_CODE_NOT_STARTED, reason: 'StartError', message, finishedAtMs };
+}
+
+/** What the shim wrote, or undefined while the file is empty; the end is the file's mtime. */
+function readExit(path: string): { exitCode: number; finishedAtMs: number } | undefined {
+  const exitCode = Number.parseInt(readText(path), 10);
+  if (Number.isNaN(exitCode)) return undefined;
+  return { exitCode, finishedAtMs: Math.round(statSync(path).mtimeMs) };
+}

@@ -1,0 +1,26 @@
+// How a container with the machine's programs runs this very program, as the fencing sidecar does.
+// Home directories are empty in such containers, and Node.js or the package may be in one. The node
+// mounts them itself, because Pod Security forbids hostPath volumes.
+import { createRequire } from 'node:module';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { Container } from '../../../core/api/generated/types.ts';
+import type { ContainerMount } from './runtime.ts';
+
+/** Correct in the bundle only. */
+const inPackage = (path: string) => join(fileURLToPath(new URL('..', import.meta.url)), path);
+
+export const ownCommand = () => [process.execPath, inPackage('bin/ordinal.js')];
+
+/** The files of the program and nothing beside them, if the container runs it. */
+export function ownProgramMounts({ command, volumeMounts = [] }: Container): ContainerMount[] {
+  if (command?.[0] !== process.execPath || command[1] !== ownCommand()[1]) return [];
+  const undici = dirname(createRequire(import.meta.url).resolve('undici'));
+  const paths = [process.execPath, ...['bin', 'dist', 'package.json'].map(inPackage), undici];
+  // The pods of earlier versions have hostPath volumes for them.
+  const isMounted = (path: string) =>
+    volumeMounts.some(({ mountPath }) => `${path}/`.startsWith(`${mountPath}/`));
+  return paths
+    .filter((path) => !isMounted(path))
+    .map((path) => ({ hostPath: path, containerPath: path, readOnly: true }));
+}

@@ -1,0 +1,71 @@
+// Plain processes have the machine's host name and DNS. Two small programs in front of their PATH
+// answer as the pod's own would, for scripts that ask who they are and where others are.
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { shellQuote } from '../../../../core/base/pure/shell-words.ts';
+import { missingTools, TOOL_PATH } from '../command-runner.ts';
+
+export interface PodNames {
+  readonly hostname: string;
+  readonly fullyQualifiedName: string | undefined;
+  readonly ip: string;
+  /** Domains in which short names are looked up. */
+  readonly searches: readonly string[];
+}
+
+/** Below the directory of the runtimes: `address:port` of the cluster's DNS while it runs. */
+export const dnsFile = (runtimeDirectory: string): string => join(runtimeDirectory, 'dns');
+
+/** $0 is the address of the DNS, $1 the domains; then the names. Prints as `getent hosts` does. */
+const LOOK_UP = `const [server, domains, ...names] = process.argv.slice(1);
+const { Resolver } = require('node:dns').promises;
+const resolver = new Resolver({ timeout: 2000, tries: 2 });
+resolver.setServers([server]);
+(async () => {
+  for (const name of names) {
+    const found = [];
+    for (const domain of [...domains.split(' ').filter(Boolean).map((end) => '.' + end), '']) {
+      if (found.length > 0) break;
+      const full = name + domain;
+      const addresses = await resolver.resolve4(full).catch(() => []);
+      found.push(...addresses.map((address) => address.padEnd(15) + ' ' + full));
+    }
+    if (found.length === 0) process.exitCode = 2;
+    else process.stdout.write(found.join('\\n') + '\\n');
+  }
+})();`;
+
+/** Writes the programs into `dir`, which is made; `dns` is the path of the dnsFile(). */
+export function writePodPrograms(dir: string, names: PodNames, dns: string): void {
+  mkdirSync(dir, { recursive: true, mode: 0o755 });
+  const write = (name: string, script: string) =>
+    writeFileSync(join(dir, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  write('hostname', hostnameScript(names));
+  write('getent', getentScript(names, dns));
+}
+
+function hostnameScript({ hostname, fullyQualifiedName = hostname, ip }: PodNames): string {
+  const domain = fullyQualifiedName.slice(hostname.length + 1);
+  const say = (text: string) => `echo ${shellQuote(text)}`;
+  return `case "$*" in
+'' | -s | --short) ${say(hostname)} ;;
+-f | --fqdn | --long) ${say(fullyQualifiedName)} ;;
+-d | --domain) ${say(domain)} ;;
+-i | --ip-address | -I | --all-ip-addresses) ${say(ip)} ;;
+*) ${machineProgram('hostname')} ;;
+esac`;
+}
+
+function getentScript({ searches }: PodNames, dns: string): string {
+  const node = shellQuote(process.execPath);
+  const words = [shellQuote(LOOK_UP), '"$dns"', shellQuote(searches.join(' '))].join(' ');
+  return `if [ "$1" = hosts ] && [ $# -gt 1 ] && read -r dns 2>/dev/null <${shellQuote(dns)} && [ -x ${node} ]; then
+  (shift; ${node} -e ${words} "$@") && exit
+fi
+${machineProgram('getent')}`;
+}
+
+function machineProgram(name: string): string {
+  if (missingTools([name]).length > 0) return `echo "${name}: not found" >&2; exit 127`;
+  return `PATH=${TOOL_PATH}; exec ${name} "$@"`;
+}

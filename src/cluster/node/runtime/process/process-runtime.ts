@@ -1,0 +1,211 @@
+// The fallback runtime where the kernel refuses namespaces: plain processes of the host.
+// What a pod gets, and what not:
+// - Its own loopback address (127.244.n.m), free for it to bind; a server that binds 0.0.0.0 takes
+//   the port of all pods. Other machines can't reach it.
+// - Volumes can't be mounted, and the host's file system is never touched: a volume for /data is a
+//   symbolic link $ORDINAL_ROOT/data, and programs are told to look there (volume-paths.ts).
+// - No host name, hosts file or resolv.conf, but programs that answer for them (pod-programs.ts).
+// - No process isolation and no limits of its own.
+import { chmodSync, mkdirSync, symlinkSync } from 'node:fs';
+import { dirname, join, normalize } from 'node:path';
+import { OrdinalError } from '../../../../core/base/errors.ts';
+import { addressPool } from '../address-pool.ts';
+import { loopbackAddress } from '../cluster-network.ts';
+import { connectTo } from '../connect-to.ts';
+import { installCaller } from '../caller-file.ts';
+import type { CallList } from '../calls/call-list.ts';
+import { setIdentity } from '../calls/processes.ts';
+import { commandRunner } from '../command-runner.ts';
+import { environmentOf, searchPath } from '../environment.ts';
+import { findExecutable } from '../find-executable.ts';
+import { RootView } from '../root-view.ts';
+import { markedPids } from './marked-processes.ts';
+import { writePodPrograms } from './pod-programs.ts';
+import { withVolumePaths } from './volume-paths.ts';
+import { PodRuntime, type PodRuntimeOptions } from '../pod-runtime.ts';
+import {
+  descendantPids,
+  isAlive,
+  readText,
+  sendSignal,
+  type ProcessIdentity,
+} from '../process-identity.ts';
+import type { ContainerRecord } from '../records.ts';
+import type { ContainerConfig, ContainerRuntime, RuntimeAbilities } from '../runtime.ts';
+import type { ProcessPlan } from '../process-plan.ts';
+import type { ExecRequest, RuntimeDriver } from '../runtime-driver.ts';
+import type { ContainerPlan } from '../shim.ts';
+
+export interface ProcessRuntimeOptions extends PodRuntimeOptions {
+  /** 0 to 255: chooses the pod addresses. */
+  readonly nodeIndex: number;
+  /** Has `address:port` of the cluster's DNS while it runs. */
+  readonly dnsFile: string;
+}
+
+/** Marks every process of a container, also those that left its session. */
+const MARKER = 'ORDINAL_CONTAINER_ID';
+/** Killing is repeated because processes may fork meanwhile. */
+const SWEEPS_MAX = 100;
+
+/** The process runtime of one node. */
+export function createProcessRuntime(options: ProcessRuntimeOptions): ContainerRuntime {
+  return new PodRuntime(options, processDriver(options));
+}
+
+/** What plain processes can do here; needs no probe. */
+export function processAbilities(): RuntimeAbilities {
+  const runAsUser = process.geteuid?.() === 0;
+  return {
+    podAddress: false,
+    hostname: false,
+    mounts: false,
+    volumeSizes: false,
+    pidNamespace: false,
+    runAsUser,
+    memoryLimit: false,
+    cpuLimit: false,
+    terminal: true,
+    notes: [
+      'Pods run as plain processes: their IP addresses are loopback addresses of this ' +
+        'machine, and a program that binds to 0.0.0.0 occupies the port for all pods.',
+      'Pods use the hostname and DNS of this machine; only the commands `hostname` and ' +
+        '`getent hosts` behave as in a pod.',
+      'Volumes are located under $ORDINAL_ROOT instead of at their mount paths, and their ' +
+        'size is not enforced. Paths in commands, arguments and environment variables are ' +
+        'rewritten, but paths in files are not.',
+      'The processes of all pods can see each other, and resource limits are not enforced.',
+      ...(runAsUser
+        ? []
+        : ['Ordinal does not run as root, so runAsUser and runAsGroup have no effect.']),
+    ],
+  };
+}
+
+function processDriver({ stateDir, nodeIndex, dnsFile }: ProcessRuntimeOptions): RuntimeDriver {
+  const abilities = processAbilities();
+  const pool = {
+    file: join(stateDir, 'address.json'),
+    address: (hostNumber: number) => loopbackAddress(nodeIndex, hostNumber),
+  };
+  return {
+    name: 'process',
+    abilities,
+    runner: commandRunner(),
+    start: async () => installCaller(stateDir),
+    allocateAddress: addressPool(pool),
+    setUpPod: async () => {},
+    hasOwnUsers: () => process.geteuid?.() !== 0,
+    tearDownPod: async () => {},
+    livePods: async (pods) => new Set(pods.map((pod) => pod.id)),
+    createCgroups: () => [],
+    updateCgroups: () => [],
+    prepareContainer(pod, container, dir) {
+      const { hostname, fullyQualifiedName, dns } = pod.config;
+      const names = { hostname, fullyQualifiedName, ip: pod.ip, searches: dns.searches };
+      writePodPrograms(join(dir, PROGRAMS), names, dnsFile);
+      return prepare(abilities, { pod, container, dir });
+    },
+    programConfig,
+    killContainer: (container, init) => killAll(container, init),
+    // All of the machine's programs share one localhost; those of the pod have its address.
+    dial: ({ ip }, port) => connectTo(ip, port),
+    sweepContainer: (container) => killAll(container, undefined),
+    cleanUpContainer: async () => {},
+    wasOomKilled: () => false,
+    planExec: (request) => planExec(abilities, request),
+    rootPath: () => '/',
+    containerPids: (container, init) => treeOf(container, init),
+    cgroupMemoryBytes: () => undefined,
+  };
+}
+
+function prepare(
+  abilities: RuntimeAbilities,
+  of: Pick<ExecRequest, 'pod' | 'container' | 'dir'>,
+): ContainerPlan {
+  const { dir } = of;
+  const { config } = of.container;
+  const root = join(dir, 'rootfs');
+  mkdirSync(root);
+  // The container's user must get through to its volumes; the files beside them stay private.
+  for (const path of [dirname(dirname(dir)), dirname(dir), dir]) chmodSync(path, 0o711);
+  for (const { hostPath, containerPath } of config.mounts) {
+    const link = join(root, normalize(`/${containerPath}`));
+    mkdirSync(dirname(link), { recursive: true });
+    try {
+      symlinkSync(hostPath, link);
+    } catch (cause) {
+      const message = `the volume mount at ${containerPath} overlaps another one`;
+      throw new OrdinalError('ORD_CONTAINER_START', message, { cause });
+    }
+  }
+  const told = programConfig(of, config.argv);
+  const cwd = told.workingDir ?? '/';
+  const view = new RootView();
+  view.add({ at: '/', writable: undefined, lowers: ['/'] });
+  const path = findExecutable(view, told.argv[0] ?? '', { path: searchPath(told), cwd });
+  const program = { path, argv: told.argv, env: environment(told) };
+  return { ...planProcess(abilities, told), program, sweep: undefined };
+}
+
+/** In a container's directory: goes before what its PATH has. */
+const PROGRAMS = 'programs';
+
+function programConfig(
+  { pod, container, dir }: Pick<ExecRequest, 'pod' | 'container' | 'dir'>,
+  argv: readonly string[],
+): ContainerConfig {
+  const { id, config } = container;
+  const root = join(dir, 'rootfs');
+  const told = withVolumePaths({ ...config, argv }, root);
+  const own = [
+    { name: 'PATH', value: `${join(dir, PROGRAMS)}:${searchPath(told)}` },
+    { name: 'ORDINAL_ROOT', value: root },
+    { name: MARKER, value: id },
+  ];
+  const name = { name: 'HOSTNAME', value: pod.config.hostname };
+  return { ...told, env: [name, ...told.env, ...own] };
+}
+
+function planExec(abilities: RuntimeAbilities, request: ExecRequest): ProcessPlan {
+  const { path, config } = request;
+  const program = { path, argv: config.argv, env: environment(config) };
+  return { ...planProcess(abilities, config), program };
+}
+
+function planProcess(abilities: RuntimeAbilities, { workingDir = '/', user }: ContainerConfig) {
+  return {
+    enter: () => {},
+    newNamespaces: 0,
+    pidNamespace: undefined,
+    setUp: (list: CallList) => list.call('chdir', [list.text(workingDir)]),
+    become(list: CallList) {
+      if (abilities.runAsUser) setIdentity(list, user);
+    },
+  };
+}
+
+function environment(config: ContainerConfig): string[] {
+  return environmentOf(config, { passwd: readText('/etc/passwd') });
+}
+
+/** Kills until no new process turns up: they may fork meanwhile. */
+function killAll(container: ContainerRecord, init: ProcessIdentity | undefined): void {
+  const killed = new Set<number>();
+  for (let sweep = 0; sweep < SWEEPS_MAX; sweep++) {
+    const found = treeOf(container, init).filter((pid) => !killed.has(pid));
+    if (found.length === 0) return;
+    for (const pid of found) {
+      killed.add(pid);
+      sendSignal(pid, 'SIGKILL');
+    }
+  }
+}
+
+/** The container's processes: those under its first one, and those that carry its mark. */
+function treeOf(container: ContainerRecord, init: ProcessIdentity | undefined): number[] {
+  const marked = markedPids(`${MARKER}=${container.id}`);
+  const below = init && isAlive(init) ? [init.pid, ...descendantPids(init.pid)] : [];
+  return [...new Set([...marked, ...below])];
+}

@@ -1,0 +1,272 @@
+// The narrow waist between the node agent and whatever runs processes, in the words of the
+// Container Runtime Interface. Implementations: sandbox/ (Linux namespaces), process/ (plain
+// processes). Both pass runtime-conformance.ts.
+import type { Duplex, Readable, Writable } from 'node:stream';
+import type { ContainerDetails } from '../../../core/base/node-connection.ts';
+import type { Runnable } from '../../../core/base/runnable.ts';
+
+/** What this runtime can do on this machine; each false one has a sentence in `notes`. */
+export interface RuntimeAbilities {
+  /** Every pod has an address of its own that other pods reach on any port. */
+  readonly podAddress: boolean;
+  /** Own hostname, /etc/hosts and /etc/resolv.conf. */
+  readonly hostname: boolean;
+  /** Volumes appear at their mount paths. */
+  readonly mounts: boolean;
+  /** Volumes can have a disk of their own, so that nobody writes more than their size. */
+  readonly volumeSizes: boolean;
+  readonly pidNamespace: boolean;
+  /** `runAsUser` of any uid takes effect. */
+  readonly runAsUser: boolean;
+  readonly memoryLimit: boolean;
+  readonly cpuLimit: boolean;
+  /** A terminal for `exec -it`. */
+  readonly terminal: boolean;
+  /** Why images that change their user fail here, and the remedy; absent: they work. */
+  readonly oneUserOnly?: string;
+  /** What belongs to whoever started the server belongs to root in containers with an image. */
+  readonly ownFilesAreRoots?: boolean;
+  /** One sentence for each thing that is missing and what follows from it. */
+  readonly notes: readonly string[];
+}
+
+export interface PodSandboxConfig {
+  readonly namespace: string;
+  readonly name: string;
+  readonly uid: string;
+  readonly hostname: string;
+  /**
+   * Fully qualified name (`web-0.nginx.default.svc.cluster.local`), undefined without subdomain.
+   * SS-901: in full only with a subdomain.
+   */
+  readonly fullyQualifiedName: string | undefined;
+  readonly hostAliases: readonly { ip: string; hostnames: readonly string[] }[];
+  readonly dns: {
+    readonly nameservers: readonly string[];
+    readonly searches: readonly string[];
+    readonly options: readonly string[];
+  };
+  readonly hostNetwork: boolean;
+  /**
+   * Whose processes its containers see: those of the pod (`shareProcessNamespace`), of the node
+   * (`hostPID`), or, when absent, each its own.
+   */
+  readonly processes?: 'pod' | 'node' | undefined;
+  /** Its root user must have no privileges on the machine (`hostUsers: false`). */
+  readonly ownUsers?: boolean;
+  /** Kernel settings of its own network and shared memory, with dots; sandboxes have them. */
+  readonly sysctls?: readonly { readonly name: string; readonly value: string }[];
+}
+
+export interface PodSandbox {
+  readonly id: string;
+  readonly namespace: string;
+  readonly name: string;
+  readonly uid: string;
+  readonly ip: string;
+  readonly createdAtMs: number;
+  /** False after stopPodSandbox, or if its network is gone. */
+  readonly ready: boolean;
+  /** Where users of its own are asked for: whether it has them. */
+  readonly hasOwnUsers?: boolean;
+}
+
+export interface ContainerMount {
+  readonly hostPath: string;
+  /** Instead: directories of an image's layers, the top one first; always read-only. */
+  readonly layers?: readonly string[];
+  readonly containerPath: string;
+  readonly readOnly: boolean;
+  /** `hostPath` is a block device: the container may use it, also below /dev. */
+  readonly isDevice?: boolean;
+  /** Absent: later mounts on one side are not seen on the other. */
+  readonly propagation?: MountPropagation | undefined;
+}
+
+export type MountPropagation = 'HostToContainer' | 'Bidirectional';
+
+/** What a container may use; undefined: no limit. */
+export interface ContainerLimits {
+  readonly memoryBytes: number | undefined;
+  readonly cpuMillis: number | undefined;
+  /** `requests.cpu`: its share when processors are busy; 0 is the least. */
+  readonly cpuRequestMillis?: number | undefined;
+}
+
+export interface ContainerConfig {
+  readonly name: string;
+  /** Number of earlier starts of this container in this pod. */
+  readonly attempt: number;
+  /** What the pod asks for. */
+  readonly image: string;
+  /** Directories of the image's layers, the top one first; absent: the machine's own files. */
+  readonly layers?: readonly string[];
+  /** Digest of the image's configuration: by it the image is known to be in use. */
+  readonly imageId?: string;
+  /** What the API shows of it: `docker.io/library/postgres@sha256:…`. */
+  readonly imageDigest?: string;
+  /** Paths that the image declares as volumes: writable even where the root is not. */
+  readonly imageVolumes?: readonly string[];
+  /** Each of those gets a directory of its own, also below a mount, as under containerd. */
+  readonly anonymousVolumes?: boolean;
+  /** The whole argument vector, not empty. */
+  readonly argv: readonly string[];
+  readonly workingDir: string | undefined;
+  readonly env: readonly { name: string; value: string }[];
+  readonly mounts: readonly ContainerMount[];
+  readonly user: {
+    readonly uid: number;
+    readonly gid: number;
+    readonly supplementalGroups: readonly number[];
+  };
+  readonly privileged: boolean;
+  readonly allowPrivilegeEscalation: boolean;
+  readonly capabilities: { readonly add: readonly string[]; readonly drop: readonly string[] };
+  /** `RuntimeDefault` also refuses what no ordinary program needs; absent: `Unconfined`. */
+  readonly seccomp?: 'Unconfined' | 'RuntimeDefault';
+  /** `procMount: Unmasked`. */
+  readonly unmaskedProc?: boolean;
+  readonly readOnlyRootFilesystem: boolean;
+  readonly limits: ContainerLimits;
+  /** How gladly the kernel ends it when memory runs out, from -1000 to 1000. */
+  readonly oomScoreAdj?: number;
+  readonly stdin: boolean;
+  /** Its stdin ends with the first client that had attached to it. */
+  readonly stdinOnce?: boolean;
+  readonly tty: boolean;
+  /** Id of the container whose processes it sees instead of its own; unless its pod shares all. */
+  readonly targetId?: string | undefined;
+  /** `SIGINT`, or as images have it: `SIGRTMIN+3`, `QUIT`, `15`; SIGTERM when absent. */
+  readonly stopSignal?: string | undefined;
+  /**
+   * Where the log in CRI format goes (`<RFC 3339 nano> stdout F <line>`); rotated files get `.1`,
+   * `.2` …
+   */
+  readonly logPath: string;
+}
+
+export interface ContainerStatus {
+  readonly id: string;
+  /** `docker.io/library/postgres@sha256:…`; undefined: it has the machine's own files. */
+  readonly imageDigest?: string | undefined;
+  readonly sandboxId: string;
+  readonly name: string;
+  readonly attempt: number;
+  readonly state: 'created' | 'running' | 'exited' | 'unknown';
+  readonly pid: number | undefined;
+  readonly startedAtMs: number | undefined;
+  readonly finishedAtMs: number | undefined;
+  readonly exitCode: number | undefined;
+  readonly signal: number | undefined;
+  /** `Completed`, `Error`, `OOMKilled`, `ContainerStatusUnknown`, `StartError` once exited. */
+  readonly reason: string | undefined;
+  readonly message: string | undefined;
+  readonly logPath: string;
+  /** All its processes stand still. */
+  readonly frozen?: boolean;
+}
+
+export interface ExecOptions {
+  readonly argv: readonly string[];
+  readonly stdin: boolean;
+  readonly tty: boolean;
+}
+
+/** A running exec or attach. */
+export interface ExecSession {
+  readonly stdin: Writable | undefined;
+  readonly stdout: Readable;
+  /** Undefined with a terminal: everything comes on stdout. */
+  readonly stderr: Readable | undefined;
+  /** Resolves with the exit code after both outputs have ended (128 + n for signal n). */
+  readonly exitCode: Promise<number>;
+  resize(width: number, height: number): void;
+  kill(): void;
+}
+
+export interface ExecResult {
+  readonly exitCode: number;
+  readonly stdout: Buffer;
+  readonly stderr: Buffer;
+  readonly timedOut: boolean;
+}
+
+export interface ContainerStats {
+  /** CPU time used since start, in nanoseconds, and memory in use, in bytes. */
+  readonly cpuNanoseconds: number;
+  readonly memoryBytes: number;
+  readonly details?: ContainerDetails;
+}
+
+/** `removedFrom`: the pod sandbox of a container that is gone and must be started again. */
+export type ContainerListener = (containerId: string, removedFrom?: string) => void;
+
+/**
+ * Runs pods. All state is on disk before a call resolves: after a `kill -9` of the agent a new
+ * runtime object on the same directory finds every sandbox and container again (`start()`).
+ * `stop()` lets go of them without stopping them. Ids are unknown → OrdinalError
+ * `ORD_RUNTIME_NOT_FOUND`.
+ */
+export interface ContainerRuntime extends Runnable {
+  readonly name: 'sandbox' | 'process';
+  readonly abilities: RuntimeAbilities;
+
+  runPodSandbox(config: PodSandboxConfig): Promise<PodSandbox>;
+  /** Kills what still runs in it and frees its network; safe to repeat. */
+  stopPodSandbox(sandboxId: string): Promise<void>;
+  /** Stops it and removes all its containers and files, logs excepted; safe to repeat. */
+  removePodSandbox(sandboxId: string): Promise<void>;
+  /** Those of one pod, or all. */
+  listPodSandboxes(podUid?: string): PodSandbox[];
+  findPodSandbox(sandboxId: string): PodSandbox | undefined;
+
+  /**
+   * Starts a container; resolves when its process runs (or has already ended). Throws
+   * OrdinalError if it can't be started.
+   */
+  startContainer(sandboxId: string, config: ContainerConfig): Promise<ContainerStatus>;
+  /**
+   * Notes a container whose program could not be started, as if it had ended with StartError: then
+   * it counts as a start.
+   */
+  failContainer(
+    sandboxId: string,
+    config: ContainerConfig,
+    message: string,
+  ): Promise<ContainerStatus>;
+  /** SIGTERM, after `graceSeconds` SIGKILL; resolves when it has ended. 0 kills at once. */
+  stopContainer(containerId: string, graceSeconds: number): Promise<void>;
+  removeContainer(containerId: string): Promise<void>;
+  /** Other limits for a container that runs on. Throws OrdinalError if it already uses more. */
+  updateContainer(containerId: string, limits: ContainerLimits): Promise<void>;
+  /** Freezes or resumes all processes of a running container. It is safe to repeat. */
+  freezeContainer(containerId: string, isFrozen: boolean): Promise<void>;
+  /** Those of one pod, or all. */
+  listContainers(podUid?: string): ContainerStatus[];
+  findContainer(containerId: string): ContainerStatus | undefined;
+  /** Directory of what a container has written outside of its volumes. */
+  ownFiles(containerId: string): string;
+  containerStats(containerId: string): Promise<ContainerStats>;
+
+  /** Throws OrdinalError when there is no such program, or the container does not run. */
+  exec(containerId: string, options: ExecOptions): Promise<ExecSession>;
+  /** Runs a command to its end, for probes and hooks; kills it after `timeoutMs`. */
+  execSync(containerId: string, argv: readonly string[], timeoutMs: number): Promise<ExecResult>;
+  /**
+   * Connects to a port as a program of the pod would at localhost. Throws an error with Node's
+   * `code` when nobody listens there.
+   */
+  dial(sandboxId: string, port: number): Promise<Duplex>;
+  /**
+   * Joins the standard streams of the main process; stdin if it is asked for and the container was
+   * started with it. The first client of a container that has just been started gets also what it
+   * has missed.
+   */
+  attach(containerId: string, options: { readonly stdin: boolean }): Promise<ExecSession>;
+
+  /**
+   * Calls back whenever a container's state has changed (started, exited, removed). Returns the
+   * unsubscriber.
+   */
+  onContainerChange(listener: ContainerListener): () => void;
+}

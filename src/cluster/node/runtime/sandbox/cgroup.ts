@@ -1,0 +1,248 @@
+// Memory and CPU limits through cgroups of version 1 or 2, where we are allowed to create them.
+import { existsSync, mkdirSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
+import { basename, dirname, join, relative } from 'node:path';
+import { systemErrorCode } from '../../../../core/base/errors.ts';
+import { readText } from '../process-identity.ts';
+import type { ContainerLimits } from '../runtime.ts';
+
+/** Where limits can be set on this machine. */
+export interface CgroupAbility {
+  readonly version: 1 | 2 | undefined;
+  /** Directories under which groups with that controller can be made (equal in version 2). */
+  readonly memory: string | undefined;
+  readonly cpu: string | undefined;
+}
+
+const CPU_PERIOD_MICROSECONDS = 100_000;
+const GROUP_NAME = 'ordinal';
+const LEAF_NAME = 'ordinal-agent';
+const MOUNT_POINT = '/sys/fs/cgroup';
+
+/** Finds out by making a group. Takes well under a millisecond. */
+export function probeCgroups(): CgroupAbility {
+  const own = readText('/proc/self/cgroup').trim().split('\n');
+  const unified = own.find((line) => line.startsWith('0::'))?.slice(3);
+  if (readText(join(MOUNT_POINT, 'cgroup.controllers')) !== '') {
+    return probeVersion2(join(MOUNT_POINT, unified ?? '/'));
+  }
+  const parent = (controller: string) => {
+    const line = own.find((entry) => entry.split(':')[1]?.split(',').includes(controller));
+    const path = line?.split(':')[2];
+    const mount = join(MOUNT_POINT, line?.split(':')[1] ?? controller);
+    // Below our own group, so that what limits us limits the pods too.
+    const dir = path === undefined ? undefined : join(mount, path, GROUP_NAME);
+    return dir !== undefined && canMakeGroups(dir) ? dir : undefined;
+  };
+  const [memory, cpu] = [parent('memory'), parent('cpu')];
+  return { version: memory || cpu ? 1 : undefined, memory, cpu };
+}
+
+/**
+ * Makes the groups of container `id`, or changes their limits; their directories. A container that
+ * asks for nothing has none.
+ */
+export function createCgroups(
+  ability: CgroupAbility,
+  id: string,
+  limits: ContainerLimits,
+): string[] {
+  if (Object.values(limits).every((limit) => limit === undefined)) return [];
+  const { memory, cpu } = ability;
+  const isV2 = ability.version === 2;
+  // Our group goes with its last container, and what it had handed down with it.
+  if (isV2 && memory !== undefined) handDown(memory, 'memory');
+  if (isV2 && cpu !== undefined) handDown(cpu, 'cpu');
+  const parents = new Set([memory, cpu].filter((parent) => parent !== undefined));
+  const dirs = [...parents].map((parent) => join(parent, id));
+  for (const dir of dirs) makeGroup(dir);
+  if (memory !== undefined) setMemory(join(memory, id), isV2, limits);
+  if (cpu === undefined) return dirs;
+  // Beside the machine's other programs pods weigh as much as it has processors.
+  setShares(cpu, isV2, cpuShares(availableParallelism() * 1000));
+  setShares(join(cpu, id), isV2, cpuShares(limits.cpuRequestMillis ?? 0));
+  setQuota(join(cpu, id), isV2, limits);
+  return dirs;
+}
+
+function setMemory(dir: string, isV2: boolean, { memoryBytes }: ContainerLimits): void {
+  if (memoryBytes === undefined) return;
+  // What is over the limit is to end, not to be swapped. Version 1 counts both together, never less
+  // than the memory alone: before it when that grows, after it when that shrinks.
+  const limitSwap = () =>
+    isV2
+      ? canWrite(join(dir, 'memory.swap.max'), '0')
+      : canWrite(join(dir, 'memory.memsw.limit_in_bytes'), `${memoryBytes}`);
+  limitSwap();
+  writeFileSync(join(dir, isV2 ? 'memory.max' : 'memory.limit_in_bytes'), `${memoryBytes}`);
+  limitSwap();
+  // Like the kubelet: the kernel ends the whole container, not a random process of it.
+  if (isV2) writeFileSync(join(dir, 'memory.oom.group'), '1');
+}
+
+function setQuota(dir: string, isV2: boolean, { cpuMillis }: ContainerLimits): void {
+  if (cpuMillis === undefined) return;
+  const quota = Math.max(Math.round((cpuMillis * CPU_PERIOD_MICROSECONDS) / 1000), 1000);
+  if (isV2) return writeFileSync(join(dir, 'cpu.max'), `${quota} ${CPU_PERIOD_MICROSECONDS}`);
+  writeFileSync(join(dir, 'cpu.cfs_period_us'), `${CPU_PERIOD_MICROSECONDS}`);
+  writeFileSync(join(dir, 'cpu.cfs_quota_us'), `${quota}`);
+}
+
+function setShares(dir: string, isV2: boolean, shares: number): void {
+  if (isV2) writeFileSync(join(dir, 'cpu.weight'), `${cpuWeight(shares)}`);
+  else writeFileSync(join(dir, 'cpu.shares'), `${shares}`);
+}
+
+/** As the kubelet counts them: 1024 for a processor, and what the kernel allows. */
+function cpuShares(millis: number): number {
+  return Math.min(Math.max(Math.floor((millis * 1024) / 1000), 2), 262_144);
+}
+
+/** As container runtimes convert shares for version 2: 2 → 1, 1024 → 100, 262144 → 10000. */
+function cpuWeight(shares: number): number {
+  const exponent = Math.log2(shares);
+  return Math.ceil(10 ** ((exponent ** 2 + 125 * exponent) / 612 - 7 / 34));
+}
+
+/** Moves processes that run already into groups made for them later. */
+export function moveIntoCgroups(dirs: readonly string[], pids: readonly number[]): void {
+  for (const dir of dirs) for (const pid of pids) canWrite(join(dir, 'cgroup.procs'), `${pid}`);
+}
+
+/** Below it the members of the groups see them, as `<controller>` in version 1. */
+export const CGROUP_VIEW = '/sys/fs/cgroup';
+
+/** Where programs look for their own limits → the group that shows them. */
+export function cgroupView(dirs: readonly string[]): ReadonlyMap<string, string> {
+  const [first] = dirs;
+  if (first === undefined) return new Map();
+  if (existsSync(join(first, 'cgroup.controllers'))) return new Map([[CGROUP_VIEW, first]]);
+  const controllersOf = (dir: string) => relative(MOUNT_POINT, dir).split('/')[0] ?? '';
+  return new Map(
+    [...inheritedGroups(), ...dirs].map((dir) => [join(CGROUP_VIEW, controllersOf(dir)), dir]),
+  );
+}
+
+/** Java looks at nothing unless it finds all of these (version 1). */
+function inheritedGroups(): string[] {
+  return readText('/proc/self/cgroup')
+    .split('\n')
+    .map((line) => line.split(':'))
+    .filter(([, controllers]) => /^(cpu|cpuacct|cpuset|memory)(,|$)/.test(controllers ?? ''))
+    .map(([, controllers = '', path = '']) => join(MOUNT_POINT, controllers, path))
+    .filter((dir) => existsSync(dir));
+}
+
+/** True when the kernel killed a process of the groups for want of memory. */
+export function oomKilled(dirs: readonly string[]): boolean {
+  return dirs.some((dir) => {
+    const events = readText(join(dir, 'memory.events')) + readText(join(dir, 'memory.oom_control'));
+    return /^oom_kill [1-9]/m.test(events);
+  });
+}
+
+/** Memory in use without what the kernel can drop at once, or undefined without a memory group. */
+export function memoryInUse(dirs: readonly string[]): number | undefined {
+  for (const dir of dirs) {
+    const used =
+      readText(join(dir, 'memory.current')) || readText(join(dir, 'memory.usage_in_bytes'));
+    if (used === '') continue;
+    const stat = readText(join(dir, 'memory.stat'));
+    const idle = /^(?:total_)?inactive_file (\d+)$/m.exec(stat)?.[1] ?? '0';
+    return Math.max(Number(used) - Number(idle), 0);
+  }
+  return undefined;
+}
+
+/** Removes empty groups, and ours above them once the last one has gone. */
+export function removeCgroups(dirs: readonly string[]): void {
+  for (const dir of dirs) {
+    removeGroup(dir);
+    const parent = join(dir, '..');
+    if (basename(parent) === GROUP_NAME) removeGroup(parent);
+  }
+}
+
+function probeVersion2(own: string): CgroupAbility {
+  const none: CgroupAbility = { version: undefined, memory: undefined, cpu: undefined };
+  const base = version2Base(own);
+  if (base === undefined) return none;
+  const dir = join(base, GROUP_NAME);
+  const memory = handDown(dir, 'memory') ? dir : undefined;
+  const cpu = handDown(dir, 'cpu') ? dir : undefined;
+  if (!memory && !cpu) removeGroup(dir);
+  return { version: memory || cpu ? 2 : undefined, memory, cpu };
+}
+
+/** Makes our group `dir` and lets the groups in it use the controller. */
+function handDown(dir: string, controller: string): boolean {
+  makeGroup(dir);
+  return [dirname(dir), dir].every((group) =>
+    canWrite(join(group, 'cgroup.subtree_control'), `+${controller}`),
+  );
+}
+
+/**
+ * Where our group goes. The top is free for root, as for Kubernetes' own drivers; others need a
+ * delegated group and must leave it for a leaf, or the kernel refuses to hand controllers down.
+ */
+function version2Base(own: string): string | undefined {
+  const isRoot = process.geteuid?.() === 0;
+  if (isRoot && canMakeGroups(join(MOUNT_POINT, GROUP_NAME))) return MOUNT_POINT;
+  if (basename(own) === LEAF_NAME) return dirname(own);
+  if (!canMakeGroups(join(own, GROUP_NAME))) return undefined;
+  const leaf = join(own, LEAF_NAME);
+  makeGroup(leaf);
+  if (canWrite(join(leaf, 'cgroup.procs'), `${process.pid}`)) return own;
+  removeGroup(leaf);
+  return undefined;
+}
+
+/**
+ * Also the group above. Where there are no groups at all, as in `ip netns exec`, Node.js 20 would
+ * try for ever with `recursive`.
+ */
+function makeGroup(dir: string): void {
+  for (const path of [dirname(dir), dir]) if (!existsSync(path)) makeOne(path);
+}
+
+function makeOne(path: string): void {
+  try {
+    mkdirSync(path);
+  } catch (error) {
+    // Others make it, too.
+    if (systemErrorCode(error) !== 'EEXIST') throw error;
+  }
+}
+
+function canMakeGroups(dir: string): boolean {
+  try {
+    // Others may probe at the same time.
+    const probe = join(dir, `probe-${process.pid}`);
+    makeGroup(probe);
+    rmdirSync(probe);
+    if (readdirSync(dir, { withFileTypes: true }).every((entry) => !entry.isDirectory())) {
+      removeGroup(dir);
+    }
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function canWrite(file: string, text: string): boolean {
+  try {
+    writeFileSync(file, text);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function removeGroup(dir: string): void {
+  try {
+    rmdirSync(dir);
+  } catch {
+    // Still in use, or gone.
+  }
+}

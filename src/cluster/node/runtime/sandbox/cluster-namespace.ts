@@ -1,0 +1,249 @@
+// The private cluster namespace: network and mounts (and users, when we are not root) that the
+// server and all pods live in. A sleeping holder process keeps it while the server is down. The
+// launcher starts the server in it with clusterNamespaceCommand(); the server itself needs no
+// privileges.
+import { mkdirSync, readdirSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { isPodNetwork } from '../../../../core/api/core/node/pod-network.ts';
+import {
+  addressPlan,
+  type AddressPlan,
+  BRIDGE_MAC,
+  BRIDGE_NAME,
+  DNS_SERVICE_ADDRESS,
+  KUBERNETES_SERVICE_ADDRESS,
+  POD_NETWORK_PREFIX_LENGTH,
+} from '../cluster-network.ts';
+import {
+  isAlive,
+  isSameFile,
+  readIdentity,
+  readText,
+  sendSignal,
+  type ProcessIdentity,
+} from '../process-identity.ts';
+import { hasManyIds, type SandboxAbilities } from './probe-sandbox.ts';
+import { formatFstab, hostMounts, lockedOptions } from './fstab.ts';
+
+/** Inside the namespace: device files for pods. */
+export const DEV_MOUNT = '/run/ordinal/dev';
+/** Inside the namespace: memory file system with the pods' /dev/shm directories. */
+export const SHM_MOUNT = '/run/ordinal/shm';
+/** Inside the namespace: what commands of the node agents print; with the number of the node. */
+export const COMMANDS_DIRECTORY = '/run/ordinal/commands';
+/** Inside the namespace: what containers change where the disk can't have it. */
+export const CHANGES_MOUNT = '/run/ordinal/changes';
+/** Inside the namespace: one directory per pod with its uts and ipc namespaces. */
+export const PODS_MOUNT = '/run/ordinal/pod';
+
+const DEVICES = ['null', 'zero', 'full', 'random', 'urandom', 'tty'];
+const DEVICE_LINKS: Readonly<Record<string, string>> = {
+  fd: '/proc/self/fd',
+  stdin: '/proc/self/fd/0',
+  stdout: '/proc/self/fd/1',
+  stderr: '/proc/self/fd/2',
+  ptmx: 'pts/ptmx',
+};
+
+/** Mount point of the default `terminationMessagePath`, which every container has. */
+const TERMINATION_LOG = 'termination-log';
+
+/**
+ * Pods reach each other by way of the bridge's own address, so that the kernel sees both ways of a
+ * connection that it leads from a Service to a pod. It must not tell them of a shorter one, nor
+ * (where the machine has loaded br_netfilter) look at the same packets on the bridge.
+ */
+export const ROUTE_PODS = `(
+  cd /proc/sys/net
+  echo 1 >ipv4/ip_forward
+  for device in all default ${BRIDGE_NAME}; do
+    [ ! -d ipv4/conf/$device ] || echo 0 >ipv4/conf/$device/send_redirects
+  done
+  [ ! -e bridge/bridge-nf-call-iptables ] || echo 0 >bridge/bridge-nf-call-iptables
+)`;
+
+/**
+ * For new devices; the loopback keeps it. Each would announce itself to all others, again and
+ * again: a third of all work while a thousand pods start.
+ */
+export const NO_IPV6 = '/proc/sys/net/ipv6/conf/default/disable_ipv6';
+
+/** In the state directory. Earlier releases wrote none, and had the usual network. */
+const POD_NETWORK_FILE = 'pod-network';
+
+/** A connection to a deleted pod fails after three times as long. */
+const NEIGHBOUR_WAIT_MS = 250;
+
+/** $1 state directory, $2 working directory, then the command; file descriptors 3 to 9 pass. */
+const setUpScript = ({ gateway }: AddressPlan) => `set -e
+umask 022
+${ROUTE_PODS}
+{ echo 1 >${NO_IPV6}; } 2>/dev/null || :
+ip -batch - <<END &
+link set lo up
+link add ${BRIDGE_NAME} address ${BRIDGE_MAC} type bridge
+addr add ${gateway}/${POD_NETWORK_PREFIX_LENGTH} dev ${BRIDGE_NAME}
+addr add ${KUBERNETES_SERVICE_ADDRESS}/32 dev ${BRIDGE_NAME}
+addr add ${DNS_SERVICE_ADDRESS}/32 dev ${BRIDGE_NAME}
+link set ${BRIDGE_NAME} up
+END
+mount -t tmpfs -o mode=755 ordinal /run
+mkdir -p /run/netns ${DEV_MOUNT} ${SHM_MOUNT} ${PODS_MOUNT}
+mount -a -T "$1/holder.fstab"
+wait $!
+patience=/proc/sys/net/ipv4/neigh/${BRIDGE_NAME}/retrans_time_ms
+[ ! -e "$patience" ] || echo ${NEIGHBOUR_WAIT_MS} >"$patience"
+cd /
+setsid env -i sleep infinity </dev/null >/dev/null 2>&1 3>&- 4>&- 5>&- 6>&- 7>&- 8>&- 9>&- &
+read -r stat </proc/$!/stat
+read -r boot </proc/sys/kernel/random/boot_id
+echo "$boot $stat" >"$1/holder"
+cd "$2"
+shift 2
+exec "$@"
+`;
+
+/** Entering a mount namespace loses the working directory: $1 is it, then the command. */
+const ENTER_SCRIPT = `cd "$1" && shift && exec "$@"`;
+
+export interface ClusterNamespaceOptions {
+  /** Keeps the holder's identity; one namespace per state directory. Absolute, without spaces. */
+  readonly stateDir: string;
+  /** Not the machine's root: needs a user namespace (SandboxAbilities.rootless). */
+  readonly rootless: boolean;
+  /** `all`: with the ids that /etc/subuid gives the user. */
+  readonly ids?: SandboxAbilities['ids'];
+  /** Creates no user namespace although `rootless` is true. */
+  readonly keepsUsers?: boolean | undefined;
+  /** Of a namespace that is created; default: the usual one. */
+  readonly podNetwork?: string | undefined;
+  /** What to run inside, e.g. `[process.execPath, 'server.js']`. */
+  readonly argv: readonly string[];
+  readonly cwd: string;
+}
+
+/**
+ * The command line that runs `argv` in the cluster namespace, which is created by it when there is
+ * none yet. The process keeps its pid, environment and file descriptors 0 to 9. Two such commands
+ * must not create at the same time (the launcher's lock on the data directory sees to it).
+ */
+export function clusterNamespaceCommand(options: ClusterNamespaceOptions): {
+  command: string;
+  args: string[];
+} {
+  const { stateDir, rootless, ids, argv, cwd } = options;
+  const enter = enterClusterNamespace(stateDir);
+  if (enter) return commandLine([...enter, 'sh', '-c', ENTER_SCRIPT, 'ordinal', cwd, ...argv]);
+  mkdirSync(stateDir, { recursive: true, mode: 0o700 });
+  prepareDevices(stateDir, rootless);
+  const plan = addressPlan(options.podNetwork);
+  writeFileSync(join(stateDir, POD_NETWORK_FILE), plan.podNetwork);
+  const users = ['--user', '--map-root-user', ...(ids === 'all' ? ['--map-auto'] : [])];
+  const create = ['unshare', ...(rootless && !options.keepsUsers ? users : [])];
+  const script = ['sh', '-c', setUpScript(plan), 'ordinal', stateDir, cwd, ...argv];
+  return commandLine([...create, '--net', '--mount', ...script]);
+}
+
+/** That of the namespace of `stateDir`. */
+export function clusterAddressPlan(stateDir: string): AddressPlan {
+  const written = readText(join(stateDir, POD_NETWORK_FILE));
+  return addressPlan(isPodNetwork(written) ? written : undefined);
+}
+
+/** Command prefix that enters the existing namespace; undefined when its holder is not running. */
+export function enterClusterNamespace(stateDir: string): string[] | undefined {
+  const holder = clusterNamespaceHolder(stateDir);
+  if (!holder) return undefined;
+  return ['nsenter', '--target', `${holder.pid}`, ...enterUsers(holder), '--net', '--mount'];
+}
+
+/** The same for its network only: all files are those of the machine. */
+export function enterClusterNetwork(
+  stateDir: string,
+): { readonly argv: readonly string[]; readonly isOtherUser: boolean } | undefined {
+  const holder = clusterNamespaceHolder(stateDir);
+  if (!holder) return undefined;
+  const users = enterUsers(holder);
+  const argv = ['nsenter', '--target', `${holder.pid}`, ...users, '--net'];
+  return { argv, isOtherUser: users.length > 0 };
+}
+
+function enterUsers(holder: ProcessIdentity): string[] {
+  const userNamespace = (pid: number | 'self') => readlinkSync(`/proc/${pid}/ns/user`);
+  const isOther = userNamespace(holder.pid) !== userNamespace('self');
+  return isOther ? ['--user', '--preserve-credentials'] : [];
+}
+
+/** The ids of an existing namespace, which an earlier release may have made with one only. */
+export function clusterNamespaceIds(stateDir: string): SandboxAbilities['ids'] | undefined {
+  const holder = clusterNamespaceHolder(stateDir);
+  if (!holder) return undefined;
+  return hasManyIds(readText(`/proc/${holder.pid}/uid_map`)) ? 'all' : 'single';
+}
+
+/** The living holder of the namespace of `stateDir`, or undefined. */
+export function clusterNamespaceHolder(stateDir: string): ProcessIdentity | undefined {
+  const holder = readIdentity(join(stateDir, 'holder'));
+  return isAlive(holder) ? holder : undefined;
+}
+
+/**
+ * False when the living holder named in `stateDir` keeps the namespace of another directory, of
+ * which this one is a copy; undefined when there is none, or it can't be looked into.
+ */
+export function isOwnNamespace(stateDir: string): boolean | undefined {
+  const holder = clusterNamespaceHolder(stateDir);
+  if (!holder) return undefined;
+  return isSameFile(`/proc/${holder.pid}/root${DEV_MOUNT}`, deviceTemplate(stateDir));
+}
+
+/**
+ * Ends the holder; with the last process inside, the kernel removes network and mounts. Call it
+ * when all pods are gone. Safe to repeat.
+ */
+export function endClusterNamespace(stateDir: string): void {
+  const holder = clusterNamespaceHolder(stateDir);
+  if (holder) sendSignal(holder.pid, 'SIGKILL');
+}
+
+/** The same, and removes its files: from outside, as some are mounted inside. */
+export function removeClusterNamespace(stateDir: string): void {
+  endClusterNamespace(stateDir);
+  for (const name of ['holder', 'holder.fstab', 'dev', POD_NETWORK_FILE]) {
+    rmSync(join(stateDir, name), { recursive: true, force: true });
+  }
+}
+
+/** Directory with the names that a pod's /dev has (the devices are mounted over them). */
+export function deviceTemplate(stateDir: string): string {
+  return join(stateDir, 'dev');
+}
+
+function prepareDevices(stateDir: string, rootless: boolean): void {
+  const template = deviceTemplate(stateDir);
+  rmSync(template, { recursive: true, force: true });
+  mkdirSync(template, { mode: 0o755 });
+  for (const name of ['pts', 'shm']) mkdirSync(join(template, name));
+  for (const [name, target] of Object.entries(DEVICE_LINKS)) {
+    symlinkSync(target, join(template, name));
+  }
+  const present = new Set(readdirSync('/dev'));
+  const devices = DEVICES.filter((name) => present.has(name));
+  for (const name of [...devices, TERMINATION_LOG]) writeFileSync(join(template, name), '');
+  const bind = (source: string, target: string) => ({ source, target, type: 'none' });
+  const locked = rootless ? lockedOptions(template, hostMounts()) : [];
+  const fstab = formatFstab([
+    { ...bind(template, DEV_MOUNT), options: ['bind,ro', ...locked].join(',') },
+    ...devices.map((name) => ({
+      ...bind(`/dev/${name}`, `${DEV_MOUNT}/${name}`),
+      options: 'bind',
+    })),
+    { source: 'shm', target: SHM_MOUNT, type: 'tmpfs', options: 'mode=755,nosuid,nodev,noexec' },
+  ]);
+  writeFileSync(join(stateDir, 'holder.fstab'), fstab);
+}
+
+function commandLine(argv: readonly string[]): { command: string; args: string[] } {
+  const [command = '', ...args] = argv;
+  return { command, args };
+}

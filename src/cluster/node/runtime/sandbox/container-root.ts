@@ -1,0 +1,206 @@
+// Prepares a container's root file system in its directory: the files of its image or of the
+// machine, what the kernel shows, volumes at their paths. The result are mounts that the
+// container's first process makes in its own mount namespace.
+import { existsSync, mkdirSync, statSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { OrdinalError } from '../../../../core/base/errors.ts';
+import { readText } from '../process-identity.ts';
+import { RootView } from '../root-view.ts';
+import type { ContainerMount } from '../runtime.ts';
+import { recordPlaces } from '../writable-places.ts';
+import { CGROUP_VIEW, cgroupView } from './cgroup.ts';
+import { bindEntry, hostMounts, type FstabEntry, type HostMount } from './fstab.ts';
+import type { IdentityFile } from './identity-files.ts';
+import { addImageLayers, addImageVolume, addImageVolumes, addLayersVolume } from './image-root.ts';
+import { addMachineFiles } from './machine-root.ts';
+import { giveToPod } from './own-users.ts';
+import {
+  addBind,
+  EMPTY_DIRECTORY,
+  isDirectory,
+  type ContainerRootOptions,
+  overlayOptions,
+  upperDirectory,
+  type Draft,
+} from './root-draft.ts';
+
+/** Mounted fresh. */
+const KERNEL_DIRECTORIES = ['/proc', '/sys', '/dev'];
+/** Parts of /proc that change the machine, not the container. */
+const PROTECTED_PROC = ['/proc/bus', '/proc/fs', '/proc/irq', '/proc/sys', '/proc/sysrq-trigger'];
+/** What tells about the machine, not the container. */
+const MASKED = [
+  '/proc/acpi',
+  '/proc/asound',
+  '/proc/interrupts',
+  '/proc/kcore',
+  '/proc/keys',
+  '/proc/latency_stats',
+  '/proc/sched_debug',
+  '/proc/scsi',
+  '/proc/timer_list',
+  '/proc/timer_stats',
+  '/sys/devices/virtual/powercap',
+  '/sys/firmware',
+];
+
+/**
+ * Makes the directories and files of a container's root and returns its view and mounts; the root
+ * is `<dir>/root`. `files` receive their content in the image. Throws OrdinalError
+ * `ORD_CONTAINER_START` for mounts that are impossible.
+ */
+export function prepareContainerRoot(
+  options: ContainerRootOptions,
+  files: (original: (path: string) => string) => readonly IdentityFile[],
+): {
+  view: RootView;
+  entries: readonly FstabEntry[];
+} {
+  const { config } = options;
+  const root = join(options.dir, 'root');
+  mkdirSync(root);
+  let mounts: readonly HostMount[] | undefined;
+  const draft: Draft = {
+    options,
+    root,
+    view: new RootView(),
+    entries: [],
+    get hostMounts() {
+      return (mounts ??= hostMounts());
+    },
+  };
+  if (config.layers) addImageLayers(draft, config.layers);
+  else addMachineFiles(draft);
+  addKernelDirectories(draft);
+  addCgroups(draft);
+  const original = (path: string) => readText(draft.view.hostPath(path) ?? '');
+  const identity = files(original);
+  for (const file of identity) addIdentityFile(draft, file);
+  for (const mount of inMountOrder([...addImageVolumes(draft), ...config.mounts])) {
+    if ('hostPath' in mount) addVolume(draft, mount);
+    else addImageVolume(draft, mount);
+  }
+  const ownFiles = identity.map(({ path }) => draft.view.resolve(path));
+  recordPlaces(options.dir, { layers: draft.view.layers, mounts: config.mounts, ownFiles });
+  if (options.ownRoot !== undefined) giveFiles(options, options.ownRoot);
+  return { view: draft.view, entries: draft.entries };
+}
+
+/** All that was made for this container alone. */
+function giveFiles({ dir, changes }: ContainerRootOptions, ownRoot: number): void {
+  const directories = [join(changes, 'up'), join(dir, 'private'), join(dir, 'files')];
+  for (const directory of directories) giveToPod(directory, ownRoot);
+}
+
+function addKernelDirectories(draft: Draft): void {
+  const { options, view, root, entries } = draft;
+  const { privileged } = options.config;
+  for (const path of KERNEL_DIRECTORIES) view.ensureMountPoint(path, 'directory');
+  const mount = (type: string, path: string, flags: string) =>
+    entries.push({ source: type, target: join(root, path), type, options: flags });
+  // Nobody but the machine's root may mount the /proc of its processes.
+  if (options.hostProcesses) entries.push(bindEntry('/proc', join(root, 'proc'), false));
+  else mount('proc', '/proc', 'nosuid,nodev,noexec');
+  mount('sysfs', '/sys', privileged ? 'nosuid,nodev,noexec' : 'ro,nosuid,nodev,noexec');
+  addDevices(draft);
+  mount('devpts', '/dev/pts', 'newinstance,ptmxmode=0666,mode=0620,nosuid,noexec');
+  entries.push(bindEntry(options.shmMount, join(root, 'dev/shm'), false));
+  if (!privileged && options.config.unmaskedProc !== true) protectKernelFiles(draft);
+}
+
+function addDevices(draft: Draft): void {
+  const { options, view, root, entries } = draft;
+  const { privileged, mounts } = options.config;
+  const target = join(root, 'dev');
+  // Mount points that a container wants there are made for all: empty files that nobody can write.
+  if (!privileged) {
+    entries.push(bindEntry(options.devMount, target, false));
+    view.add({ at: '/dev', writable: options.devTemplate, lowers: [] });
+  } else if (mounts.some((mount) => mount.isDevice && mount.containerPath.startsWith('/dev/'))) {
+    // Those of the machine, where nothing of ours may be put, with those of the container on top.
+    const overlay = overlayOptions(draft, { lowers: ['/dev'], name: 'dev', mode: 0o755 });
+    entries.push({ source: 'overlay', target, type: 'overlay', options: overlay });
+    view.add({ at: '/dev', writable: upperDirectory(options, 'dev'), lowers: ['/dev'] });
+  } else {
+    entries.push(bindEntry('/dev', target, false));
+    view.add({ at: '/dev', writable: undefined, lowers: ['/dev'] });
+  }
+}
+
+function protectKernelFiles({ options, root, entries }: Draft): void {
+  const present = (paths: readonly string[]) => paths.filter((path) => existsSync(path));
+  // A non-root user may not write there anyway.
+  for (const path of options.rootless ? [] : present(PROTECTED_PROC)) {
+    const target = join(root, path);
+    entries.push({ source: target, target, type: 'none', options: 'bind,ro' });
+  }
+  for (const path of present(MASKED)) {
+    const target = join(root, path);
+    const cover = isDirectory(path)
+      ? { source: EMPTY_DIRECTORY, options: 'bind,ro' }
+      : { source: '/dev/null', options: 'bind' };
+    entries.push({ ...cover, target, type: 'none' });
+  }
+}
+
+/** Runtimes such as Java's size themselves by the limits that they find there. */
+function addCgroups(draft: Draft): void {
+  const groups = cgroupView(draft.options.cgroups);
+  if (groups.size === 0) return;
+  if (!groups.has(CGROUP_VIEW)) {
+    const source = join(draft.options.dir, 'cgroups');
+    for (const path of groups.keys()) mkdirSync(join(source, basename(path)), { recursive: true });
+    addBind(draft, CGROUP_VIEW, { source, readOnly: true });
+  }
+  for (const [path, source] of groups) addBind(draft, path, { source, readOnly: true });
+}
+
+function addIdentityFile(draft: Draft, { path, content }: IdentityFile): void {
+  if (draft.view.placeFile(path, content)) return;
+  // /etc is a read-only bind: cover the file, wherever the host's links lead.
+  const target = draft.view.resolve(path);
+  const store = new RootView();
+  const dir = join(draft.options.dir, 'files');
+  mkdirSync(dir, { recursive: true });
+  store.add({ at: '/', writable: dir, lowers: [] });
+  store.placeFile(`/${path.split('/').at(-1)}`, content);
+  const source = join(dir, path.split('/').at(-1) ?? '');
+  draft.view.ensureMountPoint(target, 'file');
+  addBind(draft, target, { source, readOnly: false });
+}
+
+function addVolume(draft: Draft, mount: ContainerMount): void {
+  const { hostPath, layers, containerPath, readOnly, isDevice, propagation } = mount;
+  const kind = layers || isDirectory(hostPath) ? 'directory' : 'file';
+  const target = draft.view.resolve(containerPath);
+  if (target === '/') {
+    throw new OrdinalError('ORD_CONTAINER_START', `cannot mount over ${containerPath}`);
+  }
+  draft.view.ensureMountPoint(target, kind);
+  if (layers) addLayersVolume(draft, target, layers);
+  else if (isDevice) addDevice(draft, target, mount);
+  else addBind(draft, target, { source: hostPath, readOnly, propagation, isTranslated: true });
+}
+
+/** A file of its own: that of the machine is closed to users other than root. */
+function addDevice(draft: Draft, at: string, { hostPath, readOnly }: ContainerMount): void {
+  const { dir, config, rootless } = draft.options;
+  if (rootless) return addBind(draft, at, { source: hostPath, readOnly });
+  const place = join('devices', `${draft.entries.length}`);
+  mkdirSync(join(dir, place), { recursive: true });
+  const device = {
+    // By this name the writers of a volume are found when it is copied (volume-copies.ts).
+    path: join(place, basename(hostPath)),
+    number: statSync(hostPath).rdev,
+    mode: readOnly ? 0o440 : 0o660,
+    group: config.user.gid,
+  };
+  draft.entries.push({ ...bindEntry(hostPath, join(draft.root, at), false), device });
+}
+
+/** Parents before what lies in them; otherwise as given. */
+function inMountOrder<T extends { containerPath: string }>(mounts: readonly T[]): T[] {
+  const depth = ({ containerPath }: T) =>
+    containerPath.split('/').filter((part) => part !== '').length;
+  return [...mounts].sort((a, b) => depth(a) - depth(b));
+}

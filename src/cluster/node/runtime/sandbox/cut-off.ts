@@ -1,0 +1,103 @@
+// Disconnects the pods of a node from everything but each other, as if its cable were pulled:
+// packets are dropped silently. It uses routing rules, which every kernel that supports egress has.
+// They stay in effect while the server is down.
+import { OrdinalError } from '../../../../core/base/errors.ts';
+import {
+  BRIDGE_NAME,
+  type AddressPlan,
+  POD_NETWORK_PREFIX_LENGTH,
+  SERVICE_NETWORK,
+} from '../cluster-network.ts';
+import type { CommandRunner } from '../command-runner.ts';
+import { RULES, RULES_BEFORE_LOCAL } from './routing-rules.ts';
+
+const USUAL = RULES.usual;
+/** A table of routes by which packets go to a neighbour that is not there. */
+const NOWHERE = { table: 20, mac: '02:6f:72:64:00:05' } as const;
+
+/**
+ * From this address the node's own kubelet can still reach its pods. Node 0 shares its usual one
+ * with the rest of the machine, which is cut off from them, and others with their own network.
+ */
+export function agentAddress(plan: AddressPlan, nodeIndex: number): string {
+  return plan.podAddress(nodeIndex, 255);
+}
+
+/** Once for all nodes. */
+function prepare(plan: AddressPlan): string {
+  const nobody = plan.podAddress(255, 254);
+  return `${RULES_BEFORE_LOCAL}
+neigh replace ${nobody} lladdr ${NOWHERE.mac} nud permanent dev ${BRIDGE_NAME}
+route replace default via ${nobody} dev ${BRIDGE_NAME} onlink table ${NOWHERE.table}`;
+}
+
+/**
+ * The first matching rule applies. With a `blackhole`, the machine's own packets would get an
+ * error.
+ */
+function rulesOf({ gateway, nodePodNetwork }: AddressPlan, nodeIndex: number): string[] {
+  const own = nodePodNetwork(nodeIndex);
+  return [
+    `pref 10 from ${gateway} to ${own} lookup ${NOWHERE.table}`,
+    `pref 10 from ${own} to ${gateway} blackhole`,
+    `pref 20 from ${own} to ${own} goto ${USUAL}`,
+    // That address is in the network of node 0, but belongs to the machine.
+    ...(nodeIndex === 0
+      ? [`pref 20 from ${gateway} goto ${USUAL}`, `pref 20 to ${gateway} goto ${USUAL}`]
+      : []),
+    `pref 30 from ${own} blackhole`,
+    `pref 30 iif lo to ${own} lookup ${NOWHERE.table}`,
+    `pref 30 to ${own} blackhole`,
+  ];
+}
+
+/** A Service would lead to pods of the same node, before any route is asked for. */
+function serviceTable({ nodePodNetwork }: AddressPlan, nodeIndex: number): string {
+  const match = `iifname ${BRIDGE_NAME} ip saddr ${nodePodNetwork(nodeIndex)}`;
+  return `table ip ordinal-cut-${nodeIndex} {
+  chain services {
+    type filter hook prerouting priority -300
+    ${match} ip daddr ${SERVICE_NETWORK} drop
+  }
+}`;
+}
+
+/** `runner` enters the cluster namespace. Throws OrdinalError `ORD_CUT`. Safe to repeat. */
+export async function cutOffPods(
+  runner: CommandRunner,
+  plan: AddressPlan,
+  nodeIndex: number,
+): Promise<void> {
+  const rules = rulesOf(plan, nodeIndex).map((rule) => `rule add ${rule}`);
+  const agent = `${agentAddress(plan, nodeIndex)}/${POD_NETWORK_PREFIX_LENGTH}`;
+  const script = `ip -force -batch - <<END 2>/dev/null
+${prepare(plan)}
+addr replace ${agent} dev ${BRIDGE_NAME}
+${rules.join('\n')}
+END
+command -v nft >/dev/null && nft -f - <<END
+${serviceTable(plan, nodeIndex)}
+END
+ip rule`;
+  const { stdout, stderr } = await runner.run(['sh', '-c', script]);
+  if (stdout.includes(`from ${plan.nodePodNetwork(nodeIndex)} blackhole`)) return;
+  const why = stderr.trim() || 'the kernel does not support policy routing';
+  throw new OrdinalError('ORD_CUT', `cannot partition the pods of the node: ${why}`);
+}
+
+/** Undoes it; safe to repeat. */
+export async function rejoinPods(
+  runner: CommandRunner,
+  plan: AddressPlan,
+  nodeIndex: number,
+): Promise<void> {
+  const rules = rulesOf(plan, nodeIndex).map((rule) => `rule del ${rule}`);
+  const script = `ip -force -batch - <<END 2>/dev/null
+${rules.join('\n')}
+END
+command -v nft >/dev/null && nft delete table ip ordinal-cut-${nodeIndex} 2>/dev/null
+ip rule`;
+  const { stdout } = await runner.run(['sh', '-c', script]);
+  if (!stdout.includes(`from ${plan.nodePodNetwork(nodeIndex)} blackhole`)) return;
+  throw new OrdinalError('ORD_CUT', 'cannot remove the network partition');
+}

@@ -1,0 +1,186 @@
+// A network namespace beside the cluster's, to which everything goes that has no other route. There
+// every address is taken for our own, so that the kernel accepts connections to all of them. The
+// first packet of each connection, and datagrams, are led aside to our process by a vxlan device.
+import { existsSync } from 'node:fs';
+import { sleep, steadyMs, type Clock } from '../../../../core/base/clock.ts';
+import { OrdinalError } from '../../../../core/base/errors.ts';
+import {
+  BRIDGE_NAME,
+  DNS_SERVICE_ADDRESS,
+  type AddressPlan,
+  EGRESS_ADDRESS,
+} from '../cluster-network.ts';
+import type { CommandRunner } from '../command-runner.ts';
+import { ROUTE_PODS } from './cluster-namespace.ts';
+
+/** Inside the cluster namespace: the file by which it can be entered. */
+export const EGRESS_NAMESPACE = '/run/ordinal/way-out';
+/** Inside the cluster namespace: exists while that is being made, for pods to wait. */
+export const EGRESS_PENDING = '/run/ordinal/way-out.pending';
+
+/** The ends of the vxlan device; its far end is a UDP socket at EGRESS_ADDRESS. */
+export const WIRE = {
+  port: 24_789,
+  network: 0x6f7264,
+  mac: '02:6f:72:64:00:04',
+} as const;
+
+/** Raise this when the setup below changes, so that an older namespace is recreated. */
+const FORM = 1;
+const CABLE = 'ordinal1';
+const CLUSTER_MAC = '02:6f:72:64:00:02';
+const OUR_MAC = '02:6f:72:64:00:03';
+/** The largest there is, so that what is led aside needs no cutting. */
+const MTU = 65_535;
+/**
+ * So long the kernel keeps the first packets of pods while nobody takes them: they wait for a
+ * process that starts, instead of being lost, and are refused when none comes.
+ */
+const PATIENCE_SECONDS = 20;
+
+/**
+ * Runs in the new namespace. Where the kernel has no vxlan or neither `tc` nor `nft` does it, names
+ * still work, and connections are refused at once. Without `flowid` a filter of `tc` lets nothing
+ * pass. Small images can't name protocols: 1 is icmp.
+ */
+const inside = ({ gateway, podNetwork }: AddressPlan) => `set -e
+cd /proc/sys/net/ipv4
+[ ! -e ../ipv6 ] || echo 1 >../ipv6/conf/all/disable_ipv6
+echo 1 >ip_forward
+for device in all default cable wire; do
+  [ -d conf/$device ] || continue
+  echo 0 >conf/$device/rp_filter
+  echo 1 >conf/$device/accept_local
+done
+echo 8 >conf/cable/arp_ignore # how it is reached is told by leadOut()
+ip -batch - <<END
+link set lo up
+addr add ${EGRESS_ADDRESS}/32 dev cable
+link set cable up
+neigh add ${gateway} lladdr ${CLUSTER_MAC} nud permanent dev cable
+route add ${podNetwork} via ${gateway} dev cable onlink
+rule add pref 10 to ${podNetwork} lookup main
+rule add pref 20 iif cable ipproto 1 prohibit
+rule add pref 100 lookup local
+rule del pref 0
+route add local default dev lo table local
+END
+[ -d conf/wire ] || exit 0
+ip link set wire up
+aside='action mirred egress redirect dev wire'
+match='filter add dev cable ingress protocol ip pref'
+tc -batch - <<END || nft -f - <<END2
+qdisc add dev cable clsact
+$match 1 u32 match ip dst ${DNS_SERVICE_ADDRESS} match u16 53 0xffff at 22 flowid 1:1
+$match 1 u32 match ip dst ${EGRESS_ADDRESS} match ip protocol 17 0xff \\
+  match u16 ${WIRE.port} 0xffff at 22 flowid 1:1
+$match 2 u32 match ip protocol 17 0xff $aside
+$match 2 u32 match ip protocol 6 0xff match u8 0x02 0x12 at 33 $aside
+END
+table netdev ordinal {
+  chain aside {
+    type filter hook ingress device cable priority 0;
+    ip daddr ${DNS_SERVICE_ADDRESS} th dport 53 accept
+    ip daddr ${EGRESS_ADDRESS} udp dport ${WIRE.port} accept
+    ip protocol udp fwd to wire
+    tcp flags & (syn | ack) == syn fwd to wire
+  }
+}
+END2
+`;
+
+/** $1 is the script above. Prints why pods can't leave, if so. Safe to repeat. */
+const setUp = ({ gateway, podNetwork }: AddressPlan) => `set -e
+redirects=$(cat /proc/sys/net/ipv4/conf/all/send_redirects)
+if [ $redirects = 1 ]; then # made by an earlier release, and so are the pods
+  ${ROUTE_PODS}
+  for pod in /run/netns/*; do
+    [ ! -e "$pod" ] || nsenter --net="$pod" ip -force -batch - <<END || :
+route add ${gateway} dev eth0
+route del ${podNetwork} dev eth0
+END
+  done
+fi
+space=${EGRESS_NAMESPACE}
+form=
+[ -e $space.form ] && read -r form <$space.form
+if [ "$form" != ${FORM} ]; then
+  if [ -e $space ]; then
+    ip link del ${CABLE} || :
+    umount $space || :
+  fi 2>/dev/null
+  : >$space
+  unshare --net=$space true
+  cd /proc/sys/net/ipv4
+  echo 1 >ip_forward
+  echo 1 >ip_nonlocal_bind
+  ip -batch - <<END
+link add ${CABLE} address ${CLUSTER_MAC} mtu ${MTU} type veth \\
+  peer name cable address ${OUR_MAC} mtu ${MTU} netns $space
+link set ${CABLE} up
+route add default via ${EGRESS_ADDRESS} dev ${CABLE} onlink src ${gateway}
+END
+  echo ${PATIENCE_SECONDS} >neigh/${CABLE}/mcast_solicit
+  vxlan="type vxlan id ${WIRE.network} dstport ${WIRE.port} remote ${EGRESS_ADDRESS} nolearning"
+  problem=$(
+    ip link add wire netns $space address ${WIRE.mac} $vxlan 2>&1 || lacks=vxlan
+    nsenter --net=$space sh -c "$1" 2>&1 && [ -z "$lacks" ]
+  ) && problem= || problem=\${problem:-neither tc nor nft works}
+  echo "$problem" >$space.problem
+  echo ${FORM} >$space.form
+fi
+cat $space.problem
+`;
+
+/**
+ * Makes it, unless it is there. `runner` enters the cluster namespace. Returns why pods can't
+ * leave, if so; throws OrdinalError `ORD_WAY_OUT` when not even names can be served.
+ */
+export async function createEgressNamespace(
+  runner: CommandRunner,
+  plan: AddressPlan,
+): Promise<string | undefined> {
+  const argv = ['sh', '-c', setUp(plan), 'ordinal', inside(plan)];
+  const { exitCode, stdout, stderr } = await runner.run(argv);
+  if (exitCode === 0) return stdout.trim() || undefined;
+  const detail = stderr.trim() || `exit code ${exitCode}`;
+  throw new OrdinalError(
+    'ORD_WAY_OUT',
+    `cannot set up egress networking for the cluster: ${detail}`,
+  );
+}
+
+const PENDING_CHECK_MS = 20;
+/** One that does not come must not keep pods from starting for ever. */
+const PENDING_MS_MAX = 10_000;
+
+/**
+ * The first pod comes sooner than the namespace. Not a command that waits: with many pods they
+ * would keep the processors from what they wait for.
+ */
+export async function untilEgressExists(clock: Clock): Promise<void> {
+  const startMs = steadyMs(clock);
+  while (existsSync(EGRESS_PENDING) && steadyMs(clock) - startMs < PENDING_MS_MAX) {
+    await sleep(clock, PENDING_CHECK_MS);
+  }
+}
+
+/**
+ * What a process beyond takes: `packets` that leave the cluster, which wait while there is none,
+ * and `names`, questions to the cluster's DNS. Else a program in the cluster namespace answers
+ * these, that is bound to that address all the time.
+ */
+export interface Taken {
+  readonly packets: boolean;
+  readonly names: boolean;
+}
+
+export async function leadOut(runner: CommandRunner, { packets, names }: Taken): Promise<void> {
+  const beyond = `${EGRESS_ADDRESS} dev ${CABLE}`;
+  const commands = [
+    packets ? `neigh replace ${beyond} lladdr ${OUR_MAC} nud permanent` : `neigh del ${beyond}`,
+    `addr ${names ? 'del' : 'add'} ${DNS_SERVICE_ADDRESS}/32 dev ${BRIDGE_NAME}`,
+  ];
+  // Where it is already so, `ip` complains.
+  await runner.run(['ip', '-force', '-batch', '-'], `${commands.join('\n')}\n`);
+}

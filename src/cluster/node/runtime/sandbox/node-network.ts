@@ -1,0 +1,73 @@
+// The network of a node other than the first, for its pods with `hostNetwork`: so each node has the
+// same ports free. It has the node's address, and so has the cluster namespace, where the server
+// answers for the node. Rules of routing on both sides say by the port which of them is meant.
+import { KUBELET_PORT } from '../../../../core/base/node-connection.ts';
+import { BRIDGE_MAC, BRIDGE_NAME, gatewayOf, macOfAddress } from '../cluster-network.ts';
+import { runOrThrow, type CommandRunner } from '../command-runner.ts';
+import { RULES, RULES_BEFORE_LOCAL } from './routing-rules.ts';
+
+const NODE_PORTS = '30000-32767';
+/** What the cluster namespace answers at a node's address. */
+const OF_THE_SERVER = [
+  `ipproto 6 dport ${KUBELET_PORT}`,
+  `ipproto 6 dport ${NODE_PORTS}`,
+  `ipproto 17 dport ${NODE_PORTS}`,
+];
+/** Of routes, with the number of the node added. */
+const FIRST_TABLE = 1000;
+
+/** Inside the cluster namespace: the file by which it can be entered. */
+const fileOf = (nodeIndex: number) => `/run/ordinal/node-${nodeIndex}`;
+
+function inside(address: string): string {
+  const gateway = `via ${gatewayOf(address)} dev eth0 onlink`;
+  return `set -e
+echo 1 >/proc/sys/net/ipv4/conf/eth0/accept_local
+ip -batch - <<END
+link set lo up
+addr add ${address}/32 dev eth0
+link set eth0 up
+neigh replace ${gatewayOf(address)} lladdr ${BRIDGE_MAC} nud permanent dev eth0
+route add default ${gateway}
+${OF_THE_SERVER.map((ports) => `rule add pref 10 to ${address} ${ports} lookup main`).join('\n')}
+rule add pref 20 lookup local
+rule del pref 0
+END`;
+}
+
+/** The rule that leads there comes last: until then all is as it was. */
+function script(nodeIndex: number, address: string): string {
+  const [file, link, table] = [fileOf(nodeIndex), `node${nodeIndex}`, FIRST_TABLE + nodeIndex];
+  const mac = macOfAddress(address);
+  const toServer = (ports: string) =>
+    `rule add pref ${RULES.ofTheServer} to ${address} ${ports} lookup local`;
+  return `set -e
+[ -z "$(ip rule list table ${table})" ] || exit 0
+ip link del ${link} 2>/dev/null || true
+umount ${file} 2>/dev/null || true
+touch ${file}
+unshare --net=${file} true
+ip link add ${link} up master ${BRIDGE_NAME} type veth peer name eth0 address ${mac} netns ${file}
+nsenter --net=${file} sh -c "$1"
+ip -force -batch - <<END 2>/dev/null || true
+${RULES_BEFORE_LOCAL}
+${OF_THE_SERVER.map(toServer).join('\n')}
+END
+ip -batch - <<END
+neigh replace ${address} lladdr ${mac} nud permanent dev ${BRIDGE_NAME}
+route replace ${address} dev ${BRIDGE_NAME} src ${gatewayOf(address)} table ${table}
+rule add pref ${RULES.nodeNetworks} to ${address} lookup ${table}
+END`;
+}
+
+/** Makes it unless it is there, and resolves with its file. Throws OrdinalError. */
+export async function ensureNodeNetwork(
+  runner: CommandRunner,
+  nodeIndex: number,
+  address: string,
+): Promise<string> {
+  const argv = ['sh', '-c', script(nodeIndex, address), 'ordinal', inside(address)];
+  const what = `cannot create the network namespace of node ${nodeIndex}`;
+  await runOrThrow(runner, argv, { code: 'ORD_POD_NETWORK', what });
+  return fileOf(nodeIndex);
+}

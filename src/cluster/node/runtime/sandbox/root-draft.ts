@@ -1,0 +1,138 @@
+// What is collected while a container's root is prepared: its view and its mounts. Each kind of
+// root (machine-root.ts, image-root.ts) adds its own layers; what comes on top is the same for all.
+import { chmodSync, mkdirSync, realpathSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { OrdinalError } from '../../../../core/base/errors.ts';
+import type { RootView } from '../root-view.ts';
+import type { ContainerConfig, MountPropagation } from '../runtime.ts';
+import { bindEntry, lockedOptions, type FstabEntry, type HostMount } from './fstab.ts';
+
+/**
+ * How the machine's files are shown. `overlay`: one over a read-only one over `/`.
+ * `single-overlay`: one over `/`, which is an overlay itself, and the kernel stacks two in all.
+ * `directories`: one per top directory. `read-only`: no overlay at all.
+ */
+export type RootLevel = 'overlay' | 'single-overlay' | 'directories' | 'read-only';
+
+export interface ContainerRootOptions {
+  /** The container's directory. */
+  readonly dir: string;
+  /** Where it keeps what it changes: `dir`, or a directory in memory without special characters. */
+  readonly changes: string;
+  readonly level: RootLevel;
+  readonly rootless: boolean;
+  readonly config: ContainerConfig;
+  /** May be some moments old. */
+  readonly machineMounts: () => readonly HostMount[];
+  /** Host directories that pods must not see. */
+  readonly hiddenPaths: readonly string[];
+  /** Directory whose entries name the devices, mounted at `devMount` in the cluster namespace. */
+  readonly devTemplate: string;
+  readonly devMount: string;
+  /** The pod's shared memory directory in the cluster namespace; undefined: none. */
+  readonly shmMount: string;
+  /** Its cgroups. */
+  readonly cgroups: readonly string[];
+  /** Its /proc shows the processes of the machine. */
+  readonly hostProcesses: boolean;
+  /** On the machine, the id of the pod's root, where it has users of its own. */
+  readonly ownRoot: number | undefined;
+}
+
+export interface Draft {
+  readonly options: ContainerRootOptions;
+  /** Where the root is mounted. */
+  readonly root: string;
+  readonly view: RootView;
+  readonly entries: FstabEntry[];
+  readonly hostMounts: readonly HostMount[];
+}
+
+/** An empty directory that everyone can read, made in the cluster's memory file system. */
+export const EMPTY_DIRECTORY = '/run/ordinal/empty';
+
+/** Device files work in /dev only, unless a container is privileged. */
+const deviceOptions = ({ options }: Draft): readonly string[] =>
+  options.config.privileged || options.rootless ? [] : ['nodev'];
+
+/**
+ * Options of an overlay over `lowers` with the container's own layer `name` on top. Relative to the
+ * container's directory, so that no character of its path needs an escape.
+ */
+export function overlayOptions(
+  draft: Draft,
+  layer: {
+    readonly lowers: readonly string[];
+    readonly name: string;
+    readonly mode: number;
+    /** Although the root is not. */
+    readonly isWritable?: boolean;
+  },
+): string {
+  const { lowers, name, mode, isWritable = false } = layer;
+  const { options } = draft;
+  const upper = upperDirectory(options, name);
+  mkdirSync(upper, { recursive: true });
+  chmodSync(upper, mode);
+  mkdirSync(join(options.changes, 'work', name), { recursive: true });
+  const at = options.changes === options.dir ? '' : `${options.changes}/`;
+  return [
+    `lowerdir=${lowers.join(':')},upperdir=${at}up/${name},workdir=${at}work/${name}`,
+    ...(options.rootless ? ['userxattr'] : []),
+    ...(options.config.readOnlyRootFilesystem && !isWritable ? ['ro'] : []),
+    ...deviceOptions(draft),
+  ].join(',');
+}
+
+/** Where the container's own layer `name` is. */
+export function upperDirectory({ changes }: ContainerRootOptions, name: string): string {
+  return join(changes, 'up', name);
+}
+
+/** Shows a directory under the ids of the pod, in its own place if there is no other. */
+export function addTranslated({ options, entries }: Draft, source: string, place?: string): void {
+  if (options.ownRoot === undefined) return;
+  // Nothing is mounted on a link.
+  const target = place ?? realpathSync(source);
+  if (entries.some((entry) => entry.target === target)) return;
+  entries.push({ source, target, type: 'none', options: 'bind', isTranslated: true });
+}
+
+export interface BindSource {
+  readonly source: string;
+  /** It has files of other users. */
+  readonly isTranslated?: boolean;
+  readonly readOnly: boolean;
+  readonly propagation?: MountPropagation | undefined;
+}
+
+/** Binds host path `source` at container path `at`, which has no links. */
+export function addBind(
+  draft: Draft,
+  at: string,
+  { source, readOnly, propagation, isTranslated = false }: BindSource,
+): void {
+  const entry = { ...bindEntry(source, join(draft.root, at), readOnly), propagation, isTranslated };
+  const locked = readOnly && draft.options.rootless;
+  const extra = locked ? lockedOptions(source, draft.hostMounts) : deviceOptions(draft);
+  draft.entries.push({ ...entry, options: [entry.options, ...extra].join(',') });
+  const layer = readOnly
+    ? { writable: undefined, lowers: [source] }
+    : { writable: source, lowers: [] };
+  draft.view.add({ at, ...layer });
+}
+
+export function isWithin(path: string, top: string): boolean {
+  return path === top || path.startsWith(`${top}/`);
+}
+
+/** Throws OrdinalError when there is nothing at `path`. */
+export function isDirectory(path: string): boolean {
+  try {
+    return statSync(path).isDirectory();
+  } catch (cause) {
+    throw new OrdinalError('ORD_CONTAINER_START', `cannot mount ${path}: it does not exist`, {
+      cause,
+    });
+  }
+}

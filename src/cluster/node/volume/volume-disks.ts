@@ -1,0 +1,388 @@
+// Volumes whose size is real: each has a disk, which is a file beside its directory with a file
+// system in it, mounted there while pods use it. Raw ones have none, and pods get their device.
+import { link, mkdir, open, rename, rm, stat, truncate, writeFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { sleep, steadyMs, type Clock } from '../../../core/base/clock.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import { exists } from '../../../core/base/path-exists.ts';
+import { runOrThrow, type CommandRunner } from '../runtime/command-runner.ts';
+import {
+  chooseFormat,
+  DISK_FORMATS,
+  type DiskFormat,
+  type DiskFormatName,
+  type DiskTools,
+} from './disk-format.ts';
+import { attachDevice, detachDevices, growDevices } from './loop-devices.ts';
+import { installShutDown, shutDownCommand } from './shut-down.ts';
+import { Turns } from './turns.ts';
+
+/** `path` is always that of the volume's directory. All throw OrdinalError `ORD_VOLUME_DISK`. */
+export interface VolumeDisks {
+  /** Makes the disk of a new volume, or finds it made; says which file system it has. */
+  create(path: string, bytes: number): Promise<DiskFormatName>;
+  /**
+   * Makes a volume that can only be read of the disk of a copy, without another copy of its data;
+   * undefined: that has not `bytes`.
+   */
+  share(copy: string, path: string, bytes: number): Promise<DiskFormatName | undefined>;
+  /** Makes the disk of a new raw volume, or gives one that is there its size. */
+  createRaw(path: string, bytes: number): Promise<void>;
+  /** The block device of a raw volume, for a pod. */
+  attachRaw(path: string, user: { podUid: string; readOnly: boolean }): Promise<string>;
+  /**
+   * Mounts the disk for a pod, and first finishes an expansion that had to wait for that. If the
+   * pod already has it, repairs the effects of a full host disk. Returns false if it is read-only.
+   */
+  attach(path: string, format: string, podUid: string, options?: MountOptions): Promise<boolean>;
+  /** A pod has it since an earlier server. */
+  recall(path: string, podUid: string): void;
+  /** Unmounts what no other pod uses; `only` limits that to the volume at this path. */
+  release(podUid: string, only?: string): Promise<void>;
+  /** Drops all writes that were not flushed, and fails all later ones, until `recover`. */
+  cutPower(path: string): Promise<void>;
+  /** Once no container has it open, mounts it again, which replays its journal. */
+  recover(path: string): Promise<void>;
+  /** Grows it, under running pods too. False: when it is mounted the next time. */
+  grow(path: string, format: string, bytes: number): Promise<boolean>;
+  /** Leaves programs no room on it, whatever they delete, or gives it back. */
+  fill(path: string, format: string, isFull: boolean): Promise<void>;
+  /** Removes it with all data. */
+  remove(path: string): Promise<void>;
+}
+
+interface MountOptions {
+  /** An empty file system has a `lost+found`, as on a cloud disk. Otherwise that is removed. */
+  readonly lostAndFound?: boolean;
+}
+
+export interface VolumeDisksOptions extends DiskTools {
+  readonly runner: CommandRunner;
+  readonly clock: Clock;
+  /** Where it may write a program and execute it. */
+  readonly programDirectory: string;
+}
+
+/** A container that is just starting has a copy of all mounts for a moment. */
+const UNMOUNT_WAIT_MS_MAX = 20_000;
+const UNMOUNT_POLL_MS = 20;
+/** Only for an empty file system: a program may have removed the directory on purpose. */
+const ADD_LOST_AND_FOUND = '[ -n "$(ls -A "$1" | head -n 1)" ] || mkdir -m 700 "$1/lost+found"';
+
+/** The file that is the disk of the volume at `path`. */
+export const diskFile = (path: string): string => `${path}.disk`;
+/** Is there while the file system is smaller than its disk. */
+const growthFile = (path: string): string => `${path}.growing`;
+/** Is there while programs are to have no room. */
+const fullFile = (path: string): string => `${path}.full`;
+/** Is there while a snapshot may have the same disk: whoever wrote to it would change that. */
+const sharedFile = (path: string): string => `${path}.shared`;
+
+export function createVolumeDisks(options: VolumeDisksOptions): VolumeDisks {
+  return new Disks(options);
+}
+
+class Disks implements VolumeDisks {
+  readonly #options: VolumeDisksOptions;
+  /** Pods by the path of a volume that is mounted for them. */
+  readonly #users = new Map<string, Set<string>>();
+  /** Volumes that the kernel does not let us grow while they are mounted. */
+  readonly #refused = new Set<string>();
+  readonly #turns = new Turns();
+  #shutDown: readonly string[] | undefined;
+
+  constructor(options: VolumeDisksOptions) {
+    this.#options = options;
+  }
+
+  create(path: string, bytes: number): Promise<DiskFormatName> {
+    return this.#turns.take(path, async () => {
+      const file = diskFile(path);
+      if (await exists(file)) {
+        // A copy may be of one whose file system was still to grow.
+        await writeFile(growthFile(path), '');
+        return await formatOf(file);
+      }
+      const name = chooseFormat(bytes, this.#options);
+      const format = DISK_FORMATS[name];
+      await mkdir(dirname(path), { recursive: true });
+      // Under its own name only when it is whole: the server may be killed at any moment.
+      const draft = `${file}.new`;
+      await rm(draft, { force: true });
+      const handle = await open(draft, 'wx', 0o600);
+      await handle.truncate(Math.max(bytes, format.leastBytes) + format.ownBytes);
+      await handle.close();
+      await this.#run('created', format.make(draft));
+      await rename(draft, file);
+      return name;
+    });
+  }
+
+  share(copy: string, path: string, bytes: number): Promise<DiskFormatName | undefined> {
+    return this.#turns.take(path, async () => {
+      const file = diskFile(path);
+      if (!(await exists(file))) {
+        if ((await stat(diskFile(copy))).size < bytes) return undefined;
+        await mkdir(dirname(path), { recursive: true });
+        await writeFile(sharedFile(path), '');
+        await link(diskFile(copy), file);
+      }
+      return await formatOf(file);
+    });
+  }
+
+  createRaw(path: string, bytes: number): Promise<void> {
+    return this.#turns.take(path, async () => {
+      const file = diskFile(path);
+      await mkdir(dirname(path), { recursive: true });
+      await (await open(file, 'a', 0o600)).close();
+      if ((await stat(file)).size < bytes) await truncate(file, bytes);
+      await growDevices(this.#options.runner, file);
+    });
+  }
+
+  attachRaw(path: string, { podUid, readOnly }: { podUid: string; readOnly: boolean }) {
+    return this.#turns.take(path, async () => {
+      await requireDisk(path);
+      const device = await attachDevice(this.#options.runner, diskFile(path), { readOnly });
+      this.recall(path, podUid);
+      return device;
+    });
+  }
+
+  attach(
+    path: string,
+    format: string,
+    podUid: string,
+    { lostAndFound = false }: MountOptions = {},
+  ): Promise<boolean> {
+    return this.#turns.take(path, async () => {
+      const isOwn = !(await exists(sharedFile(path)));
+      // A file system becomes read-only when the host has no space for its disk. Mounting it again
+      // repairs that, once no container has it open.
+      const isKnown = this.#users.get(path)?.has(podUid) === true;
+      if (isKnown && isOwn && (await this.#isReadOnly(path))) await this.#unmount(path);
+      const isNewMount = await this.#mount(path, formatNamed(format));
+      if (isNewMount && isOwn) {
+        // Programs such as initdb want an empty directory.
+        const remove = ['rmdir', `${path}/lost+found`];
+        const add = ['sh', '-c', ADD_LOST_AND_FOUND, 'sh', path];
+        await this.#options.runner.run(lostAndFound ? add : remove);
+      }
+      this.recall(path, podUid);
+      return isOwn;
+    });
+  }
+
+  recall(path: string, podUid: string): void {
+    this.#users.set(path, (this.#users.get(path) ?? new Set()).add(podUid));
+  }
+
+  async release(podUid: string, only?: string): Promise<void> {
+    const used = [...this.#users].filter(
+      ([path, users]) => users.has(podUid) && path === (only ?? path),
+    );
+    for (const [path] of used) {
+      await this.#turns.take(path, async () => {
+        const users = this.#users.get(path);
+        if (!users?.delete(podUid) || users.size > 0) return;
+        this.#users.delete(path);
+        await this.#unmount(path);
+      });
+    }
+  }
+
+  cutPower(path: string): Promise<void> {
+    return this.#turns.take(path, async () => {
+      // An xfs that is shut down already does not count as mounted here.
+      if (!(await this.#isWritableDisk(path)) || !(await this.#isMounted(path))) return;
+      this.#shutDown ??= installShutDown(this.#options.programDirectory);
+      await this.#run('shut down', shutDownCommand(this.#shutDown, { path, file: diskFile(path) }));
+    });
+  }
+
+  recover(path: string): Promise<void> {
+    return this.#turns.take(path, async () => {
+      const { runner } = this.#options;
+      if (!(await this.#isWritableDisk(path))) return;
+      if ((await runner.run(['findmnt', '--mountpoint', path])).exitCode !== 0) return;
+      this.#refused.delete(path);
+      await this.#run('unmounted', ['umount', '--lazy', path]);
+      await this.#untilUnused(path);
+      // At once, because a snapshot of a disk is mounted without its journal.
+      await this.#mount(path, formatNamed(await formatOf(diskFile(path))));
+    });
+  }
+
+  grow(path: string, name: string, bytes: number): Promise<boolean> {
+    return this.#turns.take(path, async () => {
+      if (await exists(sharedFile(path))) return false;
+      const file = diskFile(path);
+      const format = formatNamed(name);
+      const diskBytes = bytes + format.ownBytes;
+      if ((await stat(file)).size < diskBytes) {
+        await writeFile(growthFile(path), '');
+        await truncate(file, diskBytes);
+      }
+      return await this.#finishGrowth(path, format);
+    });
+  }
+
+  fill(path: string, format: string, isFull: boolean): Promise<void> {
+    return this.#turns.take(path, async () => {
+      if (isFull === (await exists(fullFile(path)))) return;
+      if (await this.#isMounted(path)) await this.#reserve(path, formatNamed(format), isFull);
+      if (isFull) await writeFile(fullFile(path), '');
+      else await rm(fullFile(path));
+    });
+  }
+
+  remove(path: string): Promise<void> {
+    return this.#turns.take(path, async () => {
+      this.#users.delete(path);
+      await this.#unmount(path);
+      const files = [
+        path,
+        growthFile(path),
+        fullFile(path),
+        `${diskFile(path)}.new`,
+        diskFile(path),
+        sharedFile(path),
+      ];
+      for (const file of files) await rm(file, { recursive: true, force: true });
+    });
+  }
+
+  async #run(what: string, argv: readonly string[]): Promise<string> {
+    const failure = {
+      code: 'ORD_VOLUME_DISK',
+      what: `the disk image of the volume could not be ${what}`,
+    } as const;
+    return await runOrThrow(this.#options.runner, argv, failure);
+  }
+
+  async #isMounted(path: string): Promise<boolean> {
+    const { exitCode } = await this.#options.runner.run(['mountpoint', '-q', path]);
+    return exitCode === 0;
+  }
+
+  async #isWritableDisk(path: string): Promise<boolean> {
+    return (await exists(diskFile(path))) && !(await exists(sharedFile(path)));
+  }
+
+  /** Empty if the disk has no loop device. */
+  async #deviceOf(path: string): Promise<string> {
+    const list = ['losetup', '--noheadings', '--output', 'NAME', '--associated', diskFile(path)];
+    return (await this.#run('found', list)).trim().split('\n')[0] ?? '';
+  }
+
+  /** While its loop device exists, a new mount would get the file system that was shut down. */
+  async #untilUnused(path: string): Promise<void> {
+    const { clock } = this.#options;
+    const deadlineMs = steadyMs(clock) + UNMOUNT_WAIT_MS_MAX;
+    while ((await this.#deviceOf(path)) !== '') {
+      if (steadyMs(clock) > deadlineMs) {
+        const message = `a process outside the node still uses the disk image ${diskFile(path)}`;
+        throw new OrdinalError('ORD_VOLUME_DISK', message);
+      }
+      await sleep(clock, UNMOUNT_POLL_MS);
+    }
+  }
+
+  async #isReadOnly(path: string): Promise<boolean> {
+    const options = ['--noheadings', '--output', 'FS-OPTIONS', '--mountpoint', path];
+    const { stdout } = await this.#options.runner.run(['findmnt', ...options]);
+    const flags = stdout.trim().split(',');
+    return flags.includes('ro') || flags.includes('emergency_ro');
+  }
+
+  /** False if it was mounted already. */
+  async #mount(path: string, format: DiskFormat): Promise<boolean> {
+    // An earlier server may have left it mounted, for pods that run on.
+    if (await this.#isMounted(path)) return false;
+    await requireDisk(path);
+    await this.#finishGrowth(path, format);
+    await mkdir(path, { recursive: true });
+    if (await exists(sharedFile(path))) {
+      // Nothing is to be recovered: it was frozen when it was copied.
+      const options = `loop,ro,norecovery,${format.mountOptions}`;
+      await this.#run('mounted', ['mount', '-o', options, diskFile(path), path]);
+      return true;
+    }
+    // Deleted files free their room on the machine; the device goes with its last mount.
+    const mountOptions = `loop,discard,${format.mountOptions}`;
+    await this.#run('mounted', ['mount', '-o', mountOptions, diskFile(path), path]);
+    if (await exists(growthFile(path))) await this.#finishGrowth(path, format);
+    if (await exists(fullFile(path))) await this.#reserve(path, format, true);
+    return true;
+  }
+
+  async #reserve(path: string, format: DiskFormat, isFull: boolean): Promise<void> {
+    const blocks = Number(await this.#run('read', ['stat', '-f', '-c', '%b', path]));
+    const find = ['findmnt', '--noheadings', '--output', 'SOURCE', '--mountpoint', path];
+    const device = (await this.#run('found', find)).trim();
+    const reserve = isFull ? blocks - 1 : format.usualReserve(blocks);
+    await this.#run('filled', format.reserve({ device, path }, reserve));
+  }
+
+  /** What still uses it keeps it for itself. */
+  async #unmount(path: string): Promise<void> {
+    this.#refused.delete(path);
+    if (await this.#isMounted(path)) await this.#run('unmounted', ['umount', '--lazy', path]);
+    else if (await exists(diskFile(path))) {
+      await detachDevices(this.#options.runner, diskFile(path));
+    }
+  }
+
+  /** False when it has to wait for the next mount. */
+  async #finishGrowth(path: string, format: DiskFormat): Promise<boolean> {
+    if (!(await exists(growthFile(path)))) return true;
+    if (this.#refused.has(path)) return false;
+    const file = diskFile(path);
+    const device = await this.#deviceOf(path);
+    if (device === '' && format.growFile) {
+      await this.#run('expanded', format.growFile(file));
+    } else if (device === '' || !(await this.#isMounted(path))) return false;
+    else {
+      await this.#run('expanded', ['losetup', '--set-capacity', device]);
+      const { exitCode } = await this.#options.runner.run(format.growMounted({ device, path }));
+      if (exitCode !== 0) {
+        this.#refused.add(path);
+        return false;
+      }
+    }
+    await rm(growthFile(path), { force: true });
+    const isUsed = device !== '' && (await exists(fullFile(path)));
+    if (isUsed && (await this.#isMounted(path))) await this.#reserve(path, format, true);
+    return true;
+  }
+}
+
+async function requireDisk(path: string): Promise<void> {
+  if (await exists(diskFile(path))) return;
+  throw new OrdinalError(
+    'ORD_VOLUME_DISK',
+    `the disk image ${diskFile(path)} of the volume is missing`,
+  );
+}
+
+function formatNamed(name: string): DiskFormat {
+  const format = Object.hasOwn(DISK_FORMATS, name) && DISK_FORMATS[name as DiskFormatName];
+  if (format) return format;
+  throw new OrdinalError(
+    'ORD_VOLUME_DISK',
+    `volumes with the file system ${name} are not supported`,
+  );
+}
+
+const XFS_MAGIC = 'XFSB';
+
+async function formatOf(file: string): Promise<DiskFormatName> {
+  const handle = await open(file, 'r');
+  try {
+    const { buffer } = await handle.read(Buffer.alloc(XFS_MAGIC.length), { position: 0 });
+    return buffer.toString('latin1') === XFS_MAGIC ? 'xfs' : 'ext4';
+  } finally {
+    await handle.close();
+  }
+}

@@ -1,0 +1,37 @@
+// One small file of a volume, read for a container. Programs of the pod may change the volume at
+// the same time, so what was opened is checked, not its name.
+import { constants } from 'node:fs';
+import { open, readlink, realpath } from 'node:fs/promises';
+import { join } from 'node:path';
+import { systemErrorCode } from '../../../core/base/errors.ts';
+import { isInside } from './sub-path.ts';
+import { VolumeError } from './volume-error.ts';
+
+/** No environment is larger: the kernel's limit for a program's is 2 MiB. */
+const FILE_BYTES_MAX = 2 ** 21;
+
+/** The text; undefined if there is no such file. Throws VolumeError if it is not to be read. */
+export async function readVolumeFile(
+  volumePath: string,
+  path: string,
+): Promise<string | undefined> {
+  // A pipe would have us wait for its writer.
+  const flags = constants.O_RDONLY | constants.O_NONBLOCK;
+  const file = await open(join(volumePath, path), flags).catch((error: unknown) => {
+    if (systemErrorCode(error) === 'ENOENT') return undefined;
+    throw error;
+  });
+  if (file === undefined) return undefined;
+  try {
+    const opened = await readlink(`/proc/self/fd/${file.fd}`);
+    if (!isInside(await realpath(volumePath), opened)) {
+      throw new VolumeError(`${path} points outside the volume`);
+    }
+    const stats = await file.stat();
+    if (!stats.isFile()) throw new VolumeError(`${path} is not a file`);
+    if (stats.size > FILE_BYTES_MAX) throw new VolumeError(`${path} is larger than 2 MiB`);
+    return await file.readFile('utf8');
+  } finally {
+    await file.close();
+  }
+}

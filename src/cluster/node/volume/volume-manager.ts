@@ -1,0 +1,280 @@
+// Provides the volumes of pods as directories of this node and takes them away again.
+import { createHash } from 'node:crypto';
+import { chmod, mkdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { ImageVolumeSource, Pod, Volume } from '../../../core/api/generated/types.ts';
+import { claimNameOf } from '../../../core/api/core/volume/claims-of-pod.ts';
+import { uidOf } from '../../../core/api/meta/object.ts';
+import { parseQuantity, quantityToNumber } from '../../../core/api/meta/quantity.ts';
+import type { Clock } from '../../../core/base/clock.ts';
+import { errorMessage } from '../../../core/base/errors.ts';
+import type { Random } from '../../../core/base/random.ts';
+import { inlineVolume, type CsiVolume } from '../plan/csi-volume.ts';
+import type { PodFacts } from '../plan/field-ref.ts';
+import { writeAtomically } from './atomic-writer.ts';
+import type { VolumeFiles } from './atomic-writer.ts';
+import { claimedDirectory, NO_CSI } from './claim.ts';
+import type { CloudDisks } from './cloud-disks.ts';
+import type { CsiVolumes } from '../csi/csi-volumes.ts';
+import { prepareHostPath } from './host-path.ts';
+import { mountedPath, type NodeMount } from './node-mounts.ts';
+import { placeOnNode } from './node-paths.ts';
+import type { ObjectReader } from './object-reader.ts';
+import { applyOwners, applyOwnership } from './ownership.ts';
+import type { Ownership } from './ownership.ts';
+import { configMapFiles, downwardFiles, projectedFiles, secretFiles } from './projection.ts';
+import type { ProjectionContext } from './projection.ts';
+import type { TokenSource } from './token-source.ts';
+import { mountTmpfs, unmountBelow } from './tmpfs.ts';
+import type { VolumeDisks } from './volume-disks.ts';
+import { VolumeError } from './volume-error.ts';
+import { VolumeUsers } from './volume-users.ts';
+
+export interface MountedVolume {
+  readonly hostPath: string;
+  /** By name, paths of the machine that are shown in it. */
+  readonly entries?: ReadonlyMap<string, string>;
+  /** Of an image, instead. */
+  readonly layers?: readonly string[];
+  readonly readOnly: boolean;
+  /** `hostPath` is a block device. */
+  readonly isDevice?: boolean;
+  /** Of a cloud disk: throws VolumeError if another node has taken it. */
+  readonly requireAttached?: () => void;
+}
+
+export type MountedVolumes = ReadonlyMap<string, MountedVolume>;
+
+export interface VolumeManager {
+  /**
+   * Provides all volumes of the pod. With `running`, files made of API objects are brought up to
+   * date and owners are left alone. Throws VolumeError naming the first volume that fails.
+   */
+  mount(pod: Pod, facts: PodFacts, options: { running: boolean }): Promise<MountedVolumes>;
+  /** Takes the pod's own volumes away; data of claims and host paths stays. Safe to repeat. */
+  unmount(podUid: string): Promise<void>;
+}
+
+export interface VolumeManagerOptions {
+  readonly nodeName: string;
+  /** Each pod has a directory in it, by its uid. */
+  readonly podsDirectory: string;
+  readonly reader: ObjectReader;
+  readonly tokens: TokenSource;
+  readonly clock: Clock;
+  readonly random: Random;
+  /** May the agent give files to other users and groups? */
+  readonly mayChangeOwner: boolean;
+  /** May the agent mount (in a mount namespace of its own)? */
+  readonly mayMount: boolean;
+  /** Undefined where none can be mounted. */
+  readonly disks?: VolumeDisks | undefined;
+  /** Undefined: pods cannot have cloud disks. */
+  readonly cloud?: Pick<CloudDisks, 'acquire' | 'release'> | undefined;
+  /** The agent's own, which pods know as /var/lib/kubelet; undefined where nothing is mounted. */
+  readonly directory?: string | undefined;
+  readonly mounts?: readonly NodeMount[] | undefined;
+  /** Volumes of other drivers; undefined: there are none. */
+  readonly csi?: Pick<CsiVolumes, 'publish' | 'grow' | 'release'> | undefined;
+  /** Directories of an image's layers. Throws when it can't be had. */
+  image(pod: Pod, volume: ImageVolumeSource): Promise<readonly string[]>;
+}
+
+const MODE_DEFAULT = 0o644;
+
+interface Context extends ProjectionContext {
+  readonly options: VolumeManagerOptions;
+  readonly users: VolumeUsers;
+  /** Digests of the files that the pod's volumes have, by their directories. */
+  readonly written: Map<string, string>;
+  readonly directory: string;
+  readonly running: boolean;
+  readonly ownership: (readOnly: boolean) => Ownership;
+}
+
+export function createVolumeManager(options: VolumeManagerOptions): VolumeManager {
+  const volumesOf = (podUid: string) => join(options.podsDirectory, podUid, 'volumes');
+  const users = new VolumeUsers();
+  const writtenFor = new Map<string, Context['written']>();
+  let recalled: Promise<void> | undefined;
+  /** What pods have since an earlier server. */
+  const recall = () =>
+    (recalled ??= users.recall(options.podsDirectory).then((found) => {
+      for (const { path, podUid } of found) options.disks?.recall(path, podUid);
+    }));
+  return {
+    async mount(pod, facts, { running }) {
+      await recall();
+      const mounted = new Map<string, MountedVolume>();
+      const written = (running && writtenFor.get(uidOf(pod))) || new Map<string, string>();
+      writtenFor.set(uidOf(pod), written);
+      for (const volume of pod.spec?.volumes ?? []) {
+        const directory = join(volumesOf(uidOf(pod)), volume.name);
+        const { reader, tokens } = options;
+        const ownership = ownershipOf(pod, options);
+        const context = {
+          options,
+          users,
+          written,
+          pod,
+          facts,
+          reader,
+          tokens,
+          directory,
+          ownership,
+          running,
+        };
+        mounted.set(volume.name, await mountVolume(context, volume));
+      }
+      return mounted;
+    },
+    async unmount(podUid) {
+      await recall();
+      await options.csi?.release(podUid);
+      options.tokens.forget(podUid);
+      writtenFor.delete(podUid);
+      // Before the links to them go: by those the next server would find them.
+      await options.disks?.release(podUid);
+      users.release(podUid);
+      if (options.mayMount) await unmountBelow(volumesOf(podUid));
+      await rm(volumesOf(podUid), { recursive: true, force: true });
+      await options.cloud?.release(podUid);
+    },
+  };
+}
+
+function ownershipOf(pod: Pod, { mayChangeOwner }: VolumeManagerOptions) {
+  const { fsGroup, fsGroupChangePolicy } = pod.spec?.securityContext ?? {};
+  const onRootMismatch = fsGroupChangePolicy === 'OnRootMismatch';
+  return (readOnly: boolean): Ownership => ({ fsGroup, onRootMismatch, readOnly, mayChangeOwner });
+}
+
+async function mountVolume(context: Context, volume: Volume): Promise<MountedVolume> {
+  try {
+    const files = await filesOf(context, volume);
+    return files === undefined
+      ? await mountDirectory(context, volume)
+      : await mountFiles(context, files);
+  } catch (error) {
+    const message = `MountVolume.SetUp failed for volume "${volume.name}" : ${errorMessage(error)}`;
+    throw new VolumeError(message, { cause: error });
+  }
+}
+
+/** The files of a volume that is made of API objects; undefined for other volumes. */
+async function filesOf(context: Context, volume: Volume): Promise<VolumeFiles | undefined> {
+  const { configMap, secret, downwardAPI, projected } = volume;
+  if (configMap !== undefined) {
+    const { name = '', items, optional, defaultMode: mode = MODE_DEFAULT } = configMap;
+    return configMapFiles(context, { name, items, optional, mode });
+  }
+  if (secret !== undefined) {
+    const { secretName: name = '', items, optional, defaultMode: mode = MODE_DEFAULT } = secret;
+    return secretFiles(context, { name, items, optional, mode });
+  }
+  if (downwardAPI !== undefined) {
+    return downwardFiles(context, downwardAPI.items ?? [], downwardAPI.defaultMode ?? MODE_DEFAULT);
+  }
+  if (projected === undefined) return undefined;
+  const mode = projected.defaultMode ?? MODE_DEFAULT;
+  const sources = projected.sources ?? [];
+  const lists = await Promise.all(sources.map((one) => projectedFiles(context, one, mode)));
+  return new Map(lists.flatMap((files) => [...files]));
+}
+
+async function mountFiles(context: Context, files: VolumeFiles): Promise<MountedVolume> {
+  const { directory, options, ownership, written } = context;
+  const mounted = { hostPath: directory, readOnly: true };
+  const digest = digestOf(files);
+  if (written.get(directory) === digest) return mounted;
+  written.delete(directory);
+  const version = `..${options.clock.now()}.${options.random.integer(2 ** 31)}`;
+  await writeAtomically({
+    directory,
+    files,
+    version,
+    async prepare(path) {
+      await applyOwners(path, files, options);
+      await applyOwnership(path, { ...ownership(true), onRootMismatch: false });
+    },
+  });
+  written.set(directory, digest);
+  return mounted;
+}
+
+function digestOf(files: VolumeFiles): string {
+  const hash = createHash('sha256');
+  for (const [path, { content }] of files)
+    hash.update(`${content.length} ${path}\0`).update(content);
+  return hash.digest('base64');
+}
+
+async function mountDirectory(context: Context, volume: Volume): Promise<MountedVolume> {
+  const { emptyDir, hostPath, persistentVolumeClaim: claim, image } = volume;
+  if (image !== undefined) {
+    const layers = await context.options.image(context.pod, image);
+    return { hostPath: '', layers, readOnly: true };
+  }
+  if (hostPath !== undefined) {
+    const mounted = mountedPath(hostPath.path, context.options.mounts);
+    if (mounted) return await prepareHostPath(mounted.hostPath, hostPath.type).then(() => mounted);
+    const place = await placeOnNode(hostPath, context.options.directory);
+    return { ...place, readOnly: false };
+  }
+  const inline = inlineVolume(context.pod, volume);
+  if (inline !== undefined) return mountInline(context, inline);
+  const claimName = claimNameOf(context.pod, volume);
+  if (claimName !== undefined) {
+    return mountClaim(context, { claimName, readOnly: claim?.readOnly ?? false });
+  }
+  if (emptyDir === undefined) {
+    const source = Object.keys(volume).filter((key) => key !== 'name');
+    throw new VolumeError(`volumes of type ${source.join(', ')} are not supported`);
+  }
+  return mountEmptyDir(context, emptyDir);
+}
+
+async function mountEmptyDir(
+  { directory, options, ownership }: Context,
+  { medium, sizeLimit }: { medium?: string | undefined; sizeLimit?: string | undefined },
+): Promise<MountedVolume> {
+  const mounted = { hostPath: directory, readOnly: false };
+  const made = await mkdir(directory, { recursive: true });
+  if (made === undefined) return mounted;
+  await chmod(directory, 0o777);
+  if (medium === 'Memory' && options.mayMount) {
+    const limit = sizeLimit === undefined ? 0 : quantityToNumber(parseQuantity(sizeLimit));
+    await mountTmpfs(directory, limit > 0 ? limit : undefined);
+  }
+  await applyOwnership(directory, ownership(false));
+  return mounted;
+}
+
+async function mountInline(context: Context, volume: CsiVolume): Promise<MountedVolume> {
+  const { csi } = context.options;
+  if (csi === undefined) throw new VolumeError(NO_CSI);
+  const { path, ownable } = await csi.publish(context.pod, volume, context.running);
+  if (ownable) await applyOwnership(path, context.ownership(false));
+  return { hostPath: path, readOnly: volume.readOnly };
+}
+
+async function mountClaim(
+  context: Context,
+  { claimName, readOnly }: { claimName: string; readOnly: boolean },
+): Promise<MountedVolume> {
+  const sources = { ...context.options, users: context.users };
+  const {
+    path,
+    ownable,
+    isReadOnly = false,
+    ...details
+  } = await claimedDirectory(sources, context.pod, {
+    claimName,
+    link: context.directory,
+    readOnly,
+    running: context.running,
+  });
+  if (ownable && !readOnly && !context.running)
+    await applyOwnership(path, context.ownership(false));
+  return { hostPath: path, readOnly: readOnly || isReadOnly, ...details };
+}

@@ -1,0 +1,28 @@
+// The durable store: a directory with a log. See revisioned-store.ts for what a store does,
+// log-engine.ts for how it is kept.
+import type { Logger } from '../../core/base/logger.ts';
+import type { Identities } from './directory-lock.ts';
+import { createLogEngine } from './log-engine.ts';
+import { RevisionedStore } from './revisioned-store.ts';
+import type { Store } from './store.ts';
+
+export interface DiskStoreOptions {
+  /** Made if it does not exist. One process at a time can use it. */
+  directory: string;
+  /** Events of history to keep at most (default 10,000). */
+  historyLimit?: number;
+  /** Size of the files in bytes; default: SEGMENT_BYTES. */
+  segmentBytes?: number;
+  logger?: Logger;
+  /** Called before every write; what it throws refuses it. */
+  beforeWrite?: () => void;
+  /** The directory was taken from a process that may live, and wake up in the middle of a write. */
+  isTakenOver?: boolean;
+  /** Of those who lock the directory; default: by /proc. */
+  identities?: Identities | undefined;
+}
+
+/** A store whose acknowledged writes survive the end of the process and of the machine. */
+export function createDiskStore(options: DiskStoreOptions): Store {
+  return new RevisionedStore({ ...options, engine: createLogEngine(options) });
+}

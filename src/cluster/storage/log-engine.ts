@@ -1,0 +1,95 @@
+// Keeps commit groups in a log of our own: a group is one frame, and one write that is on disk when
+// it returns. See log-format.ts for the bytes, log-writer.ts for how the log stays small.
+import { mkdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { present } from '../../core/base/pure/assert.ts';
+import { OrdinalError, systemErrorCode } from '../../core/base/errors.ts';
+import { systemRandom, type Random } from '../../core/base/random.ts';
+import type { DirectoryLock, LockOptions } from './directory-lock.ts';
+import { lockDirectory } from './directory-lock.ts';
+import { LogWriter } from './log-writer.ts';
+import { openLog } from './open-log.ts';
+import { readLog } from './read-log.ts';
+import type { CommitGroup, StoreContents, StoreEngine } from './store-engine.ts';
+import { StoreOpenError } from './store-errors.ts';
+
+export interface LogEngineOptions extends LockOptions {
+  readonly directory: string;
+  readonly segmentBytes?: number | undefined;
+  readonly random?: Random;
+  /** As DiskStoreOptions has it. */
+  readonly beforeWrite?: (() => void) | undefined;
+}
+
+/**
+ * Size of a segment. The log takes one more than it needs beforehand, which is what a full disk
+ * leaves us: hours of heartbeats, and the deletions that make room.
+ */
+const SEGMENT_BYTES = 4 * 1024 * 1024;
+
+/** An engine on the log in a directory. */
+export function createLogEngine(options: LogEngineOptions): StoreEngine {
+  return new LogEngine(options);
+}
+
+class LogEngine implements StoreEngine {
+  readonly #options: LogEngineOptions;
+  #lock: DirectoryLock | undefined;
+  #writer: LogWriter | undefined;
+
+  constructor(options: LogEngineOptions) {
+    this.#options = options;
+  }
+
+  get isShort(): boolean {
+    return this.#writer?.isShort ?? false;
+  }
+
+  get groupBytesMax(): number {
+    return this.#writer?.groupBytesMax ?? Infinity;
+  }
+
+  async open(): Promise<StoreContents> {
+    const { directory, segmentBytes = SEGMENT_BYTES, random = systemRandom } = this.#options;
+    const { isTakenOver = false, beforeWrite = () => {} } = this.#options;
+    try {
+      mkdirSync(directory, { recursive: true });
+      this.#lock = lock(directory, this.#options);
+      const log = await openLog({ directory, segmentBytes, random, isTakenOver });
+      this.#writer = new LogWriter(log, { directory, segmentBytes, beforeWrite });
+      await this.#writer.begin();
+      return { head: log.head, records: log.kept.sorted() };
+    } catch (error) {
+      await this.close();
+      if (error instanceof OrdinalError) throw error;
+      throw new StoreOpenError(directory, error);
+    }
+  }
+
+  commit(group: CommitGroup): Promise<void> {
+    return present(this.#writer, 'the open log').append(group);
+  }
+
+  read(): StoreContents {
+    const { head, kept } = present(readLog(this.#options.directory), 'the log');
+    return { head, records: kept.sorted() };
+  }
+
+  async close(): Promise<void> {
+    await this.#writer?.close();
+    this.#writer = undefined;
+    this.#lock?.release();
+    this.#lock = undefined;
+  }
+}
+
+/** On a disk without room for a lock the reserve makes it: the store has to start to make more. */
+function lock(directory: string, options: LockOptions): DirectoryLock {
+  try {
+    return lockDirectory(directory, options);
+  } catch (error) {
+    if (systemErrorCode(error) !== 'ENOSPC') throw error;
+    rmSync(join(directory, 'log.spare'), { force: true });
+    return lockDirectory(directory, options);
+  }
+}

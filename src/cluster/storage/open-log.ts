@@ -1,0 +1,147 @@
+// The log of a directory: the one that is there, one made from data of format 1, or a new one.
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { open, rename, rm, type FileHandle } from 'node:fs/promises';
+import { join } from 'node:path';
+import { systemErrorCode } from '../../core/base/errors.ts';
+import type { Random } from '../../core/base/random.ts';
+import { readLegacyStore } from './legacy-store.ts';
+import { encodeSegmentHeader, FrameEncoder, MARK_BYTES } from './log-format.ts';
+import type { Frame } from './log-format.ts';
+import { replay } from './replay.ts';
+import { readLog, segmentNumbers, segmentPath, type LogState } from './read-log.ts';
+import { EMPTY_HEAD } from './store-engine.ts';
+import type { StoreContents, StoreHead } from './store-engine.ts';
+import { StoreCorruptError } from './store-errors.ts';
+import { flushName } from './flush.ts';
+
+/**
+ * Replaces the data file of format 1. Versions that know only that format would otherwise treat the
+ * directory as empty, and create a new store.
+ */
+const NOTICE = 'The store is in the files log.* beside this one: format 2 of Ordinal.\n';
+
+/** Records in a frame of data that is taken over. */
+const FRAME_RECORDS = 500;
+
+export interface LogPlace {
+  readonly directory: string;
+  readonly segmentBytes: number;
+  readonly random: Random;
+  /** As DiskStoreOptions has it. */
+  readonly isTakenOver: boolean;
+}
+
+/**
+ * Throws StoreCorruptError, StoreFormatError, and what the disk says. Others have their turns while
+ * a new log is written.
+ */
+export async function openLog(place: LogPlace): Promise<LogState> {
+  const { directory } = place;
+  if (place.isTakenOver) await leaveLastSegment(directory);
+  const notice = join(directory, 'store.mdb');
+  const isLegacy = existsSync(notice) && readFileSync(notice, 'latin1') !== NOTICE;
+  const legacy = isLegacy ? readLegacyStore(notice) : undefined;
+  // What is broken is left as it is.
+  if (legacy) replay(legacy);
+  const found = readLog(directory);
+  if (legacy && found && !isSameHead(legacy.head, found.head)) {
+    const action = `remove ${notice} or the files log.*, whichever is older`;
+    throw new StoreCorruptError(`${directory} contains two stores; ${action}`);
+  }
+  const created = found ?? createLog(place, legacy ?? { head: EMPTY_HEAD, records: [] });
+  // It takes the place of old data: not before the log has them.
+  if (legacy) await created;
+  const hasNotice = existsSync(notice) && !isLegacy;
+  await Promise.all([created, hasNotice ? undefined : leaveNotice(notice)]);
+  const log = found ?? readLog(directory)!;
+  removeLeftovers(directory, log);
+  return log;
+}
+
+async function leaveNotice(path: string): Promise<void> {
+  await replaceFile(path, (file) => file.writeFile(NOTICE));
+  await rm(`${path}-lock`, { force: true });
+}
+
+/**
+ * Who fell asleep within a write ends it when it wakes up: in a file that nobody reads any more.
+ */
+async function leaveLastSegment(directory: string): Promise<void> {
+  const last = segmentNumbers(directory).at(-1);
+  if (last === undefined) return;
+  const path = segmentPath(directory, last);
+  const bytes = readFileSync(path);
+  await replaceFile(path, (file) => file.writeFile(bytes));
+}
+
+function isSameHead(a: StoreHead, b: StoreHead): boolean {
+  return a.revision === b.revision && a.recordCount === b.recordCount;
+}
+
+/** Writes the first segment, whole or not at all. */
+async function createLog(
+  { directory, segmentBytes, random }: LogPlace,
+  contents: StoreContents,
+): Promise<void> {
+  await replaceFile(segmentPath(directory, 1), async (file) => {
+    for (const piece of encodeLog(contents, random)) await file.writeFile(piece);
+    await takeSpace(file, segmentBytes);
+  });
+}
+
+/** The first segment of a new log. Write each piece before taking the next. */
+export function* encodeLog(contents: StoreContents, random: Random): Generator<Buffer> {
+  const mark = Buffer.from(random.uuid().replaceAll('-', ''), 'hex').subarray(0, MARK_BYTES);
+  const encoder = new FrameEncoder(mark);
+  yield encodeSegmentHeader({ mark, number: 1, sequenceBefore: 0 });
+  for (const frame of framesOf(contents)) yield* encoder.encode(frame);
+}
+
+/** Writes zeros up to the size of a segment, if there is so much room. */
+async function takeSpace(file: FileHandle, segmentBytes: number): Promise<void> {
+  const { size } = await file.stat();
+  if (size >= segmentBytes) return;
+  try {
+    await file.writeFile(Buffer.alloc(segmentBytes - size));
+  } catch (error) {
+    if (systemErrorCode(error) !== 'ENOSPC') throw error;
+    await file.truncate(size);
+  }
+}
+
+function* framesOf({ head, records }: StoreContents): Generator<Frame> {
+  for (let start = 0; start < records.length; start += FRAME_RECORDS) {
+    const some = records.slice(start, start + FRAME_RECORDS);
+    yield { sequence: 1 + start / FRAME_RECORDS, head, records: some, forgotten: [] };
+  }
+}
+
+/** The file is there durably, with all that `write` wrote, or as it was. */
+async function replaceFile(
+  path: string,
+  write: (file: FileHandle) => Promise<void>,
+): Promise<void> {
+  const staging = `${path}.new`;
+  try {
+    const file = await open(staging, 'w', 0o600);
+    try {
+      await write(file);
+      await file.sync();
+    } finally {
+      await file.close();
+    }
+    await rename(staging, path);
+  } finally {
+    await rm(staging, { force: true });
+  }
+  await flushName(path, { withFolder: true });
+}
+
+/** What the machine died over: segments that were removed, files that were being made. */
+function removeLeftovers(directory: string, { segments }: LogState): void {
+  const known = new Set(segments.map(({ number }) => number));
+  for (const number of segmentNumbers(directory)) {
+    if (!known.has(number)) rmSync(segmentPath(directory, number));
+  }
+  rmSync(join(directory, 'log.spare.new'), { force: true });
+}

@@ -1,0 +1,4 @@
+// Our own version, as in package.json.
+import manifest from '../../../package.json' with { type: 'json' };
+
+export const VERSION: string = manifest.version;

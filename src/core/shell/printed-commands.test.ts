@@ -1,0 +1,92 @@
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, afterEach, describe, expect, test } from 'vitest';
+import { asCalledHere, programWords, word } from './printed-commands.ts';
+import { placeArguments, resolvePlace } from '../../cluster/host/lifecycle/cluster-location.ts';
+
+const before = { ...process.env };
+afterEach(() => {
+  for (const name of ['npm_execpath', 'PATH', 'XDG_DATA_HOME']) {
+    if (before[name] === undefined) delete process.env[name];
+    else process.env[name] = before[name];
+  }
+});
+
+test.each(['/a/b', "it's", 'two words', '$HOME', '*', '~', '', 'a\nb', '-x', '\\', '`id`'])(
+  'a shell reads %j back as one word',
+  (text) => {
+    const { stdout } = spawnSync('sh', ['-c', `printf %s ${word(text)}`], { encoding: 'utf8' });
+    expect(stdout).toBe(text);
+  },
+);
+
+describe('the program is called as it can be called here', () => {
+  const home = realpathSync(mkdtempSync(join(tmpdir(), 'ordinal-called-')));
+  afterAll(() => rmSync(home, { recursive: true, force: true }));
+
+  /** An installed package below `folder`, with its links in `links`. */
+  function install(folder: string, links: string): string {
+    const root = join(home, folder, 'node_modules/ordinalset');
+    mkdirSync(join(root, 'bin'), { recursive: true });
+    writeFileSync(join(root, 'bin/ordinal.js'), '');
+    mkdirSync(join(home, links), { recursive: true });
+    for (const name of ['ordinal', 'ordinalset']) {
+      symlinkSync(join(root, 'bin/ordinal.js'), join(home, links, name));
+    }
+    return root;
+  }
+  const npm = { npm_execpath: '/npm' };
+
+  test('installed for all: by its name, also where npx has called it', () => {
+    const root = install('lib', 'bin');
+    const PATH = join(home, 'bin');
+    expect(programWords({ PATH }, { root, cwd: '/' })).toBe('ordinal');
+    expect(programWords({ PATH, ...npm }, { root, cwd: '/' })).toBe('ordinal');
+    expect(programWords({ PATH: '' }, { root, cwd: '/' })).toBe(`node ${root}/bin/ordinal.js`);
+  });
+
+  test('in a project: with npx, in its folders', () => {
+    const root = install('mine', 'mine/node_modules/.bin');
+    const PATH = join(home, 'mine/node_modules/.bin'); // npx puts it there
+    const cwd = join(home, 'mine');
+    expect(programWords({ PATH, ...npm }, { root, cwd })).toBe('npx ordinalset');
+    expect(programWords({ PATH, ...npm }, { root, cwd: join(cwd, 'src') })).toBe('npx ordinalset');
+    expect(programWords({ PATH, ...npm }, { root, cwd: home })).toMatch(/^node /);
+    expect(programWords({ PATH, ...npm }, { root, cwd: root })).toBe('npx ordinalset');
+  });
+
+  test.each([
+    ['^0.1.0', 'ordinalset', 'npx ordinalset'],
+    ['github:me/it', 'github:me/it', 'npx github:me/it'],
+    ['file:../../a.tgz', './a.tgz', `npx file:${home}/a.tgz`],
+  ])('fetched by npx as %s: the same way again', (source, asked, words) => {
+    const folder = `_npx/${asked.replaceAll(/\W/g, '')}`;
+    const root = install(folder, `${folder}/node_modules/.bin`);
+    const manifest = { dependencies: { ordinalset: source }, _npx: { packages: [asked] } };
+    writeFileSync(join(home, folder, 'package.json'), JSON.stringify(manifest));
+    expect(programWords({ PATH: '', ...npm }, { root, cwd: '/' })).toBe(words);
+  });
+});
+
+test('a sentence names the program as it is called here, and nothing else', () => {
+  process.env['PATH'] = '/nowhere';
+  delete process.env['npm_execpath'];
+  expect(asCalledHere('see `ordinal doctor`')).toMatch(/^see `node \S+ordinal\.js doctor`$/);
+  for (const text of ['ordinal is here', '/ordinal up', 'an ordinal upper bound']) {
+    expect(asCalledHere(text)).toBe(text);
+  }
+});
+
+test('a cluster is named by what finds it again', () => {
+  process.env['XDG_DATA_HOME'] = '/home/me/data';
+  for (const options of [{}, { name: 'two' }, { dataDir: '/elsewhere' }]) {
+    const { dataDir } = resolvePlace(options);
+    const [flag, value] = placeArguments(dataDir);
+    const found = { '--name': { name: value }, '--data-dir': { dataDir: value } }[flag ?? ''] ?? {};
+    expect(found).toEqual(options);
+  }
+  expect(resolvePlace({ name: 'two' })).toMatchObject({ dataDir: '/home/me/data/ordinal-two' });
+  expect(resolvePlace({ dataDir: '/x' })).toMatchObject({ name: 'ordinal', isDefaultPlace: false });
+});

@@ -1,0 +1,68 @@
+// Runs another program to its end, such as helm, and collects its output.
+import { spawn } from 'node:child_process';
+import { systemErrorCode } from '../base/errors.ts';
+
+export interface ToolOutcome {
+  readonly exitCode: number;
+  readonly stdout: string;
+  /** Only its end. */
+  readonly stderr: string;
+}
+
+interface ToolOptions {
+  readonly environment: NodeJS.ProcessEnv;
+  readonly signal: AbortSignal;
+  readonly cwd?: string | undefined;
+}
+
+/** More than the manifests of the largest charts. */
+const STDOUT_LENGTH_MAX = 64 * 2 ** 20;
+const STDERR_LENGTH_MAX = 8000;
+/** A child that it has left in the background may hold the pipes open. */
+const LAST_OUTPUT_MS = 1000;
+
+/** Returns undefined if the program is not installed. An abort kills it with its children. */
+export async function runTool(
+  [program = '', ...args]: readonly string[],
+  { environment, signal, cwd }: ToolOptions,
+): Promise<ToolOutcome | undefined> {
+  signal.throwIfAborted();
+  const hasGroups = process.platform !== 'win32';
+  const child = spawn(program, args, {
+    env: environment,
+    cwd,
+    detached: hasGroups,
+    stdio: ['ignore', 'pipe', 'pipe'],
+  });
+  let [stdout, stderr] = ['', ''];
+  const kill = () => {
+    try {
+      if (child.pid !== undefined) process.kill(hasGroups ? -child.pid : child.pid, 'SIGKILL');
+    } catch {
+      // It has ended already.
+    }
+  };
+  child.stdout.setEncoding('utf8').on('data', (text: string) => {
+    if (stdout.length > STDOUT_LENGTH_MAX) kill();
+    else stdout += text;
+  });
+  child.stderr.setEncoding('utf8').on('data', (text: string) => {
+    stderr = `${stderr}${text}`.slice(-STDERR_LENGTH_MAX);
+  });
+  signal.addEventListener('abort', kill);
+  try {
+    const exitCode = await new Promise<number | null>((resolve, reject) => {
+      child.on('error', reject).on('close', resolve);
+      // If this process was busy meanwhile, the timer fires before the pipes have been read.
+      const afterReading = (code: number | null) => setImmediate(() => resolve(code));
+      child.on('exit', (code) => setTimeout(() => afterReading(code), LAST_OUTPUT_MS).unref());
+    });
+    signal.throwIfAborted();
+    return { exitCode: exitCode ?? 1, stdout, stderr: stderr.trim() };
+  } catch (error) {
+    if (systemErrorCode(error) === 'ENOENT') return undefined;
+    throw error;
+  } finally {
+    signal.removeEventListener('abort', kill);
+  }
+}

@@ -1,0 +1,74 @@
+// The shell that reads the commands which we print, and how it wants them written.
+import { shellQuote, shellWord } from '../base/pure/shell-words.ts';
+
+export interface Shell {
+  /** `text` as one argument of a program. */
+  word(text: string): string;
+  setVariable(name: string, value: string): string;
+  /** Runs `argv` for each number; `$i` in its words stands for that. */
+  loop(range: { readonly first: number; readonly last: number }, argv: readonly string[]): string;
+  kill(pid: number): string;
+}
+
+const posix: Shell = {
+  // zsh takes `=name` for the path of a program.
+  word: (text) => (text.startsWith('=') ? shellQuote(text) : shellWord(text)),
+  setVariable: (name, value) => `export ${name}=${posix.word(value)}`,
+  loop({ first, last }, argv) {
+    const words = argv.map((word) => (word.includes('$i') ? `"${word}"` : posix.word(word)));
+    return `for i in $(seq ${first} ${last}); do ${words.join(' ')}; done`;
+  },
+  kill: (pid) => `kill -9 ${pid}`,
+};
+
+/** It takes typographic quotes for its own. */
+const literal = (text: string) => `'${text.replaceAll(/['\u2018-\u201b]/g, '$&$&')}'`;
+const taskkill = (pid: number) => `taskkill /F /PID ${pid}`;
+
+const powershell: Shell = {
+  // `-a.b` and `-a:b` would be cut in two.
+  word: (text) => (/^(?!-[^-].*[.:])[\w+=:./\\-]+$/.test(text) ? text : literal(text)),
+  setVariable: (name, value) => `$env:${name} = ${literal(value)}`,
+  loop({ first, last }, argv) {
+    const counted = (word: string) =>
+      `"${word.replaceAll(/["`$]/g, '`$&').replaceAll('`$i', '${i}')}"`;
+    const words = argv.map((word) => (word.includes('$i') ? counted(word) : powershell.word(word)));
+    return `foreach ($i in ${first}..${last}) { ${words.join(' ')} }`;
+  },
+  kill: taskkill,
+};
+
+/** Programs undo the quotes themselves: before a quote, backslashes count double. */
+function quotedForCmd(text: string): string {
+  // cmd looks for variables within quotes too; a caret outside them keeps it from that.
+  const parts = text.split('%').map((part) => {
+    return `"${part.replaceAll(/(\\+)("|$)/g, '$1$1$2').replaceAll('"', '""')}"`;
+  });
+  return parts.join('^%');
+}
+
+const cmd: Shell = {
+  word: (text) => (/^[\w@+=:,./\\-]+$/.test(text) ? text : quotedForCmd(text)),
+  setVariable: (name, value) =>
+    /[%"]/.test(value)
+      ? `set ${name}=${value.replaceAll(/[%"^&|<>()]/g, '^$&')}`
+      : `set "${name}=${value}"`,
+  loop({ first, last }, argv) {
+    const words = argv.map((word) => cmd.word(word).replaceAll('$i', '%i'));
+    return `for /L %i in (${first},1,${last}) do ${words.join(' ')}`;
+  },
+  kill: taskkill,
+};
+
+const SHELLS: Readonly<Record<string, Shell>> = { sh: posix, powershell, cmd };
+
+/** `ORDINAL_SHELL` says it where the guess is wrong. */
+export function shellOf(environment: NodeJS.ProcessEnv, platform: NodeJS.Platform): Shell {
+  const { ORDINAL_SHELL = '', MSYSTEM, PROMPT, PSModulePath = '', USERPROFILE } = environment;
+  const named = Object.hasOwn(SHELLS, ORDINAL_SHELL) ? SHELLS[ORDINAL_SHELL] : undefined;
+  if (named) return named;
+  if (platform !== 'win32' || MSYSTEM !== undefined) return posix;
+  // cmd sets PROMPT, also when it only runs npm for a PowerShell: that adds its user's modules.
+  const isBelowPowerShell = USERPROFILE !== undefined && PSModulePath.includes(USERPROFILE);
+  return PROMPT === undefined || isBelowPowerShell ? powershell : cmd;
+}

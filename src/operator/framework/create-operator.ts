@@ -1,0 +1,229 @@
+// An operator that runs: joins controllers with everything that they need, and lets one of several
+// work.
+import { hostname } from 'node:os';
+import { systemClock } from '../../core/base/clock.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
+import type { Logger } from '../../core/base/logger.ts';
+import { MetricRegistry, type Metric } from '../../core/base/metric-registry.ts';
+import { systemRandom } from '../../core/base/random.ts';
+import { inSequence, stopAll, type Runnable } from '../../core/base/runnable.ts';
+import type { Client } from '../../core/client/client.ts';
+import type { HttpConnection } from '../../core/client/connection/http-transport.ts';
+import { createClient } from '../../core/client/create-client.ts';
+import { createEventRecorder } from '../../core/client/event-recorder.ts';
+import { createInformerFactory } from '../../core/client/informer-factory.ts';
+import type { InformerFactory } from '../../core/client/informer.ts';
+import type { LeaderElectionOptions } from '../../core/client/leader-election.ts';
+import { createManager } from '../../core/client/manager.ts';
+import { createWriteFence } from '../../core/client/write-fence.ts';
+import { createConsoleLogger } from '../../core/base/console-logger.ts';
+import { untilSignal } from '../../core/base/until-stopped.ts';
+import type { OperatorDefinition } from './define-operator.ts';
+import { inNamespaces } from './in-namespaces.ts';
+import { createMetricsServer } from './metrics-server.ts';
+import type { OperatorContext } from './reconcile-context.ts';
+import { hasWebhooks } from './webhooks/webhook-objects.ts';
+import { createWebhookServer, type WebhookPlace } from './webhooks/webhook-server.ts';
+
+type Durations = 'leaseDurationMs' | 'renewDeadlineMs' | 'retryPeriodMs';
+
+export interface OperatorOptions extends OperatorDefinition {
+  readonly client: Client;
+  /** For controllers that run commands in pods or connect to them. */
+  readonly connection?: HttpConnection;
+  /** Look at this namespace only; absent: at all. */
+  readonly namespace?: string;
+  /** The same for several. */
+  readonly namespaces?: readonly string[];
+  /** Of several with the same lease one works; absent: there is only one. */
+  readonly leaderElection?: Pick<LeaderElectionOptions, Durations> & {
+    readonly namespace: string;
+    /** Of the lease; default: the operator's. */
+    readonly name?: string;
+    /** Called as soon as the lease is lost, before the controllers have stopped. */
+    readonly onLost?: () => void;
+    /** In the lease; default: the host's name, which in a pod is the pod's, and a UUID. */
+    readonly identity?: string;
+  };
+  /** `HOST:PORT` of `/metrics`, `/healthz` and `/readyz`; absent: they are not served. */
+  readonly metricsAddress?: string;
+  /** Where its webhooks listen and are called; default: on loopback, for a cluster of ours. */
+  readonly webhookServer?: WebhookPlace;
+  /** Default: lines on standard error. */
+  readonly logger?: Logger;
+  /** Of those lines; default `warn`. */
+  readonly logLevel?: 'debug' | 'info' | 'warn' | 'error' | 'silent';
+}
+
+export interface Operator extends Runnable {
+  /** `http://HOST:PORT`, once it is started with a `metricsAddress`. */
+  readonly metricsUrl: string | undefined;
+  /**
+   * Runs until SIGINT or SIGTERM, as a program does. Throws OrdinalError `ORD_LEADERSHIP_LOST` when
+   * its lease is lost: have something start it again.
+   */
+  run(): Promise<void>;
+}
+
+const LEADS: Metric = {
+  name: 'leader_election_master_status',
+  type: 'gauge',
+  help: '1 if this replica is the leader, otherwise 0',
+};
+
+/**
+ * `start()` resolves when the controllers run, or with leader election when the candidacy has
+ * begun; `stop()` when nothing of it runs any more.
+ */
+export function createOperator(options: OperatorOptions): Operator {
+  const { name, client, metricsAddress, logger = linesOf(options.logLevel) } = options;
+  const metrics = new MetricRegistry();
+  const tools = { client, clock: systemClock, random: systemRandom, logger, metrics };
+  const namespaces = [options.namespace ?? [], options.namespaces ?? []].flat();
+  const informers = tracked(inNamespaces(createInformerFactory(tools), namespaces));
+  let onLost = () => {};
+  const lost = new Promise<'lost'>((resolve) => (onLost = () => resolve('lost')));
+  const manager = managerOf(options, { tools, informers, onLost });
+  const webhooks = hasWebhooks(options)
+    ? createWebhookServer(options, { ...tools, namespaces, place: options.webhookServer ?? {} })
+    : undefined;
+  // Not the caches where there are webhooks: those may wait for a conversion, and that for a
+  // ready pod.
+  const waitsFor = () => (webhooks ? webhooks.waitsFor() : informers.waitsFor());
+  const server =
+    metricsAddress === undefined
+      ? undefined
+      : createMetricsServer(metricsAddress, { metrics, waitsFor });
+  const servers = inSequence([server, webhooks].filter((part) => part !== undefined));
+  const whole = server || webhooks ? behind(servers, manager) : manager;
+  return {
+    get metricsUrl() {
+      return server?.url();
+    },
+    start: () => whole.start(),
+    stop: () => whole.stop(),
+    async run() {
+      const failed = whole.start().then(() => lost);
+      try {
+        if ((await untilSignal(failed)) === undefined) return;
+      } finally {
+        await whole.stop();
+      }
+      throw new OrdinalError('ORD_LEADERSHIP_LOST', `${name} has lost its leader election Lease`);
+    },
+  };
+}
+
+/** The work does not begin when it is stopped while the servers start. */
+function behind(servers: Runnable, work: Runnable): Runnable {
+  let listening: Promise<void> | undefined;
+  let isStopped = false;
+  return {
+    async start() {
+      await (listening = servers.start());
+      if (!isStopped) await work.start();
+    },
+    async stop() {
+      isStopped = true;
+      await listening?.catch(() => {});
+      await stopAll([work, servers]);
+    },
+  };
+}
+
+interface Parts {
+  readonly tools: Pick<LeaderElectionOptions, 'client' | 'clock' | 'random' | 'logger'> & {
+    readonly metrics: MetricRegistry;
+  };
+  readonly informers: InformerFactory;
+  readonly onLost: () => void;
+}
+
+function managerOf(options: OperatorOptions, { tools, informers, onLost }: Parts): Runnable {
+  const { name, connection, leaderElection } = options;
+  const recorder = createEventRecorder({ ...tools, component: name });
+  const fence = createWriteFence(tools.client.transport, systemClock);
+  const client = leaderElection ? createClient(fence.transport) : tools.client;
+  const context: OperatorContext = {
+    ...tools,
+    client,
+    informers,
+    recorder,
+    connection,
+    operatorName: name,
+    ...(leaderElection && { whileLeading: (transport) => fence.around(transport) }),
+  };
+  const controllers = options.controllers.map((create) => create(context));
+  const parts = { informers, background: [recorder], controllers };
+  if (!leaderElection) return createManager(parts);
+  const { namespace, name: lease = name, onLost: onLeaseLost, ...rest } = leaderElection;
+  const { identity = `${hostname()}_${systemRandom.uuid()}`, ...times } = rest;
+  checkDurations(times);
+  const lead = async (value: number) => tools.metrics.set(LEADS, { name }, value);
+  void lead(0);
+  const lock = { namespace, name: lease };
+  const ends = {
+    ...(onLeaseLost && { onLeaseLost }),
+    onLost() {
+      onLeaseLost?.();
+      onLost();
+    },
+  };
+  return createManager({
+    ...parts,
+    controllers: [{ start: () => lead(1), stop: () => lead(0) }, ...controllers],
+    leaderElection: { ...tools, ...times, recorder, fence, identity, lock, ...ends },
+  });
+}
+
+/** A retry is delayed by up to this factor, and the renew deadline must leave time for one. */
+export const RETRY_JITTER = 1.2;
+
+export function durationsFit(times: Required<Pick<LeaderElectionOptions, Durations>>): boolean {
+  const { leaseDurationMs, renewDeadlineMs, retryPeriodMs } = times;
+  const retryMs = RETRY_JITTER * retryPeriodMs;
+  return leaseDurationMs > renewDeadlineMs && renewDeadlineMs > retryMs && retryMs > 0;
+}
+
+function checkDurations(times: Pick<LeaderElectionOptions, Durations>): void {
+  const { leaseDurationMs = 15_000, renewDeadlineMs = 10_000, retryPeriodMs = 2_000 } = times;
+  if (durationsFit({ leaseDurationMs, renewDeadlineMs, retryPeriodMs })) return;
+  const given = `lease ${leaseDurationMs}, renewal ${renewDeadlineMs}, retry ${retryPeriodMs} ms`;
+  throw new OrdinalError(
+    'ORD_OPERATOR',
+    `the leader election durations are inconsistent: ${given}`,
+    {
+      action:
+        'make the lease duration longer than the renew deadline, and that longer than 1.2 ' +
+        'times the retry period',
+    },
+  );
+}
+
+/**
+ * Knows which caches are not filled yet. Those requested after the start do not count: a user's
+ * object may name something that the operator may not read, and must not make its pods unready.
+ */
+function tracked(factory: InformerFactory): InformerFactory & { waitsFor(): string[] } {
+  const asked: { readonly hasSynced: boolean; readonly resource: { resource: string } }[] = [];
+  let isStarted = false;
+  return {
+    ...factory,
+    start() {
+      isStarted = true;
+      return factory.start();
+    },
+    informer(resource, selection) {
+      const informer = factory.informer(resource, selection);
+      if (!isStarted) asked.push(informer);
+      return informer;
+    },
+    waitsFor: () =>
+      asked.filter((one) => !one.hasSynced).map((one) => `the list of ${one.resource.resource}`),
+  };
+}
+
+function linesOf(level: OperatorOptions['logLevel'] = 'warn'): Logger {
+  const write = (line: string) => void process.stderr.write(line);
+  return createConsoleLogger({ level, json: false, write, nowMs: () => systemClock.now() });
+}

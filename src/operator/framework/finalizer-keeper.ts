@@ -1,0 +1,64 @@
+// Puts finalizers on objects, and takes each off when its work is done.
+import {
+  addFinalizer,
+  containsFinalizer,
+  removeFinalizer,
+} from '../../core/api/meta/finalizers.ts';
+import { isTerminating, type KubernetesObject } from '../../core/api/meta/object.ts';
+import type { ResourceClient } from '../../core/client/client.ts';
+import type { ReconcileResult } from '../../core/client/controller-context.ts';
+import type { ReconcileContext } from './reconcile-context.ts';
+
+export type Finalizers<T extends KubernetesObject> = Readonly<
+  Record<string, (object: T, context: ReconcileContext<T>) => Promise<boolean>>
+>;
+
+const ASK_AGAIN_MS = 1_000;
+
+export class FinalizerKeeper<T extends KubernetesObject> {
+  readonly #api: ResourceClient<T>;
+  readonly #finalizers: Finalizers<T>;
+  /** Versions that we have written over: news of it is on its way, and leads to the next call. */
+  readonly #outdated = new Map<string, string | undefined>();
+
+  constructor(api: ResourceClient<T>, finalizers: Finalizers<T> = {}) {
+    this.#api = api;
+    this.#finalizers = finalizers;
+  }
+
+  forget(key: string): void {
+    this.#outdated.delete(key);
+  }
+
+  /** True when nothing is to be done before the object is reconciled. */
+  isKept(key: string, object: T): boolean {
+    const names = Object.keys(this.#finalizers);
+    if (names.length === 0) return true;
+    if (this.#isOutdated(key, object) || isTerminating(object)) return false;
+    return names.every((name) => containsFinalizer(object, name));
+  }
+
+  async handle(
+    key: string,
+    object: T,
+    context: ReconcileContext<T>,
+  ): Promise<ReconcileResult | void> {
+    if (this.#isOutdated(key, object)) return undefined;
+    const names = Object.keys(this.#finalizers);
+    if (!isTerminating(object)) return this.#write(key, object, names.reduce(addFinalizer, object));
+    const name = names.find((candidate) => containsFinalizer(object, candidate));
+    if (name === undefined) return undefined;
+    const isDone = await this.#finalizers[name]?.(object, context);
+    if (!isDone) return { requeueAfterMs: ASK_AGAIN_MS };
+    return this.#write(key, object, removeFinalizer(object, name));
+  }
+
+  #isOutdated(key: string, { metadata }: T): boolean {
+    return this.#outdated.has(key) && this.#outdated.get(key) === metadata.resourceVersion;
+  }
+
+  async #write(key: string, object: T, changed: T): Promise<void> {
+    await this.#api.update(changed);
+    this.#outdated.set(key, object.metadata.resourceVersion);
+  }
+}

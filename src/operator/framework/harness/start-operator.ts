@@ -1,0 +1,117 @@
+// An operator in a test, as its service account and with the roles that its manifests have: what
+// it would be refused in a cluster, it is refused here.
+import { serviceAccounts } from '../../../core/api/resources.ts';
+import { systemClock } from '../../../core/base/clock.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import { silentLogger, type LogFields, type Logger } from '../../../core/base/logger.ts';
+import { stopAll } from '../../../core/base/runnable.ts';
+import type { Client } from '../../../core/client/client.ts';
+import { createHttpTransport } from '../../../core/client/connection/http-transport.ts';
+import type { HttpConnection } from '../../../core/client/connection/http-transport.ts';
+import { createClient } from '../../../core/client/create-client.ts';
+import { applyManifests } from '../../../core/client/apply-manifests.ts';
+import { createOperator, type OperatorOptions } from '../create-operator.ts';
+import { definitionsOf, type OperatorDefinition } from '../define-operator.ts';
+import { rightsObjects } from '../operator-manifests.ts';
+import { RightsRecord } from './rights-record.ts';
+
+export type TrialOptions = Pick<OperatorOptions, 'namespaces' | 'logger' | 'metricsAddress'> & {
+  /** With its lease, in the namespace `default`. */
+  readonly leaderElection?: Omit<NonNullable<OperatorOptions['leaderElection']>, 'namespace'>;
+};
+
+export interface StartedOperator {
+  /** With a `metricsAddress`. */
+  readonly metricsUrl: string | undefined;
+  /** Of all `uses`, what nothing has needed so far: `['delete pods']`. */
+  unusedRights(): string[];
+  /** Throws OrdinalError `ORD_RIGHTS` if it was refused anything, with the line that it lacks. */
+  stop(): Promise<void>;
+}
+
+interface Plane {
+  readonly client: Client;
+  readonly connection: HttpConnection;
+}
+
+const namespace = 'default';
+const COMPLAINTS_MAX = 5;
+
+/** `complaints` are its last errors and the permissions that it lacks. */
+export async function startWithItsRights(
+  plane: Plane,
+  operator: OperatorDefinition,
+  { leaderElection, logger = silentLogger, ...options }: TrialOptions,
+): Promise<StartedOperator & { readonly complaints: () => string[] }> {
+  const { name } = operator;
+  const definitions = definitionsOf(operator);
+  const objects = [...definitions, ...rightsObjects(operator, { ...options, namespace })];
+  await applyManifests(plane.client, objects);
+  const record = new RightsRecord();
+  const connection = { ...(await connectionAs(name, plane)), onUpgrade: record.onUpgrade };
+  const tools = { userAgent: name, clock: systemClock, logger };
+  const transport = record.watching(createHttpTransport({ ...connection, ...tools }));
+  const errors = new Set<string>();
+  const running = createOperator({
+    ...operator,
+    ...options,
+    ...(leaderElection && { leaderElection: { ...leaderElection, namespace } }),
+    client: createClient(transport),
+    connection,
+    logger: noting(logger, errors),
+    webhookServer: { client: plane.client },
+  });
+  const stop = async () => {
+    await stopAll([running, { stop: () => transport.close() }]);
+    if (record.missing.length === 0) return;
+    const message = `${name} lacks RBAC permissions: ${record.missing.join(', ')}`;
+    throw new OrdinalError('ORD_RIGHTS', message, { action: 'add them to its `uses`' });
+  };
+  // An informer that is refused would wait for ever.
+  const started = running.start().then(() => true);
+  const hasStarted = await Promise.race([started, record.refused]).catch(async (error: unknown) => {
+    await stop();
+    throw error;
+  });
+  if (!hasStarted) await stop();
+  const uses = [operator, ...operator.controllers].flatMap((part) => part.uses ?? []);
+  return {
+    metricsUrl: running.metricsUrl,
+    unusedRights: () => record.unused(uses),
+    complaints: () => [
+      ...record.missing.map((right) => `${name} lacks ${right}`),
+      ...[...errors].slice(-COMPLAINTS_MAX).map((error) => `${name}: ${error}`),
+    ],
+    stop,
+  };
+}
+
+async function connectionAs(name: string, { client, connection }: Plane): Promise<HttpConnection> {
+  const request = {
+    apiVersion: 'authentication.k8s.io/v1',
+    kind: 'TokenRequest',
+    spec: { expirationSeconds: 365 * 86_400 },
+  };
+  const target = { namespace, name, subresource: 'token' };
+  const answer = await client.resource(serviceAccounts).createSubresource(target, request);
+  const { token } = (answer as { status: { token: string } }).status;
+  const { server, ca } = connection;
+  return { server, token, ...(ca !== undefined && { ca }) };
+}
+
+/** Keeps what went wrong, the newest last. */
+function noting(logger: Logger, errors: Set<string>): Logger {
+  const note = (level: 'warn' | 'error') => (message: string, fields?: LogFields) => {
+    const line = [fields?.['key'], message, fields?.['error']].filter(Boolean).join(': ');
+    errors.delete(line);
+    errors.add(line);
+    logger[level](message, fields);
+  };
+  return {
+    debug: (message, fields) => logger.debug(message, fields),
+    info: (message, fields) => logger.info(message, fields),
+    warn: note('warn'),
+    error: note('error'),
+    child: (fields) => noting(logger.child(fields), errors),
+  };
+}

@@ -1,0 +1,51 @@
+import { expect, test } from 'vitest';
+import { nameOf } from '../../core/api/meta/object.ts';
+import { volumeSnapshots } from '../../core/api/snapshot/snapshot-resources.ts';
+import { keepSnapshots, type SnapshotOptions } from './keep-snapshots.ts';
+import { fakeCluster } from './testing/fake-cluster.ts';
+
+const HOUR_MS = 3_600_000;
+
+function setUp() {
+  const cluster = fakeCluster();
+  const usual = { keep: 1, labels: { app: 'db' }, source: async () => 'data-db-1' };
+  const all = () => cluster.api.list(volumeSnapshots);
+  return {
+    ...cluster,
+    names: () => all().map(nameOf),
+    keep: (options: Partial<SnapshotOptions>) =>
+      keepSnapshots(cluster.owner, { ...usual, ...options }, cluster),
+    finishAll: async () => {
+      for (const one of all())
+        await cluster.client
+          .resource(volumeSnapshots)
+          .updateStatus({ ...one, status: { readyToUse: true } });
+    },
+  };
+}
+
+test('an old snapshot is deleted only when its successor is ready, and a requested one never', async () => {
+  const { keep, clock, names, finishAll } = setUp();
+  const schedule = '@hourly';
+  await keep({ request: 'manual' });
+  clock.advance(HOUR_MS);
+  await keep({ schedule });
+  await finishAll();
+  const before = names();
+  clock.advance(HOUR_MS);
+  await keep({ schedule });
+  await keep({ schedule });
+  const [newest] = names().filter((name) => !before.includes(name));
+  expect(names()).toHaveLength(3);
+  await finishAll();
+  expect(await keep({ schedule })).toBe(`The latest snapshot is ${newest}`);
+  expect(names()).toEqual([newest, 'db-manual']);
+});
+
+test('nothing is taken while the operator has no source, or with a wrong schedule', async () => {
+  const { keep, names } = setUp();
+  const waiting = { reason: 'Waiting', message: 'no secondary is ready' };
+  expect(await keep({ request: 'now', source: async () => waiting })).toBe(waiting);
+  expect(await keep({ schedule: 'nightly' })).toMatchObject({ reason: 'InvalidSpec' });
+  expect(names()).toEqual([]);
+});

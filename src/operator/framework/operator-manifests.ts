@@ -1,0 +1,180 @@
+// The objects that run an operator in a cluster, as a non-root user with only the permissions that
+// it declares.
+import { may, policyRules, type Right } from '../../core/api/custom/rights.ts';
+import type { KubernetesObject } from '../../core/api/meta/object.ts';
+import { customResourceDefinitions } from '../../core/api/other-resources.ts';
+import { events, leases, secrets } from '../../core/api/resources.ts';
+import { workingRights, type OperatorDefinition } from './define-operator.ts';
+import {
+  conversionOf,
+  convertedKinds,
+  hasWebhooks,
+  webhookConfigurations,
+  type Callee,
+} from './webhooks/webhook-objects.ts';
+import { secretNameOf, WEBHOOK_PORT } from './webhooks/webhook-server.ts';
+
+export interface ManifestOptions {
+  readonly image: string;
+  /** Where it runs. The Namespace itself is not among the objects. */
+  readonly namespace: string;
+  /** The namespaces in which it works and has permissions. The default is all of them. */
+  readonly namespaces?: readonly string[];
+  /** How many stand by; one of them works. Default 2. */
+  readonly replicas?: number;
+  /** Of the container; default: those of `runOperator`. */
+  readonly args?: readonly string[];
+  /** Default: `operator`. */
+  readonly containerName?: string;
+  /** The Role for its lease. Default: `NAME-itself`, for the lease of the operator's name only. */
+  readonly leaseRole?: { readonly name: string; readonly rights: readonly Right[] };
+}
+
+type Manifest = KubernetesObject & Readonly<Record<string, unknown>>;
+type Place = Pick<ManifestOptions, 'namespace' | 'namespaces' | 'leaseRole'>;
+
+export const METRICS_PORT = 8080;
+const RBAC = 'rbac.authorization.k8s.io';
+const NOBODY = 65_532;
+export const RESOURCES = { requests: { cpu: '50m', memory: '128Mi' } };
+
+/** CRDs, RBAC objects, webhooks and the Deployment, in an order in which they can be applied. */
+export function operatorManifests(
+  operator: OperatorDefinition,
+  options: ManifestOptions,
+): KubernetesObject[] {
+  const callee = calleeOf(operator, options);
+  const converted = convertedKinds(operator);
+  const definitions = (operator.kinds ?? []).map((kind) => {
+    const { definition } = kind;
+    if (!converted.includes(kind)) return definition;
+    return { ...definition, spec: { ...definition.spec, conversion: conversionOf(callee) } };
+  });
+  return [
+    ...definitions,
+    ...(operator.definitions ?? []),
+    ...rightsObjects(operator, options),
+    ...(hasWebhooks(operator) ? webhookServing(operator, options) : []),
+    ...webhookConfigurations(operator, callee).map(({ object }) => object),
+    deployment(operator, options),
+    disruptionBudget(operator, options),
+  ];
+}
+
+function calleeOf({ name }: OperatorDefinition, { namespace, namespaces = [] }: Place): Callee {
+  return { name, namespaces, at: { namespace, name } };
+}
+
+/** The service account with its roles. */
+export function rightsObjects(operator: OperatorDefinition, place: Place): Manifest[] {
+  const { name } = operator;
+  const { namespace, namespaces = [], leaseRole } = place;
+  const subjects = [{ kind: 'ServiceAccount', name, namespace }];
+  const granted = (rights: Right[], metadata: { name: string; namespace?: string }): Manifest[] => {
+    const kind = metadata.namespace === undefined ? 'ClusterRole' : 'Role';
+    const roleRef = { apiGroup: RBAC, kind, name: metadata.name };
+    const apiVersion = `${RBAC}/v1`;
+    if (rights.length === 0) return [];
+    return [
+      { apiVersion, kind, metadata, rules: policyRules(rights) },
+      { apiVersion, kind: `${kind}Binding`, metadata, roleRef, subjects },
+    ];
+  };
+  const working = workingRights(operator);
+  const local = working.filter(({ namespaced }) => namespaced && namespaces.length > 0);
+  const everywhere = working.filter((right) => !local.includes(right));
+  return [
+    { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name, namespace } },
+    ...granted([...everywhere, ...registeringRights(operator, place)], { name }),
+    ...[...new Set(namespaces)].flatMap((one) => granted(local, { name, namespace: one })),
+    ...granted([...ownRights(operator), ...(leaseRole?.rights ?? [])], {
+      name: leaseRole?.name ?? `${name}-itself`,
+      namespace,
+    }),
+  ];
+}
+
+const only = (name: string, right: Right): Right => ({ ...right, names: [name] });
+
+function registeringRights(operator: OperatorDefinition, place: Place): Right[] {
+  return [
+    ...webhookConfigurations(operator, calleeOf(operator, place)).map(({ resource }) =>
+      only(operator.name, may(resource, 'patch')),
+    ),
+    ...convertedKinds(operator).map(({ resource, group }) =>
+      only(`${resource}.${group}`, may(customResourceDefinitions, 'patch')),
+    ),
+  ];
+}
+
+/** For its lease and its certificates. */
+function ownRights(operator: OperatorDefinition): Right[] {
+  return [
+    may(leases, 'create'),
+    only(operator.name, may(leases, 'get', 'update')),
+    may(events, 'create', 'patch'),
+    ...(hasWebhooks(operator) ? [only(secretNameOf(operator), may(secrets, 'get', 'update'))] : []),
+  ];
+}
+
+const labelsOf = ({ name }: OperatorDefinition) => ({ 'app.kubernetes.io/name': name });
+
+function webhookServing(operator: OperatorDefinition, { namespace }: Place): Manifest[] {
+  const ports = [{ name: 'webhooks', port: 443, targetPort: WEBHOOK_PORT }];
+  const spec = { selector: labelsOf(operator), ports };
+  return [
+    // Empty: the operator fills it, and needs no right to create any.
+    { apiVersion: 'v1', kind: 'Secret', metadata: { name: secretNameOf(operator), namespace } },
+    { apiVersion: 'v1', kind: 'Service', metadata: { name: operator.name, namespace }, spec },
+  ];
+}
+
+function deployment(operator: OperatorDefinition, options: ManifestOptions): Manifest {
+  const { name } = operator;
+  const { image, namespace, namespaces = [], replicas = 2 } = options;
+  const labels = labelsOf(operator);
+  const args = options.args ?? [
+    'run',
+    '--in-cluster',
+    `--metrics-address=:${METRICS_PORT}`,
+    ...(namespaces.length > 0 ? [`--namespaces=${namespaces.join()}`] : []),
+  ];
+  const container = {
+    name: options.containerName ?? 'operator',
+    image,
+    args,
+    ports: [{ name: 'metrics', containerPort: METRICS_PORT }],
+    livenessProbe: { httpGet: { path: '/healthz', port: 'metrics' }, timeoutSeconds: 10 },
+    readinessProbe: { httpGet: { path: '/readyz', port: 'metrics' }, periodSeconds: 2 },
+    resources: RESOURCES,
+    securityContext: {
+      allowPrivilegeEscalation: false,
+      readOnlyRootFilesystem: true,
+      capabilities: { drop: ['ALL'] },
+    },
+  };
+  const securityContext = {
+    runAsNonRoot: true,
+    runAsUser: NOBODY,
+    runAsGroup: NOBODY,
+    seccompProfile: { type: 'RuntimeDefault' },
+  };
+  const pod = { serviceAccountName: name, securityContext, containers: [container] };
+  const template = { metadata: { labels }, spec: pod };
+  return {
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata: { name, namespace, labels },
+    spec: { replicas, selector: { matchLabels: labels }, template },
+  };
+}
+
+function disruptionBudget(operator: OperatorDefinition, { namespace }: Place): Manifest {
+  const labels = labelsOf(operator);
+  return {
+    apiVersion: 'policy/v1',
+    kind: 'PodDisruptionBudget',
+    metadata: { name: operator.name, namespace, labels },
+    spec: { maxUnavailable: 1, selector: { matchLabels: labels } },
+  };
+}

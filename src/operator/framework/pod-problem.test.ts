@@ -1,0 +1,26 @@
+import { expect, test } from 'vitest';
+import type { Pod } from '../../core/api/generated/types.ts';
+import { podProblem } from './pod-problem.ts';
+
+const podWith = (status: object, metadata = {}) => ({ metadata, status }) as Pod;
+const message = 'starting\nFatal: bad keyfile\n  at error.c:1\nshutting down';
+const lastState = { terminated: { exitCode: 3, message } };
+const crashing = { containerStatuses: [{ state: { waiting: {} }, lastState }] };
+
+test("a crashing pod is described by its program's complaint", () => {
+  expect(podProblem(podWith(crashing))).toBe('exited with code 3: Fatal: bad keyfile');
+});
+
+test('a pod without a node is described by the scheduler', () => {
+  const conditions = [{ type: 'PodScheduled', status: 'False', message: 'no room' }];
+  expect(podProblem(podWith({ conditions }))).toBe("can't start: no room");
+});
+
+test('a pod that runs again or is being deleted has no problem', () => {
+  expect(
+    podProblem(podWith({ containerStatuses: [{ state: { running: {} }, lastState }] })),
+  ).toBeUndefined();
+  expect(
+    podProblem(podWith(crashing, { deletionTimestamp: '2026-01-01T00:00:00Z' })),
+  ).toBeUndefined();
+});

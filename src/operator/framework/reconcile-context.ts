@@ -1,0 +1,104 @@
+// What a call of `reconcile` is given beside its object.
+import type { ObjectMeta } from '../../core/api/generated/types.ts';
+import { jsonEqual } from '../../core/api/meta/json-equal.ts';
+import { controllerReference, type KubernetesObject } from '../../core/api/meta/object.ts';
+import { groupVersion, type ResourceDefinition } from '../../core/api/resource-definition.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
+import type { HttpConnection } from '../../core/client/connection/http-transport.ts';
+import type { ControllerContext, EventRecorder } from '../../core/client/controller-context.ts';
+import type { Informer, Lister } from '../../core/client/informer.ts';
+import type { Transport } from '../../core/client/transport.ts';
+
+export interface OperatorContext extends ControllerContext {
+  readonly recorder: EventRecorder;
+  /** The operator's: it manages the fields that `own` writes. */
+  readonly operatorName?: string;
+  readonly connection?: HttpConnection | undefined;
+  /** With leader election: wraps a transport to another cluster, so only the leader writes. */
+  readonly whileLeading?: (transport: Transport) => Transport;
+}
+
+type StatusOf<T> = T extends { status?: infer Status } ? NonNullable<Status> : never;
+
+export interface ReconcileContext<
+  T extends KubernetesObject = KubernetesObject,
+> extends OperatorContext {
+  /** Aborted when the operator stops or loses its lease. */
+  readonly signal: AbortSignal;
+  /** For `execInPod` and `connectToPod`. */
+  readonly connection: HttpConnection;
+  /**
+   * Applies an object of a resource in `owns`, with this one as its owner and, unless it says
+   * otherwise, of the same name and namespace. What was applied before and is left out now goes.
+   */
+  readonly own: <O extends KubernetesObject>(
+    resource: ResourceDefinition<O>,
+    object: Omit<NoInfer<O>, keyof KubernetesObject> & { readonly metadata?: ObjectMeta },
+  ) => Promise<O>;
+  /** Reads without a request: the controller's resource, or one of `owns` or `watches`. */
+  readonly cached: <O extends KubernetesObject>(resource: ResourceDefinition<O>) => Lister<O>;
+  /** Writes it if it differs. Throws a conflict when the object has changed since it was read. */
+  readonly writeStatus: (status: StatusOf<T>) => Promise<void>;
+}
+
+interface Call<T extends KubernetesObject> {
+  readonly resource: ResourceDefinition<T>;
+  readonly object: T;
+  readonly owns: readonly ResourceDefinition[];
+  readonly caches: readonly Pick<Informer<KubernetesObject>, 'resource' | 'lister'>[];
+  readonly signal: AbortSignal;
+}
+
+/** Using it reports what is missing, before anything is sent. */
+const NO_CONNECTION: HttpConnection = {
+  server: 'https://no-connection.invalid',
+  identity() {
+    const action =
+      'pass the `connection` of openCluster() or of the control plane to createOperator';
+    throw new OrdinalError('ORD_OPERATOR', 'this operator has no connection', { action });
+  },
+};
+
+export function reconcileContext<T extends KubernetesObject>(
+  context: OperatorContext,
+  { resource, object, owns, caches, signal }: Call<T>,
+): ReconcileContext<T> {
+  const { client, operatorName: fieldManager = resource.singular } = context;
+  let newest: T & { status?: unknown } = object;
+  return {
+    ...context,
+    signal,
+    connection: context.connection ?? NO_CONNECTION,
+    async own<O extends KubernetesObject>(owned: ResourceDefinition<O>, parts: object) {
+      if (!owns.some((one) => isSame(one, owned))) throw undeclared(owned, '`owns`');
+      const { name, namespace } = object.metadata;
+      const metadata = {
+        name,
+        ...(owned.namespaced && { namespace }),
+        ...(parts as Partial<O>).metadata,
+        ownerReferences: [controllerReference(object)],
+      };
+      const whole = { apiVersion: groupVersion(owned), kind: owned.kind, ...parts, metadata };
+      return await client.resource(owned).apply(whole as O, { fieldManager, force: true, signal });
+    },
+    cached<O extends KubernetesObject>(wanted: ResourceDefinition<O>) {
+      const cache = caches.find((one) => isSame(one.resource, wanted));
+      if (!cache) throw undeclared(wanted, '`owns` or `watches`');
+      return cache.lister as Lister<O>;
+    },
+    async writeStatus(status) {
+      // As the server would have it: without what is undefined.
+      if (jsonEqual(JSON.parse(JSON.stringify(status)), newest.status)) return;
+      newest = await client.resource(resource).updateStatus({ ...newest, status }, { signal });
+    },
+  };
+}
+
+function isSame(a: ResourceDefinition, b: ResourceDefinition): boolean {
+  return a.resource === b.resource && groupVersion(a) === groupVersion(b);
+}
+
+function undeclared({ resource }: ResourceDefinition, where: string): OrdinalError {
+  const action = `list the resource in ${where} of controllerFor`;
+  return new OrdinalError('ORD_OPERATOR', `the controller does not watch ${resource}`, { action });
+}

@@ -1,0 +1,33 @@
+// Lets a new version of an operator improve its pod template without restarting running members.
+// The operator can still build its earlier variants of the template. A set keeps its variant until
+// a change of the user's alters the pods, because they restart then anyway.
+import { canonicalJson } from '../../core/api/meta/canonical-json.ts';
+import { fnv32 } from '../../core/api/meta/fnv.ts';
+import type { KubernetesObject } from '../../core/api/meta/object.ts';
+
+const VARIANT = 'ordinal.dev/pod-template-variant';
+const HASH = 'ordinal.dev/pod-template-hash';
+
+/** The variant of a set that was created before its operator had variants. */
+export const FIRST_VARIANT = 'v1';
+
+const hashOf = (pods: unknown) =>
+  fnv32(canonicalJson(JSON.parse(JSON.stringify(pods)))).toString(16);
+
+/** Annotations for a set. `pods` is everything that determines its pods in this variant. */
+export function variantAnnotations(variant: string, pods: unknown): Record<string, string> {
+  return { [VARIANT]: variant, [HASH]: hashOf(pods) };
+}
+
+/**
+ * The variant that an existing set has to keep, or undefined if the operator is free to choose.
+ * `podsIn` returns what `variantAnnotations` is given, for the current spec.
+ */
+export function variantToKeep(
+  set: KubernetesObject | undefined,
+  podsIn: (variant: string) => unknown,
+): string | undefined {
+  if (!set) return undefined;
+  const { [VARIANT]: variant = FIRST_VARIANT, [HASH]: hash } = set.metadata.annotations ?? {};
+  return hash === undefined || hash === hashOf(podsIn(variant)) ? variant : undefined;
+}

@@ -1,0 +1,73 @@
+// Conditions that say in words what is waited for, with an event whenever the words change.
+import type { Condition } from '../../core/api/generated/types.ts';
+import { findCondition, setCondition } from '../../core/api/meta/conditions.ts';
+import type { KubernetesObject } from '../../core/api/meta/object.ts';
+import type { Clock } from '../../core/base/clock.ts';
+import type { EventRecorder } from '../../core/client/controller-context.ts';
+
+export interface Waiting {
+  readonly reason: string;
+  readonly message: string;
+  /** It does not end by itself: the event is a warning, and `ordinal why` asks for a hand. */
+  readonly needsHelp?: boolean;
+  /** Only the user can end it, so `helm --wait` and Flux should give up. See `waitsForUser`. */
+  readonly isStalled?: boolean;
+  /** No event: an object has 25 of them at once, and few after that. */
+  readonly isQuiet?: boolean;
+}
+
+type WithConditions = KubernetesObject & {
+  status?: { conditions?: readonly Condition[] | undefined } | undefined;
+};
+
+/** A wait that only the user can end. The message has to say how. */
+export function needsAction(reason: string, message: string): Waiting {
+  return { reason, message, needsHelp: true, isStalled: true };
+}
+
+/** Shorter than the hour after which the warning event expires. */
+const STALLED_AFTER_MS = 10 * 60_000;
+
+/**
+ * The value for the condition `Stalled`. A problem that may still pass, such as a lost majority,
+ * counts once the object has not been ready for ten minutes.
+ */
+export function waitsForUser(
+  object: WithConditions,
+  waiting: Waiting | undefined,
+  clock: Clock,
+): boolean {
+  if (waiting?.isStalled) return true;
+  const ready = findCondition(object.status?.conditions, 'Ready');
+  if (!waiting?.needsHelp || ready?.status !== 'False' || ready.reason !== waiting.reason) {
+    return false;
+  }
+  return clock.now() - Date.parse(ready.lastTransitionTime) > STALLED_AFTER_MS;
+}
+
+/** Its conditions with these: false for what waits, true with a text, as it was without. */
+export function updateConditions(
+  object: WithConditions,
+  byType: Readonly<Record<string, Waiting | string | undefined>>,
+  { clock, recorder }: { readonly clock: Clock; readonly recorder: EventRecorder },
+): readonly Condition[] {
+  const observedGeneration = object.metadata.generation;
+  let conditions = object.status?.conditions ?? [];
+  for (const [type, state] of Object.entries(byType)) {
+    if (state === undefined) continue;
+    const isWell = typeof state === 'string';
+    const { reason, message } = isWell ? { reason: type, message: state } : state;
+    if (!isWell && !state.isQuiet && findCondition(conditions, type)?.message !== message) {
+      recorder.event(object, state.needsHelp ? 'Warning' : 'Normal', { reason, message });
+    }
+    const condition = {
+      type,
+      status: isWell ? 'True' : 'False',
+      reason,
+      message,
+      observedGeneration,
+    };
+    conditions = setCondition(conditions, condition, new Date(clock.now()));
+  }
+  return conditions;
+}

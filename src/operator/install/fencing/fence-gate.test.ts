@@ -1,0 +1,48 @@
+// Proofs of the gate before the containers of a fenced member.
+import { existsSync, mkdirSync, mkdtempSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { ManualClock } from '../../../core/base/manual-clock.ts';
+import { resolveSubPath } from '../../../cluster/node/volume/sub-path.ts';
+import { FenceGate, podKiller } from './fence-gate.ts';
+
+let folder: string;
+let kills: number;
+let clock: ManualClock;
+let gate: FenceGate;
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'fence-'));
+  kills = 0;
+  clock = new ManualClock();
+  gate = new FenceGate({ folder, clock, killOthers: () => kills++ });
+});
+afterEach(() => rmSync(folder, { recursive: true, force: true }));
+
+it('OS-602: shut, it ends what runs again and again, and nothing can mount what is behind it', async () => {
+  gate.open();
+  await expect(resolveSubPath(folder, 'gate/open')).resolves.toBe(join(folder, 'gate/open'));
+  gate.shut();
+  gate.shut();
+  expect(kills).toBe(1);
+  await expect(resolveSubPath(folder, 'gate/open')).rejects.toThrow('ENOTDIR');
+  clock.advance(250);
+  expect(kills).toBe(3);
+  gate.open();
+  clock.advance(1000);
+  expect(kills).toBe(3);
+  expect(statSync(join(folder, 'gate/open')).isDirectory()).toBe(true);
+});
+
+it('OS-602: it can be shut before it was ever open, and when a kubelet has made the folder', () => {
+  gate.shut();
+  expect(statSync(join(folder, 'gate')).isFile()).toBe(true);
+  gate.open();
+  mkdirSync(join(folder, 'gate/open/more'), { recursive: true });
+  gate.shut();
+  expect(existsSync(join(folder, 'gate/open'))).toBe(false);
+});
+
+it('OS-602: outside of a pod nothing is ever ended', () => {
+  expect(() => podKiller(folder, 'uid')).toThrow(/not running in a pod/);
+});

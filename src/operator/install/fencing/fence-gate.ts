@@ -1,0 +1,99 @@
+// Lets the containers of a pod run, or ends them and keeps them from starting again. They mount a
+// folder below the gate: where that is no directory, every kubelet refuses to start them.
+import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import type { Clock, Timer } from '../../../core/base/clock.ts';
+import { GATE } from '../../../statefulset/controller/plan/guard-container.ts';
+
+/** A container that was about to start when the gate was shut lives for so long at most. */
+const KILL_PERIOD_MS = 100;
+
+export interface FenceGateOptions {
+  /** The volume that all containers of the pod share. */
+  readonly folder: string;
+  readonly clock: Clock;
+  /** Ends all other processes of the pod. */
+  readonly killOthers: () => void;
+}
+
+export class FenceGate {
+  readonly #options: FenceGateOptions;
+  #killing: Timer | undefined;
+
+  constructor(options: FenceGateOptions) {
+    this.#options = options;
+  }
+
+  open(): void {
+    this.#killing?.cancel();
+    this.#killing = undefined;
+    const path = join(this.#options.folder, GATE);
+    try {
+      mkdirSync(path, { recursive: true });
+    } catch {
+      // It was shut: a file is in the way.
+      rmSync(join(path, '..'), { force: true });
+      mkdirSync(path, { recursive: true });
+    }
+  }
+
+  shut(): void {
+    if (this.#killing) return;
+    this.#block();
+    this.#kill();
+  }
+
+  /** A kubelet may make the directory again between the two steps. */
+  #block(): void {
+    const { folder } = this.#options;
+    const parent = join(folder, GATE, '..');
+    const aside = join(folder, 'shut');
+    for (;;) {
+      rmSync(aside, { recursive: true, force: true });
+      try {
+        writeFileSync(parent, 'the pod has lost its lease\n', { flag: 'wx' });
+        return;
+      } catch {
+        renameSync(parent, aside);
+      }
+    }
+  }
+
+  #kill(): void {
+    const { clock, killOthers } = this.#options;
+    killOthers();
+    this.#killing = clock.schedule(KILL_PERIOD_MS, () => this.#kill());
+  }
+}
+
+/** What is process 1 where the containers of a pod share their processes. */
+const PAUSE = /^(\S*\/)?(pause|catatonit)\b|^sh -c cd \/; while :; do sleep/;
+
+/**
+ * Ends all other processes of the pod. Throws OrdinalError `ORD_GUARD` where the processes that can
+ * be seen are not those of a pod: it must never end anything else.
+ */
+export function podKiller(folder: string, podUid: string): () => void {
+  const first = readFileSync('/proc/1/cmdline', 'utf8').replaceAll('\0', ' ');
+  const mounts = readFileSync('/proc/self/mountinfo', 'utf8').split('\n');
+  const mount = mounts.find((line) => line.includes(` ${folder} `));
+  // A kubelet honours shareProcessNamespace, whatever program its sandbox image runs.
+  const isOfKubelet = mount?.includes(`/${podUid}/volumes/kubernetes.io~empty-dir/`) === true;
+  if (mount === undefined || !(PAUSE.test(first) || (isOfKubelet && process.pid !== 1))) {
+    throw new OrdinalError(
+      'ORD_GUARD',
+      'the fencing sidecar is not running in a pod with a shared process namespace',
+      {
+        action: 'fencing requires sandboxed pods; see `ordinal doctor`',
+      },
+    );
+  }
+  return () => {
+    try {
+      process.kill(-1, 'SIGKILL');
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
+    }
+  };
+}

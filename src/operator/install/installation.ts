@@ -1,0 +1,88 @@
+// The objects that `ordinal install` prints: the controller, the database operators, their CRDs,
+// and what protects the CRDs.
+import type { KubernetesObject } from '../../core/api/meta/object.ts';
+import { aggregatedRoles } from '../../core/api/ordinal/aggregated-roles.ts';
+import type { OperatorName } from '../../core/api/ordinal/operator-names.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
+import { loadOperators } from '../../cluster/host/bundled-operators.ts';
+import { definitionsOf, type OperatorDefinition } from '../framework/define-operator.ts';
+import {
+  METRICS_PORT,
+  operatorManifests,
+  type ManifestOptions,
+} from '../framework/operator-manifests.ts';
+import { deleteProtection, PROTECTED_LABEL } from './delete-protection.ts';
+import { LEASE_PERMISSIONS, type SetKindName } from './permissions.ts';
+import { CONTROLLER_NAME, setController } from './set-controller.ts';
+
+export interface InstallOptions {
+  readonly image: string;
+  readonly namespace: string;
+  readonly kinds: readonly SetKindName[];
+  readonly replicas: number;
+  readonly with?: readonly OperatorName[];
+}
+
+type Place = Pick<ManifestOptions, 'image' | 'namespace' | 'replicas'>;
+
+/** In an order in which they can be applied. Throws OrdinalError `ORD_INSTALL`. */
+export function installationObjects(options: InstallOptions): KubernetesObject[] {
+  const metadata = { name: options.namespace, labels: { [PROTECTED_LABEL]: 'true' } };
+  return [
+    { apiVersion: 'v1', kind: 'Namespace', metadata },
+    ...deleteProtection(),
+    ...controllerObjects(options.kinds, options),
+    ...operatorsOf(options).flatMap((name) => databaseOperatorObjects(name, options)),
+  ];
+}
+
+/** Throws OrdinalError `ORD_INSTALL` if they could not work. */
+export function operatorsOf({ with: names = [], kinds }: InstallOptions): readonly OperatorName[] {
+  if (names.length === 0 || kinds.includes('ordinalset')) return names;
+  throw new OrdinalError('ORD_INSTALL', `${names.join(', ')}: operators need OrdinalSets`, {
+    action: 'add ordinalset to --kinds',
+  });
+}
+
+/** `kindsArgument` is the value of `--kinds`, which a chart leaves open. */
+export function controllerObjects(
+  kinds: readonly SetKindName[],
+  place: Place,
+  kindsArgument = kinds.join(),
+): KubernetesObject[] {
+  return objectsOf(setController({ kinds }), {
+    ...place,
+    args: [
+      ...runArguments(place),
+      '--leader-elect-resource-name',
+      CONTROLLER_NAME,
+      '--kinds',
+      kindsArgument,
+      '--guard-image',
+      place.image,
+    ],
+    containerName: 'controller',
+    leaseRole: { name: CONTROLLER_NAME, rights: LEASE_PERMISSIONS },
+  });
+}
+
+export function databaseOperatorObjects(name: OperatorName, place: Place): KubernetesObject[] {
+  type Bundle = { operators: Record<OperatorName, { definition: OperatorDefinition }> };
+  const { definition } = loadOperators<Bundle>().operators[name];
+  return objectsOf(definition, { ...place, args: [...runArguments(place), '--operator', name] });
+}
+
+function objectsOf(operator: OperatorDefinition, options: ManifestOptions): KubernetesObject[] {
+  const userRoles = definitionsOf(operator).flatMap(aggregatedRoles);
+  return [...operatorManifests(operator, options), ...userRoles];
+}
+
+function runArguments({ namespace }: Place): string[] {
+  const lease = ['--leader-elect', '--leader-elect-resource-namespace', namespace];
+  return ['controller', ...lease, '--metrics-address', `0.0.0.0:${METRICS_PORT}`];
+}
+
+/** CRDs and users' access to them outlive the controller, because the sets do. */
+export function outlivesController({ kind, metadata }: KubernetesObject): boolean {
+  return kind === 'CustomResourceDefinition' || metadata.name?.startsWith('ordinal:') === true;
+}

@@ -1,0 +1,60 @@
+// Everything that the controller may do in a cluster. Its ClusterRole is generated from this file,
+// and docs/reference/controller.md explains it to administrators.
+import { may, type Right } from '../../core/api/custom/rights.ts';
+import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
+import { limitRanges, newEvents, resourceQuotas } from '../../core/api/other-resources.ts';
+import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
+import {
+  controllerRevisions,
+  leases,
+  nodes,
+  persistentVolumeClaims,
+  persistentVolumes,
+  podDisruptionBudgets,
+  pods,
+  serviceAccounts,
+  statefulSets,
+  subjectAccessReviews,
+} from '../../core/api/resources.ts';
+
+const READ = ['get', 'list', 'watch'] as const;
+const MANAGE = [...READ, 'create', 'update', 'patch', 'delete'] as const;
+
+const forAnySet = (sets: ResourceDefinition): Right[] => [
+  may(sets, ...READ),
+  may([sets, 'status'], 'update'),
+  may([sets, 'finalizers'], 'update'),
+  may(controllerRevisions, ...MANAGE),
+  may(pods, ...MANAGE),
+  may([pods, 'finalizers'], 'update'),
+  may(persistentVolumeClaims, ...READ, 'create', 'update', 'delete'),
+  may(newEvents, 'create', 'patch'),
+];
+
+/** By the names that `--kinds` takes. */
+export const PERMISSIONS = {
+  statefulset: forAnySet(statefulSets),
+  ordinalset: [
+    ...forAnySet(ordinalSets),
+    may(statefulSets, 'get'),
+    may([pods, 'exec'], 'get', 'create'),
+    may([pods, 'eviction'], 'create'),
+    may([pods, 'resize'], 'patch'),
+    may(podDisruptionBudgets, ...MANAGE),
+    may(persistentVolumes, 'get', 'patch'),
+    // To build a helper pod that the namespace admits.
+    may(limitRanges, 'list'),
+    may(resourceQuotas, 'list'),
+    may(serviceAccounts, 'get'),
+    // To see that the node of a leader is cordoned. Without it a drain does not wait for handOver.
+    may(nodes, 'list', 'watch'),
+    // For fencing: to revoke the lease of a lost member, and to check that a guard can hold one.
+    may(leases, 'get', 'update'),
+    may(subjectAccessReviews, 'create'),
+  ],
+};
+
+export type SetKindName = keyof typeof PERMISSIONS;
+
+/** In the controller's own namespace. Any lease: `--leader-elect-resource-name` chooses it. */
+export const LEASE_PERMISSIONS = [may(leases, 'get', 'create', 'update')];

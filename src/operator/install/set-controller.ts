@@ -1,0 +1,78 @@
+// The controller of StatefulSets and OrdinalSets as an operator. Its program, manifests and chart
+// come from this value, as those of any other operator do.
+import { DEFAULT_VERSION, type EmulatedVersion } from '../../core/api/emulated-version.ts';
+import { ordinalSetDefinition } from '../../core/api/ordinal/ordinalset-definition.ts';
+import { present } from '../../core/base/pure/assert.ts';
+import { inSequence, type Runnable } from '../../core/base/runnable.ts';
+import { connectByHttp, followLinks } from '../../core/client/linked-clusters.ts';
+import { overLinks } from '../../statefulset/controller/divided/over-links.ts';
+import { engineOptions } from '../../statefulset/controller/engine-options.ts';
+import { ordinalSetKind } from '../../statefulset/controller/set-kind.ts';
+import { createStatefulSetController } from '../../statefulset/controller/statefulset-controller.ts';
+import { defineOperator, type OperatorDefinition } from '../framework/define-operator.ts';
+import type { OperatorContext } from '../framework/reconcile-context.ts';
+import { runOver } from '../../core/workload/run-hook.ts';
+import { PERMISSIONS, type SetKindName } from './permissions.ts';
+
+export const CONTROLLER_NAME = 'ordinal-controller';
+
+export interface SetControllerSettings {
+  readonly kinds: readonly SetKindName[];
+  readonly workers?: number;
+  readonly guardImage?: string;
+  readonly copyImage?: string;
+  readonly featureGates?: Readonly<Record<string, boolean>>;
+  readonly emulatedVersion?: EmulatedVersion;
+  /** Names the proxies through which linked clusters are reached. */
+  readonly environment?: NodeJS.ProcessEnv;
+}
+
+/**
+ * While pods come and go, half of all requests update the counts in their set's status. A request
+ * over the network costs more than one inside the embedded cluster, so these are sent less often.
+ */
+const STATUS_PERIOD_MS = 500;
+
+export function setController(settings: SetControllerSettings): OperatorDefinition {
+  const create = { statefulset: forStatefulSets, ordinalset: forOrdinalSets };
+  return defineOperator({
+    name: CONTROLLER_NAME,
+    definitions: settings.kinds.includes('ordinalset') ? [ordinalSetDefinition()] : [],
+    controllers: settings.kinds.map((kind) =>
+      Object.assign((context: OperatorContext) => create[kind](context, settings), {
+        rights: PERMISSIONS[kind],
+      }),
+    ),
+  });
+}
+
+function forStatefulSets(context: OperatorContext, settings: SetControllerSettings): Runnable {
+  return createStatefulSetController(context, controllerOptions(settings));
+}
+
+function forOrdinalSets(context: OperatorContext, settings: SetControllerSettings): Runnable {
+  const connect = connectByHttp({ ...context, environment: settings.environment ?? {} });
+  const links = followLinks(context.informers, (link) => {
+    const direct = connect(link);
+    return { ...direct, ...context.whileLeading?.(direct) };
+  });
+  const runInPod = runOver(present(context.connection, 'the connection to the API server'));
+  const options = { ...controllerOptions(settings), loadDivided: overLinks(links) };
+  const kind = ordinalSetKind(gatesOf(settings), runInPod);
+  return inSequence([links, createStatefulSetController(context, options, kind)]);
+}
+
+function controllerOptions(settings: SetControllerSettings) {
+  const { workers, guardImage, copyImage } = settings;
+  return {
+    ...engineOptions(gatesOf(settings)),
+    ...(workers !== undefined && { workers }),
+    guard: guardImage === undefined ? undefined : { image: guardImage },
+    copyImage,
+    statusPeriodMs: STATUS_PERIOD_MS,
+  };
+}
+
+function gatesOf({ featureGates = {}, emulatedVersion = DEFAULT_VERSION }: SetControllerSettings) {
+  return { featureGates: new Map(Object.entries(featureGates)), emulatedVersion };
+}

@@ -1,0 +1,295 @@
+// Carries out a plan. What takes longer than a sync may is done beside it: hooks, and volumes that
+// fill up.
+import type { PersistentVolumeClaim, Pod } from '../../core/api/generated/types.ts';
+import type { AnySet } from '../../core/api/ordinal/any-set.ts';
+import { keyOf, nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
+import {
+  ignoring,
+  isAlreadyExists,
+  isConflict,
+  isNotFound,
+  isTooManyRequests,
+} from '../../core/api/meta/status-error.ts';
+import { persistentVolumeClaims, pods } from '../../core/api/resources.ts';
+import { sleep, type Clock } from '../../core/base/clock.ts';
+import { errorMessage } from '../../core/base/errors.ts';
+import type { Client, ResourceClient } from '../../core/client/client.ts';
+import { TransientError } from '../../core/client/controller-context.ts';
+import type { WriteLog } from '../../core/workload/write-log.ts';
+import { isToBeReplaced } from './plan/replacement.ts';
+import type { TrackedCache } from './set-caches.ts';
+import { checkSuccessor, withFittingGuard } from './admit-guard.ts';
+import { migrateClaim } from './migrate-claim.ts';
+import { finishResize, resizePod } from './resize-pod.ts';
+import { repairPod } from './plan/plan-replicas.ts';
+import type { Action, ClaimChanges, Plan, Stage, Task } from './plan/snapshot.ts';
+import type { HookRunner } from './hook-runner.ts';
+import type { LostPods } from './lost-pods.ts';
+import type { SetEvents } from './set-events.ts';
+import { joinErrors, slowStart } from '../../core/workload/slow-start.ts';
+
+/** SS-809: 4 tries, 10 ms x 5 apart. */
+const CONFLICT_TRIES_MAX = 4;
+const CONFLICT_DELAY_MS = 10;
+const CONFLICT_DELAY_FACTOR = 5;
+
+type DeletePod = Extract<Action, { type: 'delete-pod' }>;
+
+export interface ApplyContext {
+  readonly client: Client;
+  readonly set: AnySet;
+  readonly writes: WriteLog<TrackedCache>;
+  readonly events: SetEvents;
+  readonly clock: Clock;
+  readonly hooks: Pick<HookRunner, 'run'>;
+  readonly lostPods: Pick<LostPods, 'release'>;
+  /** Reads a pod of the set's namespace from the cache again, after a conflict. */
+  readonly cachedPod: (name: string) => Pod | undefined;
+}
+
+export interface ApplyResult {
+  /** Pods deleted by the update step, for SS-546. */
+  readonly updateDeletions: number;
+  /** What ended the work early, if anything did. */
+  readonly error: unknown;
+}
+
+/** OS-207: scaling down may free the quota for a pod that was refused. */
+const AFTER_REFUSED_PODS: readonly Stage['step'][] = ['condemned-claims', 'condemned'];
+
+/** Runs the stages in order up to the first one with an error (SS-302). Never throws. */
+export async function applyPlan(plan: Plan, context: ApplyContext): Promise<ApplyResult> {
+  let updateDeletions = 0;
+  const run = async (stage: Stage, task: Task) => {
+    for (const action of task.actions) await applyAction(action, context);
+    if (stage.step === 'update') {
+      updateDeletions += task.actions.filter(({ type }) => type === 'delete-pod').length;
+    }
+  };
+  let error: unknown;
+  for (const stage of plan.stages) {
+    if (error !== undefined && !AFTER_REFUSED_PODS.includes(stage.step)) continue;
+    try {
+      if (stage.order === 'slow-start') await slowStart(stage.tasks, (task) => run(stage, task));
+      else for (const task of stage.tasks) await run(stage, task);
+    } catch (thrown) {
+      error ??= thrown;
+      const isParallel = context.set.kind === 'OrdinalSet' && stage.order === 'slow-start';
+      if (!isParallel || stage.step !== 'replicas') break;
+    }
+  }
+  return { updateDeletions, error };
+}
+
+function applyAction(action: Action, context: ApplyContext): Promise<void> {
+  switch (action.type) {
+    case 'create-pod':
+      return createPod(action.pod, action.claims, context);
+    case 'repair-claims':
+      return repairClaims(action.claims, context);
+    case 'update-pod':
+      return updatePod(action.pod, action.claims, context);
+    case 'resize-pod':
+      return resizePod(action.pod, action.revision, context);
+    case 'finish-resize':
+      return finishResize(action.pod, action.revision, context);
+    case 'update-claims':
+      return updateClaims(action.claims, context);
+    case 'grow-claims':
+      return growClaims(action.claims, context);
+    case 'delete-claim':
+      return deleteClaim(action.claim, context);
+    case 'migrate-claim':
+      return migrateClaim(action.migration, context);
+    case 'release-pod':
+      return context.lostPods.release(context.set, action.pod, action.leaseSeconds);
+    case 'run-hook':
+      context.hooks.run(context.set, action.pod, action.call);
+      return Promise.resolve();
+    case 'delete-pod':
+      return deletePod(action, context);
+  }
+}
+
+/** SS-208, SS-651 … SS-655: claims come before their pod, and each thing made is an event. */
+async function createPod(pod: Pod, claims: ClaimChanges, context: ApplyContext): Promise<void> {
+  const { client, events } = context;
+  try {
+    await createClaims(claims, context);
+  } catch (error) {
+    events.pod('Create', nameOf(pod), error);
+    throw error;
+  }
+  let failure: unknown;
+  try {
+    const fitting = context.set.spec?.fencing ? await withFittingGuard(client, pod) : pod;
+    record(context, 'pods', await client.resource(pods).create(fitting));
+  } catch (error) {
+    if (isAlreadyExists(error)) throw error;
+    failure = error;
+  }
+  if (failure === undefined) await updateClaimsOrReport(claims, context);
+  events.pod('Create', nameOf(pod), failure);
+  if (failure !== undefined) throw failure;
+}
+
+/** SS-212, SS-656: a Pending pod gets the claims that it lacks, and stays. */
+async function repairClaims(claims: ClaimChanges, context: ApplyContext): Promise<void> {
+  await createClaims(claims, context);
+  await updateClaimsOrReport(claims, context);
+}
+
+async function updateClaimsOrReport(claims: ClaimChanges, context: ApplyContext): Promise<void> {
+  try {
+    await updateClaims(claims, context);
+  } catch (error) {
+    context.events.pod('Update', claims.podName, error);
+    throw error;
+  }
+}
+
+/** SS-313, SS-658: one event, however many tries it takes. */
+async function updatePod(pod: Pod, claims: ClaimChanges, context: ApplyContext): Promise<void> {
+  const { events } = context;
+  try {
+    await createClaims(claims, context);
+    await updateClaims(claims, context);
+    await writeIdentity(pod, context);
+  } catch (error) {
+    events.pod('Update', nameOf(pod), error);
+    throw error;
+  }
+  events.pod('Update', nameOf(pod));
+}
+
+/** SS-809: after a conflict the same repair is made on the pod that the cache has by then. */
+async function writeIdentity(pod: Pod, context: ApplyContext): Promise<void> {
+  const { client, set, clock, cachedPod } = context;
+  let next = pod;
+  for (let tries = 1, delayMs = CONFLICT_DELAY_MS; ; tries++, delayMs *= CONFLICT_DELAY_FACTOR) {
+    try {
+      record(context, 'pods', await client.resource(pods).update(next));
+      return;
+    } catch (error) {
+      if (!isConflict(error) || tries === CONFLICT_TRIES_MAX) throw error;
+    }
+    await sleep(clock, delayMs);
+    const cached = cachedPod(nameOf(pod));
+    if (!cached || uidOf(cached) !== uidOf(pod)) continue;
+    next = repairPod(set, cached);
+    if (next === cached) return; // repaired by someone else
+  }
+}
+
+/** All templates are tried and the errors joined (SS-208, SS-210, SS-211). */
+async function createClaims(claims: ClaimChanges, context: ApplyContext): Promise<void> {
+  const errors: unknown[] = claims.terminating.map(
+    (name) => new Error(`pvc ${name} is being deleted`),
+  );
+  for (const claim of claims.create) {
+    try {
+      record(
+        context,
+        'claims',
+        await context.client.resource(persistentVolumeClaims).create(claim),
+      );
+      context.events.claim(claims.podName, claim);
+    } catch (error) {
+      context.events.claim(claims.podName, claim, error);
+      const message = `failed to create PVC ${nameOf(claim)}: ${errorMessage(error)}`;
+      errors.push(new Error(message, { cause: error }));
+    }
+  }
+  if (errors.length > 0) throw joinErrors(errors);
+}
+
+async function updateClaims(claims: ClaimChanges, context: ApplyContext): Promise<void> {
+  for (const name of claims.conflicting) context.events.conflictingController(name);
+  for (const claim of claims.update) await updateClaim(claim, context);
+}
+
+/** OS-401: refused where the storage class can't; the other claims are not tried then. */
+async function growClaims({ update }: ClaimChanges, context: ApplyContext): Promise<void> {
+  const api = context.client.resource(persistentVolumeClaims);
+  for (const claim of update) {
+    try {
+      record(context, 'claims', await api.update(claim));
+    } catch (error) {
+      context.events.growthFailed(nameOf(claim), error);
+      throw error;
+    }
+  }
+}
+
+/** OS-412, OS-413: refused if the PVC has changed, so one that was bound meanwhile stays. */
+async function deleteClaim(claim: PersistentVolumeClaim, context: ApplyContext): Promise<void> {
+  const name = { namespace: namespaceOf(claim), name: nameOf(claim) };
+  const preconditions = { uid: uidOf(claim), resourceVersion: claim.metadata.resourceVersion };
+  const api = context.client.resource(persistentVolumeClaims);
+  const deleted = await api.delete(name, { preconditions }).catch(ignoring(isNotFound));
+  if (!deleted) return;
+  if ('spec' in deleted) record(context, 'claims', deleted);
+  if (isToBeReplaced(claim)) context.events.memberReplaced(nameOf(claim));
+  else context.events.claimReplaced(nameOf(claim));
+}
+
+async function updateClaim(claim: PersistentVolumeClaim, context: ApplyContext): Promise<void> {
+  try {
+    record(context, 'claims', await context.client.resource(persistentVolumeClaims).update(claim));
+  } catch (error) {
+    throw new Error(
+      `could not update claim ${nameOf(claim)} for delete policy ownerRefs: ${errorMessage(error)}`,
+      { cause: error },
+    );
+  }
+}
+
+/**
+ * SS-338, SS-654; the uid keeps a decision on an old pod from hitting its successor (SS-807).
+ * Unlike upstream, the next sync waits until the cache knows of the deletion: a rollout that is
+ * turned round in between would take one pod more than it may (test/exhaustive).
+ */
+async function deletePod(action: DeletePod, context: ApplyContext): Promise<void> {
+  const { name, uid, evicts, successor } = action;
+  const { client, set, events } = context;
+  const options = uid === undefined || uid === '' ? {} : { preconditions: { uid } };
+  const pod = { namespace: namespaceOf(set), name };
+  const api = client.resource(pods);
+  try {
+    if (successor) await checkSuccessor(client, successor, context.cachedPod(name) ?? successor);
+    const deleted = evicts ? await evict(api, pod, options) : await api.delete(pod, options);
+    if ('spec' in deleted) record(context, 'pods', deleted);
+  } catch (error) {
+    // Somebody else was taken down meanwhile.
+    if (evicts && isTooManyRequests(error)) {
+      throw new TransientError(errorMessage(error), { cause: error });
+    }
+    // Another pod of the name by now, or a race: the next sync decides on what is there.
+    if (isConflict(error)) throw error;
+    if (!isNotFound(error)) {
+      events.pod('Delete', name, error);
+      throw error;
+    }
+  }
+  events.pod('Delete', name);
+}
+
+/** The pod as it is after the eviction was granted. */
+async function evict(
+  api: ResourceClient<Pod>,
+  pod: { namespace: string; name: string },
+  deleteOptions: object,
+): Promise<Pod> {
+  const type = { apiVersion: 'policy/v1', kind: 'Eviction' };
+  const target = { ...pod, subresource: 'eviction' };
+  await api.createSubresource(target, { ...type, metadata: pod, deleteOptions });
+  return await api.get(pod);
+}
+
+function record(
+  { writes, set }: ApplyContext,
+  cache: TrackedCache,
+  written: Pod | PersistentVolumeClaim,
+): void {
+  writes.record({ key: keyOf(set), uid: uidOf(set) }, cache, written);
+}

@@ -1,0 +1,134 @@
+// The copies of a set in its other clusters: they own the members there, know the division, and
+// have all that it takes to become the home.
+import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
+import {
+  controllerOf,
+  isTerminating,
+  keyOf,
+  nameOf,
+  splitKey,
+  uidOf,
+} from '../../../core/api/meta/object.ts';
+import { ignoring, isConflict, isNotFound } from '../../../core/api/meta/status-error.ts';
+import {
+  type AnySet,
+  type Division,
+  isDivided,
+  ordinalSets,
+} from '../../../core/api/ordinal/any-set.ts';
+import { controllerRevisions, pods } from '../../../core/api/resources.ts';
+import { errorMessage } from '../../../core/base/errors.ts';
+import { isReleased, unaccounted } from '../plan/divided/division.ts';
+import { straysIn } from '../plan/divided/plan-members.ts';
+import { membersIn } from '../plan/divided/sight.ts';
+import { storedSet, tellStatus, type Turn } from './turn.ts';
+
+/** On the set in its home, until its copies are gone. */
+const FINALIZER = 'apps.ordinal.dev/clusters';
+
+/** True when that was a change. */
+export async function setFinalizer({ sight, engine }: Turn, isWanted: boolean): Promise<boolean> {
+  const set = storedSet(sight);
+  const { finalizers: before = [] } = set.metadata;
+  if (before.includes(FINALIZER) === isWanted) return false;
+  const finalizers = isWanted ? [...before, FINALIZER] : before.filter((one) => one !== FINALIZER);
+  const metadata = { ...set.metadata, finalizers };
+  await engine.client.resource(ordinalSets).update({ ...set, metadata });
+  return true;
+}
+
+/** Always with clusters: without them a copy that has no status yet would run all members. */
+export function specOfCopies({ spec }: AnySet, { home }: Division): AnySet['spec'] {
+  const clusters = spec?.clusters ?? [{ context: home, ordinals: '0-999999999' }];
+  return spec && { ...spec, clusters };
+}
+
+/** Brings all that answer up to date. Returns by cluster what went wrong. */
+export async function keepCopies(turn: Turn, division: Division): Promise<Map<string, string>> {
+  const { sight, memory } = turn;
+  const troubles = new Map<string, string>();
+  const others = division.clusters.filter(({ context }) => context !== sight.self);
+  const keep = async (share: (typeof others)[number]) => {
+    const { context } = share;
+    if (!sight.seen.has(context)) return;
+    try {
+      const isDone = isReleased(sight, division, share) && membersIn(sight, context).length === 0;
+      // What its members have left there stays.
+      if (isDone) await deleteCopy(turn, context, 'Orphan');
+      else await writeCopy(turn, context, division);
+    } catch (error) {
+      if (!isConflict(error)) troubles.set(context, errorMessage(error));
+    }
+  };
+  await Promise.all(others.map(keep));
+  const knows = ({ context, fencedBy }: (typeof others)[number]) =>
+    fencedBy !== undefined || jsonEqual(sight.seen.get(context)?.set?.status?.division, division);
+  if (others.every((share) => knows(share) || isReleased(sight, division, share))) {
+    memory.agreed = division;
+  }
+  return troubles;
+}
+
+async function writeCopy({ sight, memory }: Turn, context: string, division: Division) {
+  const api = memory.clientOf(context).resource(ordinalSets);
+  const own = storedSet(sight);
+  const spec = specOfCopies(own, division);
+  let copy = sight.seen.get(context)?.set;
+  if (!copy) {
+    const { apiVersion, kind } = own;
+    copy = await api.create({ apiVersion, kind, metadata: splitKey(keyOf(own)), spec });
+  } else if (!isDivided(copy)) {
+    throw new Error(`it already has another OrdinalSet ${nameOf(own)}, without spec.clusters`);
+  } else if (!jsonEqual(copy.spec, spec)) {
+    copy = await api.update({ ...copy, spec });
+    if (!jsonEqual(copy.spec, spec))
+      throw new Error('it altered the spec; check whether it runs an older version of Ordinal');
+  }
+  if (jsonEqual(copy.status?.division, division)) return;
+  const status = { replicas: 0, ...copy.status, cluster: context, division };
+  await api.updateStatus({ ...copy, status });
+}
+
+async function deleteCopy({ sight, memory }: Turn, context: string, propagationPolicy: string) {
+  const copy = sight.seen.get(context)?.set;
+  if (!copy || !isDivided(copy) || isTerminating(copy)) return;
+  const api = memory.clientOf(context).resource(ordinalSets);
+  const options = { propagationPolicy, preconditions: { uid: uidOf(copy) } };
+  await api.delete(splitKey(keyOf(copy)), options).catch(ignoring(isNotFound));
+}
+
+/** Of a set that is being deleted; it goes when they have, or their clusters are fenced. */
+export async function deleteCopies(turn: Turn, division: Division): Promise<void> {
+  const { sight } = turn;
+  const { self, set, seen } = sight;
+  const known = division.clusters.map(({ context }) => context).filter((one) => one !== self);
+  const left = known.filter((context) => {
+    const copy = seen.get(context)?.set;
+    return copy !== undefined && isDivided(copy);
+  });
+  const policy = left.length > 0 && (await leavesOrphans(turn)) ? 'Orphan' : 'Background';
+  for (const context of left) await deleteCopy(turn, context, policy);
+  const isAwaited = unaccounted(sight, division).some((context) => known.includes(context));
+  if (left.length > 0 || isAwaited) await tellStatus(turn, set.status);
+  else await setFinalizer(turn, false);
+}
+
+/** The collector takes its finalizer away when it is done: then the set's revision tells of it. */
+async function leavesOrphans({ sight: { set }, engine }: Turn): Promise<boolean> {
+  if (set.metadata.finalizers?.includes('orphan')) return true;
+  const name = set.status?.updateRevision;
+  if (name === undefined) return false;
+  const api = engine.client.resource(controllerRevisions);
+  const revision = await api.get({ ...splitKey(keyOf(set)), name }).catch(ignoring(isNotFound));
+  return revision !== undefined && !controllerOf(revision);
+}
+
+/** They may run twice just now, so they get no time to say goodbye. */
+export async function removeStrays({ sight, memory }: Turn, division: Division, context: string) {
+  const api = memory.clientOf(context).resource(pods);
+  for (const pod of straysIn(sight, division, context)) {
+    if ((pod.metadata.deletionGracePeriodSeconds ?? Infinity) <= 1) continue;
+    const options = { gracePeriodSeconds: 1, preconditions: { uid: uidOf(pod) } };
+    await api.delete(splitKey(keyOf(pod)), options).catch(ignoring(isNotFound));
+  }
+}

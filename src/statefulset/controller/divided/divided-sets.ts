@@ -1,0 +1,122 @@
+// The multi-cluster sets of one controller. They have their own queue, so that a slow cluster does
+// not delay other sets.
+import { findCondition } from '../../../core/api/meta/conditions.ts';
+import { splitKey, uidOf } from '../../../core/api/meta/object.ts';
+import { isAlreadyExists, isConflict } from '../../../core/api/meta/status-error.ts';
+import { type AnySet, isDivided } from '../../../core/api/ordinal/any-set.ts';
+import { errorMessage } from '../../../core/base/errors.ts';
+import { createController } from '../../../core/client/controller.ts';
+import { contextsOf, type Seen, type Sight, type Silence } from '../plan/divided/sight.ts';
+import { SYNC_FAILED } from '../plan/readiness.ts';
+import { readCluster, versionOf } from './look.ts';
+import { Peers } from './peers.ts';
+import { type DividedEngine, type Reach, SetMemory } from './set-memory.ts';
+import { syncDivided } from './sync-divided.ts';
+import { tellStatus, type Turn } from './turn.ts';
+import type { DividedSets, Engine } from './when-needed.ts';
+
+/** Clusters are looked at again so soon after a change, and ever later while there is none. */
+const PAUSE_MIN_MS = 100;
+const PAUSE_MAX_MS = 3000;
+const PAUSE_FACTOR = 1.5;
+
+export function createDividedSets(base: Engine, reach: Reach): DividedSets {
+  const { clock, logger, metrics } = base;
+  const memories = new Map<string, SetMemory>();
+  const wakeAll = () => {
+    for (const key of memories.keys()) queue.enqueue(key);
+  };
+  const peers = new Peers({ links: reach.links, clock, onBack: wakeAll });
+  const enqueueAfter = (key: string, delayMs: number) => queue.enqueueAfter(key, delayMs);
+  const engine = { ...base, ...reach, peers, enqueueAfter };
+  const reconcile = async (key: string) => {
+    try {
+      return await syncKey(key, engine, memories);
+    } catch (error) {
+      // No back-off: the loss of a cluster is to be seen in time, whatever else fails.
+      const isRace = isConflict(error) || isAlreadyExists(error);
+      logger[isRace ? 'debug' : 'warn']('sync failed', { set: key, error: errorMessage(error) });
+      return { requeueAfterMs: memories.get(key)?.pace.pauseMs || PAUSE_MAX_MS };
+    }
+  };
+  const queue = createController({ name: 'divided-ordinalset', reconcile, clock, logger, metrics });
+  const unsubscribe = reach.links.subscribe(wakeAll);
+  return {
+    enqueue: (key) => queue.enqueue(key),
+    start: () => queue.start(),
+    async stop() {
+      unsubscribe();
+      const stopped = queue.stop();
+      peers.stop();
+      await stopped;
+      for (const memory of memories.values()) memory.stop();
+    },
+  };
+}
+
+async function syncKey(key: string, engine: DividedEngine, memories: Map<string, SetMemory>) {
+  const cached = engine.caches.sets.get(splitKey(key));
+  let memory = memories.get(key);
+  if (!cached || !isDivided(cached) || memory?.uid !== uidOf(cached)) {
+    memory?.stop();
+    memories.delete(key);
+    if (!cached || !isDivided(cached)) return undefined;
+    memories.set(key, (memory = new SetMemory(cached, engine)));
+  }
+  const sight = await look(key, cached, { engine, memory });
+  if (!sight) return { requeueAfterMs: PAUSE_MAX_MS };
+  const version = versionOf(sight.seen);
+  const longer = Math.min(memory.pace.pauseMs * PAUSE_FACTOR, PAUSE_MAX_MS);
+  memory.pace = { version, pauseMs: version === memory.pace.version ? longer : PAUSE_MIN_MS };
+  memory.see(sight);
+  await syncAndReport({ sight, engine, memory });
+  return { requeueAfterMs: memory.pace.pauseMs };
+}
+
+/** OS-105. A sync that has written the status makes this write fail; the next one shows it. */
+async function syncAndReport(turn: Turn): Promise<void> {
+  const { sight, memory } = turn;
+  try {
+    await syncDivided(turn);
+    memory.failure = memory.failures.note(sight.set, undefined);
+  } catch (error) {
+    if (isConflict(error)) throw error;
+    memory.failure = memory.failures.note(sight.set, error) ?? memory.failure;
+    const isShown = findCondition(sight.set.status?.conditions, SYNC_FAILED) !== undefined;
+    if (memory.failure !== undefined && !isShown) {
+      await tellStatus(turn, sight.set.status).catch(() => {});
+    }
+    throw error;
+  }
+}
+
+/** Undefined: a cache is behind, and will tell when it is not. */
+async function look(
+  key: string,
+  cached: AnySet,
+  { engine, memory }: { engine: DividedEngine; memory: SetMemory },
+): Promise<Sight | undefined> {
+  const { client, clock, kind, links, peers } = engine;
+  const contexts = contextsOf(cached, cached.status?.division);
+  const ownNames = contexts.flatMap((context) => links.get(context)?.ownName ?? []);
+  const known = cached.status?.division && cached.status.cluster;
+  const self = known ?? ownNames.find((name) => contexts.includes(name)) ?? ownNames[0] ?? '';
+  const others = contexts.filter((context) => context !== self);
+  if (others.filter((context) => peers.isAwaited(context)).length > 0) return undefined;
+  const answers = await Promise.all(
+    others.map((context) => peers.ask(context, (there) => readCluster(there, key))),
+  );
+  // Last, as the others may have taken long.
+  const own = await readCluster(client, key);
+  if (!own.set || uidOf(own.set) !== memory.uid || !isDivided(own.set)) return undefined;
+  const set = kind.read(own.set);
+  const asked = new Set([self, ...others]);
+  if (!contextsOf(set, set.status?.division).every((one) => asked.has(one))) return undefined;
+  const seen = new Map<string, Seen>([[self, own]]);
+  const silent = new Map<string, Silence>();
+  for (const [at, answer] of answers.entries()) {
+    if ('cause' in answer) silent.set(others[at] as string, answer);
+    else seen.set(others[at] as string, answer);
+  }
+  return { self, set, seen, silent, fencedByHook: memory.fencedByHook, nowMs: clock.now() };
+}

@@ -1,0 +1,12 @@
+// Sets over several clusters by the links of `ordinal link`; loaded with the first of them.
+import type { LinkedCluster, LinkedClusters } from '../../../core/client/linked-clusters.ts';
+import type { LoadDivided } from './when-needed.ts';
+
+export function overLinks(links: LinkedClusters): LoadDivided {
+  return async (engine) => {
+    const { createDividedSets } = await import('./divided-sets.ts');
+    const { runOver } = await import('../../../core/workload/run-hook.ts');
+    const runIn = ({ connection }: LinkedCluster) => connection && runOver(connection);
+    return createDividedSets(engine, { links, runIn });
+  };
+}

@@ -1,0 +1,136 @@
+// The connections to the other clusters, which all sets of a controller share. No request waits for
+// long, and none waits for a lost cluster, which is polled outside the syncs until it answers.
+import { isForbidden, StatusError } from '../../../core/api/meta/status-error.ts';
+import { type Clock, steadyMs } from '../../../core/base/clock.ts';
+import { errorMessage } from '../../../core/base/errors.ts';
+import type { Client } from '../../../core/client/client.ts';
+import { createClient } from '../../../core/client/create-client.ts';
+import type { LinkedClusters } from '../../../core/client/linked-clusters.ts';
+import type { Transport, TransportRequest } from '../../../core/client/transport.ts';
+import type { Silence } from '../plan/divided/sight.ts';
+
+const ANSWER_MS = 10_000;
+/** A link is not known at once, and nothing reports its absence. */
+const LINK_MS = 2000;
+/** A link's permissions are RoleBindings, so a missing namespace is also reported as forbidden. */
+const NO_ACCESS = 'the namespace does not exist there, or `ordinal link` has not included it';
+
+interface Loss {
+  readonly sinceMs: number;
+  readonly message: string;
+  isAsked: boolean;
+}
+
+export interface PeersOptions {
+  readonly links: LinkedClusters;
+  readonly clock: Clock;
+  /** Called when a lost cluster answers again. */
+  readonly onBack: () => void;
+}
+
+/** The server itself has said no. */
+const isRefusal = (error: unknown) => error instanceof StatusError && error.code < 500;
+
+export class Peers {
+  readonly #options: PeersOptions;
+  readonly #lost = new Map<string, Loss>();
+  /** Since when there is no link to them. */
+  readonly #unlinked = new Map<string, number>();
+  readonly #waiting = new Set<() => void>();
+
+  constructor(options: PeersOptions) {
+    this.#options = options;
+  }
+
+  /** Throws with each request while there is no link. */
+  client(context: string): Client {
+    const transport = (): Transport => {
+      const linked = this.#options.links.get(context);
+      if (!linked) throw new Error(`there is no link to ${context}`);
+      return linked.client.transport;
+    };
+    return createClient({
+      request: async (request) => await this.#inTime(transport(), request),
+      watch: async (request, handler) => await transport().watch(request, handler),
+      close: () => Promise.resolve(),
+    });
+  }
+
+  /** True while its link may be about to become known. */
+  isAwaited(context: string): boolean {
+    if (!this.#options.links.get(context)) return this.#unlinkedMs(context) < LINK_MS;
+    this.#unlinked.delete(context);
+    return false;
+  }
+
+  /** What `read` gives, or why the cluster tells nothing. Never throws. */
+  async ask<T extends object>(
+    context: string,
+    read: (client: Client) => Promise<T>,
+  ): Promise<T | Silence> {
+    const { links, clock } = this.#options;
+    if (!links.get(context)) {
+      this.#lost.delete(context);
+      return {
+        cause: 'NotLinked',
+        message: 'there is no link to it',
+        forMs: this.#unlinkedMs(context),
+      };
+    }
+    const loss = this.#lost.get(context);
+    if (loss) {
+      if (!loss.isAsked) void this.#askAgain(context, loss, read);
+      return { cause: 'Lost', message: loss.message, forMs: steadyMs(clock) - loss.sinceMs };
+    }
+    try {
+      return await read(this.client(context));
+    } catch (error) {
+      const message = errorMessage(error);
+      if (isForbidden(error))
+        return { cause: 'Refuses', message: `${NO_ACCESS}: ${message}`, forMs: 0 };
+      if (isRefusal(error)) return { cause: 'Refuses', message, forMs: 0 };
+      this.#lost.set(context, { sinceMs: steadyMs(clock), message, isAsked: false });
+      return { cause: 'Lost', message, forMs: 0 };
+    }
+  }
+
+  stop(): void {
+    for (const giveUp of this.#waiting) giveUp();
+  }
+
+  #unlinkedMs(context: string): number {
+    const nowMs = steadyMs(this.#options.clock);
+    if (!this.#unlinked.has(context)) this.#unlinked.set(context, nowMs);
+    return nowMs - (this.#unlinked.get(context) ?? nowMs);
+  }
+
+  async #askAgain(context: string, loss: Loss, read: (client: Client) => Promise<object>) {
+    loss.isAsked = true;
+    const answers = await read(this.client(context)).then(() => true, isRefusal);
+    loss.isAsked = false;
+    if (!answers) return;
+    this.#lost.delete(context);
+    this.#options.onBack();
+  }
+
+  #inTime(transport: Transport, request: TransportRequest): ReturnType<Transport['request']> {
+    const abort = new AbortController();
+    return new Promise((resolve, reject) => {
+      const end = () => {
+        timer.cancel();
+        this.#waiting.delete(giveUp);
+      };
+      const giveUp = () => {
+        end();
+        reject(new Error(`no answer within ${ANSWER_MS / 1000} s`));
+        abort.abort();
+      };
+      const timer = this.#options.clock.schedule(ANSWER_MS, giveUp);
+      this.#waiting.add(giveUp);
+      transport
+        .request({ ...request, signal: abort.signal })
+        .finally(end)
+        .then(resolve, reject);
+    });
+  }
+}

@@ -1,0 +1,44 @@
+// A client for the pods and claims of one set, wherever they are: each request goes to the cluster
+// that has the ordinal in the name of its object.
+import type { DeleteOptions, Pod } from '../../../core/api/generated/types.ts';
+import { type KubernetesObject, nameOf, uidOf } from '../../../core/api/meta/object.ts';
+import type { Client } from '../../../core/client/client.ts';
+import { createClient } from '../../../core/client/create-client.ts';
+import { withOwner } from '../plan/divided/plan-members.ts';
+import { parsePodName } from '../plan/identity.ts';
+
+export interface Route {
+  readonly client: Client;
+  /** Those that the sync has seen there. */
+  readonly pods: readonly Pod[];
+  /** The uid of the set in its home, and that of the object which stands for it there. */
+  readonly owner: { readonly home: string; readonly there: string };
+}
+
+const NAME_IN_PATH = /\/namespaces\/[^/]+\/[^/]+\/([^/]+)/;
+
+/** `routeOf` throws for an ordinal that can't be reached. */
+export function routedClient(routeOf: (ordinal: number) => Route): Client {
+  return createClient({
+    async request(request) {
+      const body = request.body as Partial<KubernetesObject> | undefined;
+      const name = NAME_IN_PATH.exec(request.path)?.[1] ?? nameOf(body ?? {});
+      const { client, owner, pods } = routeOf(parsePodName(name).ordinal);
+      if (request.method === 'DELETE') {
+        return await client.transport.request({ ...request, body: asSeen(body ?? {}, pods) });
+      }
+      const sent = body?.metadata && withOwner(body as KubernetesObject, owner.home, owner.there);
+      return await client.transport.request(sent ? { ...request, body: sent } : request);
+    },
+    watch: () => Promise.reject(new Error('members in several clusters are not watched')),
+    close: () => Promise.resolve(),
+  });
+}
+
+/** A member that is deleted as broken may have got ready meanwhile, and a budget counts on it. */
+function asSeen(options: DeleteOptions, pods: readonly Pod[]): DeleteOptions {
+  const seen = pods.find((pod) => uidOf(pod) === options.preconditions?.uid);
+  if (!seen) return options;
+  const { uid, resourceVersion } = seen.metadata;
+  return { ...options, preconditions: { uid, resourceVersion } };
+}

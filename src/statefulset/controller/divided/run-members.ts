@@ -1,0 +1,138 @@
+// What the home does for the members of a set in all its clusters.
+import type { ControllerRevision, Pod } from '../../../core/api/generated/types.ts';
+import { controllerOf, isTerminating, keyOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { isConflict } from '../../../core/api/meta/status-error.ts';
+import { type Division, isDivided, ordinalSets } from '../../../core/api/ordinal/any-set.ts';
+import { controllerRevisions, pods } from '../../../core/api/resources.ts';
+import { steadyMs } from '../../../core/base/clock.ts';
+import { errorMessage } from '../../../core/base/errors.ts';
+import { TransientError } from '../../../core/client/controller-context.ts';
+import { adoptOrphans } from '../../../core/workload/ownership.ts';
+import { parsedSelector } from '../../../core/workload/plan/selector.ts';
+import { WriteLog } from '../../../core/workload/write-log.ts';
+import { applyPlan } from '../apply-plan.ts';
+import { keepBudget } from '../keep-budget.ts';
+import { isProtectedFromPruning } from '../plan/claim-marks.ts';
+import { isFenced } from '../plan/divided/division.ts';
+import { heldClaims, type MembersPlan, planMembers } from '../plan/divided/plan-members.ts';
+import { membersIn, PLACED_GATE, shareOf } from '../plan/divided/sight.ts';
+import { isGrowthHeld } from '../plan/held-growth.ts';
+import { belongsTo } from '../plan/revisions.ts';
+import { finishStatus, recordAhead } from '../plan/status.ts';
+import { patchableRevisions } from '../rewrite-revisions.ts';
+import { createSetEvents } from '../set-events.ts';
+import { settleRevisions, truncate } from '../sync-set.ts';
+import { removeStrays } from './copies.ts';
+import { supply } from './supply.ts';
+import { tellStatus, type Turn } from './turn.ts';
+
+/** `troubles` has the errors so far, by cluster. */
+export async function runMembers(turn: Turn, division: Division, troubles: Map<string, string>) {
+  const { sight, engine, memory } = turn;
+  const { set, nowMs } = sight;
+  const { client, clock, options, caches } = engine;
+  const { revisions, ...history } = await settleRevisions(set, await ownRevisions(turn), engine);
+  const placement = { sight, division, agreed: memory.agreed };
+  const members = [...sight.seen.keys()].flatMap((context) => membersIn(sight, context));
+  memory.claims = heldClaims(placement);
+  const decided = planMembers(placement, {
+    set,
+    revisions,
+    heldGrowth: memory.claims.filter(isGrowthHeld),
+    unmarkedClaims: memory.claims.filter((claim) => !isProtectedFromPruning(claim)),
+    group: caches.group(set),
+    endingForMs: memory.endingPods.look(keyOf(set), members, steadyMs(clock)),
+    ...memory.lastLeaders.look(set, members, clock),
+    nowMs,
+    options,
+  });
+  engine.onPlan(decided.snapshot, decided.plan);
+  // OS-326: this write starts the next sync, which then acts.
+  const record = recordAhead(set, decided.plan);
+  if (record) return await tellStatus(turn, record, troubles);
+  const prepare = async (context: string) => {
+    try {
+      await prepareCluster(turn, { context, division, decided });
+      return true;
+    } catch (error) {
+      const isRace = isConflict(error) || error instanceof TransientError;
+      if (!isRace) troubles.set(context, errorMessage(error));
+      return false;
+    }
+  };
+  const prepared = await Promise.all([...sight.seen.keys()].map(prepare));
+  const { updateDeletions, error } = await carryOut(turn, decided, prepared.every(Boolean));
+  const { status } = decided.plan;
+  const finished = finishStatus(set, status, { updateDeletions, options });
+  await tellStatus(turn, { ...finished, division }, troubles);
+  await truncate(set, { ...history, pods: members }, { client });
+  if (error !== undefined && !(error instanceof TransientError)) throw error;
+}
+
+async function ownRevisions({ sight: { set }, engine: { client, caches } }: Turn) {
+  const selector = parsedSelector(set.spec?.selector);
+  const isOwn = (revision: ControllerRevision) => selector && belongsTo(set, selector, revision);
+  await patchableRevisions(set, caches.revisions(set).filter(isOwn), client);
+  const { items } = await client
+    .resource(controllerRevisions)
+    .list({ namespace: namespaceOf(set) });
+  const own = items.filter(isOwn);
+  const ownership = { client, owner: set, ownerResource: ordinalSets };
+  return await adoptOrphans(own, { ...ownership, resource: controllerRevisions });
+}
+
+/** All that comes before the plan in one cluster: its budget, and what its pods need. */
+async function prepareCluster(
+  turn: Turn,
+  { context, division, decided }: { context: string; division: Division; decided: MembersPlan },
+): Promise<void> {
+  const { sight, engine, memory } = turn;
+  const { set: copy, budget } = sight.seen.get(context) ?? {};
+  if (!copy || !isDivided(copy) || isTerminating(copy) || !shareOf(division, context)) return;
+  await removeStrays(turn, division, context);
+  if (isFenced(division, context)) return;
+  const client = memory.clientOf(context);
+  const members = membersIn(sight, context);
+  const orphans = members.filter((pod) => !controllerOf(pod) && !isTerminating(pod));
+  await adoptOrphans(orphans, { client, owner: copy, ownerResource: ordinalSets, resource: pods });
+  if (decided.floors.has(context)) {
+    const owner = { ...sight.set, metadata: copy.metadata };
+    const events = createSetEvents(engine.recorder, sight.set);
+    const tools = { client, pods: members, cached: budget, events, onWritten: () => {} };
+    const error = await keepBudget(owner, decided.floors.get(context), tools);
+    if (error !== undefined) throw error;
+  }
+  await supply(turn, { context, copy, revisions: decided.snapshot.revisions });
+}
+
+/** While a cluster is not as it should be, members are made but none is taken down. */
+async function carryOut({ sight, engine, memory }: Turn, decided: MembersPlan, isReady: boolean) {
+  const { set } = sight;
+  const { members: client, hooks, volumes } = memory;
+  volumes.look(set, decided.snapshot.pods);
+  try {
+    for (const pod of decided.admitted) await client.resource(pods).update(withoutGate(pod));
+  } catch (error) {
+    return { updateDeletions: 0, error };
+  }
+  const stages = decided.plan.stages.filter(({ step }) => isReady || step === 'replicas');
+  return await applyPlan(
+    { ...decided.plan, stages },
+    {
+      client,
+      set,
+      hooks,
+      clock: engine.clock,
+      events: createSetEvents(engine.recorder, set),
+      // Every sync reads from the API, and no member has a lease.
+      writes: new WriteLog(),
+      cachedPod: () => undefined,
+      lostPods: { release: () => Promise.resolve() },
+    },
+  );
+}
+
+export function withoutGate(pod: Pod): Pod {
+  const schedulingGates = pod.spec?.schedulingGates?.filter(({ name }) => name !== PLACED_GATE);
+  return { ...pod, spec: { containers: [], ...pod.spec, schedulingGates } };
+}

@@ -1,0 +1,157 @@
+// What a controller remembers about one multi-cluster set between syncs, and the work that it does
+// for it in the background. All of it may be lost.
+import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
+import { isTerminating, keyOf, nameOf, uidOf } from '../../../core/api/meta/object.ts';
+import type { AnySet, Division, SetHook } from '../../../core/api/ordinal/any-set.ts';
+import { steadyMs } from '../../../core/base/clock.ts';
+import { errorMessage } from '../../../core/base/errors.ts';
+import type { Client } from '../../../core/client/client.ts';
+import type { LinkedCluster, LinkedClusters } from '../../../core/client/linked-clusters.ts';
+import { isRunningReady } from '../../../core/workload/plan/pod-state.ts';
+import type { RunInPod } from '../../../core/workload/run-hook.ts';
+import { EndingPods } from '../ending-pods.ts';
+import { HookRunner } from '../hook-runner.ts';
+import { LastLeaders } from '../last-leaders.ts';
+import { holdersOf } from '../plan/divided/division.ts';
+import { dueFences } from '../plan/divided/role.ts';
+import { membersIn, type Sight } from '../plan/divided/sight.ts';
+import { isBuiltBySet, withContainer } from '../plan/hook-target.ts';
+import { ordinalOf } from '../plan/identity.ts';
+import { SyncFailures } from '../sync-failures.ts';
+import { VolumeWatcher } from '../volume-watcher.ts';
+import type { Peers } from './peers.ts';
+import { routedClient } from './routed-client.ts';
+import type { Engine } from './when-needed.ts';
+
+export interface Reach {
+  readonly links: LinkedClusters;
+  /** How commands are run in the pods of another cluster. */
+  readonly runIn: (cluster: LinkedCluster) => RunInPod | undefined;
+}
+
+export interface DividedEngine extends Engine, Reach {
+  readonly peers: Peers;
+  readonly enqueueAfter: (key: string, delayMs: number) => void;
+}
+
+const FENCE_RETRY_MS = 10_000;
+
+export class SetMemory {
+  readonly uid: string;
+  /** For pods and claims, by the division of the last sync. */
+  readonly members: Client;
+  readonly hooks: HookRunner;
+  readonly volumes: VolumeWatcher;
+  readonly endingPods = new EndingPods();
+  readonly lastLeaders = new LastLeaders();
+  readonly fencedByHook = new Set<string>();
+  /** By cluster: what its pods need was last brought there, for this state of the set. */
+  readonly supplied = new Map<string, { readonly state: string; readonly atMs: number }>();
+  /** The last division that all clusters were seen to have. */
+  agreed: Division | undefined;
+  /** The error of the syncs before, if they keep failing. */
+  failure: string | undefined;
+  readonly failures: SyncFailures;
+  claims: readonly PersistentVolumeClaim[] = [];
+  /** What the last sync saw, and how long it paused then. */
+  pace = { version: '', pauseMs: 0 };
+  readonly #engine: DividedEngine;
+  readonly #abort = new AbortController();
+  /** Clusters that have answered since this controller first saw the set. */
+  readonly #heard = new Set<string>();
+  /** By cluster: when the hook may be called for it again. */
+  readonly #nextFenceMs = new Map<string, number>();
+  #sight: Sight | undefined;
+
+  constructor(set: AnySet, engine: DividedEngine) {
+    this.uid = uidOf(set);
+    this.#engine = engine;
+    this.failures = new SyncFailures(engine.clock);
+    this.members = routedClient((ordinal) => {
+      const { context, there } = this.#holderOf(ordinal);
+      const pods = this.#sight?.seen.get(context)?.pods ?? [];
+      return { client: this.clientOf(context), pods, owner: { home: this.uid, there } };
+    });
+    const runInPod: RunInPod = async (pod, hook, signal) =>
+      await this.#runIn(this.#holderOf(ordinalOf(pod)).context)(pod, hook, signal);
+    const beside = { ...engine, client: this.members, runInPod };
+    this.hooks = new HookRunner({ ...beside, onMarked: () => {} });
+    const get = ({ name }: { name: string }) => this.claims.find((one) => nameOf(one) === name);
+    this.volumes = new VolumeWatcher({ ...beside, claims: { get }, onGrown: () => {} });
+  }
+
+  see(sight: Sight): void {
+    this.#sight = sight;
+    for (const context of sight.seen.keys()) {
+      this.#heard.add(context);
+      this.fencedByHook.delete(context);
+    }
+  }
+
+  clientOf(context: string): Client {
+    const { client, peers } = this.#engine;
+    return context === this.#sight?.self ? client : peers.client(context);
+  }
+
+  /**
+   * Returns at once. A controller that has not heard from a cluster may itself have been fenced by
+   * it.
+   */
+  fenceLost(sight: Sight, division: Division): void {
+    const hook = sight.set.spec?.hooks?.fence;
+    const nowMs = steadyMs(this.#engine.clock);
+    for (const context of dueFences(sight, division)) {
+      if (!hook || !this.#heard.has(context)) continue;
+      if ((this.#nextFenceMs.get(context) ?? -Infinity) > nowMs) continue;
+      this.#nextFenceMs.set(context, Infinity);
+      void this.#fence(sight, context, { ...hook, command: [...hook.command, context] });
+    }
+  }
+
+  stop(): void {
+    this.#abort.abort();
+    this.hooks.stop();
+    this.volumes.stop();
+  }
+
+  async #fence(sight: Sight, lost: string, hook: SetHook): Promise<void> {
+    const { recorder, clock, enqueueAfter } = this.#engine;
+    const say = (type: 'Normal' | 'Warning', reason: string, message: string) =>
+      recorder.event(sight.set, type, { reason, message: `fence of ${lost}: ${message}` });
+    const works = (pod: Pod) =>
+      isRunningReady(pod) && !isTerminating(pod) && isBuiltBySet(sight, pod);
+    const [runner] = [...sight.seen.keys()].flatMap((context) =>
+      membersIn(sight, context).flatMap((pod) => (works(pod) ? [{ context, pod }] : [])),
+    );
+    try {
+      if (!runner) throw new Error('no member is ready to run it');
+      say('Normal', 'HookStarted', `${hook.command.join(' ')} in Pod ${nameOf(runner.pod)}`);
+      const run = this.#runIn(runner.context);
+      const call = withContainer(sight, runner.pod, hook);
+      const { exitCode, output } = await run(runner.pod, call, this.#abort.signal);
+      if (exitCode !== 0) throw new Error(`exit code ${exitCode}: ${output.trim()}`);
+      this.fencedByHook.add(lost);
+      say('Normal', 'HookSucceeded', 'done');
+      enqueueAfter(keyOf(sight.set), 0);
+    } catch (error) {
+      if (!this.#abort.signal.aborted) say('Warning', 'HookFailed', errorMessage(error));
+    }
+    this.#nextFenceMs.set(lost, steadyMs(clock) + FENCE_RETRY_MS);
+  }
+
+  #holderOf(ordinal: number): { context: string; there: string } {
+    const division = this.#sight?.set.status?.division;
+    const context = division && holdersOf(division).get(ordinal);
+    const copy = context === undefined ? undefined : this.#sight?.seen.get(context)?.set;
+    if (context === undefined || !copy) throw new Error(`no answer for the member ${ordinal}`);
+    return { context, there: uidOf(copy) };
+  }
+
+  #runIn(context: string): RunInPod {
+    const { kind, links, runIn } = this.#engine;
+    const linked = context === this.#sight?.self ? undefined : links.get(context);
+    const run = context === this.#sight?.self ? kind.runInPod : linked && runIn(linked);
+    if (!run) throw new Error(`there is no way to run commands in the pods of ${context}`);
+    return run;
+  }
+}

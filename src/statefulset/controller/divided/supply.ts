@@ -1,0 +1,87 @@
+// Brings to a cluster what the pods of a set need there, and the revisions that a new home needs.
+import type { ControllerRevision } from '../../../core/api/generated/types.ts';
+import {
+  controllerReference,
+  isControlledBy,
+  nameOf,
+  namespaceOf,
+  uidOf,
+} from '../../../core/api/meta/object.ts';
+import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { serviceExports } from '../../../core/api/multicluster/service-resources.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { groupVersion } from '../../../core/api/resource-definition.ts';
+import { controllerRevisions } from '../../../core/api/resources.ts';
+import { steadyMs } from '../../../core/base/clock.ts';
+import type { Client } from '../../../core/client/client.ts';
+import { copyOf, needsOf } from '../plan/divided/needs.ts';
+import type { Snapshot } from '../plan/snapshot.ts';
+import type { Turn } from './turn.ts';
+
+/** A change of a ConfigMap or a Secret arrives within so long; kubelets take as long. */
+const REFRESH_MS = 30_000;
+
+interface Target {
+  readonly context: string;
+  /** The set's object there. */
+  readonly copy: AnySet;
+  readonly revisions: Snapshot['revisions'];
+}
+
+export async function supply({ sight, engine, memory }: Turn, target: Target): Promise<void> {
+  const { context, copy } = target;
+  const { set, self } = sight;
+  const { current, update } = target.revisions;
+  const revisions = nameOf(current) === nameOf(update) ? [update] : [current, update];
+  // A pod that is missing there may be missing for want of something.
+  const podCount = sight.seen.get(context)?.pods.length;
+  const state = [uidOf(copy), set.metadata.generation, podCount, ...revisions.map(nameOf)].join();
+  const [last, atMs] = [memory.supplied.get(context), steadyMs(engine.clock)];
+  if (last?.state === state && atMs - last.atMs < REFRESH_MS) return;
+  const client = memory.clientOf(context);
+  await exportService(client, copy, set.spec?.serviceName);
+  if (context !== self) {
+    for (const { resource, name } of needsOf(set, revisions)) {
+      const place = { namespace: namespaceOf(set), name };
+      const original = await engine.client
+        .resource(resource)
+        .get(place)
+        .catch(ignoring(isNotFound));
+      if (!original) continue;
+      const api = client.resource(resource);
+      const there = await api.get(place).catch(ignoring(isNotFound));
+      const wanted = copyOf(original, { there, owner: copy, home: self });
+      if (wanted) await (there ? api.update(wanted) : api.create(wanted));
+    }
+    await copyRevisions(client, copy, revisions);
+  }
+  memory.supplied.set(context, { state, atMs });
+}
+
+/** Members then have names in all clusters. Not every cluster has the kind. */
+async function exportService(client: Client, owner: AnySet, name = ''): Promise<void> {
+  const api = client.resource(serviceExports);
+  const place = { namespace: namespaceOf(owner), name };
+  if (name === '' || (await api.get(place).catch(ignoring(isNotFound)))) return;
+  const type = { apiVersion: groupVersion(serviceExports), kind: serviceExports.kind };
+  const metadata = { ...place, ownerReferences: [controllerReference(owner)] };
+  await api.create({ ...type, metadata }).catch(ignoring(isNotFound));
+}
+
+async function copyRevisions(client: Client, copy: AnySet, wanted: readonly ControllerRevision[]) {
+  const api = client.resource(controllerRevisions);
+  const namespace = namespaceOf(copy);
+  const { items } = await api.list({ namespace });
+  for (const {
+    metadata: { name, labels },
+    ...revision
+  } of wanted) {
+    if (items.some((one) => nameOf(one) === name)) continue;
+    const ownerReferences = [controllerReference(copy)];
+    await api.create({ ...revision, metadata: { namespace, name, labels, ownerReferences } });
+  }
+  for (const old of items) {
+    if (!isControlledBy(old, copy) || wanted.some((one) => nameOf(one) === nameOf(old))) continue;
+    await api.delete({ namespace, name: nameOf(old) }).catch(ignoring(isNotFound));
+  }
+}

@@ -1,0 +1,171 @@
+// One sync of a set over several clusters, in any of them: the home decides, a copy tells how
+// things stand, and takes over from a home that is fenced.
+import { setCondition } from '../../../core/api/meta/conditions.ts';
+import { pendingCondition } from '../../../core/api/meta/kstatus.ts';
+import { isTerminating } from '../../../core/api/meta/object.ts';
+import {
+  type AnySetCondition,
+  type AnySetStatus,
+  AWAITS_RESTORE,
+  type Division,
+  ordinalSets,
+} from '../../../core/api/ordinal/any-set.ts';
+import {
+  formatOrdinals,
+  ordinalsIn,
+  parseOrdinals,
+} from '../../../core/api/ordinal/ordinal-ranges.ts';
+import { pods } from '../../../core/api/resources.ts';
+import { formatTime } from '../../../core/base/pure/time.ts';
+import { awaitedOrdinals, awaitsRestore } from '../plan/divided/awaited-members.ts';
+import { isFenced, movedOrdinals, nextDivision } from '../plan/divided/division.ts';
+import { CLUSTERS_READY, linkFaults, readyMembers } from '../plan/divided/report.ts';
+import { type Role, roleOf } from '../plan/divided/role.ts';
+import { entryOf, isGated, membersIn } from '../plan/divided/sight.ts';
+import { podNameOf } from '../plan/identity.ts';
+import { deleteCopies, keepCopies, removeStrays, setFinalizer, specOfCopies } from './copies.ts';
+import { runMembers, withoutGate } from './run-members.ts';
+import { storedSet, tellStatus, type Turn } from './turn.ts';
+
+export async function syncDivided(turn: Turn): Promise<void> {
+  const { sight, engine } = turn;
+  const { set } = sight;
+  const role = roleOf(sight);
+  if (isTerminating(set)) {
+    if (role.type === 'home') return await deleteCopies(turn, role.division);
+    return void (await setFinalizer(turn, false));
+  }
+  if (role.type === 'learn') return await learn(turn, role);
+  if (role.type === 'copy') return await follow(turn, role.division);
+  const faults = [...engine.kind.faultsOf(set), ...linkFaults(sight)];
+  const shared = faults.length === 0 ? await engine.claimNames.fault(set) : undefined;
+  if (faults.length > 0 || shared) return await refuse(turn, shared ?? faults.join('; '));
+  if (role.type === 'wait') return await tellStatus(turn, { replicas: 0, ...withoutRefusal(turn) });
+  if (role.type === 'begin') return await divide(turn, nextDivision(sight, role.division));
+  return await decide(turn, role.division);
+}
+
+async function decide(turn: Turn, division: Division): Promise<void> {
+  const { sight, memory } = turn;
+  const { self, set, seen } = sight;
+  const isToldOff = [...seen.values()].some(
+    ({ set: copy }) => copy?.status?.division?.home === self && entryOf(copy, self)?.fenced,
+  );
+  if (isToldOff) {
+    // The word is passed on, or was given to a copy; one of them takes over.
+    const isOwnWord = entryOf(set, self)?.fenced === true;
+    const troubles = isOwnWord ? await keepCopies(turn, division) : new Map<string, string>();
+    troubles.set(
+      self,
+      'this cluster is marked as fenced, and is waiting for another cluster to take over',
+    );
+    return await tellStatus(turn, set.status, troubles);
+  }
+  const next = nextDivision(sight, division);
+  if (next !== division) return await divide(turn, next);
+  const isAlone = !set.spec?.clusters && division.clusters.length === 1;
+  if (await setFinalizer(turn, !isAlone)) return;
+  if (isAlone) return await unite(turn);
+  if (awaitsRestore(sight) && awaitedOrdinals(sight, division).length === 0) {
+    return await endRestore(turn);
+  }
+  memory.fenceLost(sight, division);
+  const troubles = await keepCopies(turn, division);
+  await runMembers(turn, division, troubles);
+}
+
+/** From now on, a member whose PVC is missing gets a new one, as in any set. */
+async function endRestore({ sight, engine }: Turn): Promise<void> {
+  const set = storedSet(sight);
+  const { [AWAITS_RESTORE]: _done, ...annotations } = set.metadata.annotations ?? {};
+  const metadata = { ...set.metadata, annotations };
+  await engine.client.resource(ordinalSets).update({ ...set, metadata });
+}
+
+/** A member that starts in another cluster has other volumes: it joins as a new member. */
+async function divide(turn: Turn, division: Division): Promise<void> {
+  const { sight, engine } = turn;
+  const { set } = sight;
+  const before = set.status?.division;
+  const moved = before ? movedOrdinals(before, division) : [];
+  const stays = (ordinal: number) => !moved.some((one) => one.ordinal === ordinal);
+  const members = formatOrdinals(ordinalsIn(parseOrdinals(set.status?.members)).filter(stays));
+  const status = { replicas: 0, ...withoutRefusal(turn), members: members || undefined, division };
+  await tellStatus(turn, status);
+  const warn = (reason: string, message: string) =>
+    engine.recorder.event(set, 'Warning', { reason, message });
+  if (before && before.home !== division.home) {
+    warn(
+      'HomeTakenOver',
+      `${division.home} has taken over from ${before.home} as the home cluster`,
+    );
+  }
+  for (const { ordinal, from, to } of moved) {
+    const what = `Pod ${podNameOf(set, ordinal)} moves from ${from} to ${to}`;
+    const reason = isFenced(division, from) ? 'MemberTakenOver' : 'MemberMoves';
+    warn(reason, `${what}, without its data: its PVCs stay in ${from}`);
+  }
+}
+
+/** All members are here again, and the set is one like any other. */
+async function unite({ sight, engine }: Turn): Promise<void> {
+  // Afterwards nothing would remove the scheduling gate of a pod that was just created.
+  for (const pod of membersIn(sight, sight.self).filter(isGated)) {
+    await engine.client.resource(pods).update(withoutGate(pod));
+  }
+  const { cluster: _own, clusters: _all, division: _last, ...rest } = sight.set.status ?? {};
+  const conditions = sight.set.status?.conditions?.filter(({ type }) => type !== CLUSTERS_READY);
+  const status = { replicas: 0, ...rest, conditions };
+  await engine.client.resource(ordinalSets).updateStatus({ ...storedSet(sight), status });
+}
+
+async function learn(turn: Turn, role: Extract<Role, { type: 'learn' }>): Promise<void> {
+  const { sight, engine, memory } = turn;
+  const { division, from, withSpec } = role;
+  const api = engine.client.resource(ordinalSets);
+  const source = sight.seen.get(from)?.set;
+  memory.agreed = undefined;
+  let own = storedSet(sight);
+  if (withSpec && source) own = await api.update({ ...own, spec: specOfCopies(source, division) });
+  const known = own.status?.division ? own.status : source?.status;
+  const status = { replicas: 0, ...known, observedGeneration: undefined, cluster: sight.self };
+  await api.updateStatus({ ...own, status: { ...status, division } });
+}
+
+/** The counts are those of the home, as long as it tells them. */
+async function follow(turn: Turn, division: Division): Promise<void> {
+  const { sight, memory } = turn;
+  const { self, set, seen } = sight;
+  if (isFenced(division, self)) await removeStrays(turn, division, self);
+  if (await setFinalizer(turn, false)) return;
+  memory.fenceLost(sight, division);
+  const home = seen.get(division.home);
+  const ready = readyMembers(sight);
+  const counted = { ...set.status, readyReplicas: ready, availableReplicas: ready };
+  const told = home?.set?.status?.division ? home.set.status : counted;
+  const isCurrent = told.observedGeneration === home?.set?.metadata.generation;
+  const { observedGeneration } = isCurrent
+    ? { observedGeneration: set.metadata.generation }
+    : (set.status ?? {});
+  const lacks =
+    home && !home.set ? [[division.home, 'the home cluster has no such set'] as const] : [];
+  await tellStatus(turn, { replicas: 0, ...told, observedGeneration, division }, new Map(lacks));
+}
+
+async function refuse(turn: Turn, message: string): Promise<void> {
+  const { set, nowMs } = turn.sight;
+  const refused = { type: 'Progressing', status: 'False', reason: 'InvalidSpec', message };
+  const now = formatTime(nowMs);
+  const conditions = [...setCondition<AnySetCondition>(set.status?.conditions, refused, now)];
+  const observedGeneration = set.metadata.generation;
+  await tellStatus(turn, { replicas: 0, ...set.status, observedGeneration, conditions });
+}
+
+function withoutRefusal({ sight: { set } }: Turn): Partial<AnySetStatus> {
+  const conditions = set.status?.conditions?.map((condition) =>
+    condition.type === 'Progressing' && condition.reason === 'InvalidSpec'
+      ? pendingCondition('Progressing', 'Unknown')
+      : condition,
+  );
+  return { ...set.status, conditions };
+}

@@ -1,0 +1,44 @@
+// One sync of a set over several clusters, and how it writes the status of its own object.
+import { findCondition } from '../../../core/api/meta/conditions.ts';
+import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
+import { type AnySet, type AnySetStatus, ordinalSets } from '../../../core/api/ordinal/any-set.ts';
+import { CLUSTERS_READY, withReport } from '../plan/divided/report.ts';
+import type { Sight } from '../plan/divided/sight.ts';
+import { withReadiness } from '../plan/readiness.ts';
+import { newFailures } from '../plan/update-progress.ts';
+import { createSetEvents } from '../set-events.ts';
+import type { DividedEngine, SetMemory } from './set-memory.ts';
+
+export interface Turn {
+  readonly sight: Sight;
+  readonly engine: DividedEngine;
+  readonly memory: SetMemory;
+}
+
+/** The own object without defaults. */
+export const storedSet = ({ seen, self, set }: Sight): AnySet => seen.get(self)?.set ?? set;
+
+/**
+ * Writes only over the version that was read, without retries, because the status records which
+ * cluster decides. `troubles` has the errors by cluster.
+ */
+export async function tellStatus(
+  { sight, engine, memory }: Turn,
+  given: AnySetStatus | undefined,
+  troubles?: ReadonlyMap<string, string>,
+): Promise<void> {
+  const { set, self } = sight;
+  const reported = withReport({ replicas: 0, ...given }, sight, troubles);
+  const status = withReadiness(set, reported, { nowMs: sight.nowMs, failure: memory.failure });
+  if (jsonEqual(status, set.status)) return;
+  await engine.client.resource(ordinalSets).updateStatus({ ...storedSet(sight), status });
+  const decides = (status.division?.home ?? self) === self;
+  const events = createSetEvents(engine.recorder, set);
+  if (decides) for (const failure of newFailures(set, status)) events.failed(failure);
+  const [before, now] = [set.status, status].map((one) =>
+    findCondition(one?.conditions, CLUSTERS_READY),
+  );
+  const { reason = '', message = '' } = now ?? {};
+  if (reason === before?.reason || reason === 'NoHome') return;
+  engine.recorder.event(set, now?.status === 'True' ? 'Normal' : 'Warning', { reason, message });
+}

@@ -1,0 +1,137 @@
+// Claims of a pod: names, objects and the volumes that mount them (section 2 of the rules).
+import type {
+  Embedded,
+  PersistentVolumeClaim,
+  Pod,
+  Volume,
+} from '../../../core/api/generated/types.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { isTerminating, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { memberClaims } from '../../../core/api/ordinal/overrides.ts';
+import { classOf } from '../../../core/api/storage/match-volume.ts';
+import { BUILT_FROM, pruningProtection, templateMark } from './claim-marks.ts';
+import type { Snapshot } from './snapshot.ts';
+import { isNamed, podNameOf } from './identity.ts';
+
+/** SS-201: `data-web-0`. */
+export function claimName(template: string, set: AnySet, ordinal: number): string {
+  return `${template}-${nameOf(set)}-${ordinal}`;
+}
+
+function templatesOf(set: AnySet): readonly Embedded<PersistentVolumeClaim>[] {
+  return set.spec?.volumeClaimTemplates ?? [];
+}
+
+/** Names of the claims that the pod of `ordinal` uses, in template order, without duplicates. */
+export function claimNames(set: AnySet, ordinal: number): string[] {
+  const names = templatesOf(set).map((template) => claimName(nameOf(template), set, ordinal));
+  return names.length > 1 ? [...new Set(names)] : names;
+}
+
+/** The claims of an ordinal, one a template name; parts of templates are shared (SS-202 ff.). */
+export function buildClaims(set: AnySet, ordinal: number): PersistentVolumeClaim[] {
+  const templates = memberClaims(set, ordinal);
+  const lastOfName = (name: string) => templates.findLastIndex((other) => nameOf(other) === name);
+  return templates
+    .filter((template, at) => lastOfName(nameOf(template)) === at)
+    .map((template) => buildClaim(set, template, ordinal));
+}
+
+function buildClaim(
+  set: AnySet,
+  template: Embedded<PersistentVolumeClaim>,
+  ordinal: number,
+): PersistentVolumeClaim {
+  const { matchLabels } = set.spec?.selector ?? {};
+  const metadata = { ...template.metadata };
+  metadata.name = claimName(nameOf(template), set, ordinal);
+  metadata.namespace = namespaceOf(set);
+  if (matchLabels) metadata.labels = { ...metadata.labels, ...matchLabels };
+  if (set.kind === 'OrdinalSet') {
+    metadata.annotations = { ...pruningProtection(template), [BUILT_FROM]: templateMark(template) };
+  }
+  return { ...template, apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata };
+}
+
+/** Claim volumes first, then the template's volumes of other names (SS-205 … SS-207). */
+export function volumesWithClaims(
+  set: AnySet,
+  ordinal: number,
+  volumes: readonly Volume[],
+): Volume[] {
+  const claimVolumes = new Map<string, Volume>();
+  for (const template of templatesOf(set)) {
+    const name = nameOf(template);
+    const source = { claimName: claimName(name, set, ordinal) };
+    claimVolumes.set(name, { name, persistentVolumeClaim: source });
+  }
+  return [...claimVolumes.values(), ...volumes.filter(({ name }) => !claimVolumes.has(name))];
+}
+
+/** SS-215: `web-2` mounts `data-web-2` for the template `data`. Makes no strings, as most match. */
+export function storageMatches(set: AnySet, pod: Pod, ordinal: number): boolean {
+  if (ordinal < 0) return false;
+  const podName = isNamed(set, pod, ordinal) ? nameOf(pod) : podNameOf(set, ordinal);
+  for (const template of templatesOf(set)) {
+    const name = nameOf(template);
+    const claim = mountedClaim(pod, name) ?? '';
+    const fits =
+      claim.length === name.length + 1 + podName.length &&
+      claim.startsWith(name) &&
+      claim[name.length] === '-' &&
+      claim.endsWith(podName);
+    if (!fits) return false;
+  }
+  return true;
+}
+
+/**
+ * OS-402, OS-403: pods of an OrdinalSet get other volumes by being replaced. True when this one has
+ * a volume for each template, and none of a template that is gone.
+ */
+export function hasItsVolumes(set: AnySet, pod: Pod, ordinal: number): boolean {
+  if (!storageMatches(set, pod, ordinal)) return false;
+  const isOfTemplate = ({ name, persistentVolumeClaim }: Volume) =>
+    persistentVolumeClaim?.claimName === claimName(name, set, ordinal);
+  const known = new Set([
+    ...templatesOf(set).map(nameOf),
+    ...(set.spec?.template.spec?.volumes ?? []).map(({ name }) => name),
+  ]);
+  return (pod.spec?.volumes ?? []).every((one) => known.has(one.name) || !isOfTemplate(one));
+}
+
+/** Name of the claim that a pod mounts for a template, if it mounts one. */
+export function mountedClaim(pod: Pod, template: string): string | undefined {
+  const volumes = pod.spec?.volumes ?? [];
+  for (let at = volumes.length - 1; at >= 0; at--) {
+    const volume = volumes[at];
+    if (volume?.name === template) return volume.persistentVolumeClaim?.claimName;
+  }
+  return undefined;
+}
+
+/** On a claim of a new class: the name of the old volume, until the member works (OS-406). */
+export const OLD_VOLUME = 'apps.ordinal.dev/old-volume';
+
+type ClaimShape = Pick<PersistentVolumeClaim, 'spec'>;
+
+/** OS-404: true when the data of a PVC must move to a volume of another class. */
+export function needsClass(
+  { spec }: AnySet,
+  found: PersistentVolumeClaim | undefined,
+  wanted: ClaimShape,
+): boolean {
+  const { storageClassName, volumeMode } = wanted.spec ?? {};
+  if (!spec?.volumeMigration || storageClassName === undefined) return false;
+  if (!found || found.status?.phase !== 'Bound' || isTerminating(found)) return false;
+  if (found.metadata.annotations?.[OLD_VOLUME] !== undefined) return false;
+  return volumeMode !== 'Block' && classOf(found) !== storageClassName;
+}
+
+/** True for a member that is to be taken down for it. */
+export function isToMigrate({ set, claim }: Snapshot, ordinal: number): boolean {
+  if (!set.spec?.volumeMigration || ordinal < 0) return false;
+  return memberClaims(set, ordinal).some((wanted) =>
+    needsClass(set, claim(claimName(nameOf(wanted), set, ordinal)), wanted),
+  );
+}

@@ -1,0 +1,39 @@
+// A set that was restored in its home waits for the restores in its other clusters. Otherwise the
+// members there would start on empty volumes.
+import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
+import { nameOf } from '../../../../core/api/meta/object.ts';
+import { AWAITS_RESTORE, type Division } from '../../../../core/api/ordinal/any-set.ts';
+import { ordinalsOf } from '../../../../core/api/ordinal/chosen-ordinals.ts';
+import { parseRanges, rangeWith } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { claimNames } from '../claims.ts';
+import { holdersOf } from './division.ts';
+import type { Sight } from './sight.ts';
+
+export const awaitsRestore = ({ set }: Sight) =>
+  set.metadata.annotations?.[AWAITS_RESTORE] !== undefined;
+
+/** The ordinals in other clusters whose PVCs are missing, or are still being filled by a Job. */
+export function awaitedOrdinals(sight: Sight, division: Division): number[] {
+  if (!awaitsRestore(sight)) return [];
+  const { set, self, seen } = sight;
+  const holders = holdersOf(division);
+  const offline = parseRanges(set.spec?.ordinals?.offline);
+  const isComplete = ({ metadata }: PersistentVolumeClaim) =>
+    !metadata.deletionTimestamp && !metadata.ownerReferences?.some(({ kind }) => kind === 'Job');
+  return ordinalsOf(set).filter((ordinal) => {
+    const holder = holders.get(ordinal);
+    if (holder === self || rangeWith(offline, ordinal)) return false;
+    const present = (seen.get(holder ?? '')?.claims ?? []).filter(isComplete).map(nameOf);
+    return !claimNames(set, ordinal).every((name) => present.includes(name));
+  });
+}
+
+/** For the status of one cluster. */
+export function awaitedIn(sight: Sight, division: Division | undefined, context: string) {
+  if (!division) return undefined;
+  const holders = holdersOf(division);
+  const ordinals = awaitedOrdinals(sight, division).filter((one) => holders.get(one) === context);
+  if (ordinals.length === 0) return undefined;
+  const names = ordinals.map((ordinal) => `${nameOf(sight.set)}-${ordinal}`).join(', ');
+  return `the PVCs of ${names} must be restored there; to start with empty ones, remove the annotation ${AWAITS_RESTORE}`;
+}

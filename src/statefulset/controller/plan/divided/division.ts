@@ -1,0 +1,147 @@
+// Where the members of a set may run (OS-701 … OS-704). An ordinal belongs to one cluster, and
+// passes to another only when its pod was seen to be gone, or its cluster is fenced.
+import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
+import type { AnySet, ClusterShare, Division } from '../../../../core/api/ordinal/any-set.ts';
+import { ordinalsOf } from '../../../../core/api/ordinal/chosen-ordinals.ts';
+import {
+  formatOrdinals,
+  ordinalsIn,
+  parseOrdinals,
+  rangeWith,
+} from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { ordinalOf, parsePodName } from '../identity.ts';
+import { contextsOf, entryOf, isGated, membersIn, shareOf, type Sight } from './sight.ts';
+
+/** Positive: `a` is of a later home than `b`. No two homes are equal. */
+export function compareHomes(a: Division, b: Division): number {
+  const order = (left: string, right: string) => Number(left > right) - Number(left < right);
+  return a.epoch - b.epoch || order(a.since, b.since) || order(b.home, a.home);
+}
+
+export function isNewer(a: Division, b: Division | undefined): boolean {
+  return !b || (compareHomes(a, b) || a.serial - b.serial) > 0;
+}
+
+const holders = new WeakMap<Division, ReadonlyMap<number, string>>();
+
+/** The cluster of each ordinal. */
+export function holdersOf(division: Division): ReadonlyMap<number, string> {
+  let known = holders.get(division);
+  if (!known) {
+    const pairs = division.clusters.flatMap(({ context, ordinals }) =>
+      ordinalsIn(parseOrdinals(ordinals)).map((ordinal) => [ordinal, context] as const),
+    );
+    holders.set(division, (known = new Map(pairs)));
+  }
+  return known;
+}
+
+export const isFenced = (division: Division, context: string): boolean =>
+  shareOf(division, context)?.fencedBy !== undefined;
+
+/** Where a member is to be in the end. Those of a fenced cluster stay with who took them. */
+export function destinationOf(set: AnySet, division: Division, ordinal: number): string {
+  const asked = set.spec?.clusters?.find(({ ordinals }) =>
+    rangeWith(parseOrdinals(ordinals), ordinal),
+  )?.context;
+  if (asked === undefined) return division.home;
+  if (!isFenced(division, asked) && !entryOf(set, asked)?.fenced) return asked;
+  const holder = holdersOf(division).get(ordinal);
+  const stays = holder !== undefined && !isFenced(division, holder) && entryOf(set, holder);
+  return stays ? holder : division.home;
+}
+
+/** The clusters that neither answer nor are fenced: while there is one, no member changes place. */
+export function unaccounted({ set, seen }: Sight, division: Division): string[] {
+  return contextsOf(set, division).filter((context) => {
+    if (seen.has(context) || isFenced(division, context)) return false;
+    return entryOf(set, context)?.fenced !== true;
+  });
+}
+
+/** The division as the home wants it now; the same if nothing is to change. */
+export function nextDivision(sight: Sight, division: Division): Division {
+  const marked = division.clusters.map((share) => withFence(share, fenceOf(sight, share)));
+  const fenced = { ...division, clusters: marked };
+  const isWhole = unaccounted(sight, fenced).length === 0;
+  const clusters = isWhole ? placed(sight, withFencesLifted(sight, fenced)) : marked;
+  if (jsonEqual(clusters, division.clusters)) return division;
+  return { ...division, serial: division.serial + 1, clusters };
+}
+
+function withFence({ context, ordinals }: ClusterShare, fencedBy: ClusterShare['fencedBy']) {
+  return { context, ordinals, ...(fencedBy && { fencedBy }) };
+}
+
+function fenceOf({ set, fencedByHook }: Sight, { context, fencedBy }: ClusterShare) {
+  if (entryOf(set, context)?.fenced) return 'Spec';
+  return fencedBy ?? (fencedByHook.has(context) ? 'Hook' : undefined);
+}
+
+/** With the clusters that are new. A fence stays until its cluster is seen to have no member. */
+function withFencesLifted(sight: Sight, division: Division): Division {
+  const { set, seen } = sight;
+  const clusters = contextsOf(set, division).map((context) => {
+    const entry = entryOf(set, context);
+    const share = shareOf(division, context) ?? { context, ordinals: '' };
+    if (entry?.fenced) return withFence(share, 'Spec');
+    const isAllowed = share.fencedBy !== 'Hook' || !entry || entry.fenced === false;
+    const isEmpty = seen.has(context) && membersIn(sight, context).length === 0;
+    return isAllowed && isEmpty ? withFence(share, undefined) : share;
+  });
+  return { ...division, clusters };
+}
+
+function placed(sight: Sight, division: Division): ClusterShare[] {
+  const { set, seen } = sight;
+  const living = division.clusters.filter(({ fencedBy }) => !fencedBy).map((one) => one.context);
+  const next = new Map<number, string>();
+  for (const ordinal of ordinalsOf(set)) next.set(ordinal, destinationOf(set, division, ordinal));
+  for (const context of living) {
+    const started = membersIn(sight, context).filter((pod) => !isGated(pod));
+    for (const pod of started) next.set(ordinalOf(pod), context);
+  }
+  // OS-321: the PVCs of a departing member stay in sight until another member leads.
+  for (const { name } of set.status?.leader?.departing ?? []) {
+    const { ordinal } = parsePodName(name);
+    const holder = holdersOf(division).get(ordinal);
+    if (!next.has(ordinal) && holder !== undefined && living.includes(holder)) {
+      next.set(ordinal, holder);
+    }
+  }
+  // Also a pod that the set has lost, or that has not started, keeps its ordinal where it is.
+  for (const context of living) {
+    for (const ordinal of seen.get(context)?.pods.map(ordinalOf) ?? []) {
+      if (holdersOf(division).get(ordinal) === context) next.set(ordinal, context);
+    }
+  }
+  return division.clusters
+    .map((share) => {
+      const own = [...next].flatMap(([ordinal, to]) => (to === share.context ? [ordinal] : []));
+      return { ...share, ordinals: formatOrdinals(own) };
+    })
+    .filter((share) => !isForgotten(sight, division, share));
+}
+
+/** True for a cluster that the set has nothing more to do with. */
+export function isReleased({ set }: Sight, { home }: Division, share: ClusterShare): boolean {
+  return share.context !== home && share.ordinals === '' && !entryOf(set, share.context);
+}
+
+/** A link that is down for this long is not just being renewed. */
+const UNLINKED_MS = 60_000;
+
+function isForgotten(sight: Sight, division: Division, share: ClusterShare): boolean {
+  if (!isReleased(sight, division, share)) return false;
+  const seen = sight.seen.get(share.context);
+  const silence = sight.silent.get(share.context);
+  return seen ? !seen.set : silence?.cause === 'NotLinked' && silence.forMs >= UNLINKED_MS;
+}
+
+/** Ordinals that have gone to another cluster, without their data. */
+export function movedOrdinals(before: Division, after: Division) {
+  return [...holdersOf(after)].flatMap(([ordinal, to]) => {
+    const from = holdersOf(before).get(ordinal);
+    return from === undefined || from === to ? [] : [{ ordinal, from, to }];
+  });
+}

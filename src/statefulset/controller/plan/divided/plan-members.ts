@@ -1,0 +1,195 @@
+// One plan for the members in all clusters (OS-708 … OS-710): the planner of every set gets them as
+// if they were in one, and what can't be done safely is taken out of its answer.
+import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
+import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
+import type { Division } from '../../../../core/api/ordinal/any-set.ts';
+import { isReady } from '../../../../core/workload/plan/pod-state.ts';
+import { ordinalOf, OVERRIDE, parsePodName } from '../identity.ts';
+import { buildPod } from '../new-pod.ts';
+import { placesOf } from '../places.ts';
+import { plan } from '../plan.ts';
+import type { Action, Plan, Snapshot, Task } from '../snapshot.ts';
+import { awaitedOrdinals } from './awaited-members.ts';
+import { compareHomes, destinationOf, holdersOf, isFenced, unaccounted } from './division.ts';
+import { floorsOf } from './floors.ts';
+import { isGated, membersIn, PLACED_GATE, type Sight, withOrdinal } from './sight.ts';
+
+export interface Placement {
+  readonly sight: Sight;
+  readonly division: Division;
+  /**
+   * The last one that all clusters were seen to have; absent: none since the controller started.
+   */
+  readonly agreed: Division | undefined;
+}
+
+export interface MembersPlan {
+  readonly snapshot: Snapshot;
+  readonly plan: Plan;
+  /** New pods that may start now. */
+  readonly admitted: readonly Pod[];
+  /** By cluster: the budgets that are to be written; undefined: it is to have none. */
+  readonly floors: ReadonlyMap<string, number | undefined>;
+}
+
+/** In the place of the mark of an override: the pod is replaced as in an update. */
+const MOVES = 'moves to another cluster';
+
+export function planMembers(
+  placement: Placement,
+  given: Omit<Snapshot, 'pods' | 'claim'>,
+): MembersPlan {
+  const snapshot = unionOf(placement, given);
+  const decided = planWithQuorum(snapshot);
+  const { floors, isSafe } = budgetsOf(placement, snapshot, decided);
+  const awaited = awaitedOrdinals(placement.sight, placement.division);
+  const isAllowed = ({ ordinal, actions }: Task) =>
+    !awaited.includes(ordinal) &&
+    answeringHolder(placement, ordinal) !== undefined &&
+    (isSafe || !actions.some(takesDown)) &&
+    (!actions.some(({ type }) => type === 'create-pod') || mayStart(placement, ordinal));
+  const stages = decided.stages.flatMap((stage) => {
+    const tasks = stage.tasks.filter(isAllowed).map(({ ordinal, actions }) => ({
+      ordinal,
+      actions: actions.map((action) => asSent(placement, action)),
+    }));
+    return tasks.length > 0 ? [{ ...stage, tasks }] : [];
+  });
+  const admitted = heldPods(placement).filter(
+    (pod) => isGated(pod) && !isTerminating(pod) && mayStart(placement, ordinalOf(pod)),
+  );
+  return { snapshot, plan: { ...decided, stages }, admitted, floors };
+}
+
+function answeringHolder({ sight, division }: Placement, ordinal: number): string | undefined {
+  const holder = holdersOf(division).get(ordinal);
+  return holder !== undefined && sight.seen.get(holder)?.set && !isFenced(division, holder)
+    ? holder
+    : undefined;
+}
+
+/** True when all clusters know where the ordinal belongs, and no other one is seen to run it. */
+function mayStart({ sight, division, agreed }: Placement, ordinal: number): boolean {
+  const holder = holdersOf(division).get(ordinal);
+  if (!agreed || compareHomes(agreed, division) !== 0) return false;
+  if (holdersOf(agreed).get(ordinal) !== holder) return false;
+  return [...sight.seen].every(
+    ([context, { pods }]) => context === holder || withOrdinal(pods, ordinal).every(isGated),
+  );
+}
+
+/** The members that are where they belong. */
+function heldPods(placement: Placement): Pod[] {
+  const { sight } = placement;
+  return [...sight.seen.keys()].flatMap((context) =>
+    membersIn(sight, context).filter(
+      (pod) => answeringHolder(placement, ordinalOf(pod)) === context,
+    ),
+  );
+}
+
+/** Members in a cluster that does not have their ordinals: a fenced one, or made too late. */
+export function straysIn(sight: Sight, division: Division, context: string): Pod[] {
+  const isStray = (pod: Pod) => {
+    const holder = holdersOf(division).get(ordinalOf(pod));
+    return isFenced(division, context) || (holder !== context && isGated(pod));
+  };
+  return membersIn(sight, context).filter(isStray);
+}
+
+function unionOf(placement: Placement, given: Omit<Snapshot, 'pods' | 'claim'>): Snapshot {
+  const { sight, division } = placement;
+  const { set, revisions } = given;
+  const { indexOf, isMember } = placesOf(set);
+  const isWhole = unaccounted(sight, division).length === 0;
+  const moves = (ordinal: number) =>
+    isWhole &&
+    isMember(ordinal) &&
+    destinationOf(set, division, ordinal) !== holdersOf(division).get(ordinal);
+  const held = heldPods(placement).map((pod) =>
+    moves(ordinalOf(pod)) ? withOverrideMark(pod, MOVES) : pod,
+  );
+  // Nobody knows how they are: they are neither missing nor available.
+  const unseen = [...holdersOf(division).keys()]
+    .filter((ordinal) => answeringHolder(placement, ordinal) === undefined)
+    .filter((ordinal) => indexOf(ordinal) >= 0 || !isMember(ordinal))
+    .map((ordinal): Pod => {
+      const pod = buildPod(set, ordinal, revisions.current);
+      const metadata = { ...pod.metadata, uid: `unseen-${ordinal}` };
+      return { ...pod, metadata, status: { phase: 'Unknown' } };
+    });
+  const claims = new Map(heldClaims(placement).map((claim) => [nameOf(claim), claim]));
+  return { ...given, pods: [...held, ...unseen], claim: (name) => claims.get(name) };
+}
+
+/** Where the planner looks for the set as their owner, they name its copy. */
+export function heldClaims(placement: Placement): PersistentVolumeClaim[] {
+  const { set, seen } = placement.sight;
+  return [...seen].flatMap(([context, { set: copy, claims }]) =>
+    claims
+      .filter((one) => answeringHolder(placement, parsePodName(nameOf(one)).ordinal) === context)
+      .map((claim) => withOwner(claim, uidOf(copy ?? set), uidOf(set))),
+  );
+}
+
+export function withOwner<T extends Pick<Pod, 'metadata'>>(object: T, from: string, to: string): T {
+  const references = object.metadata.ownerReferences;
+  if (!references?.some(({ uid }) => uid === from)) return object;
+  const ownerReferences = references.map((one) => (one.uid === from ? { ...one, uid: to } : one));
+  return { ...object, metadata: { ...object.metadata, ownerReferences } };
+}
+
+function withOverrideMark(pod: Pod, mark: string | undefined): Pod {
+  const { [OVERRIDE]: _before, ...others } = pod.metadata.annotations ?? {};
+  const annotations = mark === undefined ? others : { ...others, [OVERRIDE]: mark };
+  return { ...pod, metadata: { ...pod.metadata, annotations } };
+}
+
+function asSent(placement: Placement, action: Action): Action {
+  if (action.type === 'update-pod' && action.pod.metadata.annotations?.[OVERRIDE] === MOVES) {
+    const stored = heldPods(placement).find((pod) => uidOf(pod) === uidOf(action.pod));
+    const mark = stored?.metadata.annotations?.[OVERRIDE];
+    return { ...action, pod: withOverrideMark(action.pod, mark) };
+  }
+  const spec = action.type === 'create-pod' ? action.pod.spec : undefined;
+  // A pod that names its node can't have a gate.
+  if (action.type !== 'create-pod' || !spec || spec.nodeName) return action;
+  const schedulingGates = [...(spec.schedulingGates ?? []), { name: PLACED_GATE }];
+  return { ...action, pod: { ...action.pod, spec: { ...spec, schedulingGates } } };
+}
+
+const isWell = (pod: Pod) => isReady(pod) && !isTerminating(pod);
+
+/** The planner asks one budget how many are ready: here all members tell it. */
+function planWithQuorum(snapshot: Snapshot): Plan {
+  const first = plan(snapshot);
+  const { minAvailable } = first;
+  if (minAvailable === undefined) return first;
+  const currentHealthy = snapshot.pods.filter(isWell).length;
+  const status = { currentHealthy, desiredHealthy: 0, disruptionsAllowed: 0, expectedPods: 0 };
+  const type = { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget' };
+  return plan({ ...snapshot, budget: { ...type, metadata: {}, spec: { minAvailable }, status } });
+}
+
+const evicts = (action: Action) => action.type === 'delete-pod' && action.evicts === true;
+const takesDown = (action: Action) =>
+  evicts(action) || (action.type === 'run-hook' && !['join', 'verify'].includes(action.call.mark));
+
+/** A budget is lowered, and a member taken down, only when all others ask for enough. */
+function budgetsOf(placement: Placement, snapshot: Snapshot, { minAvailable, stages }: Plan) {
+  const { sight, division } = placement;
+  const contexts = [...sight.seen].flatMap(([context, { set }]) => (set ? [context] : []));
+  if (minAvailable === undefined) {
+    return { floors: new Map(contexts.map((context) => [context, undefined])), isSafe: true };
+  }
+  const holderOf = (ordinal: number) => holdersOf(division).get(ordinal);
+  const well = snapshot.pods.filter(isWell).map((pod) => holderOf(ordinalOf(pod)));
+  const ready = new Map(contexts.map((one) => [one, well.filter((at) => at === one).length]));
+  const taken = stages.flatMap(({ tasks }) => tasks).find(({ actions }) => actions.some(evicts));
+  const first = taken && holderOf(taken.ordinal);
+  const floors = floorsOf({ minAvailable, ready, first, nowMs: sight.nowMs });
+  const raised = [...floors].filter(
+    ([context, floor]) => floor > Number(sight.seen.get(context)?.budget?.spec?.minAvailable ?? -1),
+  );
+  return raised.length > 0 ? { floors: new Map(raised), isSafe: false } : { floors, isSafe: true };
+}

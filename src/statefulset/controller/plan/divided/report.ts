@@ -1,0 +1,137 @@
+// What the status of a set says of its clusters (OS-711), as the one that writes it sees them.
+import type { Pod } from '../../../../core/api/generated/types.ts';
+import { findCondition, setCondition } from '../../../../core/api/meta/conditions.ts';
+import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
+import {
+  type AnySetCondition,
+  type AnySetStatus,
+  type ClusterReport,
+  isDivided,
+} from '../../../../core/api/ordinal/any-set.ts';
+import { formatOrdinals } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { formatTime } from '../../../../core/base/pure/time.ts';
+import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
+import { ordinalOf, revisionOf } from '../identity.ts';
+import { awaitedIn } from './awaited-members.ts';
+import { contextsOf, entryOf, membersIn, shareOf, type Sight } from './sight.ts';
+
+export const CLUSTERS_READY = 'ClustersReady';
+
+/** Why nothing is done for a set that is valid by itself. */
+export function linkFaults({ self, set, seen, silent }: Sight): string[] {
+  if (self === '') return ['spec.clusters: there is no link to any of them: see ordinal link'];
+  const division = set.status?.division;
+  const faults = (set.spec?.clusters ?? []).flatMap(({ context, fenced }, at) => {
+    const path = `spec.clusters[${at}].context`;
+    const other = seen.get(context)?.set;
+    if (other && !isDivided(other)) {
+      return [
+        `${path}: ${context} already has another OrdinalSet ` +
+          `${nameOf(set)}, without spec.clusters`,
+      ];
+    }
+    const isUnknown = silent.get(context)?.cause === 'NotLinked' && !shareOf(division, context);
+    if (!isUnknown || fenced || context === self) return [];
+    return [`${path}: there is no link to ${JSON.stringify(context)}: see ordinal link`];
+  });
+  if (faults.length > 0 || !set.spec?.clusters || entryOf(set, self)) return faults;
+  return [`spec.clusters: this cluster, ${self}, must be one of them; it needs no ordinals`];
+}
+
+const works = (pod: Pod) => isRunningReady(pod) && !isTerminating(pod);
+
+/** How many members are seen to be ready. */
+export function readyMembers(sight: Sight): number {
+  return [...sight.seen.keys()].flatMap((one) => membersIn(sight, one)).filter(works).length;
+}
+
+/** `troubles` has the errors by cluster. */
+export function withReport(
+  status: AnySetStatus,
+  sight: Sight,
+  troubles: ReadonlyMap<string, string> = new Map(),
+): AnySetStatus {
+  const { self, set, nowMs } = sight;
+  const clusters = contextsOf(set, status.division).map((context) =>
+    reportOf(sight, { context, status, trouble: troubles.get(context) }),
+  );
+  const before = findCondition(set.status?.conditions, CLUSTERS_READY);
+  const condition = { type: CLUSTERS_READY, ...verdictOf(clusters, status, troubles) };
+  const told = setCondition<AnySetCondition>(before && [before], condition, formatTime(nowMs));
+  // Last: users wait for the first condition.
+  const others = (status.conditions ?? []).filter(({ type }) => type !== CLUSTERS_READY);
+  return { ...status, ...(self && { cluster: self }), clusters, conditions: [...others, ...told] };
+}
+
+function reportOf(
+  sight: Sight,
+  of: { context: string; status: AnySetStatus; trouble: string | undefined },
+): ClusterReport {
+  const { context, status, trouble } = of;
+  if (shareOf(status.division, context)?.fencedBy) {
+    const left = membersIn(sight, context).map(nameOf).join(', ');
+    const message = left === '' ? 'it is reachable again' : `it still has ${left}`;
+    return { context, state: 'Fenced', ...(sight.seen.has(context) && { message }) };
+  }
+  const silence = sight.silent.get(context);
+  if (silence) {
+    const { cause, message } = silence;
+    return { context, state: cause === 'Lost' ? 'Lost' : 'Refuses', message };
+  }
+  const members = membersIn(sight, context);
+  const ready = members.filter(works);
+  const updated = ready.filter((pod) => revisionOf(pod) === status.updateRevision);
+  const text = (pods: readonly Pod[]) => formatOrdinals(pods.map(ordinalOf));
+  const awaited = awaitedIn(sight, status.division, context);
+  const message =
+    trouble ?? awaited ?? strangerIn(sight, context) ?? members.map(hindranceOf).find(Boolean);
+  const counts = { ready: text(ready), updated: text(updated) };
+  return { context, state: 'Answers', ...counts, ...(message && { message }) };
+}
+
+function strangerIn(sight: Sight, context: string): string | undefined {
+  const members = membersIn(sight, context);
+  const stranger = sight.seen.get(context)?.pods.find((pod) => !members.includes(pod));
+  return (
+    stranger && `${nameOf(stranger)} does not belong to this set, which is waiting for its deletion`
+  );
+}
+
+/** What its own cluster says of a pod that does not start. */
+function hindranceOf(pod: Pod): string | undefined {
+  const { conditions, initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
+  const placed = findCondition(conditions, 'PodScheduled');
+  const waiting = [...initContainerStatuses, ...containerStatuses].map((one) => one.state?.waiting);
+  const causes = [placed?.reason === 'Unschedulable' ? placed : undefined, ...waiting];
+  const cause = causes.find((one) => one?.message);
+  return cause && `${nameOf(pod)}: ${cause.message}`;
+}
+
+function verdictOf(
+  clusters: readonly ClusterReport[],
+  { division }: AnySetStatus,
+  troubles: ReadonlyMap<string, string>,
+): Pick<AnySetCondition, 'status' | 'reason' | 'message'> {
+  const named = (wanted: ClusterReport['state']) =>
+    clusters.filter(({ state }) => state === wanted).map(({ context }) => context);
+  const [lost, refusing, fenced] = [named('Lost'), named('Refuses'), named('Fenced')];
+  if (lost.length > 0) {
+    const reason = division && lost.includes(division.home) ? 'HomeLost' : 'ClusterLost';
+    const then = division
+      ? 'its members wait until it responds or is fenced'
+      : 'the set waits for it';
+    return { status: 'False', reason, message: `no answer from ${lost.join(', ')}: ${then}` };
+  }
+  const troubled = clusters.find(
+    ({ context }) => refusing.includes(context) || troubles.has(context),
+  );
+  if (troubled) {
+    const message = `${troubled.context}: ${troubled.message ?? troubles.get(troubled.context)}`;
+    return { status: 'False', reason: 'ClusterRefuses', message };
+  }
+  if (!division)
+    return { status: 'False', reason: 'NoHome', message: 'there is no home cluster yet' };
+  const message = `${division.home} is the home cluster`;
+  if (fenced.length === 0) return { status: 'True', reason: 'AllAnswer', message };
+  return { status: 'True', reason: 'Fenced', message: `${message}; fenced: ${fenced.join(', ')}` };
+}

@@ -1,0 +1,88 @@
+// Which of the clusters of a set decides (OS-705 … OS-707): that of the newest division, which all
+// of them have in the status of their objects.
+import type { Division } from '../../../../core/api/ordinal/any-set.ts';
+import { formatTime } from '../../../../core/base/pure/time.ts';
+import { compareHomes, holdersOf, isFenced, isNewer, unaccounted } from './division.ts';
+import { entryOf, type Sight } from './sight.ts';
+
+export type Role =
+  /** Another cluster knows better. `withSpec`: it has the spec of a later home, too. */
+  | {
+      readonly type: 'learn';
+      readonly from: string;
+      readonly division: Division;
+      readonly withSpec: boolean;
+    }
+  /** This one becomes the home. */
+  | { readonly type: 'begin'; readonly division: Division }
+  | { readonly type: 'home' | 'copy'; readonly division: Division }
+  /** There is no home yet. */
+  | { readonly type: 'wait' };
+
+export function roleOf(sight: Sight): Role {
+  const { self, set, seen } = sight;
+  const own = set.status?.division;
+  let newest: { from: string; division: Division } | undefined;
+  for (const [from, { set: other }] of seen) {
+    const division = other?.status?.division;
+    if (division && isNewer(division, newest?.division ?? own)) newest = { from, division };
+  }
+  if (newest) {
+    const isLater = !own || compareHomes(newest.division, own) > 0;
+    return { type: 'learn', ...newest, withSpec: isLater && newest.division.home !== self };
+  }
+  if (!own) return firstRole(sight);
+  if (own.home === self) return { type: 'home', division: own };
+  const taken = takenOver(sight, own);
+  return taken ? { type: 'begin', division: taken } : { type: 'copy', division: own };
+}
+
+/** Of those that the manifest was applied to, the first in the list. */
+function firstRole(sight: Sight): Role {
+  const { self, set, seen, nowMs } = sight;
+  const division = { home: self, epoch: 1, since: formatTime(nowMs), serial: 0, clusters: [] };
+  const first = set.spec?.clusters?.find(
+    ({ context, fenced }) => !fenced && seen.get(context)?.set,
+  );
+  if (first?.context !== self || unaccounted(sight, division).length > 0) return { type: 'wait' };
+  return { type: 'begin', division };
+}
+
+/**
+ * When the home is fenced, and every other cluster has reported what it knows or is fenced, too.
+ */
+function takenOver(sight: Sight, division: Division): Division | undefined {
+  const { self, set, fencedByHook, nowMs } = sight;
+  const isOff = (context: string) => entryOf(set, context)?.fenced || fencedByHook.has(context);
+  if (!isOff(division.home) || isOff(self) || !entryOf(set, self)) return undefined;
+  const clusters = division.clusters.map(({ fencedBy, ...share }) => {
+    const by = fencedByHook.has(share.context) ? 'Hook' : fencedBy;
+    return share.context === self || !by ? share : { ...share, fencedBy: by };
+  });
+  const { epoch, serial } = division;
+  const next = { home: self, epoch: epoch + 1, since: formatTime(nowMs), serial, clusters };
+  return unaccounted(sight, next).length === 0 ? next : undefined;
+}
+
+const FENCE_AFTER_SECONDS = 60;
+
+/**
+ * The clusters to call the hook `fence` for. Of two sides that have lost each other one at most
+ * does: that with most members, or with half of them and the home.
+ */
+export function dueFences(sight: Sight, division: Division): string[] {
+  const { self, set, seen, silent, fencedByHook } = sight;
+  const hook = set.spec?.hooks?.fence;
+  if (!hook || isFenced(division, self)) return [];
+  const living = division.clusters.filter(({ fencedBy }) => !fencedBy).map((one) => one.context);
+  const near = living.filter((context) => seen.has(context));
+  const caller = near.includes(division.home) ? division.home : near[0];
+  const held = [...holdersOf(division).values()].filter((context) => living.includes(context));
+  const lead = 2 * held.filter((context) => near.includes(context)).length - held.length;
+  if (caller !== self || lead < (self === division.home ? 0 : 1)) return [];
+  const afterMs = (hook.afterSeconds ?? FENCE_AFTER_SECONDS) * 1000;
+  return living.filter((context) => {
+    const silence = silent.get(context);
+    return silence?.cause === 'Lost' && silence.forMs >= afterMs && !fencedByHook.has(context);
+  });
+}

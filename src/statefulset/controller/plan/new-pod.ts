@@ -1,0 +1,67 @@
+// Builds the pod of an ordinal from the set as it was at a revision.
+import type {
+  ControllerRevision,
+  Pod,
+  PodTemplateSpec,
+} from '../../../core/api/generated/types.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { memberTemplate, overrideMark } from '../../../core/api/ordinal/overrides.ts';
+import { podNamePrefix } from '../../../core/workload/plan/pod-template.ts';
+import { volumesWithClaims } from './claims.ts';
+import { OVERRIDE, REVISION_LABEL, identityLabels, podNameOf, setReference } from './identity.ts';
+import { firstToUpdate } from './rollout-reach.ts';
+import { templateAtRevision } from './revisions.ts';
+import { ordinalStart } from './places.ts';
+
+/** SS-421 … SS-424: which revision a pod created now is built from. */
+export function revisionForNewPod(
+  set: AnySet,
+  ordinal: number,
+  { current, update }: { current: ControllerRevision; update: ControllerRevision },
+): ControllerRevision {
+  const strategy = set.spec?.updateStrategy;
+  if (strategy?.type !== 'RollingUpdate') return update;
+  const start = ordinalStart(set);
+  const boundary = strategy.rollingUpdate
+    ? firstToUpdate(set, start)
+    : start + (set.status?.currentReplicas ?? 0);
+  return ordinal < boundary ? current : update;
+}
+
+/**
+ * The pod to create: template, identity, claim volumes and owner (SS-101 … SS-112, SS-205). It
+ * shares the frozen parts of the template.
+ */
+export function buildPod(set: AnySet, ordinal: number, revision: ControllerRevision): Pod {
+  const name = podNameOf(set, ordinal);
+  const template = memberTemplate(set, ordinal, templateAtRevision(set, revision));
+  const { labels, finalizers } = template.metadata ?? {};
+  const annotations = annotationsOf(set, ordinal, template);
+  const metadata: Pod['metadata'] = {
+    name,
+    generateName: podNamePrefix(nameOf(set)),
+    namespace: namespaceOf(set),
+    labels: { ...labels, ...identityLabels(name, ordinal), [REVISION_LABEL]: nameOf(revision) },
+    ownerReferences: [setReference(set)],
+  };
+  if (annotations) metadata.annotations = annotations;
+  if (finalizers) metadata.finalizers = finalizers;
+
+  const spec: NonNullable<Pod['spec']> = { containers: [], ...template.spec, hostname: name };
+  const subdomain = set.spec?.serviceName ?? '';
+  if (subdomain !== '') spec.subdomain = subdomain;
+  else if (spec.subdomain !== undefined) delete spec.subdomain;
+  const volumes = volumesWithClaims(set, ordinal, spec.volumes ?? []);
+  if (volumes.length > 0) spec.volumes = volumes;
+  return { apiVersion: 'v1', kind: 'Pod', metadata, spec };
+}
+
+function annotationsOf(
+  set: AnySet,
+  ordinal: number,
+  { metadata }: PodTemplateSpec,
+): Record<string, string> | undefined {
+  const mark = overrideMark(set, ordinal);
+  return mark === '' ? metadata?.annotations : { ...metadata?.annotations, [OVERRIDE]: mark };
+}

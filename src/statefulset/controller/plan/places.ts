@@ -1,0 +1,83 @@
+// Which ordinals a set has pods for. Those of a StatefulSet follow each other; an OrdinalSet may
+// have holes (OS-201) and offline members (OS-202).
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { MEMBERS_MAX, parseRanges, rangeWith } from '../../../core/api/ordinal/ordinal-ranges.ts';
+import { RANGES_MAX } from '../../../core/api/ordinal/set-limits.ts';
+
+const ORDINAL_MAX = 2 ** 31 - 1;
+
+export interface Places {
+  /** How many pods the set is to have. */
+  readonly count: number;
+  /** The first ordinal, if the others follow it without a hole. */
+  readonly start?: number;
+  /** Ascending. */
+  readonly ordinalAt: (index: number) => number;
+  /** -1: the set is to have no such pod. */
+  readonly indexOf: (ordinal: number) => number;
+  /** True for members of the set, including offline ones. Their PVCs are kept. */
+  readonly isMember: (ordinal: number) => boolean;
+}
+
+/** SS-761: 0 unless it says otherwise. */
+export function ordinalStart(set: AnySet): number {
+  return set.spec?.ordinals?.start ?? 0;
+}
+
+const withHoles = new WeakMap<AnySet, Places>();
+
+export function placesOf(set: AnySet): Places {
+  const { removed = [], offline = [] } = set.spec?.ordinals ?? {};
+  if (removed.length === 0 && offline.length === 0) return range(set);
+  let places = withHoles.get(set);
+  if (!places) {
+    // Such a set is refused (OS-107). Others still ask how large it is.
+    places = isOversized(set) ? range(set) : someOf(set);
+    withHoles.set(set, places);
+  }
+  return places;
+}
+
+/** The extra members of an update (OS-320) may double a set of the largest size. */
+function isOversized({ spec }: AnySet): boolean {
+  const { removed = [], offline = [] } = spec?.ordinals ?? {};
+  const ranges = Math.max(removed.length, offline.length);
+  return (spec?.replicas ?? 1) > 2 * MEMBERS_MAX || ranges > RANGES_MAX;
+}
+
+function range(set: AnySet): Places {
+  const [start, count] = [ordinalStart(set), set.spec?.replicas ?? 1];
+  const isMember = (ordinal: number) => ordinal >= start && ordinal < start + count;
+  return {
+    count,
+    start,
+    isMember,
+    ordinalAt: (index) => start + index,
+    indexOf: (ordinal) => (isMember(ordinal) ? ordinal - start : -1),
+  };
+}
+
+function someOf(set: AnySet): Places {
+  const removed = parseRanges(set.spec?.ordinals?.removed);
+  const offline = parseRanges(set.spec?.ordinals?.offline);
+  const ordinals: number[] = [];
+  const indexes = new Map<number, number>();
+  let left = set.spec?.replicas ?? 1;
+  for (let ordinal = ordinalStart(set); left > 0 && ordinal <= ORDINAL_MAX; ordinal++) {
+    const hole = rangeWith(removed, ordinal);
+    if (hole) {
+      ordinal = hole.last;
+      continue;
+    }
+    left--;
+    if (rangeWith(offline, ordinal)) continue;
+    indexes.set(ordinal, ordinals.length);
+    ordinals.push(ordinal);
+  }
+  return {
+    count: ordinals.length,
+    ordinalAt: (index) => ordinals[index] ?? -1,
+    indexOf: (ordinal) => indexes.get(ordinal) ?? -1,
+    isMember: (ordinal) => indexes.has(ordinal) || rangeWith(offline, ordinal) !== undefined,
+  };
+}

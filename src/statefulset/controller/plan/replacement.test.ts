@@ -1,0 +1,41 @@
+import { expect, it } from 'vitest';
+import { REPLACE } from '../../../core/api/storage/lost-volume.ts';
+import { buildClaims } from './claims.ts';
+import { replacementOf } from './replacement.ts';
+import { layOut } from './slots.ts';
+import { buildOrdinalSet, members, parallel } from './testing/rules-test-kit.ts';
+import { buildSnapshot } from './testing/set-builder.ts';
+
+const volumeClaimTemplates = [{ metadata: { name: 'data' } }];
+type State = 'ready' | 'unready';
+
+/** What happens to each member. The PVCs of the unready ones are annotated or lost. */
+function steps(states: State[], { lostMs }: { lostMs?: number } = {}) {
+  const memberReplacement = { afterSeconds: 60 };
+  const spec = { ...parallel, replicas: states.length, volumeClaimTemplates, memberReplacement };
+  const set = buildOrdinalSet(spec);
+  const claims = states.map((state, ordinal) => {
+    const claim = buildClaims(set, ordinal)[0]!;
+    const annotations = state === 'unready' && lostMs === undefined ? { [REPLACE]: 'true' } : {};
+    return { ...claim, metadata: { ...claim.metadata, uid: state, annotations } };
+  });
+  const snapshot = {
+    ...buildSnapshot(set, members(set, states)),
+    claim: (name: string) => claims.find(({ metadata }) => metadata.name === name),
+    lostForMs: new Map(lostMs === undefined ? [] : [['unready', lostMs]]),
+  };
+  const { slots } = layOut(snapshot);
+  return slots.map((slot) => replacementOf(snapshot, slot, slots)?.step ?? '-').join(' ');
+}
+
+it('OS-413: members are replaced one at a time, while the others have a quorum', () => {
+  expect(steps(['ready', 'unready', 'ready'])).toBe('- delete -');
+  expect(steps(['ready', 'unready', 'unready'])).toBe('- held held');
+  expect(steps(['ready', 'unready', 'unready', 'ready', 'ready'])).toBe('- delete held - -');
+  expect(steps(['unready'])).toBe('held');
+});
+
+it('OS-414: the policy waits for afterSeconds', () => {
+  expect(steps(['ready', 'unready', 'ready'], { lostMs: 59_000 })).toBe('- - -');
+  expect(steps(['ready', 'unready', 'ready'], { lostMs: 60_000 })).toBe('- prepare -');
+});

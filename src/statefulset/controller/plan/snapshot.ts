@@ -1,0 +1,227 @@
+// What one sync sees, and what it decides: the data on both sides of plan().
+import type { EmulatedVersion } from '../../../core/api/emulated-version.ts';
+import type {
+  ControllerRevision,
+  PersistentVolumeClaim,
+  Pod,
+  PodDisruptionBudget,
+} from '../../../core/api/generated/types.ts';
+import type { AnySet, AnySetStatus, SetHook } from '../../../core/api/ordinal/any-set.ts';
+import type { Member } from '../../../core/volume-copy/plan/member.ts';
+import type { GateName } from './gates.ts';
+
+/** Feature gates and version that change decisions. */
+export interface EngineOptions {
+  /** MaxUnavailableStatefulSet. */
+  readonly maxUnavailable: boolean;
+  /** StatefulSetRecreateStrategy; absent is off. */
+  readonly recreate?: boolean;
+  /** StaleControllerConsistencyStatefulSet (SS-801); absent is on. */
+  readonly waitsForOwnWrites?: boolean;
+  /** StatefulSetSemanticRevisionComparison (SS-522); absent is on. */
+  readonly comparesRebuilt?: boolean;
+  readonly emulatedVersion: EmulatedVersion;
+  /** For fenced members. */
+  readonly guard?: GuardProgram | undefined;
+  /** Has `sh`, `find` and `cp`, for volumes that get another class. */
+  readonly copyImage?: string | undefined;
+}
+
+/** How `ordinal guard` is run in a pod. */
+export interface GuardProgram {
+  readonly image: string;
+  /** Absent: the entry point of the image. */
+  readonly command?: readonly string[];
+}
+
+export interface Snapshot {
+  readonly set: AnySet;
+  readonly revisions: {
+    readonly current: ControllerRevision;
+    readonly update: ControllerRevision;
+    readonly collisionCount: number;
+    /** All that there are; absent: members are not compared with theirs. */
+    readonly known?: readonly ControllerRevision[];
+    /** The newest one, if the set has gone back from it (OS-305). */
+    readonly failed?: string | undefined;
+  };
+  /** Pods owned by the set. */
+  readonly pods: readonly Pod[];
+  /** Reads a claim of the set's namespace as the cache has it. */
+  readonly claim: (name: string) => PersistentVolumeClaim | undefined;
+  /** Claims that its members are being copied to (OS-404); absent: nobody looks for them. */
+  readonly copies?: readonly PersistentVolumeClaim[];
+  /** PVCs of the namespace whose file systems grow when their pods are recreated (OS-410). */
+  readonly heldGrowth?: readonly PersistentVolumeClaim[];
+  /** PVCs of its templates, of any ordinal, that Argo CD might prune (OS-411). */
+  readonly unmarkedClaims?: readonly PersistentVolumeClaim[];
+  /** Absent: nodes cannot be read, or the set has no use for them (OS-329). */
+  readonly isCordoned?: ((nodeName: string) => boolean) | undefined;
+  /** Whether a PodDisruptionBudget of somebody else selects the pod. */
+  readonly hasOtherBudget?: (pod: Pod) => boolean;
+  /** The other sets of its rollout group (OS-319). */
+  readonly group?: readonly AnySet[];
+  /** The one that the set has made for itself (OS-310). */
+  readonly budget?: PodDisruptionBudget | undefined;
+  /** Changes with every claim; absent: the claims of all pods are read in every plan. */
+  readonly claimsVersion?: string;
+  /** For how long pods have been seen to end, by uid; one that is not there has just begun. */
+  readonly endingForMs?: ReadonlyMap<string, number>;
+  /** For how long the volumes of PVCs have been seen to be lost, by uid (OS-414). */
+  readonly lostForMs?: ReadonlyMap<string, number> | undefined;
+  /** What the status is to say of the leader (OS-326). */
+  readonly leader?: AnySetStatus['leader'];
+  /** The same while nobody leads, with the time since then. */
+  readonly lostLeader?:
+    | (NonNullable<AnySetStatus['leader']> & { readonly forMs: number })
+    | undefined;
+  /** The one instant of this sync (SS-305). */
+  readonly nowMs: number;
+  readonly options: EngineOptions;
+}
+
+/** Claims to create and to bring to policy for one pod. */
+export interface ClaimChanges {
+  /** The pod they belong to. */
+  readonly podName: string;
+  readonly create: readonly PersistentVolumeClaim[];
+  /** Existing claims that are being deleted: an error for whoever needs them (SS-210). */
+  readonly terminating: readonly string[];
+  /** Existing claims with the owner references of the policy. */
+  readonly update: readonly PersistentVolumeClaim[];
+  /** Claims whose policy is ignored because of another controller (SS-266). */
+  readonly conflicting: readonly string[];
+}
+
+/** A claim on its way to another storage class (plan/migration.ts). */
+export interface ClaimMigration {
+  readonly step: 'reserve' | 'check' | 'copy' | 'hand-over' | 'finish' | 'abandon';
+  /** As it is to be in the end. */
+  readonly claim: PersistentVolumeClaim;
+  readonly member: Member;
+  /** The member's other PVCs. The new volume has to be reachable from where they are. */
+  readonly otherClaims: readonly string[];
+  /** Of the helper pod. */
+  readonly image: string;
+}
+
+export interface HookCall {
+  readonly hook: SetHook;
+  /** Tells this call from others, on the pod. */
+  readonly mark: string;
+  /** The annotations that record its success, if the mark does not. */
+  readonly done?: Readonly<Record<string, string>>;
+  /** The annotation that records its first failure. */
+  readonly failure?: { readonly key: string; readonly prefix: string };
+  /** Why it must not run in this pod (OS-327). */
+  readonly refusal?: string;
+}
+
+export type Action =
+  /** Remove a pod that its node says nothing of, when its lease has run out (OS-603). */
+  | { readonly type: 'release-pod'; readonly pod: Pod; readonly leaseSeconds: number }
+  /** A command of the user that comes before the deletion of the pod (OS-307). */
+  | { readonly type: 'run-hook'; readonly pod: Pod; readonly call: HookCall }
+  /** Create claims, then the pod, then set claim references. */
+  | { readonly type: 'create-pod'; readonly pod: Pod; readonly claims: ClaimChanges }
+  /** Missing claims and references of a pending pod (SS-212). */
+  | { readonly type: 'repair-claims'; readonly claims: ClaimChanges }
+  /** Identity, storage or claim references of a running pod (SS-313); its marks (OS-309). */
+  | { readonly type: 'update-pod'; readonly pod: Pod; readonly claims: ClaimChanges }
+  /** Give a running pod the resources that it has here, which are those of a revision (OS-315). */
+  | { readonly type: 'resize-pod'; readonly pod: Pod; readonly revision: string }
+  /** It has them: it is of that revision from now on. */
+  | { readonly type: 'finish-resize'; readonly pod: Pod; readonly revision: string }
+  /** References of a condemned pod's claims (SS-256). */
+  | { readonly type: 'update-claims'; readonly claims: ClaimChanges }
+  /** Claims that ask for more than before (OS-401). */
+  | { readonly type: 'grow-claims'; readonly claims: ClaimChanges }
+  /** A PVC that is unbound and outdated, or that of a replaced member (OS-412, OS-413). */
+  | { readonly type: 'delete-claim'; readonly claim: PersistentVolumeClaim }
+  /** One step to another storage class (OS-404). */
+  | { readonly type: 'migrate-claim'; readonly migration: ClaimMigration }
+  | {
+      readonly type: 'delete-pod';
+      readonly name: string;
+      /** Absent for a pod that was created in this very plan. */
+      readonly uid: string | undefined;
+      readonly why: 'terminal' | 'condemned' | 'update';
+      /** The server is asked whether the disruption budgets allow it (OS-311). */
+      readonly evicts?: boolean;
+      /** The pod stays unless its fenced successor would be admitted (OS-607). */
+      readonly successor?: Pod;
+    };
+
+/** Actions on one slot, in order; the first error ends them. */
+export interface Task {
+  readonly ordinal: number;
+  readonly actions: readonly Action[];
+}
+
+/**
+ * Tasks of a stage run one by one, or by slow start (SS-304); an error ends the plan after the
+ * stage.
+ */
+export interface Stage {
+  readonly step:
+    | 'overdue'
+    | 'recreate'
+    | 'replicas'
+    | 'condemned-claims'
+    | 'condemned'
+    | 'migration'
+    | 'update'
+    | 'growth'
+    | 'hand-over'
+    | 'verify'
+    | 'marks';
+  readonly order: 'serial' | 'slow-start';
+  readonly tasks: readonly Task[];
+}
+
+/** The object and field that must change for a gate to open, and the value it must have. */
+export interface WaitTarget {
+  /** `Pod/web-2`, `PersistentVolumeClaim/data-web-2`, `StatefulSet/web`. */
+  readonly object: string;
+  readonly field: string;
+  /** `absent`: the field, or the object that it identifies, is gone. */
+  readonly wanted: string;
+}
+
+/**
+ * What something waits for and why, as data: `plan` and `explain` are built on it. A settled set
+ * has none; pods behind one gate share one wait.
+ */
+export interface Wait {
+  /** `Pod/web-2`, `PersistentVolumeClaim/data-web-2`, `StatefulSet/web`; of several the lowest. */
+  readonly object: string;
+  /** Waits of pods: the ordinals, first to last, of those that wait for the same. */
+  readonly ordinals?: { readonly first: number; readonly last: number };
+  /** Name in GATES, where its rule and meaning stand. */
+  readonly gate: GateName;
+  readonly waitsFor: WaitTarget;
+  /** Since when the gate is closed, ms since the epoch, as far as the objects tell. */
+  readonly sinceMs: number | undefined;
+  /** When it opens by itself, ms since the epoch; absent: only through a change. */
+  readonly opensAtMs?: number;
+}
+
+export interface Plan {
+  readonly stages: readonly Stage[];
+  /** Before completion, and before update deletions are counted off (SS-546). */
+  readonly status: AnySetStatus;
+  /** The step that holds the sync first; then by step and ordinal. */
+  readonly waits: readonly Wait[];
+  /** With the gate MaxUnavailableStatefulSet: the numbers of SS-451 and SS-452. */
+  readonly budget?: { readonly maxUnavailable: number; readonly unavailable: number };
+  /** Members beyond the replicas that the set is to have for now (OS-320). */
+  readonly extra?: number;
+  /** What the set's own disruption budget is to ask for; absent: it has none (OS-310). */
+  readonly minAvailable?: number;
+  /** The leader, while its eviction is to be refused (OS-329). */
+  readonly protectedLeader?: string;
+  /** Why this set cannot be handled at all: the sync's error, after the status (SS-500). */
+  readonly refusal?: string;
+  /** When the set must be looked at again though nothing changes. */
+  readonly dueAtMs?: number | undefined;
+}

@@ -1,0 +1,148 @@
+// The status, rebuilt from nothing each sync (section 8 of the rules).
+import type { Pod } from '../../../core/api/generated/types.ts';
+import type { AnySet, AnySetStatus } from '../../../core/api/ordinal/any-set.ts';
+import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
+import { nameOf } from '../../../core/api/meta/object.ts';
+import { ownStatus } from '../../../core/api/ordinal/ordinalset-fields.ts';
+import { availableInMs, isRunningReady } from '../../../core/workload/plan/pod-state.ts';
+import { withStoredMessage } from './awaited-pod.ts';
+import { rosterOf } from './roster.ts';
+import type { EngineOptions, Plan, Snapshot } from './snapshot.ts';
+import { placesOf } from './places.ts';
+
+/** SS-541 … SS-548: counts what members are, whatever is about to happen to them. */
+export function countStatus(snapshot: Snapshot): AnySetStatus {
+  const { set, revisions } = snapshot;
+  const { counts } = rosterOf(snapshot);
+  const currentRevision = nameOf(revisions.current);
+  const updateRevision = nameOf(revisions.update);
+  return {
+    observedGeneration: set.metadata.generation ?? 0,
+    replicas: counts.replicas,
+    readyReplicas: counts.ready,
+    availableReplicas: counts.available,
+    currentReplicas: counts.ofRevision.get(currentRevision) ?? 0,
+    updatedReplicas: counts.ofRevision.get(updateRevision) ?? 0,
+    currentRevision,
+    updateRevision,
+    collisionCount: revisions.collisionCount,
+    ...(snapshot.leader && { leader: snapshot.leader }),
+  };
+}
+
+interface Finish extends Pick<Plan, 'extra'> {
+  readonly updateDeletions: number;
+  readonly options: EngineOptions;
+}
+
+/**
+ * Counts off the pods deleted by the update step (SS-546), then completes the rollout (SS-472,
+ * SS-473, SS-481).
+ */
+export function finishStatus(
+  set: AnySet,
+  status: AnySetStatus,
+  { updateDeletions, options, extra = 0 }: Finish,
+): AnySetStatus {
+  const counted = { ...status, currentReplicas: (status.currentReplicas ?? 0) - updateDeletions };
+  const replicas = placesOf(set).count;
+  const rolls =
+    options.emulatedVersion === '1.37' || set.spec?.updateStrategy?.type === 'RollingUpdate';
+  const complete =
+    rolls &&
+    extra === 0 &&
+    counted.updatedReplicas === replicas &&
+    counted.readyReplicas === replicas &&
+    counted.replicas === replicas &&
+    (set.kind !== 'OrdinalSet' || isProven(counted, replicas));
+  if (!complete) return counted;
+  return {
+    ...counted,
+    currentReplicas: replicas,
+    currentRevision: counted.updateRevision,
+  };
+}
+
+/** OS-305: the current revision is what Undo goes back to, so it must have been seen to work. */
+function isProven({ availableReplicas, unverifiedMembers }: AnySetStatus, replicas: number) {
+  return availableReplicas === replicas && unverifiedMembers === undefined;
+}
+
+const COUNTS = [
+  'replicas',
+  'readyReplicas',
+  'availableReplicas',
+  'currentReplicas',
+  'updatedReplicas',
+] as const;
+const WRITTEN_FIELDS = [
+  ...COUNTS,
+  'currentRevision',
+  'updateRevision',
+  ...(Object.keys(ownStatus) as (keyof typeof ownStatus)[]),
+] as const;
+
+/**
+ * SS-549; conditions of our own (SS-499, SS-500) are written too, and third-party ones are never
+ * read.
+ */
+export function statusDiffers(set: AnySet, status: AnySetStatus): boolean {
+  const stored = set.status;
+  if ((status.observedGeneration ?? 0) > (stored?.observedGeneration ?? 0)) return true;
+  const { conditions } = status;
+  if (conditions && !jsonEqual(conditions, stored?.conditions ?? [])) return true;
+  return WRITTEN_FIELDS.some((field) => {
+    const absent = field.endsWith('Replicas') || field === 'replicas' ? 0 : '';
+    const [next, last] = [status[field] ?? absent, stored?.[field] ?? absent];
+    return next !== last && !jsonEqual(next, last);
+  });
+}
+
+/**
+ * The stored status with what must be recorded before the plan is carried out, because a controller
+ * that starts afterwards could not find it out. Undefined: it is recorded already.
+ */
+export function recordAhead({ status: stored }: AnySet, plan: Plan): AnySetStatus | undefined {
+  const { leader, unverifiedMembers } = plan.status;
+  const isSame =
+    jsonEqual(leader, stored?.leader) && unverifiedMembers === stored?.unverifiedMembers;
+  if (isSame || plan.stages.length === 0) return undefined;
+  return { replicas: 0, ...stored, leader, unverifiedMembers };
+}
+
+/** In an update without a partition the counts say which revision a new pod has (SS-422). */
+export function countsDecide({ spec }: AnySet, status: AnySetStatus | undefined): boolean {
+  const isUpdating = status?.currentRevision !== status?.updateRevision;
+  return isUpdating && spec?.updateStrategy?.rollingUpdate === undefined;
+}
+
+/** True when only counts that decide nothing differ, or the pod that an update waits for. */
+export function onlyCountsDiffer(set: AnySet, status: AnySetStatus): boolean {
+  if (countsDecide(set, status)) return false;
+  const stored = Object.fromEntries(COUNTS.map((field) => [field, set.status?.[field] ?? 0]));
+  const rest = { ...withStoredMessage(set, status), ...stored };
+  return statusDiffers(set, status) && !statusDiffers(set, rest);
+}
+
+/** True when only the message that names the awaited pod differs (OS-330). */
+export function onlyMessageDiffers(set: AnySet, status: AnySetStatus): boolean {
+  const same = withStoredMessage(set, status);
+  return same !== status && !statusDiffers(set, same);
+}
+
+/**
+ * Delay in milliseconds until availability must be looked at again (SS-835); undefined: none is
+ * due.
+ */
+export function nextAvailabilityCheckMs(
+  set: AnySet,
+  { status, pods, nowMs }: { status: AnySetStatus; pods: readonly Pod[]; nowMs: number },
+): number | undefined {
+  const minReadySeconds = set.spec?.minReadySeconds ?? 0;
+  if (minReadySeconds === 0 || status.readyReplicas === status.availableReplicas) return undefined;
+  const remaining = pods
+    .filter(isRunningReady)
+    .map((pod) => availableInMs(pod, { minReadySeconds, nowMs }))
+    .filter((ms) => ms !== undefined);
+  return remaining.length > 0 ? Math.min(...remaining) : minReadySeconds * 1000;
+}

@@ -1,0 +1,130 @@
+// The informers that a sync reads from, with the indexes it needs.
+import type {
+  ControllerRevision,
+  PersistentVolumeClaim,
+  Pod,
+  PodDisruptionBudget,
+} from '../../core/api/generated/types.ts';
+import { keyOf, nameOf, namespaceOf } from '../../core/api/meta/object.ts';
+import type { AnySet } from '../../core/api/ordinal/any-set.ts';
+import {
+  controllerRevisions,
+  persistentVolumeClaims,
+  podDisruptionBudgets,
+  pods,
+} from '../../core/api/resources.ts';
+import type { Informer, InformerFactory, Lister } from '../../core/client/informer.ts';
+import { findDependents } from '../../core/workload/dependents.ts';
+import { isProtectedFromPruning } from './plan/claim-marks.ts';
+import { isGrowthHeld } from './plan/held-growth.ts';
+import { parsePodName } from './plan/identity.ts';
+import { NEXT_OF } from './plan/migration.ts';
+import { groupKeyOf } from './plan/rollout-group.ts';
+import type { SetKind } from './set-kind.ts';
+
+/** The caches that show what a sync has written. */
+export type TrackedCache = 'pods' | 'claims' | 'sets' | 'budgets';
+
+export interface SetCaches {
+  readonly informers: {
+    readonly sets: Informer<AnySet>;
+    readonly pods: Informer<Pod>;
+    readonly claims: Informer<PersistentVolumeClaim>;
+    readonly revisions: Informer<ControllerRevision>;
+    /** Absent for kinds of sets that have none of their own. */
+    readonly budgets?: Informer<PodDisruptionBudget>;
+  };
+  readonly sets: Lister<AnySet>;
+  readonly claims: Lister<PersistentVolumeClaim>;
+  readonly pods: Lister<Pod>;
+  /** Revisions controlled by the set's uid, and those of its namespace that nobody controls. */
+  revisions(set: AnySet): ControllerRevision[];
+  /** The other sets of its rollout group. */
+  group(set: AnySet): AnySet[];
+  /** The new claims of members that get another storage class. */
+  copies(set: AnySet): PersistentVolumeClaim[];
+  /** PVCs of its namespace whose file systems grow when their pods are recreated. */
+  heldGrowth(set: AnySet): PersistentVolumeClaim[];
+  /** PVCs with the names that its templates give, of any ordinal, that Argo CD might prune. */
+  unmarkedClaims(set: AnySet): PersistentVolumeClaim[];
+  /** Pods controlled by the set's uid, and pods of its namespace that nobody controls (SS-561). */
+  candidatePods(set: AnySet): Pod[];
+  /** Newest resourceVersion that each cache includes. */
+  versions(): Record<TrackedCache, string>;
+}
+
+const GROUP = 'rollout-group';
+const UNMARKED = 'unmarked';
+const HELD_GROWTH = 'held-growth';
+
+export function createSetCaches(factory: InformerFactory, kind: SetKind): SetCaches {
+  const { resource, read, hasBudgets } = kind;
+  const informers = {
+    sets: factory.informer(resource),
+    pods: factory.informer(pods),
+    claims: factory.informer(persistentVolumeClaims),
+    revisions: factory.informer(controllerRevisions),
+    ...(hasBudgets ? { budgets: factory.informer(podDisruptionBudgets) } : {}),
+  };
+  informers.claims.addIndex(NEXT_OF, ({ metadata }) => {
+    const set = metadata.annotations?.[NEXT_OF];
+    return set === undefined ? [] : [`${metadata.namespace}/${set}`];
+  });
+  informers.claims.addIndex(HELD_GROWTH, (claim) =>
+    isGrowthHeld(claim) ? [namespaceOf(claim)] : [],
+  );
+  const marksClaims = resource.kind === 'OrdinalSet';
+  if (marksClaims) informers.claims.addIndex(UNMARKED, unmarkedKeys);
+  informers.sets.addIndex(GROUP, (set) => {
+    const key = groupKeyOf(set);
+    return key === undefined ? [] : [key];
+  });
+  const sets = readThrough(informers.sets.lister, read);
+  const revisions = findDependents(informers.revisions);
+  const setPods = findDependents(informers.pods);
+  return {
+    informers,
+    sets,
+    claims: informers.claims.lister,
+    pods: informers.pods.lister,
+    revisions: (set) => revisions.candidates(set),
+    group(set) {
+      const key = groupKeyOf(set);
+      if (key === undefined) return [];
+      return sets.byIndex(GROUP, key).filter((other) => nameOf(other) !== nameOf(set));
+    },
+    copies: (set) => informers.claims.lister.byIndex(NEXT_OF, keyOf(set)),
+    heldGrowth: (set) => informers.claims.lister.byIndex(HELD_GROWTH, namespaceOf(set)),
+    unmarkedClaims: (set) =>
+      (marksClaims ? (set.spec?.volumeClaimTemplates ?? []) : []).flatMap((template) =>
+        informers.claims.lister.byIndex(
+          UNMARKED,
+          `${namespaceOf(set)}/${nameOf(template)}-${nameOf(set)}`,
+        ),
+      ),
+    candidatePods: (set) => setPods.candidates(set),
+    versions: () => ({
+      pods: informers.pods.resourceVersion,
+      claims: informers.claims.resourceVersion,
+      sets: informers.sets.resourceVersion,
+      budgets: informers.budgets?.resourceVersion ?? '',
+    }),
+  };
+}
+
+/** `shop/data-web` for the claim `data-web-2`. */
+function unmarkedKeys(claim: PersistentVolumeClaim): string[] {
+  if (isProtectedFromPruning(claim)) return [];
+  return [`${namespaceOf(claim)}/${parsePodName(nameOf(claim)).parent}`];
+}
+
+function readThrough(lister: Lister<AnySet>, read: SetKind['read']): Lister<AnySet> {
+  return {
+    get(name) {
+      const stored = lister.get(name);
+      return stored && read(stored);
+    },
+    list: (namespace) => lister.list(namespace).map(read),
+    byIndex: (index, value) => lister.byIndex(index, value).map(read),
+  };
+}

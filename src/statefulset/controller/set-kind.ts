@@ -1,0 +1,42 @@
+// The kinds of sets that the controller works on: StatefulSets, and our OrdinalSets.
+import type { Gates } from '../../core/api/apps/statefulset-defaults.ts';
+import { type AnySet, ordinalSets } from '../../core/api/ordinal/any-set.ts';
+import { withDefaults } from '../../core/api/ordinal/ordinalset-defaults.ts';
+import { faultsOf } from '../../core/api/ordinal/ordinalset-validation.ts';
+import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
+import { statefulSets } from '../../core/api/resources.ts';
+import type { RunInPod } from '../../core/workload/run-hook.ts';
+import type { MeasureVolumes } from './volume-watcher.ts';
+
+export interface SetKind {
+  readonly resource: ResourceDefinition<AnySet>;
+  /** The set as the controller should see it. */
+  readonly read: (stored: AnySet) => AnySet;
+  /** What is wrong with a set that was read, a sentence each. */
+  readonly faultsOf: (set: AnySet) => readonly string[];
+  /** True: a set can have a disruption budget of its own. */
+  readonly hasBudgets?: boolean;
+  /** For hooks; absent: there are none. */
+  readonly runInPod?: RunInPod;
+  /** Absent: members are asked, as long as they run. */
+  readonly measureVolumes?: MeasureVolumes;
+}
+
+export const STATEFUL_SETS: SetKind = {
+  resource: statefulSets,
+  read: (stored) => stored,
+  faultsOf,
+};
+
+export function ordinalSetKind(
+  gates: Gates,
+  runInPod?: RunInPod,
+  measureVolumes?: MeasureVolumes,
+): SetKind {
+  const kind = { resource: ordinalSets, read: withDefaults(gates), faultsOf, hasBudgets: true };
+  return {
+    ...kind,
+    ...(runInPod ? { runInPod } : {}),
+    ...(measureVolumes ? { measureVolumes } : {}),
+  };
+}

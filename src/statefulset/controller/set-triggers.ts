@@ -1,0 +1,221 @@
+// Which events queue which sets (section 15 of the rules). Triggers of upstream act at once; ours
+// act after a named delay, so that nobody sees them who does not wait.
+import type {
+  PersistentVolumeClaim,
+  Pod,
+  PodDisruptionBudget,
+} from '../../core/api/generated/types.ts';
+import type { AnySet } from '../../core/api/ordinal/any-set.ts';
+import { matches } from '../../core/api/meta/labels.ts';
+import { semanticEqual } from '../../core/api/meta/json-equal.ts';
+import {
+  controllerOf,
+  isTerminating,
+  type KubernetesObject,
+  keyOf,
+  nameOf,
+  namespaceOf,
+  uidOf,
+} from '../../core/api/meta/object.ts';
+import type { Controller } from '../../core/client/controller-context.ts';
+import { handsOver } from './cordoned-nodes.ts';
+import { isProtectedFromPruning } from './plan/claim-marks.ts';
+import { isGrowthHeld } from './plan/held-growth.ts';
+import { parsePodName } from './plan/identity.ts';
+import { isToBeReplaced } from './plan/replacement.ts';
+import { groupKeyOf } from './plan/rollout-group.ts';
+import { countsDecide, onlyCountsDiffer } from './plan/status.ts';
+import { isRunningReady, isTerminal } from '../../core/workload/plan/pod-state.ts';
+import { parsedSelector } from '../../core/workload/plan/selector.ts';
+import type { SetCaches } from './set-caches.ts';
+import type { WaitIndex } from './wait-index.ts';
+
+/**
+ * A set that waits for a claim wakes up so long after the claim has changed or gone. The reference
+ * never wakes up (SS-259); the delay leaves time for its own triggers and for the collector.
+ */
+export const CLAIM_WAKE_DELAY_MS = 2000;
+
+/**
+ * A new pod without an owner that is not ready yet is looked at so long after it appeared: whoever
+ * made it may still be starting or labelling it, and adopting it can mean deleting it (SS-576).
+ */
+export const ORPHAN_DELAY_MS = 150;
+
+/**
+ * What can change nothing but counts is looked at with the next thing that decides something, or
+ * after so long: a pod that starts is written half a dozen times before it is ready.
+ */
+export const COUNTS_DELAY_MS = 1000;
+
+/** Queues keys on events of the caches; the results end that. `waits`: what sets wait for. */
+export function subscribeTriggers(
+  controller: Controller,
+  caches: SetCaches,
+  waits: WaitIndex,
+): (() => void)[] {
+  const podEvents = createPodEvents(controller, caches);
+  return [
+    caches.informers.sets.addEventHandler(setEvents(controller, caches)),
+    caches.informers.pods.addEventHandler(podEvents),
+    caches.informers.claims.addEventHandler(claimEvents(controller, { waits, caches })),
+    ...(caches.informers.budgets
+      ? [caches.informers.budgets.addEventHandler(budgetEvents(controller, caches))]
+      : []),
+  ];
+}
+
+/** Sets of one rollout group wait for each other (OS-319). */
+function setEvents(controller: Controller, caches: SetCaches) {
+  const wake = (set: AnySet) => {
+    controller.enqueue(keyOf(set));
+    for (const other of caches.group(set)) controller.enqueue(keyOf(other));
+  };
+  const update = (previous: AnySet, set: AnySet) => {
+    const isInGroup = groupKeyOf(set) !== undefined;
+    if (isInGroup || !onlyCountsChanged(previous, set)) wake(set);
+    else controller.enqueueWithin(keyOf(set), COUNTS_DELAY_MS);
+  };
+  return { add: wake, update, delete: wake };
+}
+
+/** As after our own writes while pods come and go. */
+function onlyCountsChanged(previous: AnySet, set: AnySet): boolean {
+  if (previous.metadata.generation !== set.metadata.generation || !set.status) return false;
+  return sameMarks(previous, set) && onlyCountsDiffer(previous, set.status);
+}
+
+/** What others tell an object by, without a change of its spec. */
+function sameMarks({ metadata: previous }: KubernetesObject, { metadata }: KubernetesObject) {
+  return (
+    semanticEqual(previous.labels, metadata.labels) &&
+    semanticEqual(previous.annotations, metadata.annotations)
+  );
+}
+
+/** Before a pod is ready, and once it is terminating, only its end can change the plan. */
+const decidesNothing = (pod: Pod) =>
+  isTerminating(pod) || (!isRunningReady(pod) && !isTerminal(pod));
+
+/** A set that waits for its quorum continues when its PDB allows it (OS-311). */
+function budgetEvents(controller: Controller, { informers, sets }: SetCaches) {
+  const wake = (budget: PodDisruptionBudget) => {
+    const owner = controllerOf(budget);
+    if (owner?.kind === informers.sets.resource.kind) {
+      controller.enqueue(`${namespaceOf(budget)}/${owner.name}`);
+      return;
+    }
+    // A leader has no budget of its own while another one selects it (OS-329).
+    for (const set of sets.list(namespaceOf(budget)))
+      if (handsOver(set)) controller.enqueue(keyOf(set));
+  };
+  return {
+    add: wake,
+    update: (_previous: PodDisruptionBudget, budget: PodDisruptionBudget) => wake(budget),
+    delete: wake,
+  };
+}
+
+/** SS-576, SS-577, SS-832, SS-834: wakes the set of a pod, or all that may adopt it. */
+function createPodEvents(controller: Controller, caches: SetCaches) {
+  const ownerOf = (pod: Pod): AnySet | undefined => {
+    const reference = controllerOf(pod);
+    if (reference?.kind !== caches.informers.sets.resource.kind) return undefined;
+    const set = caches.sets.get({ namespace: namespaceOf(pod), name: reference.name });
+    return set && uidOf(set) === reference.uid ? set : undefined;
+  };
+  const enqueueOwner = (pod: Pod, canWait = false): AnySet | undefined => {
+    const set = ownerOf(pod);
+    if (!set) return undefined;
+    if (!canWait || countsDecide(set, set.status)) controller.enqueue(keyOf(set));
+    else controller.enqueueWithin(keyOf(set), COUNTS_DELAY_MS);
+    return set;
+  };
+  const enqueueMatching = (pod: Pod, delayMs = 0) => {
+    if (Object.keys(pod.metadata.labels ?? {}).length === 0) return;
+    for (const set of caches.sets.list(namespaceOf(pod))) {
+      const selector = parsedSelector(set.spec?.selector);
+      if (selector && matches(selector, pod.metadata.labels)) {
+        controller.enqueueAfter(keyOf(set), delayMs);
+      }
+    }
+  };
+  return {
+    add(pod: Pod) {
+      if (controllerOf(pod)) enqueueOwner(pod, decidesNothing(pod));
+      else if (!isTerminating(pod)) enqueueMatching(pod, isRunningReady(pod) ? 0 : ORPHAN_DELAY_MS);
+    },
+    update(previous: Pod, pod: Pod) {
+      const controllerChanged = controllerOf(previous)?.uid !== controllerOf(pod)?.uid;
+      if (controllerChanged) enqueueOwner(previous);
+      if (controllerOf(pod)) {
+        const wasIdle = decidesNothing(previous) || isTerminating(pod);
+        const canWait = wasIdle && decidesNothing(pod) && sameMarks(previous, pod);
+        const set = enqueueOwner(pod, canWait && !controllerChanged);
+        const minReadySeconds = set?.spec?.minReadySeconds ?? 0;
+        if (set && minReadySeconds > 0 && !isRunningReady(previous) && isRunningReady(pod)) {
+          controller.enqueueAfter(keyOf(set), minReadySeconds * 1000);
+        }
+        return;
+      }
+      const labelsChanged = !semanticEqual(previous.metadata.labels, pod.metadata.labels);
+      if (labelsChanged || controllerChanged) enqueueMatching(pod);
+    },
+    delete: (pod: Pod) => void enqueueOwner(pod),
+  };
+}
+
+/** Ours, not of the reference: see CLAIM_WAKE_DELAY_MS. */
+function claimEvents(
+  controller: Controller,
+  { waits, caches }: { waits: WaitIndex; caches: SetCaches },
+) {
+  const wake = (claim: PersistentVolumeClaim) => {
+    for (const key of waits.waitingForClaim(namespaceOf(claim), nameOf(claim))) {
+      controller.enqueueAfter(key, CLAIM_WAKE_DELAY_MS);
+    }
+  };
+  const wakeUsers = (claim: PersistentVolumeClaim) => {
+    for (const set of setsThatNamed(claim, caches)) {
+      controller.enqueueAfter(keyOf(set), CLAIM_WAKE_DELAY_MS);
+    }
+  };
+  return {
+    add(claim: PersistentVolumeClaim) {
+      const marksClaims = caches.informers.sets.resource.kind === 'OrdinalSet';
+      if (marksClaims && !isProtectedFromPruning(claim)) wakeUsers(claim);
+    },
+    update(previous: PersistentVolumeClaim, claim: PersistentVolumeClaim) {
+      wake(claim);
+      // OS-410, also when somebody has changed the claim itself.
+      if (isGrowthHeld(claim) && !isGrowthHeld(previous)) wakeUsers(claim);
+      if (isToBeReplaced(claim) || isToBeReplaced(previous)) wakeUsers(claim);
+      // An earlier set has let go: its successor took the claim for settled until now (SS-264).
+      const before = controllerOf(previous);
+      if (before?.kind !== caches.informers.sets.resource.kind || controllerOf(claim)) return;
+      const set = caches.sets.get({ namespace: namespaceOf(claim), name: before.name });
+      if (set && uidOf(set) !== before.uid) {
+        controller.enqueueAfter(keyOf(set), CLAIM_WAKE_DELAY_MS);
+      }
+    },
+    delete(claim: PersistentVolumeClaim) {
+      wake(claim);
+      // A pending pod may need it again, made while the cache still had the claim (SS-212).
+      wakeUsers(claim);
+    },
+  };
+}
+
+/** The sets that have a template which gives this name to a claim (SS-201, SS-219). */
+function setsThatNamed(claim: PersistentVolumeClaim, { sets }: SetCaches): AnySet[] {
+  const parts = parsePodName(nameOf(claim)).parent.split('-');
+  const found: AnySet[] = [];
+  for (let at = 1; at < parts.length; at++) {
+    const template = parts.slice(0, at).join('-');
+    const name = parts.slice(at).join('-');
+    const set = name && sets.get({ namespace: namespaceOf(claim), name });
+    const templates = (set && set.spec?.volumeClaimTemplates) || [];
+    if (set && templates.some((one) => nameOf(one) === template)) found.push(set);
+  }
+  return found;
+}

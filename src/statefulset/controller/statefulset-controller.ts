@@ -1,0 +1,156 @@
+// The StatefulSet controller: its caches, its queue and its workers.
+import type { PersistentVolumeClaim, Pod } from '../../core/api/generated/types.ts';
+import { keyOf, uidOf } from '../../core/api/meta/object.ts';
+import type { AnySet } from '../../core/api/ordinal/any-set.ts';
+import type { Clock } from '../../core/base/clock.ts';
+import type { Runnable } from '../../core/base/runnable.ts';
+import type { ControllerContext } from '../../core/client/controller-context.ts';
+import { createController } from '../../core/client/controller.ts';
+import { createEventRecorder } from '../../core/client/event-recorder.ts';
+import { WriteLog } from '../../core/workload/write-log.ts';
+import { LostVolumes } from './lost-volumes.ts';
+import { rebuildsTheSame, revisionDecider } from './plan/revisions.ts';
+import type { EngineOptions, Plan, Snapshot, Wait } from './plan/snapshot.ts';
+import { ClaimNames } from './claim-names.ts';
+import { CordonedNodes } from './cordoned-nodes.ts';
+import { dividedWhenNeeded, type LoadDivided } from './divided/when-needed.ts';
+import { EndingPods } from './ending-pods.ts';
+import { LastLeaders } from './last-leaders.ts';
+import { HookRunner } from './hook-runner.ts';
+import { LostPods, type LostPodsOptions } from './lost-pods.ts';
+import { rememberInUse } from './revision-memory.ts';
+import { createSetCaches, type TrackedCache } from './set-caches.ts';
+import { type SetKind, STATEFUL_SETS } from './set-kind.ts';
+import { createSetMetrics, publishOrdinalSets } from './set-metrics.ts';
+import { subscribeTriggers } from './set-triggers.ts';
+import { StatusPace } from './status-pace.ts';
+import { SyncFailures } from './sync-failures.ts';
+import { VolumeWatcher, type VolumeWatcherOptions } from './volume-watcher.ts';
+import { WaitIndex } from './wait-index.ts';
+import { syncSet } from './sync-set.ts';
+
+export interface StatefulSetControllerOptions extends EngineOptions {
+  /** Sets synced at once; default 20 (SS-806). */
+  readonly workers?: number;
+  /**
+   * Milliseconds between writes of a status in which only counts have changed, while pods of the
+   * set come and go (SS-549); default 100, and more while many sets do. 0: all are written.
+   */
+  readonly statusPeriodMs?: number;
+  /** Called for every decision before it is carried out: for audits of the controller. */
+  readonly onPlan?: (snapshot: Snapshot, plan: Plan) => void;
+  /** Called with the first set over several clusters; absent: such sets are refused. */
+  readonly loadDivided?: LoadDivided | undefined;
+}
+
+/** More than upstream's 5: a sync waits for the API most of the time, and writes go together. */
+const SYNCS_AT_ONCE = 20;
+/** Shorter than a container takes to start, longer than one write. */
+const STATUS_PERIOD_MS = 100;
+/** OS-105: no event tells the controller that a quota or a policy has stopped refusing a pod. */
+const RETRY_MS_MAX = 30_000;
+
+export interface StatefulSetController extends Runnable {
+  /** What the set of `namespace/name` waits for since its last sync. */
+  waits(key: string): readonly Wait[];
+}
+
+export function createStatefulSetController(
+  context: ControllerContext,
+  options: StatefulSetControllerOptions,
+  kind: SetKind = STATEFUL_SETS,
+): StatefulSetController {
+  const { client, clock, random, logger, metrics } = context;
+  const caches = createSetCaches(context.informers, kind);
+  const { forget, ...remembered } = createMemory(clock, options);
+  const { writes } = remembered;
+  const name = kind.resource.singular;
+  const component = `${name}-controller`;
+  const recorder = createEventRecorder({ client, clock, random, logger, component });
+  const waits = new WaitIndex();
+  const figures = createSetMetrics(metrics);
+  if (metrics && name === 'ordinalset') publishOrdinalSets(metrics, kind, caches.sets);
+  const { comparesRebuilt = true } = options;
+  const decide = rememberInUse(revisionDecider(comparesRebuilt ? rebuildsTheSame : () => false));
+  const onPlan = (snapshot: Snapshot, plan: Plan) => {
+    waits.set(keyOf(snapshot.set), plan.waits);
+    figures.planned(snapshot.set, plan);
+    options.onPlan?.(snapshot, plan);
+  };
+  const onStale = (cache: TrackedCache) => figures.skipped(cache);
+  const onGone = (key: string) => {
+    forget(key);
+    waits.delete(key);
+    figures.gone(key);
+    beside.volumes.forget(key);
+    claimNames.forget(key);
+  };
+  const effects = { client, clock, logger, recorder };
+  const enqueueAfter = (key: string, delayMs: number) => controller.enqueueAfter(key, delayMs);
+  const beside = workBeside(kind, { ...effects, writes, claims: caches.claims, enqueueAfter });
+  const nodes = new CordonedNodes(context, { sets: caches.sets, enqueueAfter });
+  const claimNames = new ClaimNames({ client, sets: caches.sets });
+  const engine = { ...context, ...effects, kind, options, decide, caches, claimNames, onPlan };
+  const divided = dividedWhenNeeded(engine, options.loadDivided);
+  const told = { onStale, onGone, onDivided: divided.take };
+  const sync = { ...engine, ...beside, ...remembered, ...told, nodes };
+  const controller = createController({
+    name,
+    reconcile: (key) => syncSet(key, sync),
+    retryMsMax: kind === STATEFUL_SETS ? undefined : RETRY_MS_MAX,
+    informers: Object.values(caches.informers),
+    workers: options.workers ?? SYNCS_AT_ONCE,
+    clock,
+    logger,
+    metrics,
+  });
+  const unsubscribe = subscribeTriggers(controller, caches, waits);
+  return {
+    waits: (key) => waits.of(key),
+    async start() {
+      await recorder.start();
+      await controller.start();
+    },
+    async stop() {
+      for (const stop of unsubscribe) stop();
+      beside.hooks.stop();
+      beside.volumes.stop();
+      await controller.stop();
+      await nodes.stop();
+      await divided.stop();
+      await recorder.stop();
+    },
+  };
+}
+
+/** What the controller keeps of its sets from sync to sync. All of it may be lost at any time. */
+function createMemory(clock: Clock, { statusPeriodMs }: StatefulSetControllerOptions) {
+  const parts = {
+    writes: new WriteLog<TrackedCache>(),
+    statusPace: new StatusPace(statusPeriodMs ?? STATUS_PERIOD_MS),
+    failures: new SyncFailures(clock),
+    endingPods: new EndingPods(),
+    lastLeaders: new LastLeaders(),
+    lostVolumes: new LostVolumes(),
+  };
+  const forget = (key: string) => {
+    for (const part of Object.values(parts)) part.forget(key);
+  };
+  return { ...parts, forget };
+}
+
+interface BesideContext extends LostPodsOptions, Pick<VolumeWatcherOptions, 'claims'> {
+  readonly writes: WriteLog<TrackedCache>;
+}
+
+/** What takes longer than a sync may. */
+function workBeside({ runInPod, measureVolumes }: SetKind, { writes, ...context }: BesideContext) {
+  const record =
+    (cache: 'pods' | 'claims') => (set: AnySet, written: Pod | PersistentVolumeClaim) =>
+      writes.record({ key: keyOf(set), uid: uidOf(set) }, cache, written);
+  return {
+    hooks: new HookRunner({ ...context, runInPod, onMarked: record('pods') }),
+    lostPods: new LostPods(context),
+    volumes: new VolumeWatcher({ ...context, runInPod, measureVolumes, onGrown: record('claims') }),
+  };
+}

@@ -1,0 +1,367 @@
+// One sync of one set, in the order of SS-301.
+import type { ControllerRevision, Pod } from '../../core/api/generated/types.ts';
+import { type AnySet, type AnySetStatus, isDivided } from '../../core/api/ordinal/any-set.ts';
+import type { Selector } from '../../core/api/meta/labels.ts';
+import { keyOf, nameOf, namespaceOf, splitKey, uidOf } from '../../core/api/meta/object.ts';
+import {
+  isConflict,
+  isNamespaceTerminating,
+  isNotFound,
+} from '../../core/api/meta/status-error.ts';
+import { controllerRevisions, pods as podResource } from '../../core/api/resources.ts';
+import { steadyMs, type Clock } from '../../core/base/clock.ts';
+import { errorMessage } from '../../core/base/errors.ts';
+import type { Logger } from '../../core/base/logger.ts';
+import type { Client } from '../../core/client/client.ts';
+import {
+  TransientError,
+  type EventRecorder,
+  type ReconcileResult,
+} from '../../core/client/controller-context.ts';
+import { applyPlan } from './apply-plan.ts';
+import type { ClaimNames } from './claim-names.ts';
+import { type CordonedNodes, handsOver } from './cordoned-nodes.ts';
+import { hasOtherBudget, keepBudgets, leaderBudgetName } from './keep-budget.ts';
+import { parsedSelector } from '../../core/workload/plan/selector.ts';
+import type { WriteLog } from '../../core/workload/write-log.ts';
+import { adoptOrphans, claimDependents } from '../../core/workload/ownership.ts';
+import type { LostVolumes } from './lost-volumes.ts';
+import { messageDelayMs, withAwaitedPod } from './plan/awaited-pod.ts';
+import { guardFaults } from './plan/fence.ts';
+import { isMemberOf, keepsItsOwn, revisionOf } from './plan/identity.ts';
+import { startsRecreation } from './plan/plan-recreate.ts';
+import { plan } from './plan/plan.ts';
+import { withReadiness } from './plan/readiness.ts';
+import { sortRevisions } from '../../core/workload/plan/revision-data.ts';
+import {
+  belongsTo,
+  currentRevisionOf,
+  type decideUpdateRevision,
+  revisionsToTruncate,
+} from './plan/revisions.ts';
+import type { EngineOptions, Plan, Snapshot } from './plan/snapshot.ts';
+import {
+  finishStatus,
+  nextAvailabilityCheckMs,
+  onlyCountsDiffer,
+  onlyMessageDiffers,
+  recordAhead,
+} from './plan/status.ts';
+import { failedRevision, newFailures } from './plan/update-progress.ts';
+import { createSetEvents } from './set-events.ts';
+import type { EndingPods } from './ending-pods.ts';
+import type { LastLeaders } from './last-leaders.ts';
+import type { HookRunner } from './hook-runner.ts';
+import type { LostPods } from './lost-pods.ts';
+import { refuseSet, reportFailedSync } from './refuse-set.ts';
+import { patchableRevisions } from './rewrite-revisions.ts';
+import type { SetKind } from './set-kind.ts';
+import type { SetCaches, TrackedCache } from './set-caches.ts';
+import type { StatusPace } from './status-pace.ts';
+import type { SyncFailures } from './sync-failures.ts';
+import type { VolumeWatcher } from './volume-watcher.ts';
+import { ensureUpdateRevision, recordFailure } from './update-revision.ts';
+import { writeStatus } from './write-status.ts';
+
+export interface SyncContext {
+  readonly kind: SetKind;
+  readonly client: Client;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly recorder: EventRecorder;
+  readonly hooks: Pick<HookRunner, 'run'>;
+  readonly lostPods: Pick<LostPods, 'release'>;
+  readonly volumes: Pick<VolumeWatcher, 'look'>;
+  readonly nodes: Pick<CordonedNodes, 'look'>;
+  readonly claimNames: Pick<ClaimNames, 'fault'>;
+  readonly caches: SetCaches;
+  readonly writes: WriteLog<TrackedCache>;
+  readonly statusPace: StatusPace;
+  readonly failures: SyncFailures;
+  readonly endingPods: EndingPods;
+  readonly lastLeaders: LastLeaders;
+  readonly lostVolumes: LostVolumes;
+  readonly options: EngineOptions;
+  readonly decide: typeof decideUpdateRevision;
+  /** Called for every sync that is skipped because of an old cache (SS-801). */
+  readonly onStale: (cache: TrackedCache) => void;
+  /** Called when the set of a key is gone, so that its state is dropped (SS-802). */
+  readonly onGone: (key: string) => void;
+  /** Takes a set over several clusters: it has workers of its own. */
+  readonly onDivided: (set: AnySet) => Promise<void>;
+  /** Called for every decision, before it is carried out. */
+  readonly onPlan: (snapshot: Snapshot, plan: Plan) => void;
+}
+
+/** The set that has the names may go, which no cache of ours need tell. */
+const SHARED_CLAIMS_MS = 30_000;
+
+/** Reconciles the set of `key`. Throws to be called again with back-off. */
+export async function syncSet(key: string, context: SyncContext): Promise<ReconcileResult | void> {
+  const { caches, writes, logger } = context;
+  requireOwnWrites(key, caches.versions(), context);
+  const set = caches.sets.get(splitKey(key));
+  if (!set) {
+    context.onGone(key);
+    return;
+  }
+  // Its pods would be collected as soon as they are made; the cache's own event wakes it up.
+  if (writes.isGone({ key, uid: uidOf(set) })) return;
+  if (isDivided(set)) return await context.onDivided(set);
+  const faults = [...context.kind.faultsOf(set), ...guardFaults(set, context.options)];
+  if (faults.length > 0) return await refuseSet(set, faults, context);
+  const shared = await context.claimNames.fault(set);
+  if (shared !== undefined) {
+    await refuseSet(set, [shared], context);
+    return { requeueAfterMs: SHARED_CLAIMS_MS };
+  }
+  const selector = parsedSelector(set.spec?.selector);
+  if (!selector) {
+    logger.error('cannot parse the selector of the set', { set: key }); // SS-839: no retry
+    return;
+  }
+  return await syncSelected(set, selector, context);
+}
+
+/** SS-801: throws if these versions of the caches lack a write that was made for the set. */
+function requireOwnWrites(
+  key: string,
+  versions: Readonly<Record<TrackedCache, string>>,
+  { options, writes, onStale }: SyncContext,
+): void {
+  const { waitsForOwnWrites = true } = options;
+  const stale = waitsForOwnWrites ? writes.staleCache(key, versions) : undefined;
+  if (!stale) return;
+  onStale(stale);
+  throw new TransientError(`the cache of ${stale} is older than the last write for ${key}`);
+}
+
+async function syncSelected(
+  set: AnySet,
+  selector: Selector,
+  context: SyncContext,
+): Promise<ReconcileResult | void> {
+  const { client, caches, writes, clock } = context;
+  let observed: Awaited<ReturnType<typeof observe>>;
+  try {
+    observed = await observe(set, selector, context);
+  } catch (error) {
+    const failure = context.failures.note(set, error);
+    // The error that is thrown is the one that explains most.
+    if (failure !== undefined) await reportFailedSync(set, failure, context).catch(() => {});
+    throw error;
+  }
+  const { snapshot, history, podsVersion } = observed;
+  // A hook that has ended since the pods were read has marked its pod.
+  requireOwnWrites(keyOf(set), { ...caches.versions(), pods: podsVersion }, context);
+  const { pods, budget } = snapshot;
+  const decided = withAwaitedPod(snapshot, plan(snapshot));
+  context.onPlan(snapshot, decided);
+  const budgetError = await keepBudgets(set, decided, {
+    client,
+    pods,
+    cached: budget,
+    cachedOfLeader: caches.informers.budgets?.lister.get({
+      namespace: namespaceOf(set),
+      name: leaderBudgetName(set),
+    }),
+    events: createSetEvents(context.recorder, set),
+    onWritten: (written) => writes.record({ key: keyOf(set), uid: uidOf(set) }, 'budgets', written),
+  });
+  const { status, error, statusDueMs } = await carryOut(
+    await withRecord(set, decided, context),
+    { decided, budgetError },
+    context,
+  );
+  await recordFailure(history.wanted, status, context);
+  await truncate(set, { ...history, pods }, context);
+  if (error !== undefined) throw namespaceIsGoing(error) ? transient(error) : error;
+  const checkMs = nextAvailabilityCheckMs(set, { status, pods, nowMs: clock.now() });
+  const deadlineMs = (decided.dueAtMs ?? Infinity) - clock.now();
+  const dueMs = Math.min(checkMs ?? Infinity, statusDueMs ?? Infinity, deadlineMs);
+  return dueMs === Infinity ? undefined : { requeueAfterMs: dueMs };
+}
+
+/** Claims the set's pods and revisions, and reads all else that a plan needs. */
+async function observe(set: AnySet, selector: Selector, context: SyncContext) {
+  const { client, caches, writes, clock, options, decide } = context;
+  const isCordoned = handsOver(set) ? await context.nodes.look() : undefined;
+  const nowMs = clock.now();
+  const ownership = { client, owner: set, ownerResource: caches.informers.sets.resource };
+
+  const cached = caches.revisions(set).filter((revision) => belongsTo(set, selector, revision));
+  const listed = await patchableRevisions(set, cached, client);
+  const adopted = await adoptOrphans(listed, { ...ownership, resource: controllerRevisions });
+  let podsVersion = caches.versions().pods;
+  const pods = await claimDependents(caches.candidatePods(set), {
+    ...ownership,
+    resource: podResource,
+    selector,
+    accepts: (pod) => isMemberOf(set, pod),
+    keepsItsOwn: keepsItsOwn(set),
+    onAdopted(pod) {
+      writes.record({ key: keyOf(set), uid: uidOf(set) }, 'pods', pod);
+      const { resourceVersion = '' } = pod.metadata;
+      if (Number(resourceVersion) > Number(podsVersion)) podsVersion = resourceVersion;
+    },
+  });
+  context.volumes.look(set, pods);
+  const { revisions, ...history } = await settleRevisions(set, adopted, { client, decide });
+  const claim = (name: string) => caches.claims.get({ namespace: namespaceOf(set), name });
+  const lostForMs =
+    set.spec?.memberReplacement && (await context.lostVolumes.look({ set, pods, claim }, context));
+  const claimsVersion = caches.versions().claims;
+  const budgets = caches.informers.budgets?.lister;
+  const budget = budgets?.get(splitKey(keyOf(set)));
+  const snapshot: Snapshot = {
+    set,
+    revisions,
+    pods,
+    claim,
+    claimsVersion,
+    copies: caches.copies(set),
+    heldGrowth: caches.heldGrowth(set),
+    unmarkedClaims: caches.unmarkedClaims(set),
+    isCordoned,
+    lostForMs,
+    hasOtherBudget: (pod) => hasOtherBudget(set, pod, budgets?.list(namespaceOf(set)) ?? []),
+    group: caches.group(set),
+    endingForMs: context.endingPods.look(keyOf(set), pods, steadyMs(clock)),
+    ...context.lastLeaders.look(set, pods, clock),
+    nowMs,
+    options,
+    ...(budget ? { budget } : {}),
+  };
+  return { snapshot, history, podsVersion };
+}
+
+/** The revisions of a snapshot, and what `truncate` needs of them; `own`: all that the set has. */
+export async function settleRevisions(
+  set: AnySet,
+  own: readonly ControllerRevision[],
+  context: Pick<SyncContext, 'client' | 'decide'>,
+) {
+  const sorted = sortRevisions(own);
+  const update = await ensureUpdateRevision(set, sorted, context);
+  const current = currentRevisionOf(set, update.sorted, update.revision);
+  const failed = failedRevision(set, nameOf(update.revision));
+  const revisions = {
+    current,
+    update: failed === undefined ? update.revision : current,
+    collisionCount: update.collisionCount,
+    known: update.sorted,
+    failed,
+  };
+  return { revisions, sorted, live: [current, update.revision], wanted: update.revision };
+}
+
+/** True when all that failed was refused because the namespace is being deleted. */
+function namespaceIsGoing(error: unknown): boolean {
+  if (error instanceof AggregateError) return error.errors.every(namespaceIsGoing);
+  const { cause } = error as { cause?: unknown };
+  return isNamespaceTerminating(error) || (cause !== undefined && namespaceIsGoing(cause));
+}
+
+const transient = (cause: unknown) => new TransientError(errorMessage(cause), { cause });
+
+/** OS-326: the set as it is stored after that write. Nothing is carried out if it fails. */
+async function withRecord(set: AnySet, decided: Plan, context: SyncContext): Promise<AnySet> {
+  const status = recordAhead(set, decided);
+  const written = status && (await saveStatus(set, status, context));
+  if (!written) return set;
+  const { resourceVersion } = written.metadata;
+  return { ...set, metadata: { ...set.metadata, resourceVersion }, status };
+}
+
+async function saveStatus(set: AnySet, status: AnySetStatus, context: SyncContext) {
+  const { client, clock, caches, writes, statusPace } = context;
+  const key = keyOf(set);
+  const { resource } = caches.informers.sets;
+  const cached = () => caches.sets.get(splitKey(key));
+  try {
+    const written = await writeStatus(set, status, { resource, client, clock, cached });
+    if (!written) return undefined;
+    writes.record({ key, uid: uidOf(set) }, 'sets', written);
+    statusPace.written(key, steadyMs(clock));
+    return written;
+  } catch (error) {
+    if (isConflict(error) || isNotFound(error)) await noteIfGone(set, context);
+    throw error;
+  }
+}
+
+/**
+ * Applies the plan and writes the status, also after an error (SS-302, SS-553); or says when it is
+ * due, if pods still come and go.
+ */
+async function carryOut(
+  set: AnySet,
+  { decided, budgetError }: { decided: Plan; budgetError: unknown },
+  context: SyncContext,
+) {
+  const { client, writes, recorder, options, clock, caches, statusPace } = context;
+  const events = createSetEvents(recorder, set);
+  if (startsRecreation(set, decided.status)) events.recreateStarted();
+  const namespace = namespaceOf(set);
+  const cachedPod = (name: string) => caches.pods.get({ namespace, name });
+  const { hooks, lostPods } = context;
+  const apply = { client, set, writes, events, clock, cachedPod, hooks, lostPods };
+  const applied = await applyPlan(decided, apply);
+  const { updateDeletions } = applied;
+  const ofActions = applied.error ?? budgetError;
+  const error = decided.refusal === undefined ? ofActions : new Error(decided.refusal);
+  // A StatefulSet reports failed actions by their events alone, as upstream does.
+  const lasting = context.failures.note(set, set.kind === 'OrdinalSet' ? ofActions : undefined);
+  const finished = finishStatus(set, decided.status, { ...decided, updateDeletions, options });
+  const status = withReadiness(set, finished, { nowMs: clock.now(), failure: lasting });
+  for (const failure of newFailures(set, status)) events.failed(failure);
+  const key = keyOf(set);
+  const messageDueMs = onlyMessageDiffers(set, status) ? messageDelayMs(status, clock.now()) : 0;
+  if (messageDueMs > 0) return { status, error, statusDueMs: messageDueMs };
+  const isSettled = decided.stages.length === 0 && decided.waits.length === 0;
+  if (!isSettled && onlyCountsDiffer(set, status)) {
+    const statusDueMs = statusPace.waitMs(key, steadyMs(clock));
+    if (statusDueMs > 0) return { status, error, statusDueMs };
+  }
+  try {
+    await saveStatus(set, status, context);
+    return { status, error };
+  } catch (statusError) {
+    return { status, error: error ?? statusError };
+  }
+}
+
+/** Finds out whether the API still has this set, or another one of its name. Never throws. */
+async function noteIfGone(set: AnySet, { client, writes, caches }: SyncContext): Promise<void> {
+  const [key, uid] = [keyOf(set), uidOf(set)];
+  try {
+    const fresh = await client.resource(caches.informers.sets.resource).get(splitKey(key));
+    if (uidOf(fresh) !== uid) writes.recordGone({ key, uid });
+  } catch (error) {
+    if (isNotFound(error)) writes.recordGone({ key, uid });
+  }
+}
+
+/** SS-531 … SS-533: deletes the oldest revisions that no pod has, beyond the limit. */
+export async function truncate(
+  set: AnySet,
+  history: {
+    sorted: readonly ControllerRevision[];
+    pods: readonly Pod[];
+    live: readonly ControllerRevision[];
+  },
+  { client }: Pick<SyncContext, 'client'>,
+): Promise<void> {
+  const current = new Set(history.live.map(nameOf));
+  // The pods, which may be many, can only keep more of them.
+  if (revisionsToTruncate(set, history.sorted, current).length === 0) return;
+  const live = new Set([...current, ...history.pods.map(revisionOf)]);
+  for (const revision of revisionsToTruncate(set, history.sorted, live)) {
+    const name = { namespace: namespaceOf(revision), name: nameOf(revision) };
+    try {
+      await client.resource(controllerRevisions).delete(name);
+    } catch (error) {
+      if (!isNotFound(error)) throw error;
+    }
+  }
+}

@@ -1,0 +1,116 @@
+// The patches that restart, undo, pause and resume the rollout of a set. `ordinal rollout` sends
+// them, and the dashboard shows them as kubectl commands.
+import { templateDefaults } from '../../../core/api/core/pod/pod-defaults.ts';
+import type { ControllerRevision, PodTemplateSpec } from '../../../core/api/generated/types.ts';
+import { decodeObject } from '../../../core/api/meta/decode.ts';
+import { DecodeError } from '../../../core/api/meta/decode-context.ts';
+import { isControlledBy, type Json } from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { templateAtRevision } from '../../controller/plan/revisions.ts';
+import { dataText, sortRevisions } from '../../../core/workload/plan/revision-data.ts';
+import { asWritten } from './as-written.ts';
+
+export interface SetPatch {
+  readonly type: 'merge' | 'json';
+  readonly body: object;
+}
+
+/** On a paused StatefulSet: the partition that it had before. */
+const PAUSED_PARTITION = 'apps.ordinal.dev/partition-before-pause';
+
+const merge = (body: object): SetPatch => ({ type: 'merge', body });
+
+/** With the annotation of `kubectl rollout restart`. */
+export function restartPatch(time: string): SetPatch {
+  const annotations = { 'kubectl.kubernetes.io/restartedAt': time };
+  return merge({ spec: { template: { metadata: { annotations } } } });
+}
+
+/** It changes only the fields that differ, so that the others keep their field managers. */
+export function undoPatch(set: AnySet, revision: ControllerRevision): SetPatch {
+  const wanted = templateAtRevision(set, revision);
+  const written = set.spec?.template;
+  const minimal = asWritten(
+    withDefaults(wanted) as Json,
+    written as Json,
+    withDefaults(written) as Json,
+  ) as PodTemplateSpec | undefined;
+  // A default may depend on a field that changes, as imagePullPolicy does on the image.
+  const value = normalText(minimal) === normalText(wanted) ? minimal : wanted;
+  return { type: 'json', body: [{ op: 'replace', path: '/spec/template', value }] };
+}
+
+/** The revisions of the set, oldest first. */
+export function historyOf(set: AnySet, all: readonly ControllerRevision[]): ControllerRevision[] {
+  return sortRevisions(all.filter((revision) => isControlledBy(revision, set)));
+}
+
+/**
+ * The newest revision with another template than the set has. That is not always the last but one:
+ * a template that is invalid, or that the controller has not seen yet, has no revision.
+ */
+export function previousRevision(
+  set: AnySet,
+  history: readonly ControllerRevision[],
+): ControllerRevision | undefined {
+  return history.findLast((revision) => !hasTemplateOf(set, revision));
+}
+
+export function hasTemplateOf(set: AnySet, revision: ControllerRevision): boolean {
+  return normalText(set.spec?.template) === normalText(templateAtRevision(set, revision));
+}
+
+const normalText = (template?: PodTemplateSpec) => dataText(withDefaults(template));
+
+/** An OrdinalSet stores its template as written, but revisions have the defaults filled in. */
+function withDefaults(template: PodTemplateSpec = {}): PodTemplateSpec {
+  try {
+    const written = { apiVersion: 'v1', kind: 'PodTemplate', metadata: {}, template };
+    const { object, problems } = decodeObject(written as unknown as Json, { type: 'PodTemplate' });
+    if (problems.length > 0) return template;
+    const filled = structuredClone(object['template'] ?? {}) as PodTemplateSpec;
+    templateDefaults(filled);
+    return filled;
+  } catch (error) {
+    if (error instanceof DecodeError) return template;
+    throw error;
+  }
+}
+
+export function isPaused({ kind, metadata, spec }: AnySet): boolean {
+  if (kind === 'OrdinalSet') return spec?.paused === true;
+  // Applying a manifest may have reset the partition since.
+  const before = metadata.annotations?.[PAUSED_PARTITION];
+  return before !== undefined && partitionOf(spec) > 0;
+}
+
+export function partitionOf(spec: AnySet['spec']): number {
+  return spec?.updateStrategy?.rollingUpdate?.partition ?? 0;
+}
+
+/**
+ * A StatefulSet has no field for this, so its partition is raised. Pods that are already updated
+ * stay above the partition; below it they would be recreated with the old template.
+ */
+export function pausePatch({ kind, metadata, spec, status }: AnySet): SetPatch {
+  if (kind === 'OrdinalSet') return merge({ spec: { paused: true } });
+  const isRolling =
+    status?.observedGeneration === metadata.generation &&
+    status?.currentRevision !== status?.updateRevision;
+  const replicas = spec?.replicas ?? 1;
+  const outdated = replicas - (isRolling ? (status?.updatedReplicas ?? 0) : 0);
+  const before = partitionOf(spec);
+  return partitionPatch(Math.max(before, outdated, 1), String(before));
+}
+
+export function resumePatch({ kind, metadata }: AnySet): SetPatch {
+  if (kind === 'OrdinalSet') return merge({ spec: { paused: null } });
+  return partitionPatch(Number(metadata.annotations?.[PAUSED_PARTITION]) || 0, null);
+}
+
+function partitionPatch(partition: number, remembered: string | null): SetPatch {
+  return merge({
+    metadata: { annotations: { [PAUSED_PARTITION]: remembered } },
+    spec: { updateStrategy: { rollingUpdate: { partition } } },
+  });
+}

@@ -1,0 +1,72 @@
+// Whether the rollout of a set has finished, has failed, or is still running.
+import { findCondition } from '../../../core/api/meta/conditions.ts';
+import type { AnySet, AnySetStatus } from '../../../core/api/ordinal/any-set.ts';
+import { placesOf } from '../../controller/plan/places.ts';
+import { isPaused, partitionOf } from './rollout-changes.ts';
+
+export interface RolloutState {
+  readonly phase: 'Complete' | 'Failed' | 'Running';
+  readonly message: string;
+}
+
+const running = (message: string): RolloutState => ({ phase: 'Running', message });
+const failed = (message: string): RolloutState => ({ phase: 'Failed', message });
+
+export function rolloutState(set: AnySet): RolloutState {
+  const { metadata, spec, status } = set;
+  if (metadata.deletionTimestamp !== undefined) return failed('the set is being deleted');
+  if (!status || Number(status.observedGeneration ?? 0) < Number(metadata.generation)) {
+    return running('waiting for the controller to observe the newest spec');
+  }
+  const failure = failureOf(status);
+  if (failure) return failed(`${failure.reason}: ${failure.message}`);
+
+  const { count } = placesOf(set);
+  const { updatedReplicas: updated = 0, availableReplicas: available = 0 } = status;
+  const counts = `${updated} of ${count} pods updated, ${available} available`;
+  const awaited = awaitedBy(set, status, count);
+  if (awaited !== undefined) return running(`${counts}: ${awaited}`);
+  const partition = updated < count ? ` up to partition ${partitionOf(spec)}` : '';
+  return { phase: 'Complete', message: `rollout complete${partition}: ${counts}` };
+}
+
+function failureOf({ conditions }: AnySetStatus) {
+  const stalled = findCondition(conditions, 'Stalled');
+  if (stalled) return stalled.status === 'True' ? stalled : undefined;
+  // Earlier versions of the controller write only this condition.
+  const progress = findCondition(conditions, 'Progressing');
+  return progress?.status === 'False' ? progress : undefined;
+}
+
+/** Undefined when nothing is left to wait for. */
+function awaitedBy(set: AnySet, status: AnySetStatus, count: number): string | undefined {
+  const isUpdated = (status.updatedReplicas ?? 0) >= count;
+  if (!isUpdated && isPaused(set)) return 'the rollout is paused';
+  if (!isUpdated && set.spec?.updateStrategy?.type === 'OnDelete') {
+    return 'with the strategy OnDelete, a pod is updated only when you delete it';
+  }
+  const update =
+    set.kind === 'OrdinalSet' ? awaitedByConditions(status) : awaitedByCounts(set, status, count);
+  if (update !== undefined) return update;
+  if ((status.availableReplicas ?? 0) < count) return 'waiting for pods to become available';
+  return status.replicas > count ? 'waiting for surplus pods to be removed' : undefined;
+}
+
+const UPDATING = 'waiting for pods to be updated and become ready';
+
+function awaitedByConditions({ conditions }: AnySetStatus): string | undefined {
+  const { reason, message } = findCondition(conditions, 'Progressing') ?? {};
+  // `Held` without a message: the update has come as far as the spec allows.
+  const isSettled = reason?.endsWith('Complete') === true || (reason === 'Held' && !message);
+  if (!isSettled) return message || UPDATING;
+  const ready = findCondition(conditions, 'Ready');
+  return ready && ready.status !== 'True' ? ready.message : undefined;
+}
+
+function awaitedByCounts({ spec }: AnySet, status: AnySetStatus, count: number) {
+  const partition = partitionOf(spec);
+  if ((status.updatedReplicas ?? 0) < count - partition) return UPDATING;
+  // With OnDelete, Kubernetes never advances the current revision.
+  const advances = partition === 0 && count > 0 && spec?.updateStrategy?.type !== 'OnDelete';
+  return advances && status.currentRevision !== status.updateRevision ? UPDATING : undefined;
+}

@@ -1,0 +1,247 @@
+// Follows and changes the rollout of a StatefulSet or an OrdinalSet, on any cluster.
+import type { ControllerRevision } from '../../core/api/generated/types.ts';
+import { helmReleaseOf, helmRollbackText } from '../../core/api/meta/helm-release.ts';
+import { controllerOf, nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
+import { isConflict, StatusError } from '../../core/api/meta/status-error.ts';
+import type { AnySet } from '../../core/api/ordinal/any-set.ts';
+import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
+import { controllerRevisions } from '../../core/api/resources.ts';
+import { sleep, type Clock } from '../../core/base/clock.ts';
+import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
+import type { Client } from '../../core/client/client.ts';
+import { recordedFailure } from '../controller/plan/revision-failure.ts';
+import { checkedState } from './checked-state.ts';
+import {
+  hasTemplateOf,
+  historyOf,
+  isPaused,
+  pausePatch,
+  previousRevision,
+  restartPatch,
+  resumePatch,
+  undoPatch,
+  type SetPatch,
+} from './plan/rollout-changes.ts';
+
+export interface RolloutTarget {
+  readonly client: Client;
+  readonly clock: Clock;
+  readonly resource: ResourceDefinition<AnySet>;
+  readonly namespace: string;
+  readonly name: string;
+  /** Aborted when the command's time is up. */
+  readonly signal: AbortSignal;
+  readonly warn: (message: string) => void;
+}
+
+/** What a command does to a set, and how it reports that. No patch: nothing is to be done. */
+interface Change {
+  readonly patch?: SetPatch;
+  readonly report: string;
+  readonly warnings?: readonly (string | undefined)[];
+}
+
+const POLL_MS = 250;
+/** A set's status changes often during a rollout, and each change makes a write conflict. */
+const CONFLICTS_MAX = 20;
+
+export const labelOf = ({ resource, name }: RolloutTarget) => `${resource.singular}/${name}`;
+
+export function readSet({ client, resource, namespace, name, signal }: RolloutTarget) {
+  return client.resource(resource).get({ namespace, name }, { signal });
+}
+
+export async function readHistory(
+  { client, signal }: RolloutTarget,
+  set: AnySet,
+): Promise<ControllerRevision[]> {
+  // Not by the selector: that of an OrdinalSet can change, and the set keeps its revisions.
+  const selection = { namespace: namespaceOf(set) };
+  const { items } = await client.resource(controllerRevisions).list(selection, { signal });
+  return historyOf(set, items);
+}
+
+/** Throws OrdinalError `ORD_ROLLOUT` if the history has no such revision. */
+export function revisionNumbered(history: readonly ControllerRevision[], number: number) {
+  const found = history.find(({ revision }) => Number(revision) === number);
+  if (found) return found;
+  const known = history.map(({ revision }) => revision).join(', ') || 'none';
+  throw new OrdinalError('ORD_ROLLOUT', `there is no revision ${number}; the set has ${known}`);
+}
+
+/**
+ * Resolves when the rollout is complete, and reports each new state until then. Throws OrdinalError
+ * `ORD_ROLLOUT_FAILED`, and the reason of the signal.
+ */
+export async function followRollout(target: RolloutTarget, report: (state: string) => void) {
+  let set = await readSet(target);
+  const uid = uidOf(set);
+  let reported = '';
+  const tell = (message: string) => {
+    if (message !== reported) report((reported = message));
+  };
+  for (;;) {
+    const { phase, message } = await checkedState(target, set);
+    if (uidOf(set) !== uid) throw rolloutFailed(target, 'the set was deleted and created again');
+    if (phase === 'Failed') throw rolloutFailed(target, message);
+    tell(message);
+    if (phase === 'Complete') return;
+    set = await readAgain(target, tell);
+  }
+}
+
+/** A rollout may outlast a restart of the API server. */
+async function readAgain(target: RolloutTarget, report: (state: string) => void): Promise<AnySet> {
+  for (;;) {
+    await sleep(target.clock, POLL_MS, target.signal);
+    try {
+      return await readSet(target);
+    } catch (error) {
+      const code = error instanceof StatusError ? (error.status.code ?? 500) : 500;
+      const isRefused = code < 500 && code !== 429;
+      if (isRefused || target.signal.aborted) throw error;
+      report(`cannot read the set, retrying: ${errorMessage(error)}`);
+    }
+  }
+}
+
+export function rolloutFailed(target: RolloutTarget, reason: string): OrdinalError {
+  const label = labelOf(target);
+  return new OrdinalError('ORD_ROLLOUT_FAILED', `the rollout of ${label} failed: ${reason}`, {
+    action: `see \`ordinal why ${label} -n ${target.namespace}\``,
+  });
+}
+
+export function restart(target: RolloutTarget): Promise<string> {
+  return change(target, (set) => {
+    assertNotPaused(target, set);
+    const patch = restartPatch(new Date(target.clock.now()).toISOString());
+    return { patch, report: `restart requested${manualNote(set)}` };
+  });
+}
+
+/** `number`: of the revision to return to; default: the last earlier one that has not failed. */
+export function undo(
+  target: RolloutTarget,
+  number: number | undefined,
+  { allowFailed = false }: { readonly allowFailed?: boolean | undefined } = {},
+): Promise<string> {
+  return change(target, async (set) => {
+    assertNotPaused(target, set);
+    const owner = controllerOf(set);
+    if (owner) {
+      const reason = `${owner.kind} ${owner.name} owns it and would restore its template`;
+      throw refusal(target, reason, `change the ${owner.kind} instead`);
+    }
+    const history = await readHistory(target, set);
+    const previous = previousRevision(set, history);
+    const usable = history.filter((one) => allowFailed || failureOf(set, one) === undefined);
+    const wanted = number
+      ? revisionNumbered(history, number)
+      : (previousRevision(set, usable) ?? previous);
+    if (!wanted) throw refusal(target, 'it has no earlier revision');
+    const revision = `revision ${wanted.revision}`;
+    if (!usable.includes(wanted)) {
+      const list = `ordinal rollout history ${labelOf(target)} -n ${target.namespace}`;
+      const action = `choose another one from \`${list}\` with --to-revision, or add --allow-failed`;
+      throw refusal(target, failureText(set, wanted) ?? '', action);
+    }
+    const warning = failureText(set, number ? wanted : (previous ?? wanted));
+    if (hasTemplateOf(set, wanted)) {
+      return { report: `already has the template of ${revision}`, warnings: [warning] };
+    }
+    const report = `rollback to ${revision} requested${manualNote(set)}`;
+    return { patch: undoPatch(set, wanted), report, warnings: [warning, helmWarning(set)] };
+  });
+}
+
+function failureText(set: AnySet, revision: ControllerRevision): string | undefined {
+  const failure = failureOf(set, revision);
+  return failure && `the last rollout of revision ${revision.revision} failed: ${failure}`;
+}
+
+function helmWarning(set: AnySet): string | undefined {
+  const release = helmReleaseOf(set);
+  if (release === undefined) return undefined;
+  return (
+    `Helm release ${release} does not record this rollback. Prefer ${helmRollbackText(set, release)}. ` +
+    'The next `helm upgrade` may need --force-conflicts.'
+  );
+}
+
+/** Why the last rollout of the revision failed, if it did. */
+export function failureOf({ status }: AnySet, revision: ControllerRevision): string | undefined {
+  const isUndone = status?.failedRevision === nameOf(revision);
+  return recordedFailure(revision) ?? (isUndone ? 'it was rolled back automatically' : undefined);
+}
+
+export function pause(target: RolloutTarget): Promise<string> {
+  return change(target, (set) => {
+    if (isPaused(set)) return { report: 'already paused' };
+    const strategy = set.spec?.updateStrategy?.type;
+    if (set.kind === 'StatefulSet' && strategy !== 'RollingUpdate') {
+      throw refusal(target, `a StatefulSet with the strategy ${strategy} cannot be paused`);
+    }
+    return { patch: pausePatch(set), report: 'paused' };
+  });
+}
+
+export function resume(target: RolloutTarget): Promise<string> {
+  return change(target, (set) =>
+    isPaused(set) ? { patch: resumePatch(set), report: 'resumed' } : { report: 'not paused' },
+  );
+}
+
+/** Sends the patch only if the set is still as `decide` saw it. Resolves with the report. */
+async function change(
+  target: RolloutTarget,
+  decide: (set: AnySet) => Change | Promise<Change>,
+): Promise<string> {
+  const { client, resource, namespace, name, signal } = target;
+  for (let conflicts = 0; ; conflicts++) {
+    const set = await readSet(target);
+    assertAtHome(target, set);
+    const { patch, report, warnings = [] } = await decide(set);
+    try {
+      const options = { signal, fieldManager: 'ordinal-rollout' };
+      const api = client.resource(resource);
+      if (patch) await api.patch({ namespace, name }, atVersionOf(set, patch), options);
+      for (const warning of warnings) if (warning) target.warn(warning);
+      return report;
+    } catch (error) {
+      if (!isConflict(error) || conflicts >= CONFLICTS_MAX) throw error;
+    }
+  }
+}
+
+function atVersionOf({ metadata: { resourceVersion } }: AnySet, { type, body }: SetPatch) {
+  if (Array.isArray(body)) {
+    const version = { op: 'replace', path: '/metadata/resourceVersion', value: resourceVersion };
+    return { type, body: [version, ...(body as object[])] };
+  }
+  const { metadata } = body as { metadata?: object };
+  return { type, body: { ...body, metadata: { ...metadata, resourceVersion } } };
+}
+
+function assertNotPaused(target: RolloutTarget, set: AnySet): void {
+  if (!isPaused(set)) return;
+  const resumption = `ordinal rollout resume ${labelOf(target)} -n ${target.namespace}`;
+  throw refusal(target, 'its rollout is paused', `run \`${resumption}\` first`);
+}
+
+/** The controller reverts changes to the copies of a set that spans several clusters. */
+function assertAtHome(target: RolloutTarget, { status }: AnySet): void {
+  const home = status?.division?.home;
+  if (home === undefined || home === status?.cluster) return;
+  throw refusal(target, `it is a copy of the set in cluster ${home}`, 'run the command there');
+}
+
+function manualNote({ spec }: AnySet): string {
+  const isManual = spec?.updateStrategy?.type === 'OnDelete';
+  return isManual ? '; with the strategy OnDelete, a pod changes only when you delete it' : '';
+}
+
+function refusal(target: RolloutTarget, reason: string, action?: string): OrdinalError {
+  const message = `cannot change ${labelOf(target)}: ${reason}`;
+  return new OrdinalError('ORD_ROLLOUT', message, action === undefined ? {} : { action });
+}

@@ -1,0 +1,46 @@
+// Velero and Longhorn act only on the objects in their own namespace. Anybody who may create such
+// an object elsewhere can also write its status, and anybody can name a Deployment after a tool.
+// So a namespace is known as the tool's by the permissions that only an administrator can grant.
+import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { lacksAny, objectsOf, type Inventory } from '../inventory.ts';
+import { CLUSTER_RBAC, clusterAccountsIn, permissionsOf } from './permissions.ts';
+import type { Doubt } from './source.ts';
+
+export interface CentralTool {
+  readonly name: string;
+  /** Its controller updates the objects of this resource. */
+  readonly resource: string;
+  /** Where its installers put it. These count unless it is found elsewhere. */
+  readonly usualNamespaces: readonly string[];
+}
+
+const unusualNamespaces = ({ resource, usualNamespaces }: CentralTool, inventory: Inventory) =>
+  [...new Set(objectsOf(inventory, resource).map(namespaceOf))].filter(
+    (namespace) => !usualNamespaces.includes(namespace),
+  );
+
+export const resourcesToLocate = (tool: CentralTool, inventory: Inventory) =>
+  unusualNamespaces(tool, inventory).length > 0 ? CLUSTER_RBAC : [];
+
+/** Returns why an object of the tool does not count where it is. */
+export function placeChecker(tool: CentralTool, inventory: Inventory) {
+  const needed = [
+    ['update', tool.resource],
+    ['update', 'persistentvolumeclaims'],
+  ] as const;
+  const unusual = unusualNamespaces(tool, inventory);
+  const able = clusterAccountsIn(inventory)
+    .filter(({ namespace }) => [...unusual, ...tool.usualNamespaces].includes(namespace))
+    .filter((account) => permissionsOf(account, inventory)(needed))
+    .map(({ namespace }) => namespace);
+  const own = able.length > 0 ? able : tool.usualNamespaces;
+  const isUnread = lacksAny(inventory, CLUSTER_RBAC);
+  return (object: KubernetesObject): Doubt | undefined => {
+    const namespace = namespaceOf(object);
+    if (own.includes(namespace)) return undefined;
+    const claim = `An object in namespace ${namespace} reports a backup by ${tool.name}, but`;
+    return isUnread
+      ? { doubt: `${claim} it is unknown whether ${tool.name} runs there.`, proof: 'unread' }
+      : { doubt: `${claim} no ServiceAccount there has the permissions of its controller.` };
+  };
+}

@@ -1,0 +1,21 @@
+// The status of an object outlives an edit of its spec, so it may be about an earlier spec.
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { fieldOf } from '../../../lint/plan/effect/fields.ts';
+import { timeOf } from '../inventory.ts';
+
+/**
+ * True if the field provably has had its value since then. The API server records only when a
+ * manager last changed any of its fields, so false does not prove an edit of this one.
+ */
+export function isUnchangedSince(
+  { metadata }: KubernetesObject,
+  path: string,
+  sinceMs: number,
+): boolean {
+  if ((metadata.generation ?? 1) === 1) return true;
+  const managed = path.replaceAll(/[^.]+/g, 'f:$&');
+  const times = (metadata.managedFields ?? [])
+    .filter(({ fieldsV1 }) => fieldOf(fieldsV1, managed) !== undefined)
+    .map(({ time }) => timeOf(time) ?? Infinity);
+  return times.length > 0 && Math.max(...times) <= sinceMs;
+}

@@ -1,0 +1,110 @@
+// CronJobs that run `ordinal backup`. The command fails unless it has stored every volume.
+import type { CronJob, Job } from '../../../../../core/api/generated/types.ts';
+import { controllerOf, keyOf, namespaceOf, uidOf } from '../../../../../core/api/meta/object.ts';
+import { append } from '../../../../lint/plan/application.ts';
+import { labelOf } from '../../../../lint/plan/object-names.ts';
+import { lacksAny, objectsOf, type Inventory } from '../../inventory.ts';
+import type { Volume } from '../../volume.ts';
+import { ALL_RBAC, permissionsOf } from '../permissions.ts';
+import { Traces, type BackupSource, type Doubt, type Trace } from '../source.ts';
+import { EVERYTHING, type BackupCall } from './calls.ts';
+import { callsOfCronJob, runsOf, type Run } from './runs.ts';
+import { mountChecker, REVISIONS, subjectsOf, type Subject } from './subjects.ts';
+import { doubtOfTarget, targetVolumeOf, traceOfTarget } from './targets.ts';
+
+const [CRON_JOBS, JOBS] = ['cronjobs.batch', 'jobs.batch'];
+/** A backup finds the PVCs, and reads them through helper pods. */
+const TO_READ_VOLUMES = [
+  ['list', 'persistentvolumeclaims'],
+  ['create', 'pods'],
+] as const;
+
+export const ordinalSchedules: BackupSource = {
+  name: "Ordinal's schedules",
+  resources: [CRON_JOBS],
+  furtherResources: (inventory) =>
+    objectsOf<CronJob>(inventory, CRON_JOBS).flatMap((cronJob) =>
+      callsOfCronJob(cronJob).flatMap(({ namespace, subject }) => [
+        JOBS,
+        ...(subject === EVERYTHING ? [] : REVISIONS),
+        ...(namespace === namespaceOf(cronJob) || inventory.namespace ? [] : ALL_RBAC),
+      ]),
+    ),
+  index(inventory, { volumes }) {
+    const { runs, targets } = schedulesIn(inventory);
+    const byKey = new Map(volumes.map((volume) => [keyOf(volume.claim), volume]));
+    const [doubtOfAccess, doubtOfMount] = [accessChecker(inventory), mountChecker(inventory)];
+    const traceOf = (run: Run, volume: Volume, { through }: Subject): Trace => {
+      const { outcome, cronJob } = run;
+      const ofAccess = doubtOfAccess(run, namespaceOf(volume.claim));
+      // A run does not help if the schedule cannot read the volume.
+      if ('doubt' in outcome) return ofAccess ? { ...outcome, untried: undefined } : outcome;
+      const claim = targetVolumeOf(run)?.persistentVolumeClaim;
+      const target = claim && byKey.get(`${namespaceOf(cronJob)}/${claim.claimName}`);
+      return (
+        ofAccess ??
+        doubtOfTarget({ ...run, atMs: outcome.atMs }, volume, byKey) ??
+        (through && doubtOfMount(through, volume, outcome.startMs)) ?? {
+          ...outcome,
+          cronJob,
+          target,
+        }
+      );
+    };
+    return (volume) => [
+      ...(targets.has(keyOf(volume.claim)) ? [traceOfTarget(volume, inventory)] : []),
+      ...[namespaceOf(volume.claim), EVERYTHING].flatMap((namespace) =>
+        subjectsOf(volume).flatMap((subject) =>
+          runs.of(namespace, subject.name).map((run) => traceOf(run, volume, subject)),
+        ),
+      ),
+    ];
+  },
+};
+
+/** The runs by their subjects, and the `NAMESPACE/NAME` of the PVCs to which schedules write. */
+function schedulesIn(inventory: Inventory) {
+  const jobs = new Map<string, Job[]>();
+  for (const job of objectsOf<Job>(inventory, JOBS)) {
+    append(jobs, `${namespaceOf(job)}/${controllerOf(job)?.uid}`, job);
+  }
+  const [runs, targets] = [new Traces<Run>(), new Set<string>()];
+  for (const cronJob of objectsOf<CronJob>(inventory, CRON_JOBS)) {
+    const namespace = namespaceOf(cronJob);
+    for (const run of runsOf(cronJob, jobs.get(`${namespace}/${uidOf(cronJob)}`) ?? [])) {
+      runs.add(run.namespace, run.subject, [run]);
+    }
+    const claimOf = (call: BackupCall) => targetVolumeOf(call)?.persistentVolumeClaim ?? [];
+    for (const { claimName } of callsOfCronJob(cronJob).flatMap(claimOf)) {
+      targets.add(`${namespace}/${claimName}`);
+    }
+  }
+  return { runs, targets };
+}
+
+/**
+ * Returns why a run cannot have read the volumes of a namespace. Its arguments and its success
+ * prove nothing outside its own namespace, because the image may be any program.
+ */
+function accessChecker(inventory: Inventory) {
+  const known = new Map<string, ReturnType<typeof permissionsOf>>();
+  return ({ cronJob, pod, hasKubeconfig }: Run, namespace: string): Doubt | undefined => {
+    const label = labelOf(cronJob);
+    if (hasKubeconfig) {
+      return {
+        doubt: `${label} has a kubeconfig, and may back up another cluster.`,
+        proof: 'absent',
+      };
+    }
+    const account = { namespace: namespaceOf(cronJob), name: pod.serviceAccountName || 'default' };
+    if (account.namespace === namespace) return undefined;
+    const key = `${account.namespace}/${account.name}`;
+    const isAllowed = known.get(key) ?? permissionsOf(account, inventory);
+    known.set(key, isAllowed);
+    if (isAllowed(TO_READ_VOLUMES, namespace)) return undefined;
+    const claim = `${label} in ${account.namespace} names this volume, but`;
+    return lacksAny(inventory, ALL_RBAC)
+      ? { doubt: `${claim} it is unknown whether it may read it.`, proof: 'unread' }
+      : { doubt: `${claim} no role allows its ServiceAccount ${account.name} to read it.` };
+  };
+}

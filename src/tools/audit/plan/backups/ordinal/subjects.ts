@@ -1,0 +1,72 @@
+// The names by which `ordinal backup` reaches a volume, and whether they did so at an earlier time.
+import {
+  controllerOf,
+  nameOf,
+  namespaceOf,
+  uidOf,
+  type KubernetesObject,
+} from '../../../../../core/api/meta/object.ts';
+import { append } from '../../../../lint/plan/application.ts';
+import { fieldOf, listAt } from '../../../../lint/plan/effect/fields.ts';
+import { labelOf } from '../../../../lint/plan/object-names.ts';
+import { releaseOf } from '../../deleters.ts';
+import { createdMsOf, lacksAny, objectsOf, type Inventory } from '../../inventory.ts';
+import type { Volume } from '../../volume.ts';
+import { isUnchangedSince } from '../edits.ts';
+import type { Doubt } from '../source.ts';
+import { EVERYTHING } from './calls.ts';
+
+export const REVISIONS = ['replicasets.apps', 'controllerrevisions.apps'];
+const VOLUMES = 'spec.template.spec.volumes';
+
+export interface Subject {
+  readonly name: string;
+  /** Present if the subject has the volume only because this workload mounts it. */
+  readonly through?: KubernetesObject;
+}
+
+export function subjectsOf({ claim, workloads, set }: Volume): Subject[] {
+  const ofWorkloads = workloads.flatMap((workload) =>
+    [labelOf(workload), ...operatorOf(workload), ...releasesOf(workload)].map((name) =>
+      workload === set ? { name } : { name, through: workload },
+    ),
+  );
+  return [...[EVERYTHING, ...releasesOf(claim)].map((name) => ({ name })), ...ofWorkloads];
+}
+
+/** The backup of an operator's object has the volumes of its sets, but not of its Deployments. */
+function operatorOf(workload: KubernetesObject): string[] {
+  const owner = /^(Stateful|Ordinal)Set$/.test(workload.kind) && controllerOf(workload);
+  return owner ? [`${owner.kind.toLowerCase()}/${owner.name}`] : [];
+}
+
+/** A release of that name in another namespace is another release. */
+function releasesOf(object: KubernetesObject): string[] {
+  const [name, own] = [releaseOf(object), namespaceOf(object)];
+  const namespace = object.metadata.annotations?.['meta.helm.sh/release-namespace'] ?? own;
+  return name !== undefined && namespace === own ? [`release/${name}`] : [];
+}
+
+/** Returns why a backup of the workload that began at that time may lack the volume. */
+export function mountChecker(inventory: Inventory) {
+  const revisions = new Map<string, KubernetesObject[]>();
+  for (const one of objectsOf(inventory, ...REVISIONS)) {
+    append(revisions, controllerOf(one)?.uid ?? '', one);
+  }
+  return (workload: KubernetesObject, { claim }: Volume, startMs: number): Doubt | undefined => {
+    const existed = (one: KubernetesObject) => createdMsOf(one) <= startMs;
+    if (existed(workload) && isUnchangedSince(workload, VOLUMES, startMs)) return undefined;
+    const then = (revisions.get(uidOf(workload)) ?? [])
+      .filter(existed)
+      .toSorted((left, right) => createdMsOf(left) - createdMsOf(right))
+      .at(-1);
+    const isMounted = listAt(fieldOf(then, 'data') ?? then, VOLUMES).some(
+      (volume) => fieldOf(volume, 'persistentVolumeClaim.claimName') === nameOf(claim),
+    );
+    if (isMounted) return undefined;
+    return {
+      doubt: `${labelOf(workload)} was changed after its backup, and may not have had this PVC then.`,
+      proof: lacksAny(inventory, REVISIONS) ? 'unread' : 'absent',
+    };
+  };
+}

@@ -1,0 +1,60 @@
+// What each backup tool tells about a volume.
+import type { CronJob } from '../../../../core/api/generated/types.ts';
+import type { Inventory } from '../inventory.ts';
+import type { Volume } from '../volume.ts';
+
+/** A successful copy of the data. */
+export interface Copy {
+  readonly atMs: number;
+  /** When the run began, if that was earlier. A volume that came later is not in the copy. */
+  readonly startMs?: number | undefined;
+  /** For a copy of more than the volume: since when that exists. */
+  readonly dataSinceMs?: number | undefined;
+  /** The schedule that took it, and the PVC that has it, if those are known. */
+  readonly cronJob?: CronJob;
+  readonly target?: Volume | undefined;
+}
+
+/** Something that looks like a backup, and does not count. */
+export interface Doubt {
+  /** Why not, as a whole sentence. */
+  readonly doubt: string;
+  /** It may be a backup, but the proof is not in the cluster's objects, or could not be read. */
+  readonly proof?: 'absent' | 'unread';
+  /** A schedule that names the volume, and only lacks a successful run. */
+  readonly untried?: CronJob | undefined;
+}
+
+/** `isTarget`: the volume has nothing but the tool's backups. */
+export type Trace = Copy | Doubt | { readonly isTarget: true };
+
+export interface BackupSource {
+  readonly name: string;
+  readonly resources: readonly string[];
+  /** Its objects are in the tool's own namespace, and not beside the PVCs. */
+  readonly isCentral?: true;
+  /** The built-in resources that are needed to judge the objects that were found. */
+  furtherResources?(inventory: Inventory): readonly string[];
+  /** Indexes the tool's objects once. */
+  index(
+    inventory: Inventory,
+    context: { readonly nowMs: number; readonly volumes: readonly Volume[] },
+  ): (volume: Volume) => readonly Trace[];
+}
+
+export const copyAt = (atMs: number | undefined): Trace[] => (atMs === undefined ? [] : [{ atMs }]);
+
+export class Traces<T = Trace> {
+  readonly #byKey = new Map<string, T[]>();
+
+  add(namespace: unknown, name: unknown, traces: readonly T[]): void {
+    const key = `${String(namespace)}/${String(name)}`;
+    const known = this.#byKey.get(key);
+    if (known) known.push(...traces);
+    else this.#byKey.set(key, [...traces]);
+  }
+
+  of(namespace: string, name: string | undefined): readonly T[] {
+    return (name !== undefined && this.#byKey.get(`${namespace}/${name}`)) || [];
+  }
+}

@@ -1,0 +1,63 @@
+// VolSync's ReplicationSource has the time of its last successful synchronization.
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { fieldOf } from '../../../lint/plan/effect/fields.ts';
+import { labelOf } from '../../../lint/plan/object-names.ts';
+import { objectsOf, timeOf } from '../inventory.ts';
+import { isUnchangedSince } from './edits.ts';
+import { Traces, type BackupSource, type Trace } from './source.ts';
+
+const SOURCES = 'replicationsources.volsync.backube';
+/** These keep another PVC equal to this one. */
+const MIRRORS = ['rsync', 'rsyncTLS', 'syncthing'];
+const UNIT_MS: Readonly<Record<string, number>> = { h: 3_600_000, m: 60_000, s: 1000 };
+
+export const volsync: BackupSource = {
+  name: 'VolSync',
+  resources: [SOURCES],
+  index(inventory) {
+    const traces = new Traces();
+    for (const source of objectsOf(inventory, SOURCES)) {
+      traces.add(namespaceOf(source), fieldOf(source, 'spec.sourcePVC'), [
+        traceOf(source),
+        ...failureOf(source),
+      ]);
+    }
+    return ({ claim }) => traces.of(namespaceOf(claim), nameOf(claim));
+  },
+};
+
+const failureOf = (source: KubernetesObject): Trace[] =>
+  fieldOf(source, 'status.latestMoverStatus.result') === 'Failed'
+    ? [{ doubt: `The last run of ${labelOf(source)} has failed.` }]
+    : [];
+
+function traceOf(source: KubernetesObject): Trace {
+  const doubt = (text: string) => ({ doubt: `${labelOf(source)} ${text}.` });
+  if (MIRRORS.some((mover) => fieldOf(source, `spec.${mover}`))) {
+    return doubt('mirrors it to another PVC, and so also repeats each deletion');
+  }
+  const atMs = timeOf(fieldOf(source, 'status.lastSyncTime'));
+  if (atMs === undefined) return doubt('has never succeeded');
+  // The mover for restic reports success then.
+  const isEmpty = /Directory is empty/.test(
+    String(fieldOf(source, 'status.latestMoverStatus.logs')),
+  );
+  if (isEmpty) return doubt('found the volume empty, and stored nothing');
+  if (fieldOf(source, 'spec.external')) {
+    return { ...doubt('has an external provider, which may only mirror it'), proof: 'absent' };
+  }
+  const startMs = atMs - wholeSecondsMs(String(fieldOf(source, 'status.lastSyncDuration')));
+  const isOfThisSpec = ['spec.sourcePVC', 'spec.restic.repository']
+    .filter((path) => fieldOf(source, path) !== undefined)
+    .every((path) => isUnchangedSince(source, path, startMs));
+  if (isOfThisSpec) return { atMs, startMs };
+  const text = 'may have been changed since its last success, so only its next one will count';
+  return { ...doubt(text), proof: 'absent' };
+}
+
+/** Of a duration as Go writes it: `1h2m3.5s`. The times of objects have no fractions either. */
+const wholeSecondsMs = (duration: string) =>
+  [...duration.matchAll(/(\d+)(?:\.\d+)?(h|m(?!s)|s)/g)].reduce(
+    (sum, [, amount, unit = '']) => sum + Number(amount) * (UNIT_MS[unit] ?? 0),
+    0,
+  );

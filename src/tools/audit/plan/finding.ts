@@ -1,0 +1,75 @@
+// What the rules of `ordinal audit` get and report.
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { RULES, type Problem } from '../../lint/plan/finding.ts';
+import type { Backups, Search } from './backups/find-backups.ts';
+import type { Store } from './databases.ts';
+import type { Inventory } from './inventory.ts';
+import type { Volume } from './volume.ts';
+
+export const OWN_RULES = {
+  'pvc-terminating': 'A deleted PVC exists only as long as a pod holds it.',
+  'no-backup': "No successful backup of a volume's data was found.",
+  'backup-too-old': 'The last successful backup is older than the limit.',
+  'backup-suspended': 'The schedule that took the recent backups is suspended.',
+  'backup-beside-data': 'Deleting a namespace deletes both the data and its backups.',
+  'persistence-off': 'A database has a PVC, but does not write its data there.',
+  'volume-nearly-full': 'A volume has few free bytes or inodes.',
+  'members-on-one-node': 'All replicas of a store run on one node.',
+  'volume-released': 'A PersistentVolume has data, but no PVC.',
+  'pvc-unused': 'No pod or workload uses a PVC.',
+} as const;
+
+/** The rules of `lint` that need neither another version nor a Secret. */
+export const STANDING_RULES = [
+  'data-not-on-pvc',
+  'mode-rejected',
+  'rolling-update-on-rwo',
+  'eviction-blocked',
+  'no-readiness-probe',
+  'name-too-long',
+  'version-in-immutable-field',
+] as const;
+
+export type OwnRuleName = keyof typeof OWN_RULES;
+export type AuditRuleName =
+  | OwnRuleName
+  | (typeof STANDING_RULES)[number]
+  | 'pvc-deleted-on-uninstall';
+
+export const OWN_RULE_NAMES = Object.keys(OWN_RULES) as OwnRuleName[];
+
+/** In the order in which findings of one severity are reported. */
+export const AUDIT_RULES: Readonly<Record<string, string>> = {
+  ...OWN_RULES,
+  ...Object.fromEntries(
+    [...STANDING_RULES, 'pvc-deleted-on-uninstall' as const].map((rule) => [rule, RULES[rule]]),
+  ),
+};
+
+export interface AuditedVolume extends Volume {
+  readonly backups: Backups;
+  readonly deleters: readonly string[];
+  /** For an ephemeral volume, the workload whose database has files on it. */
+  readonly ephemeralStore: KubernetesObject | undefined;
+}
+
+export interface Facts {
+  readonly inventory: Inventory;
+  readonly volumes: readonly AuditedVolume[];
+  /** The objects for the rules of `lint`. */
+  readonly manifests: readonly KubernetesObject[];
+  readonly stores: readonly Store[];
+  readonly search: Search;
+  readonly nowMs: number;
+  readonly maxAgeMs: number;
+}
+
+export interface AuditFinding extends Pick<Problem, 'severity' | 'object' | 'message' | 'steps'> {
+  readonly rule: AuditRuleName;
+  /** Accepting the finding for one of these counts too: the PVCs of a set come and go. */
+  readonly related?: readonly KubernetesObject[];
+  /** Why the user accepts it. */
+  readonly accepted?: string;
+}
+
+export type AuditRule = (facts: Facts) => AuditFinding[];

@@ -1,0 +1,84 @@
+// Applies all rules to what was read, and marks the findings that the user has accepted.
+import { keyOf } from '../../../core/api/meta/object.ts';
+import { ACCEPT_ANNOTATION, isAbout, type Target } from '../../lint/plan/acceptance.ts';
+import { backupFinder, searchOf } from './backups/find-backups.ts';
+import { ephemeralStoreFinder, manifestsOf, storesIn } from './databases.ts';
+import { deletersOf } from './deleters.ts';
+import { AUDIT_RULES, type AuditFinding, type Facts } from './finding.ts';
+import type { Inventory } from './inventory.ts';
+import { backups } from './rules/backups.ts';
+import { filesOnNodes, persistenceOff } from './rules/databases.ts';
+import { deletedOnUninstall, terminatingClaims } from './rules/deletions.ts';
+import { backupsBesideData, suspendedBackups } from './rules/fragile-backups.ts';
+import { nearlyFull } from './rules/nearly-full.ts';
+import { membersOnOneNode } from './rules/one-node.ts';
+import { standingRules } from './rules/standing.ts';
+import { releasedVolumes, unusedClaims } from './rules/unused.ts';
+import { scratchAcceptor } from './scratch.ts';
+import { volumesOf } from './volume.ts';
+
+export interface AuditAcceptance extends Target {
+  readonly rule: string;
+  readonly reason: string;
+}
+
+export interface Criteria extends Pick<Facts, 'nowMs' | 'maxAgeMs'> {
+  readonly accepted: readonly AuditAcceptance[];
+}
+
+export interface Judgement {
+  readonly facts: Facts;
+  /** The worst first. */
+  readonly findings: readonly AuditFinding[];
+}
+
+const RULES = [
+  terminatingClaims,
+  backups,
+  filesOnNodes,
+  suspendedBackups,
+  backupsBesideData,
+  persistenceOff,
+  nearlyFull,
+  membersOnOneNode,
+  releasedVolumes,
+  unusedClaims,
+  standingRules,
+  deletedOnUninstall,
+];
+const ORDER = Object.keys(AUDIT_RULES);
+
+export function judgeCluster(inventory: Inventory, criteria: Criteria): Judgement {
+  const joined = volumesOf(inventory);
+  const backupsOf = backupFinder(inventory, joined, criteria.nowMs);
+  const manifests = manifestsOf(inventory, joined);
+  const stores = storesIn(manifests);
+  const ephemeralStoreOf = ephemeralStoreFinder(stores);
+  const volumes = joined.map((volume) => ({
+    ...volume,
+    backups: backupsOf(volume),
+    deleters: deletersOf(volume),
+    ephemeralStore: ephemeralStoreOf(volume),
+  }));
+  const facts = { ...criteria, inventory, volumes, manifests, stores, search: searchOf(inventory) };
+  const reasonInScratch = scratchAcceptor(facts);
+  const rank = ({ severity, rule }: AuditFinding) =>
+    (severity === 'error' ? 0 : ORDER.length) + ORDER.indexOf(rule);
+  const findings = RULES.flatMap((rule) => rule(facts))
+    .map((finding): AuditFinding => {
+      const accepted = reasonOfUser(finding, criteria.accepted) ?? reasonInScratch(finding);
+      return accepted === undefined ? finding : { ...finding, accepted };
+    })
+    .sort((a, b) => rank(a) - rank(b) || (keyOf(a.object) < keyOf(b.object) ? -1 : 1));
+  return { facts, findings };
+}
+
+function reasonOfUser(finding: AuditFinding, entries: readonly AuditAcceptance[]) {
+  const { rule, object, related = [] } = finding;
+  return [object, ...related]
+    .flatMap((one) => [
+      one.metadata.annotations?.[`${ACCEPT_ANNOTATION}${rule}`],
+      entries.find((entry) => entry.rule === rule && isAbout(entry, one))?.reason,
+    ])
+    .find((reason) => reason !== undefined && reason.trim() !== '');
+}

@@ -1,0 +1,63 @@
+// Finds PVCs whose deletion has begun, and those that `helm uninstall` deletes with their data.
+import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import type { Step } from '../../../lint/plan/finding.ts';
+import { listText } from '../../../lint/plan/object-names.ts';
+import { reclaimCommand } from '../commands.ts';
+import { HELM_UNINSTALL } from '../deleters.ts';
+import type { AuditRule } from '../finding.ts';
+import { lacksAny } from '../inventory.ts';
+import { isBound, isTemporary, type Volume } from '../volume.ts';
+
+const policyOf = ({ persistent }: Volume) => persistent?.spec?.persistentVolumeReclaimPolicy;
+
+const retainStep = ({ claim }: Volume, how: string): Step => ({
+  how,
+  commands: [reclaimCommand(claim.spec?.volumeName ?? '', 'Retain')],
+});
+
+const fateText = (volume: Volume) =>
+  policyOf(volume) === undefined
+    ? 'with most storage classes also its data'
+    : `also its data, because the reclaim policy is ${policyOf(volume)}`;
+
+export const terminatingClaims: AuditRule = ({ volumes, inventory }) =>
+  volumes
+    .filter((one) => isTerminating(one.claim) && isBound(one) && !isTemporary(one))
+    .filter(({ pods }) => pods.length > 0 || lacksAny(inventory, ['pods']))
+    .map((volume) => {
+      const { claim, pods } = volume;
+      const isRetained = policyOf(volume) === 'Retain';
+      const holders = listText(pods.map((pod) => `pod ${nameOf(pod)}`)) || 'a pod';
+      const then = isRetained
+        ? 'The next restart removes the PVC, and the application does not find its retained volume again.'
+        : `The next restart removes the PVC, and ${fateText(volume)}.`;
+      const reassign = `ordinal reassign pv/${claim.spec?.volumeName} --to ${nameOf(claim)} -n ${namespaceOf(claim)}`;
+      const rebind = {
+        how: `A deletion cannot be undone. Scale its workload to zero, wait until the PVC is gone, run \`${reassign}\`, and scale up again.`,
+      };
+      const retain = retainStep(volume, 'First, before any pod stops, keep the volume:');
+      return {
+        rule: 'pvc-terminating',
+        severity: 'error',
+        object: claim,
+        message: `This PVC was deleted, and only ${holders} still holds it. ${then}`,
+        steps: isRetained ? [rebind] : [retain, rebind],
+      };
+    });
+
+export const deletedOnUninstall: AuditRule = ({ volumes }) =>
+  volumes
+    .filter((volume) => isBound(volume) && volume.deleters.includes(HELM_UNINSTALL))
+    .map((volume) => {
+      const edit = volume.set
+        ? "In the chart's values, set persistentVolumeClaimRetentionPolicy.whenDeleted of its set to Retain."
+        : 'Give it the annotation helm.sh/resource-policy: keep through the chart.';
+      return {
+        rule: 'pvc-deleted-on-uninstall',
+        severity: 'warning',
+        object: volume.claim,
+        related: volume.workloads,
+        message: `\`helm uninstall\` deletes this PVC, and ${fateText(volume)}.`,
+        steps: [{ how: edit }, retainStep(volume, 'Or let the volume outlive the PVC:')],
+      };
+    });

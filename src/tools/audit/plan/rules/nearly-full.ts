@@ -1,0 +1,49 @@
+// Finds volumes that have few free bytes or inodes.
+import type { StorageClass } from '../../../../core/api/generated/types.ts';
+import { nameOf } from '../../../../core/api/meta/object.ts';
+import { bytesOf, capacityOf, percentagesOf } from '../../../../core/api/storage/volume-usage.ts';
+import { kubectlNear } from '../../../lint/plan/commands.ts';
+import type { Step } from '../../../lint/plan/finding.ts';
+import type { AuditRule } from '../finding.ts';
+import { objectsOf, type Inventory } from '../inventory.ts';
+import type { Volume } from '../volume.ts';
+
+const [WARNING_PERCENT, ERROR_PERCENT] = [85, 95];
+const MIB = 2 ** 20;
+
+export const nearlyFull: AuditRule = ({ volumes, inventory }) =>
+  volumes.flatMap((volume) => {
+    const { bytes = 0, inodes = 0 } = percentagesOf(volume.usage);
+    const percent = Math.max(bytes, inodes);
+    if (percent < WARNING_PERCENT) return [];
+    return {
+      rule: 'volume-nearly-full',
+      severity: percent < ERROR_PERCENT ? 'warning' : 'error',
+      object: volume.claim,
+      related: volume.workloads,
+      message: `${percent}% of its ${inodes > bytes ? 'inodes' : 'bytes'} are used.`,
+      steps: [remedy(volume, inventory)],
+    };
+  });
+
+function remedy(volume: Volume, inventory: Inventory): Step {
+  const { claim } = volume;
+  const classes = 'storageclasses.storage.k8s.io';
+  const ofClaim = objectsOf<StorageClass>(inventory, classes).find(
+    (one) => nameOf(one) === claim.spec?.storageClassName,
+  );
+  if (inventory.objects.has(classes) && !ofClaim?.allowVolumeExpansion) {
+    return { how: 'It cannot be expanded. Delete files, or restore a backup to a larger volume.' };
+  }
+  if (bytesOf(claim.spec?.resources?.requests) > capacityOf(claim)) {
+    return { how: "Its expansion has not finished. The PVC's conditions and events say why." };
+  }
+  const mebibytes = Math.ceil((2 * capacityOf(claim)) / MIB);
+  const storage = mebibytes % 1024 === 0 ? `${mebibytes / 1024}Gi` : `${mebibytes}Mi`;
+  const patch = JSON.stringify({ spec: { resources: { requests: { storage } } } });
+  const inManifest = volume.set ? '' : ', and write the same size into its manifest';
+  return {
+    how: `Delete files, or expand it${inManifest}:`,
+    commands: [kubectlNear(claim, 'patch', `pvc/${nameOf(claim)}`, '-p', patch)],
+  };
+}

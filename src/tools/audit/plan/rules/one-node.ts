@@ -1,0 +1,47 @@
+// Finds stores whose replicas all run on one node.
+import type { Pod } from '../../../../core/api/generated/types.ts';
+import { controllerOf, namespaceOf, uidOf } from '../../../../core/api/meta/object.ts';
+import { databaseOf } from '../../../catalog/plan/catalog.ts';
+import { append } from '../../../lint/plan/application.ts';
+import { nodeOf } from '../deleters.ts';
+import type { AuditRule } from '../finding.ts';
+import { objectsOf, WORKLOAD_RESOURCES } from '../inventory.ts';
+import { claimNamesOf, isActive } from '../volume.ts';
+
+const SPREAD =
+  'Give its pods a required podAntiAffinity with the topologyKey kubernetes.io/hostname.';
+const PINNED =
+  'Its volumes are bound to that node, so then replace the members with new volumes, one at a time and after a backup.';
+
+export const membersOnOneNode: AuditRule = ({ inventory, volumes }) => {
+  const workloads = new Map(
+    objectsOf(inventory, ...WORKLOAD_RESOURCES).map((one) => [uidOf(one), one]),
+  );
+  const pinned = new Set(
+    volumes.flatMap(({ persistent, pods }) => (nodeOf(persistent) ? pods : [])),
+  );
+  const byOwner = new Map<string, Pod[]>();
+  for (const pod of objectsOf<Pod>(inventory, 'pods')) {
+    const owner = controllerOf(pod);
+    // The pods of these kinds are no members with data of their own.
+    if (!owner || /^(ReplicaSet|Job|DaemonSet|Node)$/.test(owner.kind)) continue;
+    if (isActive(pod) && pod.spec?.nodeName && isOfStore(pod)) append(byOwner, owner.uid, pod);
+  }
+  return [...byOwner].flatMap(([uid, pods]) => {
+    const [first, second] = pods;
+    const node = first?.spec?.nodeName;
+    if (!first || !second || pods.some(({ spec }) => spec?.nodeName !== node)) return [];
+    const { apiVersion = '', kind = '', name = '' } = controllerOf(first) ?? {};
+    const metadata = { name, namespace: namespaceOf(first) };
+    return {
+      rule: 'members-on-one-node',
+      severity: 'warning',
+      object: workloads.get(uid) ?? { apiVersion, kind, metadata },
+      message: `All ${pods.length} members run on node ${node}, so they fail together.`,
+      steps: [{ how: pods.some((pod) => pinned.has(pod)) ? `${SPREAD} ${PINNED}` : SPREAD }],
+    };
+  });
+};
+
+const isOfStore = (pod: Pod) =>
+  claimNamesOf(pod).length > 0 || (pod.spec?.containers ?? []).some(databaseOf);

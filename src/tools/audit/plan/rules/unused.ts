@@ -1,0 +1,88 @@
+// Finds data that nothing uses: PVCs without pods, and PersistentVolumes without a PVC.
+import type { PersistentVolume } from '../../../../core/api/generated/types.ts';
+import { formatBinary } from '../../../../core/api/meta/byte-size.ts';
+import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
+import { bytesOf, capacityOf } from '../../../../core/api/storage/volume-usage.ts';
+import { kubectlNear } from '../../../lint/plan/commands.ts';
+import type { Step } from '../../../lint/plan/finding.ts';
+import { labelOf } from '../../../lint/plan/object-names.ts';
+import { reclaimCommand } from '../commands.ts';
+import type { AuditRule } from '../finding.ts';
+import { lacksAny, type Inventory } from '../inventory.ts';
+import {
+  isBound,
+  isTemporary,
+  isUsed,
+  POSSIBLE_USERS,
+  releasedIn,
+  type Volume,
+} from '../volume.ts';
+
+export const isUnused = (volume: Volume, inventory: Inventory) =>
+  isBound(volume) &&
+  !isUsed(volume) &&
+  !isTemporary(volume) &&
+  !lacksAny(inventory, POSSIBLE_USERS);
+
+export const unusedClaims: AuditRule = ({ volumes, inventory }) =>
+  volumes
+    .filter((volume) => isUnused(volume, inventory) && !isTerminating(volume.claim))
+    .map((volume) => {
+      const { claim, set } = volume;
+      const owner = claim.metadata.ownerReferences?.find(({ name }) => name !== set?.metadata.name);
+      const message = [
+        `No pod, workload or CronJob uses this PVC of ${formatBinary(capacityOf(claim))}.`,
+        set && `A removed member of ${labelOf(set)} had it, and would get it again in a scale-up.`,
+        owner &&
+          `It belongs to ${owner.kind.toLowerCase()}/${owner.name}, which may need it again.`,
+      ];
+      const step = {
+        how: 'Only if nobody needs its data, delete it:',
+        commands: [kubectlNear(claim, 'delete', `pvc/${nameOf(claim)}`)],
+      };
+      return {
+        rule: 'pvc-unused',
+        severity: 'warning',
+        object: claim,
+        related: set ? [set] : [],
+        message: message.filter(Boolean).join(' '),
+        steps: [step],
+      };
+    });
+
+export const releasedVolumes: AuditRule = ({ inventory }) =>
+  releasedIn(inventory).map((object) => {
+    const { namespace = '', name = '' } = object.spec?.claimRef ?? {};
+    const size = formatBinary(bytesOf(object.spec?.capacity));
+    const message = `This volume of ${size} still has the data of the deleted PVC ${namespace}/${name}.`;
+    const reuse: Step = {
+      how: 'To use the data again, bind it to a PVC that does not exist yet:',
+      commands: [
+        {
+          program: 'ordinal',
+          args: ['reassign', `pv/${nameOf(object)}`, '--to', name, '-n', namespace],
+        },
+      ],
+    };
+    return {
+      rule: 'volume-released',
+      severity: 'warning',
+      object,
+      message,
+      steps: [reuse, removal(object)],
+    };
+  });
+
+function removal(volume: PersistentVolume): Step {
+  const isProvisioned = volume.metadata.annotations?.['pv.kubernetes.io/provisioned-by'];
+  if (isProvisioned && volume.spec?.persistentVolumeReclaimPolicy === 'Retain') {
+    return {
+      how: 'Or, only if nobody needs the data, let its provisioner delete it:',
+      commands: [reclaimCommand(nameOf(volume), 'Delete')],
+    };
+  }
+  return {
+    how: 'Or, only if nobody needs the data, delete it in the storage system, and then the object:',
+    commands: [{ program: 'kubectl', args: ['delete', `pv/${nameOf(volume)}`] }],
+  };
+}

@@ -1,0 +1,28 @@
+// Recognizes the temporary copies that `ordinal restore --verify` starts.
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { SCRATCH_LABEL } from '../../../core/api/ordinal/restore-marks.ts';
+import type { AuditFinding, Facts } from './finding.ts';
+import { createdMsOf, objectsOf } from './inventory.ts';
+
+/** No verification takes longer, so older data was left behind or is no copy. */
+const COPY_MS_MAX = 24 * 3_600_000;
+
+/**
+ * Returns why a finding needs no action. Anybody may have set the label, so it only accepts
+ * findings, which stay in the report, and it does not count in a namespace with older data.
+ */
+export function scratchAcceptor({ inventory, volumes, nowMs }: Facts) {
+  const isOld = (object: KubernetesObject) => nowMs - createdMsOf(object) > COPY_MS_MAX;
+  const scratch = new Set(
+    objectsOf(inventory, 'namespaces')
+      .filter(({ metadata }) => /^(true|temporary)$/.test(metadata.labels?.[SCRATCH_LABEL] ?? ''))
+      .map(nameOf),
+  );
+  for (const { claim, persistent } of scratch.size > 0 ? volumes : []) {
+    if (isOld(claim) || (persistent && isOld(persistent))) scratch.delete(namespaceOf(claim));
+  }
+  return ({ object }: AuditFinding): string | undefined =>
+    scratch.has(namespaceOf(object)) && !isOld(object)
+      ? `It is taken for a copy of \`ordinal restore --verify\`, because it is less than a day old and its namespace has the label ${SCRATCH_LABEL}.`
+      : undefined;
+}

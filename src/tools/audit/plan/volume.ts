@@ -1,0 +1,115 @@
+// Joins each PVC with its PersistentVolume, its pods and the workloads that refer to it.
+import type {
+  CronJob,
+  PersistentVolume,
+  PersistentVolumeClaim,
+  Pod,
+} from '../../../core/api/generated/types.ts';
+import {
+  controllerOf,
+  keyOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
+import type { Usage } from '../../../core/api/storage/volume-usage.ts';
+import { append } from '../../lint/plan/application.ts';
+import { labelOf } from '../../lint/plan/object-names.ts';
+import { podsOf } from '../../lint/plan/workload.ts';
+import { createdMsOf, objectsOf, WORKLOAD_RESOURCES, type Inventory } from './inventory.ts';
+
+export interface Volume {
+  readonly claim: PersistentVolumeClaim;
+  /** Absent if the PVC is not bound, or if PersistentVolumes could not be read. */
+  readonly persistent: PersistentVolume | undefined;
+  /** Those that have not ended. */
+  readonly pods: readonly Pod[];
+  /** Workloads and CronJobs whose pods mount it, also while they have none. */
+  readonly workloads: readonly KubernetesObject[];
+  /** The set from whose template it comes, also after a scale-down. */
+  readonly set: KubernetesObject | undefined;
+  readonly usage: Usage | undefined;
+}
+
+export const isActive = ({ status }: Pod) =>
+  status?.phase !== 'Succeeded' && status?.phase !== 'Failed';
+
+export const claimNamesOf = (pod: Pod) =>
+  (pod.spec?.volumes ?? []).flatMap(({ name, persistentVolumeClaim, ephemeral }) =>
+    ephemeral ? `${nameOf(pod)}-${name}` : (persistentVolumeClaim?.claimName ?? []),
+  );
+
+export function volumesOf(inventory: Inventory): Volume[] {
+  const persistent = new Map(
+    objectsOf<PersistentVolume>(inventory, 'persistentvolumes').map((one) => [nameOf(one), one]),
+  );
+  const pods = new Map<string, Pod[]>();
+  for (const pod of objectsOf<Pod>(inventory, 'pods').filter(isActive)) {
+    for (const name of claimNamesOf(pod)) append(pods, `${namespaceOf(pod)}/${name}`, pod);
+  }
+  const { workloads, sets } = referencesIn(inventory);
+  return objectsOf<PersistentVolumeClaim>(inventory, 'persistentvolumeclaims').map((claim) => {
+    const key = keyOf(claim);
+    const { object: set, replicas } = sets.get(/^(.*)-\d+$/.exec(key)?.[1] ?? '') ?? {};
+    return {
+      claim,
+      persistent: persistent.get(claim.spec?.volumeName ?? ''),
+      pods: pods.get(key) ?? [],
+      // A set without replicas is stopped, and will need all its PVCs again.
+      workloads: workloads.get(key) ?? (set && replicas === 0 ? [set] : []),
+      set,
+      usage: inventory.usage.get(key),
+    };
+  });
+}
+
+function referencesIn(inventory: Inventory) {
+  const workloads = new Map<string, KubernetesObject[]>();
+  const sets = new Map<string, ReturnType<typeof podsOf>>();
+  for (const workload of objectsOf(inventory, ...WORKLOAD_RESOURCES).map(podsOf)) {
+    const { object, namespace } = workload;
+    for (const { claims, template, volume } of workload.disks) {
+      for (const name of claims) append(workloads, `${namespace}/${name}`, object);
+      if (template) sets.set(`${namespace}/${volume}-${nameOf(object)}`, workload);
+    }
+  }
+  for (const cronJob of objectsOf<CronJob>(inventory, 'cronjobs.batch')) {
+    for (const volume of cronJob.spec?.jobTemplate.spec?.template.spec?.volumes ?? []) {
+      const name = volume.persistentVolumeClaim?.claimName;
+      if (name !== undefined) append(workloads, `${namespaceOf(cronJob)}/${name}`, cronJob);
+    }
+  }
+  return { workloads, sets };
+}
+
+export const POSSIBLE_USERS = ['pods', 'cronjobs.batch', ...WORKLOAD_RESOURCES];
+
+export const isUsed = ({ pods, workloads }: Volume) => pods.length + workloads.length > 0;
+
+export const isBound = ({ claim }: Volume) => claim.status?.phase === 'Bound';
+
+/** A prepared PersistentVolume is older than its data, and a PVC may have waited for its volume. */
+export const dataSinceMsOf = ({ claim, persistent }: Volume) =>
+  Math.max(createdMsOf(claim), persistent ? createdMsOf(persistent) : 0);
+
+/**
+ * Its owner creates it for one task, such as the cache of a backup, and deletes it again. An
+ * application may also run on the PVC that VolSync has restored.
+ */
+export const isTemporary = ({ claim, workloads }: Volume) =>
+  workloads.length === 0 &&
+  /^(Pod|Job|ReplicationSource|ReplicationDestination)$/.test(
+    (controllerOf(claim) ?? claim.metadata.ownerReferences?.[0])?.kind ?? '',
+  );
+
+/** `statefulset/db`, or the pods if no known workload has it. */
+export const usersOf = ({ workloads, pods }: Volume) =>
+  (workloads.length > 0 ? workloads : pods).map(labelOf);
+
+/** The Released and Failed PersistentVolumes whose PVCs were in the examined namespaces. */
+export const releasedIn = (inventory: Inventory) =>
+  objectsOf<PersistentVolume>(inventory, 'persistentvolumes').filter(
+    ({ spec, status }) =>
+      (status?.phase === 'Released' || status?.phase === 'Failed') &&
+      (inventory.namespace === undefined || inventory.namespace === spec?.claimRef?.namespace),
+  );

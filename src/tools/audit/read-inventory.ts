@@ -1,0 +1,133 @@
+// Reads what the rules need. It sends only GET requests, and never asks for a Secret.
+import { setMaxListeners } from 'node:events';
+import type { Pod } from '../../core/api/generated/types.ts';
+import type { KubernetesObject } from '../../core/api/meta/object.ts';
+import { ignoring, isForbidden } from '../../core/api/meta/status-error.ts';
+import { SCRATCH_LABEL } from '../../core/api/ordinal/restore-marks.ts';
+import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
+import { builtinResources, namespaces, persistentVolumeClaims } from '../../core/api/resources.ts';
+import { cronJobs, daemonSets, jobs } from '../../core/api/other-resources.ts';
+import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
+import type { Client } from '../../core/client/client.ts';
+import { listAll } from '../../core/client/list-all.ts';
+import { discoverKinds } from '../../core/client/served-kinds.ts';
+import { BACKUP_SOURCES } from './plan/backups/find-backups.ts';
+import { WORKLOAD_RESOURCES, type Gap, type Inventory } from './plan/inventory.ts';
+import { gapOf, readUsage, type Reading } from './read-usage.ts';
+
+export interface Scope {
+  /** Absent: all. */
+  readonly namespace?: string | undefined;
+  /** It is examined in place of all namespaces if the user may not list those. */
+  readonly ownNamespace: string;
+}
+
+const CLAIMS = 'persistentvolumeclaims';
+const WANTED = new Set([
+  'persistentvolumes',
+  'storageclasses.storage.k8s.io',
+  'pods',
+  'configmaps',
+  'poddisruptionbudgets.policy',
+  ...WORKLOAD_RESOURCES,
+  ...BACKUP_SOURCES.flatMap(({ resources }) => resources),
+]);
+const CENTRAL = new Set(BACKUP_SOURCES.flatMap((one) => (one.isCentral ? one.resources : [])));
+const BUILT_IN = [...builtinResources, cronJobs, daemonSets, jobs];
+
+const fullName = ({ resource, group }: ResourceDefinition) =>
+  group === '' ? resource : `${resource}.${group}`;
+
+const groupOf = (resource: string) => resource.slice(resource.indexOf('.') + 1);
+
+/** Throws if the namespace does not exist, or if its PVCs cannot be listed. */
+export async function readInventory(scope: Scope, reading: Reading): Promise<Inventory> {
+  const { client, signal } = reading;
+  // All requests listen to it at once.
+  setMaxListeners(0, signal);
+  const gaps: Gap[] = [];
+  const list = async (kind: ResourceDefinition, namespace: string | undefined) => {
+    const selection = kind.namespaced && namespace !== undefined ? { namespace } : {};
+    return (await listAll(client.resource(kind), selection, { signal })).items;
+  };
+  const namespace = await namespaceToExamine(scope, reading);
+  if (namespace !== scope.namespace) {
+    const reason = `you may not list the PVCs of all namespaces, so only ${namespace} was examined`;
+    gaps.push({ resource: 'namespaces', reason });
+  }
+  const objects = new Map<string, KubernetesObject[]>();
+  const read = async (kind: ResourceDefinition) => {
+    const name = fullName(kind);
+    try {
+      objects.set(name, await list(kind, CENTRAL.has(name) ? undefined : namespace));
+    } catch (error) {
+      signal.throwIfAborted();
+      gaps.push(gapOf(name, error));
+    }
+  };
+  const builtIn = new Map(BUILT_IN.map((kind) => [fullName(kind), kind]));
+  const custom = [...WANTED].filter((name) => !builtIn.has(name));
+  const [claims, scratch] = await Promise.all([
+    list(persistentVolumeClaims, namespace).catch((error: unknown) => {
+      throw namespace !== scope.namespace && isForbidden(error) ? needsNamespace(error) : error;
+    }),
+    // Without them, the copies in these namespaces are reported like any other data.
+    scratchNamespaces(namespace, reading).catch(() => []),
+    ...[...builtIn].filter(([name]) => WANTED.has(name)).map(([, kind]) => read(kind)),
+    servedKinds(client, custom, gaps).then((kinds) => Promise.all(kinds.map(read))),
+  ]);
+  objects.set(CLAIMS, claims).set('namespaces', scratch);
+  const found = { objects, gaps, namespace, usage: new Map() };
+  const further = new Set(BACKUP_SOURCES.flatMap((one) => one.furtherResources?.(found) ?? []));
+  const [{ usage, gap }] = await Promise.all([
+    readUsage((objects.get('pods') ?? []) as Pod[], reading),
+    ...[...builtIn].filter(([name]) => further.has(name)).map(([, kind]) => read(kind)),
+  ]);
+  const all = [...gaps, ...(gap ? [gap] : [])];
+  return {
+    objects,
+    usage,
+    namespace,
+    gaps: all.sort((a, b) => (a.resource < b.resource ? -1 : 1)),
+  };
+}
+
+async function namespaceToExamine({ namespace, ownNamespace }: Scope, { client, signal }: Reading) {
+  if (namespace !== undefined) {
+    // A misspelled name must not look like a namespace without risks.
+    await client
+      .resource(namespaces)
+      .get({ name: namespace }, { signal })
+      .catch(ignoring(isForbidden));
+    return namespace;
+  }
+  const claims = client.resource(persistentVolumeClaims);
+  const page = await claims.list({ limit: 1 }, { signal }).catch(ignoring(isForbidden));
+  return page ? undefined : ownNamespace;
+}
+
+const needsNamespace = (cause: unknown) =>
+  new OrdinalError('ORD_FORBIDDEN', errorMessage(cause), {
+    action: 'name a namespace that you may read: ordinal audit -n NAMESPACE',
+    cause,
+  });
+
+/** At least those with the label. A role in one namespace allows getting it, but no list. */
+async function scratchNamespaces(name: string | undefined, { client, signal }: Reading) {
+  const api = client.resource(namespaces);
+  return name === undefined
+    ? (await listAll(api, { labelSelector: SCRATCH_LABEL }, { signal })).items
+    : [await api.get({ name }, { signal })];
+}
+
+async function servedKinds(client: Client, wanted: readonly string[], gaps: Gap[]) {
+  const groups = new Set(wanted.map(groupOf));
+  const groupIn = (version: string) => version.split('/')[0] ?? '';
+  const { kinds, failures } = await discoverKinds(client, (one) => groups.has(groupIn(one)));
+  const served = kinds.flatMap(([best]) => (best && wanted.includes(fullName(best)) ? best : []));
+  for (const resource of wanted.filter((name) => !served.some((one) => fullName(one) === name))) {
+    const failure = [...failures].find(([version]) => groupIn(version) === groupOf(resource));
+    if (failure) gaps.push({ resource, reason: errorMessage(failure[1]) });
+  }
+  return served;
+}

@@ -1,0 +1,156 @@
+// What the terminal, Markdown and the dashboard show of a report.
+import { formatBinary } from '../../../core/api/meta/byte-size.ts';
+import { age } from '../../../core/api/meta/duration.ts';
+import { append } from '../../lint/plan/application.ts';
+import { listText } from '../../lint/plan/object-names.ts';
+import { counted, type WrittenStep } from '../../lint/report/report.ts';
+import {
+  HOST_PATH,
+  isIncomplete,
+  type AuditReport,
+  type Finding,
+  type VolumeRow,
+} from './report.ts';
+
+export interface FindingGroup extends Pick<Finding, 'rule' | 'severity' | 'message'> {
+  /** `pvc/data-db-0 and pvc/data-db-1 in shop`. */
+  readonly objects: string;
+  readonly steps: readonly WrittenStep[];
+}
+
+export interface AuditView {
+  /** The first row is the head. Empty without volumes. */
+  readonly table: readonly (readonly string[])[];
+  readonly groups: readonly FindingGroup[];
+  /** Whole sentences about what is left out, accepted or not examined. */
+  readonly notes: readonly string[];
+  readonly summary: string;
+}
+
+export interface Limits {
+  readonly rows: number;
+  /** Rows without a finding are shown only up to this length of the table. */
+  readonly soundRows: number;
+  readonly groupsOfRule: number;
+  /** How to see the rest. */
+  readonly hint: string;
+}
+
+const HEAD = [
+  'NAMESPACE',
+  'VOLUME',
+  'USED BY',
+  'SIZE',
+  'FULL',
+  'LAST BACKUP',
+  'RECLAIM',
+  'DATA IS LOST BY',
+];
+const BACKUP_TEXTS = { 'not-found': 'none found', unknown: 'unknown', 'not-needed': 'not needed' };
+
+/** Without limits, it has everything. */
+export function viewOf(report: AuditReport, limits?: Limits): AuditView {
+  const { volumes, accepted, notExamined } = report;
+  const rows = volumes.filter(
+    ({ findings }, index) =>
+      !limits || index < (findings.length > 0 ? limits.rows : limits.soundRows),
+  );
+  const ofRules = groupsByRule(report.findings, limits ? listText : (names) => names.join(', '));
+  const groups = ofRules.flatMap((all) => all.slice(0, limits?.groupsOfRule));
+  const hidden = ofRules.flatMap((all) => all.slice(limits?.groupsOfRule ?? all.length));
+  const left = [
+    rows.length < volumes.length && counted(volumes.length - rows.length, 'more volume'),
+    hidden.length > 0 &&
+      `more findings of ${[...new Set(hidden.map((one) => one.rule))].join(', ')}`,
+  ].filter((text) => text !== false);
+  const notes = [
+    ...(left.length > 0 ? [`Not shown: ${left.join(', and ')}. ${limits?.hint}`] : []),
+    ...(limits ? [] : accepted).map(
+      (one) => `Accepted: ${objectsText([one])} [${one.rule}]: ${one.reason}`,
+    ),
+    ...notExamined.map(
+      ({ resource, reason, accepted: why }) =>
+        `Not examined: ${resource}: ${reason}${why === undefined ? '' : ` (accepted: ${why})`}.`,
+    ),
+    ...unmeasuredNote(report),
+    searchText(report),
+  ];
+  const table = rows.length === 0 ? [] : [HEAD, ...rows.map((row) => cellsOf(row, report))];
+  return { table, groups, notes, summary: summaryOf(report) };
+}
+
+const hasVolume = ({ status }: VolumeRow) => status !== 'Pending' && status !== HOST_PATH;
+
+function cellsOf(row: VolumeRow, { examined }: AuditReport): string[] {
+  const { status, usedPercent, inodesPercent, lastBackup, backup, deletedBy, reclaimPolicy } = row;
+  const hasFewInodes = (inodesPercent ?? 0) > Math.max(usedPercent ?? 0, 50);
+  const bytes = usedPercent === null ? '-' : `${usedPercent}%`;
+  const isUnknown = reclaimPolicy === null && hasVolume(row);
+  return [
+    row.namespace,
+    status === 'Bound' ? row.object : `${row.object} (${status})`,
+    listText(row.usedBy) || '-',
+    status === HOST_PATH ? '-' : formatBinary(row.capacityBytes),
+    hasFewInodes ? `${inodesPercent}% of inodes` : bytes,
+    backup === 'found'
+      ? `${age(lastBackup?.time, Date.parse(examined.time))} ago, ${lastBackup?.by}`
+      : BACKUP_TEXTS[backup],
+    reclaimPolicy ?? (isUnknown ? 'unknown' : '-'),
+    deletedBy.join(', ') || (isUnknown ? 'unknown' : '-'),
+  ];
+}
+
+/** Findings that say the same become one, with the commands of all. */
+function groupsByRule(findings: readonly Finding[], list: typeof listText): FindingGroup[][] {
+  const same = new Map<string, Finding[]>();
+  for (const one of findings) {
+    const texts = one.steps.map(({ how }) => how);
+    append(same, JSON.stringify([one.rule, one.severity, one.namespace, one.message, texts]), one);
+  }
+  const byRule = new Map<string, FindingGroup[]>();
+  for (const all of same.values()) {
+    const { rule, severity, message, steps } = all[0]!;
+    const merged = steps.map(({ how }, index) => ({
+      how,
+      commands: [...new Set(all.flatMap((one) => one.steps[index]?.commands ?? []))],
+    }));
+    const group = { rule, severity, message, objects: objectsText(all, list), steps: merged };
+    append(byRule, `${severity} ${rule}`, group);
+  }
+  return [...byRule.values()];
+}
+
+function objectsText(findings: readonly Finding[], list = listText): string {
+  const names = findings.map(({ object }) =>
+    object.replace(/^persistentvolumeclaim\//, 'pvc/').replace(/^persistentvolume\//, 'pv/'),
+  );
+  const namespace = findings[0]?.namespace;
+  return `${list(names)}${namespace === undefined ? '' : ` in ${namespace}`}`;
+}
+
+function unmeasuredNote({ volumes }: AuditReport): string[] {
+  const { length } = volumes.filter(
+    (row) => hasVolume(row) && row.usedBy.length > 0 && row.usedPercent === null,
+  );
+  return length === 0
+    ? []
+    : [`No node has reported the usage of ${counted(length, 'volume')} in use.`];
+}
+
+function searchText({ backupTools: { searched, notInstalled } }: AuditReport): string {
+  const absent = notInstalled.length === 0 ? '' : ` Not installed: ${notInstalled.join(', ')}.`;
+  return `Searched for backups by: ${searched.join(', ') || 'no tool'}.${absent}`;
+}
+
+export function summaryOf(report: AuditReport): string {
+  const { findings, accepted, examined } = report;
+  const errors = findings.filter(({ severity }) => severity === 'error').length;
+  const found = `${counted(errors, 'error')} and ${counted(findings.length - errors, 'warning')}`;
+  const rest = accepted.length === 0 ? '' : `, besides ${accepted.length} accepted`;
+  const where =
+    examined.namespace === undefined ? 'all namespaces' : `namespace ${examined.namespace}`;
+  const scope = `${counted(examined.volumes, 'volume')} and ${counted(examined.workloads, 'workload')} in ${where}`;
+  return isIncomplete(report)
+    ? `The result is incomplete. Found ${found} in what could be read${rest}: ${scope}.`
+    : `Found ${found}${rest}. Examined ${scope}.`;
+}

@@ -1,0 +1,142 @@
+// Makes the report of a judgement, with commands for the user's shell and cluster.
+import type { PersistentVolume } from '../../../core/api/generated/types.ts';
+import {
+  isTerminating,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
+import { bytesOf, capacityOf, percentagesOf } from '../../../core/api/storage/volume-usage.ts';
+import { append } from '../../lint/plan/application.ts';
+import type { Command } from '../../lint/plan/finding.ts';
+import { identityOf, labelOf } from '../../lint/plan/object-names.ts';
+import type { WrittenStep } from '../../lint/report/report.ts';
+import { hostDirectoriesOf, type HostDirectory } from '../plan/databases.ts';
+import { nodeLoss } from '../plan/deleters.ts';
+import type { AuditedVolume, AuditFinding, Facts } from '../plan/finding.ts';
+import { objectsOf, WORKLOAD_RESOURCES } from '../plan/inventory.ts';
+import type { Judgement } from '../plan/judge-cluster.ts';
+import { needsBackup } from '../plan/rules/backups.ts';
+import { releasedIn, usersOf } from '../plan/volume.ts';
+import { HOST_PATH, type AuditReport, type Finding, type VolumeRow } from './report.ts';
+
+export interface Writing {
+  readonly write: (step: { how: string; commands: readonly Command[] }) => WrittenStep;
+  /** The user's reasons, by the resource that need not be read. */
+  readonly acceptedGaps: ReadonlyMap<string, string>;
+}
+
+export function writeReport({ facts, findings }: Judgement, writing: Writing): AuditReport {
+  const { inventory, search, nowMs } = facts;
+  const open = findings.filter(({ accepted }) => accepted === undefined);
+  const volumes = rowsOf(facts, open);
+  // Writing a step looks at the PATH, and the members of a set have the same steps.
+  const written = new Map<string, WrittenStep>();
+  const write = ({ how, commands = [] }: AuditFinding['steps'][number]) => {
+    const key = JSON.stringify([how, commands]);
+    const step = written.get(key) ?? writing.write({ how, commands });
+    written.set(key, step);
+    return step;
+  };
+  const writeFinding = (finding: AuditFinding): Finding => {
+    const { rule, severity, object, message } = finding;
+    const steps = finding.steps.map(write);
+    const fix = steps.flatMap(({ how, commands }) => [how, ...commands]).join('\n');
+    const namespace = namespaceOf(object);
+    const place = namespace === '' ? {} : { namespace };
+    return { rule, severity, object: labelOf(object), ...place, message, fix, steps };
+  };
+  return {
+    findings: open.map(writeFinding),
+    accepted: findings.flatMap((one) =>
+      one.accepted === undefined ? [] : { ...writeFinding(one), reason: one.accepted },
+    ),
+    volumes,
+    backupTools: search,
+    notExamined: inventory.gaps.map((gap) => {
+      const accepted = writing.acceptedGaps.get(gap.resource);
+      return accepted === undefined ? gap : { ...gap, accepted };
+    }),
+    examined: {
+      ...(inventory.namespace !== undefined && { namespace: inventory.namespace }),
+      volumes: volumes.length,
+      workloads: objectsOf(inventory, ...WORKLOAD_RESOURCES).length,
+      time: new Date(nowMs).toISOString(),
+    },
+  };
+}
+
+function rowsOf(facts: Facts, open: readonly AuditFinding[]): VolumeRow[] {
+  const positions = new Map<string, number[]>();
+  for (const [index, { object }] of open.entries()) append(positions, identityOf(object), index);
+  const ranked = (row: Omit<VolumeRow, 'findings'>, objects: readonly KubernetesObject[]) => {
+    const own = objects
+      .flatMap((one) => positions.get(identityOf(one)) ?? [])
+      .sort((a, b) => a - b);
+    const findings = [...new Set(own.map((index) => open[index]!.rule))];
+    return { row: { ...row, findings }, rank: own[0] ?? open.length };
+  };
+  const all = [
+    ...facts.volumes.map((one) =>
+      ranked(claimRow(one, facts), [
+        one.claim,
+        ...one.workloads,
+        ...(one.ephemeralStore ? [one.ephemeralStore] : []),
+      ]),
+    ),
+    ...facts.stores
+      .flatMap(hostDirectoriesOf)
+      .map((one) => ranked(hostRow(one), [one.store.workload.object])),
+    ...releasedIn(facts.inventory).map((one) => ranked(releasedRow(one), [one])),
+  ];
+  return all.sort((left, right) => left.rank - right.rank).map(({ row }) => row);
+}
+
+function claimRow(volume: AuditedVolume, { search }: Facts): Omit<VolumeRow, 'findings'> {
+  const { claim, persistent, backups, deleters } = volume;
+  const { bytes = null, inodes = null } = percentagesOf(volume.usage);
+  const { last } = backups;
+  const missing = search.unreadable.length > 0 || backups.proof ? 'unknown' : 'not-found';
+  const withoutBackup = needsBackup(volume) || volume.ephemeralStore ? missing : 'not-needed';
+  return {
+    object: `pvc/${nameOf(claim)}`,
+    namespace: namespaceOf(claim),
+    status: isTerminating(claim) ? 'Terminating' : (claim.status?.phase ?? 'Pending'),
+    usedBy: usersOf(volume),
+    capacityBytes: capacityOf(claim),
+    usedPercent: bytes,
+    inodesPercent: inodes,
+    reclaimPolicy: persistent?.spec?.persistentVolumeReclaimPolicy ?? null,
+    backup: last ? 'found' : withoutBackup,
+    lastBackup: last ? { by: last.by, time: new Date(last.atMs).toISOString() } : null,
+    deletedBy: deleters,
+  };
+}
+
+const releasedRow = (volume: PersistentVolume): Omit<VolumeRow, 'findings'> => ({
+  object: `pv/${nameOf(volume)}`,
+  namespace: volume.spec?.claimRef?.namespace ?? '',
+  status: volume.status?.phase ?? 'Released',
+  usedBy: [],
+  capacityBytes: bytesOf(volume.spec?.capacity),
+  usedPercent: null,
+  inodesPercent: null,
+  reclaimPolicy: volume.spec?.persistentVolumeReclaimPolicy ?? null,
+  backup: 'unknown',
+  lastBackup: null,
+  deletedBy: nodeLoss(volume),
+});
+
+const hostRow = ({ store, hostPath, node }: HostDirectory): Omit<VolumeRow, 'findings'> => ({
+  object: hostPath,
+  namespace: store.workload.namespace,
+  status: HOST_PATH,
+  usedBy: [labelOf(store.workload.object)],
+  capacityBytes: 0,
+  usedPercent: null,
+  inodesPercent: null,
+  reclaimPolicy: null,
+  backup: 'not-found',
+  lastBackup: null,
+  deletedBy: [`the loss of ${node === undefined ? 'its node' : `node ${node}`}`],
+});

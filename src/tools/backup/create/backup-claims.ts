@@ -1,0 +1,149 @@
+// Writes the data of all PVCs of a backup, each in the best way that its volume allows.
+import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import {
+  isTerminating,
+  keyOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
+import { StatusError } from '../../../core/api/meta/status-error.ts';
+import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import type { Work } from '../../../core/volume-copy/work.ts';
+import { backUpFromSnapshots, type NamespaceBackup } from './backup-snapshots.ts';
+import { backUpWithoutSnapshots, copyInUse } from './backup-stopped.ts';
+import { byNamespace, claimUsers, templateOf } from '../objects/claim-users.ts';
+import { INCOMPLETE } from '../../../core/api/ordinal/restore-marks.ts';
+import { isClaim } from '../objects/stored-objects.ts';
+import { listPods } from '../objects/list-pods.ts';
+import { isSet } from '../objects/set-objects.ts';
+import { claimWorkloads } from '../restore/blockers/claim-workloads.ts';
+import { unfinishedRestores } from '../restore/unfinished-restores.ts';
+import { snapshotClasses } from './snapshot-classes.ts';
+import { noSnapshot, type OnFailure } from './snapshots.ts';
+
+/** Failures of one volume. Any other failure, such as a full target, ends the backup. */
+const VOLUME_ERRORS = [
+  'ORD_SNAPSHOT',
+  'ORD_HELPER_POD',
+  'ORD_VOLUME_DATA',
+  'ORD_TIMEOUT',
+  'ORD_BACKUP_HOOK',
+];
+
+export interface ClaimsBackup extends Pick<
+  NamespaceBackup,
+  'objects' | 'output' | 'mayOmit' | 'hooks'
+> {
+  readonly withoutSnapshots: boolean;
+  /** False for the backup of one set, which is of no use without the set's data. */
+  readonly continuesAfterFailure: boolean;
+}
+
+/** Returns the reason for each PVC, by `namespace/name`, whose data is not in the backup. */
+export async function backUpClaims(
+  cluster: OpenCluster,
+  { objects, output, mayOmit, hooks, withoutSnapshots, continuesAfterFailure }: ClaimsBackup,
+  work: Work,
+): Promise<Map<string, string>> {
+  const missing = new Map<string, string>();
+  const onFailure: OnFailure = (claims, error) => {
+    work.signal.throwIfAborted();
+    if (!continuesAfterFailure || !concernsVolume(error)) throw error;
+    const action = error instanceof OrdinalError && error.action ? ` (${error.action})` : '';
+    for (const claim of claims) missing.set(keyOf(claim), errorMessage(error) + action);
+  };
+  const readable: PersistentVolumeClaim[] = [];
+  const awaited = await claimsAwaitingRestore(cluster, objects);
+  for (const claim of awaited) onFailure([claim], beingRestored(claim));
+  for (const claim of objects.filter(isClaim).filter((one) => !missing.has(keyOf(one)))) {
+    const phase = claim.status?.phase;
+    if (phase === 'Lost') missing.set(keyOf(claim), 'its PersistentVolume no longer exists');
+    else if (phase !== 'Bound') continue;
+    else if (isTerminating(claim)) missing.set(keyOf(claim), BEING_DELETED);
+    else if (claim.metadata.annotations?.[INCOMPLETE]) onFailure([claim], beingRestored(claim));
+    else readable.push(claim);
+  }
+  // Otherwise this work would lengthen the time for which a member is stopped.
+  if (withoutSnapshots) output.idleWork?.start();
+  for (const claims of byNamespace(readable)) {
+    const namespace = { claims, objects, output, onFailure, mayOmit, hooks };
+    if (withoutSnapshots) await backUpWithoutSnapshots(cluster, namespace, work);
+    else await backUpRunning(cluster, namespace, work).catch((error) => onFailure(claims, error));
+  }
+  return missing;
+}
+
+/** Also those that do not exist yet. Their state is the one that the restore is meant to end. */
+async function claimsAwaitingRestore(
+  { client }: OpenCluster,
+  objects: readonly KubernetesObject[],
+) {
+  const claims: PersistentVolumeClaim[] = [];
+  for (const near of byNamespace(
+    objects.filter((one) => isClaim(one) || isSet(one) || templateOf(one).length > 0),
+  )) {
+    const namespace = namespaceOf(near[0]!);
+    const names = [...(await unfinishedRestores(client, namespace)).keys()];
+    const used = claimWorkloads(names, { live: near, stored: [], pods: [] }).flatMap(
+      (one) => one.claims,
+    );
+    const present = near.filter(isClaim).map(nameOf);
+    for (const name of names.filter((one) => used.includes(one) || present.includes(one))) {
+      claims.push({
+        apiVersion: 'v1',
+        kind: 'PersistentVolumeClaim',
+        metadata: { namespace, name },
+      });
+    }
+  }
+  return claims;
+}
+
+const BEING_DELETED = 'the PVC is being deleted, so no snapshot or helper pod can use it';
+
+const beingRestored = (claim: PersistentVolumeClaim) =>
+  new OrdinalError('ORD_VOLUME_DATA', `a restore is replacing the data of PVC ${keyOf(claim)}`, {
+    action: 'if it was interrupted, run the same `ordinal restore` again',
+  });
+
+const concernsVolume = (error: unknown) =>
+  (error instanceof StatusError && error.code !== 401) ||
+  (error instanceof OrdinalError && VOLUME_ERRORS.includes(error.code));
+
+/**
+ * A volume that cannot have snapshots, such as a PersistentVolume written by hand, is read
+ * directly. That is never done under a running member: a database would not recover from such a
+ * copy.
+ */
+async function backUpRunning(cluster: OpenCluster, namespace: NamespaceBackup, work: Work) {
+  const { claims, objects, output, onFailure, hooks } = namespace;
+  const classes = snapshotClasses(cluster.client);
+  const [fromSnapshots, direct]: [PersistentVolumeClaim[], PersistentVolumeClaim[]] = [[], []];
+  for (const claim of claims) {
+    const found = await classes.ofClaim(claim);
+    const isDoubtful = typeof found === 'string' || found.isGuess === true;
+    if (isDoubtful && !isOfRunningMember(claim, objects)) direct.push(claim);
+    else if (typeof found === 'string') onFailure([claim], noSnapshot(claim, found));
+    else fromSnapshots.push(claim);
+  }
+  const cleanup =
+    fromSnapshots.length > 0
+      ? await backUpFromSnapshots(cluster, { ...namespace, claims: fromSnapshots }, work)
+      : undefined;
+  // A quota may not allow the next helper pod until the last one is gone.
+  if (direct.length === 0 && cleanup && output.cleanups) output.cleanups.push(cleanup.done);
+  else await cleanup?.done;
+  if (direct.length === 0) return;
+  const pods = await listPods(cluster.client, namespaceOf(direct[0]!));
+  for (const user of claimUsers(direct, { objects, pods })) {
+    await copyInUse(cluster, { ...user, output, hooks }, work).catch((error: unknown) => {
+      onFailure(user.claims, error);
+    });
+  }
+}
+
+function isOfRunningMember(claim: PersistentVolumeClaim, objects: readonly KubernetesObject[]) {
+  return claimUsers([claim], { objects, pods: [] }).some(({ isActive }) => isActive);
+}

@@ -1,0 +1,149 @@
+// Decides which objects go into a backup, and what it has to report about the others.
+import { isTerminating, keyOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { isDivided, type AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import type { DividedSet, LeftOut } from '../format/backup-format.ts';
+import { isClaimOfActiveMember } from '../objects/claim-users.ts';
+import {
+  groupKindOf,
+  isClaim,
+  isKept,
+  isOfUser,
+  isVolume,
+  titleOf,
+} from '../objects/stored-objects.ts';
+import {
+  readAround,
+  readEverything,
+  readNamespace,
+  readRelease,
+  type Reading,
+} from '../objects/read-objects.ts';
+import { readRollouts } from '../objects/rollouts.ts';
+import { CLAIM_SUBJECT, otherKindHint, type SetName } from '../objects/set-name.ts';
+import { isMemberClaim, isSet } from '../objects/set-objects.ts';
+import { subjectObjects } from '../objects/named-objects.ts';
+
+/** Annotations that `ordinal move` writes on the sets at both ends. */
+const MOVE = 'ordinal.dev/move';
+const MOVER = 'ordinal.dev/mover';
+const STANDS_FOR = 'ordinal.dev/stands-for';
+
+export interface BackupObjects extends Reading {
+  readonly divided: readonly DividedSet[];
+}
+
+/** Throws OrdinalError `ORD_BACKUP_WHAT` or `ORD_BACKUP_MOVED` if the named set is not here. */
+export async function backupObjects(
+  cluster: OpenCluster,
+  named: SetName | undefined,
+): Promise<BackupObjects> {
+  if (named?.kind === CLAIM_SUBJECT) {
+    const action = 'name its workload or its namespace, as in deploy/web or namespace/shop';
+    throw new OrdinalError('ORD_BACKUP_WHAT', 'a PVC cannot be backed up by itself', { action });
+  }
+  const read = await readFor(cluster, named);
+  const candidates = storable(read.objects);
+  const select = (objects: KubernetesObject[]) =>
+    named ? subjectObjects(objects, named) : objects;
+  const allSets = select(candidates).filter(isSet);
+  const moved = allSets.flatMap((set) => {
+    const obstacle = moveObstacle(set);
+    return obstacle ? { set, ...obstacle } : [];
+  });
+  if (named && named.kind !== 'Namespace' && moved[0]) {
+    const { set, reason, action } = moved[0];
+    const message = `cannot back up ${titleOf(set)}: ${reason}`;
+    throw new OrdinalError('ORD_BACKUP_MOVED', message, { action });
+  }
+  const isMoved = (object: KubernetesObject) =>
+    moved.some(({ set }) => set === object || isClaimOf(set, object));
+  const sets = allSets.filter((set) => !isMoved(set));
+  const rollouts = await readRollouts(cluster.client, sets);
+  const objects = select([...candidates, ...rollouts.objects]).filter((one) => !isMoved(one));
+  if (named && objects.length === 0) {
+    const where = named.kind === 'Namespace' ? '' : ` in namespace ${named.namespace}`;
+    const message = `there is no ${named.kind} ${named.name}${where}`;
+    const list =
+      named.kind === 'Helm release' ? 'helm list' : `kubectl get ${named.kind.toLowerCase()}`;
+    const action = (await otherKindHint(cluster.client, named)) ?? `see \`${list} -A\``;
+    throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
+  }
+  const movedSets = moved.map(({ set, reason, action }) => {
+    return { what: `${titleOf(set)} and its PVCs`, reason: `${reason} (${action})` };
+  });
+  const divided = sets.filter((set) => set.kind === 'OrdinalSet' && isDivided(set));
+  return {
+    objects,
+    leftOut: [...read.leftOut, ...movedSets, ...rollouts.leftOut],
+    notes: [
+      ...read.notes,
+      ...rollouts.notes,
+      ...divided.map(dividedNote),
+      ...read.objects.flatMap(volumeNote),
+    ],
+    divided: divided.flatMap((set) => {
+      const { cluster: own, division } = set.status ?? {};
+      return own && division ? { set: keyOf(set), cluster: own, home: division.home } : [];
+    }),
+  };
+}
+
+async function readFor(cluster: OpenCluster, named: SetName | undefined): Promise<Reading> {
+  const { client } = cluster;
+  if (!named) return await readEverything(cluster);
+  if (named.kind === 'Helm release') return await readRelease(client, named);
+  const isNamespace = named.kind === 'Namespace' && !named.custom;
+  return await (isNamespace ? readNamespace(client, named.name) : readAround(client, named));
+}
+
+/** A PVC that was deleted by mistake exists as long as its member runs, and is still its data. */
+function storable(objects: readonly KubernetesObject[]): KubernetesObject[] {
+  const isNamespace = (object: KubernetesObject) => groupKindOf(object) === '/Namespace';
+  const dropped = new Set(objects.filter((one) => isNamespace(one) && !isKept(one)).map(nameOf));
+  const near = objects.filter((object) => !dropped.has(namespaceOf(object)));
+  const sets = near.filter(isKept).filter(isSet);
+  const isStillUsed = (object: KubernetesObject) =>
+    isTerminating(object) &&
+    isClaim(object) &&
+    isOfUser(object) &&
+    sets.some((set) => isClaimOfActiveMember(object, set));
+  return near.filter((object) => isKept(object) || isStillUsed(object));
+}
+
+const isClaimOf = (set: AnySet, object: KubernetesObject) =>
+  isClaim(object) && namespaceOf(object) === namespaceOf(set) && isMemberClaim(object, set);
+
+export function moveObstacle(set: AnySet): { reason: string; action: string } | undefined {
+  const { annotations = {} } = set.metadata;
+  if (MOVE in annotations || MOVER in annotations) {
+    return {
+      reason: 'it is being moved, so some of its data may be in the other cluster',
+      action: 'finish the move with `ordinal move`, or undo it with --back',
+    };
+  }
+  if (!(STANDS_FOR in annotations)) return undefined;
+  return {
+    reason: 'a move has left it behind; its members and their current data are in another cluster',
+    action: `back it up there; if this copy is in use again, remove its annotation ${STANDS_FOR}`,
+  };
+}
+
+const dividedNote = (set: AnySet): LeftOut => ({
+  what: titleOf(set),
+  reason: `${nameOf(set)} has members in other clusters, whose data needs a backup in each of them`,
+});
+
+function volumeNote(object: KubernetesObject): LeftOut[] {
+  if (!isVolume(object)) return [];
+  const { spec, status } = object;
+  const note = (reason: string) => [{ what: titleOf(object), reason }];
+  if (status?.phase === 'Bound' && isKept(object)) {
+    return note('it was created by hand; a restore writes the data of its PVC to another volume');
+  }
+  const isRetained =
+    status?.phase === 'Released' && spec?.persistentVolumeReclaimPolicy === 'Retain';
+  return isRetained ? note('its data is not in the backup, because it has no PVC') : [];
+}

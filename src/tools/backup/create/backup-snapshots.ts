@@ -1,0 +1,169 @@
+// Backs up the PVCs of one namespace from snapshots, while their pods keep running.
+import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import {
+  controllerOf,
+  keyOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
+import { persistentVolumeClaims } from '../../../core/api/resources.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { planHelper, withHelper } from '../../../core/volume-copy/helper-job.ts';
+import {
+  createLeasedJob,
+  newJobName,
+  type LeasedJob,
+} from '../../../core/volume-copy/leased-job.ts';
+import type { Work } from '../../../core/volume-copy/work.ts';
+import { withHooks } from './backup-hooks.ts';
+import { claimGroups } from './claim-groups.ts';
+import { claimUsers, type ClaimUser } from '../objects/claim-users.ts';
+import { listPods } from '../objects/list-pods.ts';
+import { omissionTime } from './omitted-files.ts';
+import type { PartWriterOptions } from './part-writer.ts';
+import type { BackupHooks } from './plan-hooks.ts';
+import { deleteRetainedCopies, stopRetainingVolumes } from './retained-copies.ts';
+import { volumeNamesOf, type Temporary } from './retained-copies.ts';
+import { copyName, readerOf, Readers } from './snapshot-readers.ts';
+import { copyOf, planSnapshots, takeSnapshots, type ClaimSnapshot } from './snapshots.ts';
+import type { OnFailure } from './snapshots.ts';
+import { writeVolumes } from './write-volumes.ts';
+
+export interface NamespaceBackup {
+  readonly claims: readonly PersistentVolumeClaim[];
+  /** All objects of the backup. */
+  readonly objects: readonly KubernetesObject[];
+  readonly output: PartWriterOptions;
+  readonly onFailure: OnFailure;
+  readonly hooks: BackupHooks;
+  /** Snapshots may omit files that the last backup has. Then it may throw OmittedFileNeeded. */
+  readonly mayOmit: boolean;
+}
+
+/** The deletion of the temporary objects, which has begun. It never fails. */
+export interface Cleanup {
+  readonly done: Promise<void>;
+}
+
+/** If it throws, its temporary objects are gone. Otherwise the caller must wait for the cleanup. */
+export async function backUpFromSnapshots(
+  cluster: OpenCluster,
+  { claims, objects, output, onFailure, mayOmit, hooks }: NamespaceBackup,
+  work: Work,
+): Promise<Cleanup | undefined> {
+  const { client } = cluster;
+  const namespace = namespaceOf(claims[0] ?? {});
+  const users = claimUsers(claims, { objects, pods: await listPods(client, namespace) });
+  const [first] = users.map((user) => readerOf(cluster, user));
+  if (!first) return undefined;
+  const plan = await planSnapshots(client, claimGroups(claims, objects));
+  const omitsUnchangedSince = mayOmit ? await omissionTime(claims, output.earlier) : undefined;
+  const template = await planHelper(client, first, work);
+  // This Job has no pod. It owns the snapshots, which outlive the helpers of single members.
+  const request = { namespace, name: newJobName(), template, parallelism: 0 };
+  const job = await createLeasedJob(client, request, work);
+  const abandoned = new AbortController();
+  const untilFailure = { ...work, signal: AbortSignal.any([work.signal, abandoned.signal]) };
+  // Snapshots may take hours. A pod that cannot start is reported meanwhile.
+  const trial =
+    template.spec?.containers[0]?.image === 'host'
+      ? undefined
+      : withHelper(cluster, { request: { ...first, owner: job.owner }, work: untilFailure }, skip);
+  const readers = new Readers(cluster, job, work);
+  const onRequested = () => {
+    // A quota may not allow this pod beside the trial. It stays pending until its PVCs exist.
+    const early = trial ? Promise.resolve() : readers.prepare(users[0]!);
+    void early.then(() => output.idleWork?.start());
+  };
+  const temporary: Temporary = { volumes: [], contents: [] };
+  const wanted = { plan, owner: job.owner, omitsUnchangedSince, onFailure, onRequested };
+  const taking = withHooks(cluster, { claims, hooks, work: untilFailure }, (onCut) =>
+    takeSnapshots(client, { ...wanted, onCut }, untilFailure),
+  );
+  const cleanUp = async () => {
+    abandoned.abort();
+    await Promise.allSettled([trial, taking]);
+    await Promise.all([readers.remove(), job.remove()]);
+    await deleteRetainedCopies(client, { claims, plan, ...temporary }, work);
+  };
+  try {
+    const [snapshots] = await Promise.all([
+      taking,
+      trial?.catch((error: unknown) => onFailure([], error)),
+    ]);
+    temporary.contents.push(
+      ...snapshots.flatMap(({ snapshot }) => snapshot.status?.boundVolumeSnapshotContentName ?? []),
+    );
+    warnOfMoments(users, snapshots, work);
+    for (const user of users) {
+      const own = user.claims.flatMap(
+        (claim) => snapshots.find((one) => one.claim === claim) ?? [],
+      );
+      if (own.length === 0) continue;
+      const isWhole = own.length === user.claims.length;
+      const readable = isWhole ? user : { ...user, claims: own.map(({ claim }) => claim) };
+      const common = { readers, job, omitsUnchangedSince, output, temporary };
+      await readSnapshots(cluster, { user: readable, snapshots: own, ...common }, work).catch(
+        (error: unknown) => onFailure(readable.claims, error),
+      );
+    }
+  } catch (error) {
+    await cleanUp();
+    throw error;
+  }
+  return { done: cleanUp() };
+}
+
+const skip = () => Promise.resolve();
+
+interface MemberSnapshots {
+  readonly user: ClaimUser;
+  readonly snapshots: readonly ClaimSnapshot[];
+  readonly readers: Readers;
+  readonly job: LeasedJob;
+  readonly omitsUnchangedSince: number | undefined;
+  readonly output: PartWriterOptions;
+  /** Receives the volumes of the copies. */
+  readonly temporary: Temporary;
+}
+
+async function readSnapshots(cluster: OpenCluster, member: MemberSnapshots, work: Work) {
+  const { user, snapshots, readers, job, omitsUnchangedSince, output, temporary } = member;
+  const namespace = namespaceOf(user.claims[0] ?? {});
+  const helper = await readers.next(user);
+  const copyNames = snapshots.map((_, at) => copyName(helper.owner.name, at));
+  for (const [at, snapshot] of snapshots.entries()) {
+    const metadata = { namespace, name: copyNames[at]!, ownerReferences: [helper.owner] };
+    await cluster.client.resource(persistentVolumeClaims).create(copyOf(snapshot, metadata));
+  }
+  await helper.start();
+  const provisioned = await volumeNamesOf(cluster.client, namespace, copyNames);
+  temporary.volumes.push(...provisioned);
+  await stopRetainingVolumes(cluster.client, provisioned);
+  const mounted = { claims: user.claims, snapshotMs: job.createdMs, omitsUnchangedSince, output };
+  await writeVolumes(helper, mounted, work);
+}
+
+/** The sets of one operator's object count as one application. */
+function warnOfMoments(
+  users: readonly ClaimUser[],
+  snapshots: readonly ClaimSnapshot[],
+  { warn }: Work,
+): void {
+  const momentOf = new Map(snapshots.map(({ claim, moment }) => [claim, moment]));
+  const moments = new Map<string, Set<string | undefined>>();
+  for (const { set, member, claims } of users) {
+    const owner = set && controllerOf(set);
+    const own = set ? `${set.kind} ${keyOf(set)}` : member.name;
+    const application = owner ? `${owner.kind} ${namespaceOf(set)}/${owner.name}` : own;
+    const seen = moments.get(application) ?? new Set();
+    for (const claim of claims) if (momentOf.has(claim)) seen.add(momentOf.get(claim));
+    moments.set(application, seen);
+  }
+  for (const [application, { size }] of moments) {
+    if (size < 2) continue;
+    warn(
+      `warning: the volumes of ${application} were snapshotted separately, so they are not from one moment; that needs a VolumeGroupSnapshotClass`,
+    );
+  }
+}

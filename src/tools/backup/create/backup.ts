@@ -1,0 +1,110 @@
+// Backs up the objects of a set or a cluster, and the data of their PVCs, while everything runs.
+import { steadyMs, systemClock } from '../../../core/base/clock.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import type { Environment } from '../../../core/client/connection/proxy.ts';
+import { workOf, type Work } from '../../../core/volume-copy/work.ts';
+import { backUpClaims } from './backup-claims.ts';
+import type { LeftOut } from '../format/backup-format.ts';
+import { backupObjects } from './backup-objects.ts';
+import type { EncryptionOptions } from '../format/encryption.ts';
+import { readNamespaceFacts } from '../objects/namespace-facts.ts';
+import { withFullSnapshotsIfNeeded } from './omitted-files.ts';
+import { restoreHookWarnings } from '../objects/restore-hooks.ts';
+import { explainFullTarget } from '../storage/full-target.ts';
+import { openPlace } from '../storage/open-place.ts';
+import type { PartWriterOptions } from './part-writer.ts';
+import type { BackupHooks } from './plan-hooks.ts';
+import { refuseReplacedClaims } from './record-history.ts';
+import type { RetentionPolicy } from '../retention/retention.ts';
+import { isSetName, readSubject, setKeyOf } from '../objects/set-name.ts';
+import { coveredScopes } from '../objects/named-objects.ts';
+import { writeBackup, type BackupContent } from './write-backup.ts';
+
+export interface BackupOptions
+  extends Partial<Work>, EncryptionOptions, RetentionPolicy, BackupHooks {
+  /** A file, a folder, or `s3://bucket/prefix`. */
+  readonly to: string;
+  /** `sts/web`, `mongodb/shop`, `deploy/web`, `release/shop` or `ns/shop`. Default: everything. */
+  readonly set?: string | undefined;
+  /** Stop one member at a time to copy its volumes, instead of taking snapshots. */
+  readonly withoutSnapshots?: boolean | undefined;
+  /** As `process.env`: has the address and the credentials of S3. */
+  readonly environment?: Environment;
+}
+
+export interface BackupResult {
+  readonly name: string;
+  readonly objects: number;
+  /** Of the volumes' data, compressed. */
+  readonly bytes: number;
+  /** Of those, what no earlier backup had. */
+  readonly newBytes: number;
+  readonly seconds: number;
+  /** What could not be read. If this is not empty, the backup is partial. */
+  readonly leftOut: readonly LeftOut[];
+}
+
+/** Throws OrdinalError, and then leaves nothing behind. A partial backup does not throw. */
+export async function backup(cluster: OpenCluster, options: BackupOptions): Promise<BackupResult> {
+  const { to: target, set: words, environment = {} } = options;
+  const work = withoutRepeatedWarnings(workOf(options));
+  const set = words === undefined ? undefined : await readSubject(words, cluster);
+  const { place, backup: named } = await openPlace(target, environment);
+  if (named !== undefined) {
+    const action =
+      'name the folder or bucket that contains it; a new backup gets a name of its own';
+    throw new OrdinalError('ORD_BACKUP_NAME', `${target} is the name of a backup`, { action });
+  }
+  const { objects, notes, divided, ...read } = await backupObjects(cluster, set);
+  for (const { what, reason } of notes) work.warn(`${what}: ${reason}`);
+  for (const warning of restoreHookWarnings(objects)) work.warn(warning);
+  const startMs = steadyMs(systemClock);
+  const leftOut = [...read.leftOut];
+  const collect = async (output: PartWriterOptions, mayOmit: boolean): Promise<BackupContent> => {
+    const readFacts = () =>
+      set && readNamespaceFacts(cluster.client, { namespace: set.namespace, stored: objects });
+    const facts = output.idleWork?.add(readFacts) ?? readFacts;
+    const withoutSnapshots = options.withoutSnapshots === true;
+    const continuesAfterFailure = !set || set.kind === 'Namespace';
+    const claims = {
+      objects,
+      output,
+      mayOmit,
+      withoutSnapshots,
+      continuesAfterFailure,
+      hooks: options,
+    };
+    const missing = await backUpClaims(cluster, claims, work);
+    await refuseReplacedClaims(cluster.client, objects);
+    for (const [key, reason] of missing) leftOut.push({ what: `data of PVC ${key}`, reason });
+    for (const { what, reason } of leftOut) work.warn(`left out: ${what}: ${reason}`);
+    const details = {
+      ...(notes.length > 0 && { notes }),
+      ...(missing.size > 0 && { claimsWithoutData: [...missing.keys()] }),
+      ...(divided.length > 0 && { divided }),
+      ...(set &&
+        !isSetName(set) &&
+        !set.custom && { setKind: set.kind, covers: coveredScopes(objects) }),
+    };
+    return { objects, leftOut, details, namespace: await facts() };
+  };
+  const wanted = { ...options, cluster, set: set && setKeyOf(set) };
+  const written = await withFullSnapshotsIfNeeded(({ mayOmit }) =>
+    writeBackup(place, { ...wanted, collect: (output) => collect(output, mayOmit) }, work),
+  ).catch((error: unknown) => {
+    throw explainFullTarget(error, target);
+  });
+  const seconds = (steadyMs(systemClock) - startMs) / 1000;
+  return { ...written, objects: objects.length, seconds, leftOut };
+}
+
+/** A backup that starts again would print its warnings again. */
+function withoutRepeatedWarnings(work: Work): Work {
+  const printed = new Set<string>();
+  const warn = (message: string) => {
+    if (!printed.has(message)) work.warn(message);
+    printed.add(message);
+  };
+  return { ...work, warn };
+}

@@ -1,0 +1,61 @@
+// In which order a backup without snapshots copies members, and what it cannot promise. Pure.
+import { controllerOf, keyOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import type { ClaimUser } from '../objects/claim-users.ts';
+
+type SetMember = ClaimUser & { readonly set: AnySet };
+
+/** A set, or all sets of an operator's object: some operators create a set for each member. */
+export interface Application {
+  readonly title: string;
+  readonly sets: readonly AnySet[];
+  readonly members: readonly SetMember[];
+}
+
+export function applicationsOf(users: readonly ClaimUser[]): Application[] {
+  const members = users.filter((user): user is SetMember => user.set !== undefined);
+  return [...new Set(members.map(titleOf))].map((title) => {
+    const own = members.filter((member) => titleOf(member) === title);
+    return { title, sets: [...new Set(own.map(({ set }) => set))], members: own };
+  });
+}
+
+function titleOf({ set }: SetMember): string {
+  const owner = controllerOf(set);
+  return owner ? `${owner.kind} ${namespaceOf(set)}/${owner.name}` : `${set.kind} ${keyOf(set)}`;
+}
+
+/** The highest ordinal first, because a leader that was not recognized is most often the first. */
+export function inCopyOrder(
+  members: readonly SetMember[],
+  leaders: readonly string[],
+): SetMember[] {
+  const rankOf = ({ member }: SetMember) => Number(leaders.includes(member.name));
+  return members.toReversed().toSorted((one, other) => rankOf(one) - rankOf(other));
+}
+
+export function warningsOf({ title, members }: Application, leaders: readonly string[]): string[] {
+  if (members.length < 2) return [];
+  const warnings = [
+    `warning: the volumes of ${title} are not from one moment: its members are copied one after the other`,
+  ];
+  const running = members.flatMap(({ member }) => (member.pod ? member : []));
+  if (running.length < 2) return warnings;
+  if (leaders.length === 0) {
+    warnings.push(
+      `warning: no leader of ${title} was recognized. If it has one and that is not stopped last, the members may disagree after a restore; give the leader a label such as role=primary, or use snapshots`,
+    );
+  }
+  for (const { name, pod } of running.filter((member) => leaders.includes(member.name))) {
+    if (
+      !pod?.spec?.containers.some(
+        ({ lifecycle }) => lifecycle?.preStop?.exec ?? lifecycle?.preStop?.httpGet,
+      )
+    )
+      continue;
+    warnings.push(
+      `warning: the leader ${name} has a preStop hook. If that makes it follow another member before it stops, the members may disagree after a restore; use snapshots in that case`,
+    );
+  }
+  return warnings;
+}

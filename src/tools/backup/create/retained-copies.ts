@@ -1,0 +1,248 @@
+// With the policy `Retain`, the temporary volumes and snapshots of a backup or a verification would
+// outlive it. Only those that this run has created are deleted. A name proves nothing, so what only
+// looks like the copy of an earlier run is reported.
+import type { PersistentVolume, PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import { isTerminating, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import { ignoring, isHidden, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { jobs } from '../../../core/api/other-resources.ts';
+import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import {
+  persistentVolumeClaims,
+  persistentVolumes,
+  storageClasses,
+} from '../../../core/api/resources.ts';
+import { volumeGroupSnapshotContents } from '../../../core/api/snapshot/group-snapshot-resources.ts';
+import { volumeGroupSnapshots } from '../../../core/api/snapshot/group-snapshot-resources.ts';
+import type { VolumeGroupSnapshot } from '../../../core/api/snapshot/group-snapshot-resources.ts';
+import type { VolumeGroupSnapshotContent } from '../../../core/api/snapshot/group-snapshot-resources.ts';
+import {
+  volumeSnapshotContents,
+  volumeSnapshots,
+} from '../../../core/api/snapshot/snapshot-resources.ts';
+import type {
+  VolumeSnapshot,
+  VolumeSnapshotContent,
+} from '../../../core/api/snapshot/snapshot-resources.ts';
+import { errorMessage } from '../../../core/base/errors.ts';
+import type { Client } from '../../../core/client/client.ts';
+import { listAll } from '../../../core/client/list-all.ts';
+import { BACKUP_MANAGER } from '../../../core/volume-copy/leased-job.ts';
+import type { Work } from '../../../core/volume-copy/work.ts';
+import type { SnapshotClass } from './snapshot-classes.ts';
+
+/** The names of the PersistentVolumes and VolumeSnapshotContents that this run has caused. */
+export interface Temporary {
+  readonly volumes: string[];
+  readonly contents: string[];
+}
+
+/** The classes of a backup's snapshots. */
+interface UsedClasses {
+  readonly groups: readonly { readonly groupClass: SnapshotClass | undefined }[];
+  readonly classes: ReadonlyMap<PersistentVolumeClaim, SnapshotClass>;
+}
+
+type Content = VolumeSnapshotContent | VolumeGroupSnapshotContent;
+
+/** The snapshots and PVCs of a backup are named after its Job, which is the first group. */
+const OF_BACKUP = new RegExp(`^(${BACKUP_MANAGER}-[a-z0-9]{5})(-\\d+){1,2}$`);
+
+const unlessHidden = ignoring(isHidden);
+
+/** A PVC may also be bound to a volume that existed. Provisioners name a new one after its PVC. */
+export const isProvisionedFor = (volume: string, claimUid: string | undefined) =>
+  !!claimUid && volume.includes(claimUid);
+
+/** The volumes that were provisioned for these PVCs. */
+export async function volumeNamesOf(client: Client, namespace: string, claims: readonly string[]) {
+  const api = client.resource(persistentVolumeClaims);
+  const found = await Promise.all(
+    claims.map((name) => api.get({ namespace, name }).catch(unlessHidden)),
+  );
+  return found.flatMap((claim) => {
+    const name = claim?.spec?.volumeName ?? '';
+    return isProvisionedFor(name, claim?.metadata.uid) ? name : [];
+  });
+}
+
+/** Like `stopRetaining`, for the volumes that `volumeNamesOf` has returned. */
+export async function stopRetainingVolumes(client: Client, names: readonly string[]) {
+  const change = async (name: string) => {
+    const volume = await client.resource(persistentVolumes).get({ name });
+    if (isRetainedVolume(volume)) await setReclaimPolicyDelete(client, volume);
+  };
+  await Promise.allSettled(names.map(change));
+}
+
+const isRetainedVolume = (volume: PersistentVolume) =>
+  volume.spec?.persistentVolumeReclaimPolicy === 'Retain' && !isTerminating(volume);
+
+async function setReclaimPolicyDelete(client: Client, volume: PersistentVolume): Promise<void> {
+  const spec = { persistentVolumeReclaimPolicy: 'Delete' };
+  const body = { metadata: { uid: uidOf(volume) }, spec };
+  await client
+    .resource(persistentVolumes)
+    .patch({ name: nameOf(volume) }, { type: 'merge', body })
+    .catch(ignoring(isNotFound));
+}
+
+/**
+ * Gives the content of a temporary snapshot the policy `Delete`, so that it is deleted with the
+ * snapshot even if the command is killed. `deleteRetainedCopies` reports what this could not do.
+ */
+export async function stopRetaining(
+  client: Client,
+  snapshot: VolumeSnapshot | VolumeGroupSnapshot,
+): Promise<void> {
+  const name = { namespace: namespaceOf(snapshot), name: nameOf(snapshot) };
+  const change = async <T extends Content>(kind: ResourceDefinition<T>, bound?: string) => {
+    const content = bound && (await client.resource(kind).get({ name: bound }));
+    if (!content || sourceOf(content).uid !== uidOf(snapshot) || !isRetained(content)) return;
+    await setPolicyDelete(client, kind, content);
+  };
+  try {
+    if (snapshot.kind === volumeGroupSnapshots.kind) {
+      const { status } = await client.resource(volumeGroupSnapshots).get(name);
+      await change(volumeGroupSnapshotContents, status?.boundVolumeGroupSnapshotContentName);
+    } else {
+      const { status } = await client.resource(volumeSnapshots).get(name);
+      await change(volumeSnapshotContents, status?.boundVolumeSnapshotContentName);
+    }
+  } catch {
+    // Most users may not read the contents, and most classes do not retain them.
+  }
+}
+
+const sourceOf = ({ spec }: Content) =>
+  'volumeSnapshotRef' in spec ? spec.volumeSnapshotRef : spec.volumeGroupSnapshotRef;
+
+const isRetained = ({ spec }: Content) => spec.deletionPolicy === 'Retain';
+
+async function setPolicyDelete<T extends Content>(
+  client: Client,
+  kind: ResourceDefinition<T>,
+  content: T,
+): Promise<void> {
+  const body = { metadata: { uid: uidOf(content) }, spec: { deletionPolicy: 'Delete' } };
+  await client.resource(kind).patch({ name: nameOf(content) }, { type: 'merge', body });
+}
+
+/** Call it when the Job of the backup is gone. It never throws. */
+export async function deleteRetainedCopies(
+  client: Client,
+  backup: Temporary & { claims: readonly PersistentVolumeClaim[]; plan: UsedClasses },
+  work: Work,
+): Promise<void> {
+  const { claims, plan, volumes, contents } = backup;
+  const namespace = namespaceOf(claims[0] ?? {});
+  const isTemporary = (volume: PersistentVolume) =>
+    volumes.includes(nameOf(volume)) && jobOf(namespace, volume.spec?.claimRef) !== undefined;
+  const others = await deleteRetainedVolumes(client, { claims, volumes, isTemporary }, work);
+  const released = others.filter(({ status }) => status?.phase === 'Released');
+  const found = released.map((volume) => ({
+    name: `pv/${nameOf(volume)}`,
+    job: jobOf(namespace, volume.spec?.claimRef),
+  }));
+  try {
+    const retained = await deleteRetainedContents(client, { plan, contents });
+    for (const { kind, content } of retained) {
+      const job = jobOf(namespace, sourceOf(content));
+      found.push({ name: `${kind}/${nameOf(content)}`, job });
+    }
+  } catch (error) {
+    work.warn(leftText('VolumeSnapshotContents', contents, error));
+  }
+  await warnOfEarlierCopies(client, { namespace, found }, work);
+}
+
+/** The Job of the backup that a PVC or a snapshot is named after. */
+function jobOf(
+  namespace: string,
+  source: { namespace?: string | undefined; name?: string | undefined } | undefined,
+): string | undefined {
+  return source?.namespace === namespace ? OF_BACKUP.exec(source.name ?? '')?.[1] : undefined;
+}
+
+/** Deletes those of `contents` that are still retained. Returns all other retained ones. */
+async function deleteRetainedContents(
+  client: Client,
+  { plan, contents }: { plan: UsedClasses; contents: readonly string[] },
+): Promise<{ kind: string; content: Content }[]> {
+  const api = client.resource(volumeSnapshotContents);
+  const groupClasses = plan.groups.flatMap(({ groupClass }) => groupClass ?? []);
+  if (![...plan.classes.values(), ...groupClasses].some(({ retains }) => retains)) {
+    // The policy of a default class is not known.
+    const [name] = contents;
+    const left = name && (await api.get({ name }).catch(unlessHidden));
+    if (!left || !isRetained(left)) return [];
+  }
+  const others: { kind: string; content: Content }[] = [];
+  for (const content of (await listAll(api, {})).items.filter(isRetained)) {
+    const name = nameOf(content);
+    if (contents.includes(name)) {
+      const deletion = { preconditions: { uid: uidOf(content) } };
+      await setPolicyDelete(client, volumeSnapshotContents, content);
+      await api.delete({ name }, deletion).catch(ignoring(isNotFound));
+    } else others.push({ kind: 'volumesnapshotcontent', content });
+  }
+  if (groupClasses.length === 0) return others;
+  const groups = (await listAll(client.resource(volumeGroupSnapshotContents), {})).items;
+  const kind = 'volumegroupsnapshotcontent';
+  return [...others, ...groups.filter(isRetained).map((content) => ({ kind, content }))];
+}
+
+async function warnOfEarlierCopies(
+  client: Client,
+  { namespace, found }: { namespace: string; found: { name: string; job: string | undefined }[] },
+  { warn }: Work,
+): Promise<void> {
+  const left: string[] = [];
+  for (const { name, job } of found) {
+    if (job === undefined) continue;
+    // Another backup may be running.
+    const reading = client.resource(jobs).get({ namespace, name: job });
+    if (await reading.then(() => false, isNotFound)) left.push(name);
+  }
+  if (left.length === 0) return;
+  warn(
+    `these are retained, and their names suggest that an earlier backup has left them: ${left.join(', ')}; ` +
+      'check them, set their policy to Delete, and delete them',
+  );
+}
+
+export interface TemporaryVolumes {
+  /** They have the storage classes of these PVCs. */
+  readonly claims: readonly PersistentVolumeClaim[];
+  /** Those that are known by name. */
+  readonly volumes: readonly string[];
+  readonly isTemporary: (volume: PersistentVolume) => boolean;
+}
+
+/**
+ * Lets their provisioner delete them as soon as their PVCs are gone. Returns the other retained
+ * volumes that it has seen. It never throws.
+ */
+export async function deleteRetainedVolumes(
+  client: Client,
+  { claims, volumes, isTemporary }: TemporaryVolumes,
+  { warn }: Work,
+): Promise<PersistentVolume[]> {
+  try {
+    const names = new Set(claims.flatMap(({ spec }) => spec?.storageClassName || []));
+    const classes = await Promise.all(
+      [...names].map((name) => client.resource(storageClasses).get({ name }).catch(unlessHidden)),
+    );
+    if (!classes.some((one) => one?.reclaimPolicy === 'Retain')) return [];
+    const { items } = await listAll(client.resource(persistentVolumes), {});
+    const retained = items.filter(isRetainedVolume);
+    for (const volume of retained.filter(isTemporary)) await setReclaimPolicyDelete(client, volume);
+    return retained.filter((volume) => !isTemporary(volume));
+  } catch (error) {
+    warn(leftText('PersistentVolumes', volumes, error));
+    return [];
+  }
+}
+
+const leftText = (kind: string, names: readonly string[], error: unknown) =>
+  `temporary ${kind} with a copy of the data may be left, because their class retains them: ` +
+  `${names.join(', ') || 'their names are not known'}; they could not be deleted: ${errorMessage(error)}`;

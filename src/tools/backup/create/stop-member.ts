@@ -1,0 +1,179 @@
+// Stops a member by an eviction, within its quorum and PodDisruptionBudgets. The anti-affinity of a
+// helper pod keeps its successor pending, so the member returns by itself if the command is killed.
+import type { Pod } from '../../../core/api/generated/types.ts';
+import { namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import {
+  ignoring,
+  isConflict,
+  isNotFound,
+  isTooManyRequests,
+} from '../../../core/api/meta/status-error.ts';
+import type { StatusError } from '../../../core/api/meta/status-error.ts';
+import { type AnySet, HANDED_OVER } from '../../../core/api/ordinal/any-set.ts';
+import { podDisruptionBudgets, pods } from '../../../core/api/resources.ts';
+import { steadyMs, systemClock } from '../../../core/base/clock.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import { formatTime } from '../../../core/base/pure/time.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { untilSeen } from '../../../core/client/until-seen.ts';
+import type { Member } from '../../../core/volume-copy/plan/member.ts';
+import { OUTGOING } from '../../../core/volume-copy/plan/placement.ts';
+import { timeoutOf, type Work } from '../../../core/volume-copy/work.ts';
+import { listPods } from '../objects/list-pods.ts';
+import { LeaderChanged, type Leadership } from './leadership.ts';
+import { stopVerdict, works } from './plan-stop.ts';
+
+/** The status of a budget follows the pods within seconds. */
+const REFUSED_MS_MAX = 8000;
+const REPORT_AFTER_MS = 3000;
+
+interface Stopping {
+  readonly set: AnySet;
+  readonly member: Member;
+  readonly leadership: Leadership;
+}
+
+export function stoppableMember(
+  cluster: OpenCluster,
+  { set, member, leadership }: Stopping,
+  work: Work,
+) {
+  const api = cluster.client.resource(pods);
+  const name = { namespace: namespaceOf(set), name: member.name };
+  const read = async () => await api.get(name).catch(ignoring(isNotFound));
+  const isOutgoing = (pod: Pod | undefined) => !!pod && uidOf(pod) === uidOf(member.pod ?? {});
+  const waiting = { signal: work.signal, timeoutMs: timeoutOf(work) };
+  const mark = async (value: string | null) => {
+    if (!isOutgoing(await read())) return;
+    const body = { metadata: { uid: uidOf(member.pod ?? {}), labels: { [OUTGOING]: value } } };
+    const isReplaced = (error: unknown) => isNotFound(error) || isConflict(error);
+    await api.patch(name, { type: 'merge', body }).catch(ignoring(isReplaced));
+  };
+  const checkStillStopped = async () => {
+    if (!(await read())?.spec?.nodeName) return;
+    const message = `${member.name} started again while its volumes were being copied`;
+    throw new OrdinalError('ORD_BACKUP_STOP', message, { action: 'run the backup again' });
+  };
+  // When the helper is gone, kube-scheduler takes up to five minutes to try the pending pod again.
+  // A new pod is scheduled at once.
+  const wakeSuccessor = async () => {
+    const pod = await read();
+    if (!pod || pod.spec?.nodeName || isOutgoing(pod)) return;
+    await requestEviction(cluster, pod, { resourceVersion: pod.metadata.resourceVersion });
+  };
+  return {
+    /** The mark exempts the present pod from the helper's anti-affinity. */
+    async whileMarked(action: () => Promise<void>) {
+      await mark('true');
+      try {
+        await action();
+      } finally {
+        await mark(null).catch(() => {});
+        await wakeSuccessor().catch(() => {});
+      }
+    },
+    async stop() {
+      if (member.pod) await evict(cluster, { set, member, leadership }, work);
+      const isGone = async () => (isOutgoing(await read()) ? undefined : true);
+      await untilSeen(isGone, { ...waiting, what: `pod ${member.name} has stopped` });
+      await checkStillStopped();
+    },
+    checkStillStopped,
+    async awaitReturn() {
+      if (!member.pod || !works(member.pod)) return;
+      const isBack = async () => {
+        const pod = await read();
+        return pod && works(pod) ? true : undefined;
+      };
+      await untilSeen(isBack, { ...waiting, what: `pod ${member.name} is ready again` });
+    },
+  };
+}
+
+async function evict(
+  cluster: OpenCluster,
+  { set, member, leadership }: Stopping,
+  work: Work,
+): Promise<void> {
+  const { client } = cluster;
+  const { namespace = '', name = '', uid } = member.pod?.metadata ?? {};
+  const leads = leadership.leaders.includes(name);
+  const startMs = steadyMs(systemClock);
+  let hopefulMs = startMs;
+  let obstacle: string | undefined;
+  let isReported = false;
+  let isUnprotected = !leads;
+  const attempt = async () => {
+    const all = await listPods(client, namespace);
+    const pod = all.find((one) => uidOf(one) === uid);
+    const isSteady = await leadership.isUnchanged(all);
+    if (!pod && leads && !isSteady) throw new LeaderChanged(`${name} has ceased to be the leader`);
+    if (!pod) return true;
+    const budgets = (await client.resource(podDisruptionBudgets).list({ namespace })).items;
+    const verdict = stopVerdict({ set, pod, isLeader: leads, pods: all, budgets });
+    obstacle = isSteady ? verdict.obstacle : 'the application has no leader';
+    if (!obstacle && !isUnprotected) {
+      await liftProtection(cluster, set, pod);
+      isUnprotected = true;
+      hopefulMs = steadyMs(systemClock);
+      return undefined;
+    }
+    // A leader whose labels have just changed may already follow another member.
+    const { resourceVersion } = pod.metadata;
+    obstacle ??= await requestEviction(cluster, pod, leads ? { resourceVersion } : {});
+    if (obstacle === undefined) return true;
+    const nowMs = steadyMs(systemClock);
+    if (!verdict.areOthersReady || !isSteady) hopefulMs = nowMs;
+    if (nowMs - hopefulMs > REFUSED_MS_MAX) {
+      const message = `cannot stop ${name} for the backup, although no other member is down: ${obstacle}`;
+      const action = 'let the PodDisruptionBudget and minAvailable allow one member to be down';
+      throw new OrdinalError('ORD_BACKUP_STOP', message, { action });
+    }
+    if (!isReported && nowMs - startMs > REPORT_AFTER_MS) {
+      isReported = true;
+      work.warn(`waiting to stop ${name}: ${obstacle}`);
+    }
+    return undefined;
+  };
+  const waiting = { signal: work.signal, timeoutMs: timeoutOf(work), reason: () => obstacle };
+  await untilSeen(attempt, { ...waiting, what: `pod ${name} may be stopped` });
+  if (leads) leadership.expectSuccessor();
+}
+
+/**
+ * The controller protects a leader from evictions until it has this mark. The hook does not run:
+ * the leader would follow its successor, and its copy would be of a later history than the others.
+ */
+async function liftProtection({ client }: OpenCluster, set: AnySet, pod: Pod): Promise<void> {
+  if (!set.spec?.hooks?.handOver) return;
+  const { namespace = '', name = '', uid } = pod.metadata;
+  const annotations = { [HANDED_OVER]: formatTime(systemClock.now()) };
+  const body = { metadata: { uid, annotations } };
+  await client.resource(pods).patch({ namespace, name }, { type: 'merge', body });
+}
+
+/** Returns the reason if a PodDisruptionBudget forbids it. */
+async function requestEviction(
+  { client }: OpenCluster,
+  pod: Pod,
+  preconditions = {},
+): Promise<string | undefined> {
+  const { namespace = '', name = '', uid } = pod.metadata;
+  const eviction = {
+    apiVersion: 'policy/v1',
+    kind: 'Eviction',
+    metadata: { namespace, name },
+    deleteOptions: { preconditions: { uid, ...preconditions } },
+  };
+  try {
+    await client
+      .resource(pods)
+      .createSubresource({ namespace, name, subresource: 'eviction' }, eviction);
+    return undefined;
+  } catch (error) {
+    if (isNotFound(error)) return undefined;
+    if (!isTooManyRequests(error) && !isConflict(error)) throw error;
+    const { message, status } = error as StatusError;
+    return status.details?.causes?.[0]?.message ?? message;
+  }
+}

@@ -1,0 +1,107 @@
+// Describes the volumes of a new backup, so that later backups can tell whether they continue it.
+// Pure.
+import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import {
+  keyOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
+import { isDivided, type AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { dataOriginOf } from '../../../core/api/ordinal/data-origin.ts';
+import { scopeName, sha256 } from '../format/backup-format.ts';
+import type { VolumeMeasure, VolumeRecord } from '../format/volume-record.ts';
+import { activeOrdinalsOf, namedClaims, templateOf } from '../objects/claim-users.ts';
+import { releaseOf } from '../objects/helm-release.ts';
+import { coveredScopes } from '../objects/named-objects.ts';
+import { setKeyOf } from '../objects/set-name.ts';
+import { isSet, memberClaimParts } from '../objects/set-objects.ts';
+import { isClaim } from '../objects/stored-objects.ts';
+
+const NO_DATA: VolumeMeasure = { storedBytes: 0, compression: '', files: 0, fileBytes: 0 };
+/** Such a name is never used again, unlike that of a PersistentVolume that was written by hand. */
+const PROVISIONED_VOLUME = /^pvc-[0-9a-f]{8}-[0-9a-f-]{27}$/;
+
+export interface ReadVolumes {
+  readonly objects: readonly KubernetesObject[];
+  /** By `namespace/name`. */
+  readonly measures: ReadonlyMap<string, VolumeMeasure>;
+  /** A partial backup may lack PVCs that exist. */
+  readonly isPartial: boolean;
+}
+
+export function volumeRecords({ objects, measures, isPartial }: ReadVolumes): VolumeRecord[] {
+  const namespaces = new Set(objects.filter((one) => isClaim(one) || isSet(one)).map(namespaceOf));
+  return [...namespaces].flatMap((namespace) => {
+    const near = objects.filter((object) => namespaceOf(object) === namespace);
+    const [claims, sets] = [near.filter(isClaim), near.filter(isSet)];
+    const placeOf = placesIn(namespace, near);
+    const records = claims.map((claim): VolumeRecord => {
+      const { restore, claims: uids } = dataOriginOf(claim);
+      const isUnbound = !claim.spec?.volumeName;
+      const measure = measures.get(keyOf(claim)) ?? (isUnbound ? NO_DATA : undefined);
+      return {
+        ...placeOf(nameOf(claim), claim),
+        ids: idsOf(claim),
+        ...(uids.length > 1 && { isMigrated: true }),
+        ...(restore && { restore }),
+        ...(measure && { measure }),
+      };
+    });
+    const present = new Set(claims.map(nameOf));
+    const missing = isPartial ? [] : sets.flatMap(claimNamesOf).filter((one) => !present.has(one));
+    return [
+      ...records,
+      ...missing.map((name) => ({ ...placeOf(name), ids: [], measure: NO_DATA })),
+    ];
+  });
+}
+
+/** The UID of a PVC is the key of the fingerprints in its index, so only digests are stored. */
+function idsOf(claim: PersistentVolumeClaim): string[] {
+  const volume = claim.spec?.volumeName ?? '';
+  const names = [
+    ...dataOriginOf(claim).claims,
+    ...(PROVISIONED_VOLUME.test(volume) ? [volume] : []),
+  ];
+  return names.map((name) => sha256(`volume ${name}`).slice(0, 32));
+}
+
+/** Those that its running members should have in this cluster. */
+function claimNamesOf(set: AnySet): string[] {
+  if (set.kind === 'OrdinalSet' && isDivided(set)) return [];
+  return (set.spec?.volumeClaimTemplates ?? []).flatMap((template) =>
+    activeOrdinalsOf(set).map((ordinal) => `${nameOf(template)}-${nameOf(set)}-${ordinal}`),
+  );
+}
+
+/** Returns a function that finds the group of a PVC, and the applications that it belongs to. */
+function placesIn(namespace: string, near: readonly KubernetesObject[]) {
+  const sets = near.filter(isSet).map((set) => ({ set, active: activeOrdinalsOf(set) }));
+  const workloads = near.flatMap((object) =>
+    templateOf(object).map(([, template]) => ({ object, names: namedClaims(template) })),
+  );
+  const scopeOfKind = (kind: string, name: string) =>
+    scopeName(setKeyOf({ kind, namespace, name }));
+  return (name: string, claim?: PersistentVolumeClaim) => {
+    const member = sets.find(({ set }) => memberClaimParts(name, set));
+    const parts = member && memberClaimParts(name, member.set);
+    const users = [
+      ...(member ? [member.set] : []),
+      ...sets.flatMap(({ set }) => (namedClaims(set.spec?.template ?? {}).has(name) ? set : [])),
+      ...workloads.flatMap(({ object, names }) => (names.has(name) ? object : [])),
+    ];
+    const releases = [...users, ...(claim ? [claim] : [])].flatMap((one) => releaseOf(one) ?? []);
+    const scopes = [
+      ...coveredScopes(users),
+      ...releases.map((release) => scopeOfKind('Helm release', release)),
+      scopeOfKind('Namespace', namespace),
+    ];
+    return {
+      claim: `${namespace}/${name}`,
+      group: `${namespace}/${parts ? `${parts.template}-${nameOf(member.set)}` : name}`,
+      scopes: [...new Set(scopes)],
+      ...(parts && !member.active.includes(Number(parts.ordinal)) && { isIdle: true }),
+    };
+  };
+}

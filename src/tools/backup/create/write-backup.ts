@@ -1,0 +1,232 @@
+// Stores one backup: its objects, the data of its volumes and its description.
+import {
+  keyOf,
+  namespaceOf,
+  nameOf,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
+import { RESTORED_FROM } from '../../../core/api/ordinal/restore-marks.ts';
+import { isBlock } from '../../../core/api/storage/volume-disk.ts';
+import { systemClock } from '../../../core/base/clock.ts';
+import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
+import { VERSION } from '../../../core/base/version.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import type { Work } from '../../../core/volume-copy/work.ts';
+import { readDescription, type DescribedBackup } from '../format/backup-description.ts';
+import {
+  bytesMaxOf,
+  ENCRYPTED,
+  ENCRYPTED_FORMAT,
+  FORMAT,
+  formatSums,
+} from '../format/backup-format.ts';
+import {
+  INFO_FILE,
+  NAMESPACE_FILE,
+  nextBackupName,
+  OBJECTS_FILE,
+  OWNERS_FILE,
+} from '../format/backup-format.ts';
+import { RAW_FORMAT, scopeOf, sha256, SUMS_FILE, unlessDamaged } from '../format/backup-format.ts';
+import { EXTENDED_FORMAT, isEncrypted } from '../format/backup-format.ts';
+import type { BackupInfo, ClusterIdentity, LeftOut } from '../format/backup-format.ts';
+import type { BackupPlace } from '../storage/backup-place.ts';
+import { identityOf, mainIdOf, originOf } from '../format/cluster-id.ts';
+import { openEncryption, type Encryption, type EncryptionOptions } from '../format/encryption.ts';
+import { fieldOwners } from '../format/field-owners.ts';
+import { groupKindOf, isClaim, portable } from '../objects/stored-objects.ts';
+import type { NamespaceFacts } from '../objects/namespace-facts.ts';
+import type { PartWriterOptions, Written } from './part-writer.ts';
+import { warnOfBreaks, withHistory } from './record-history.ts';
+import { describeRelated } from '../retention/read-history.ts';
+import { removeOld } from '../retention/remove-old.ts';
+import type { RetentionPolicy } from '../retention/retention.ts';
+import { isSet } from '../objects/set-objects.ts';
+import { IdleWork } from './idle-work.ts';
+import type { Earlier } from '../format/volume-index.ts';
+import type { VolumeMeasure } from '../format/volume-record.ts';
+
+export interface BackupContent {
+  readonly objects: readonly KubernetesObject[];
+  readonly leftOut: readonly LeftOut[];
+  readonly details?: Pick<
+    BackupInfo,
+    'notes' | 'claimsWithoutData' | 'divided' | 'setKind' | 'covers' | 'previous'
+  >;
+  readonly namespace?: NamespaceFacts | undefined;
+}
+
+export interface NewBackup extends EncryptionOptions, RetentionPolicy {
+  readonly cluster: OpenCluster;
+  /** As in `BackupInfo`; undefined for a backup of everything. */
+  readonly set: string | undefined;
+  /** Writes the data of the volumes to `output`, and returns what else the backup contains. */
+  collect(output: PartWriterOptions): Promise<BackupContent>;
+}
+
+/** If it throws, nothing of the new backup is left in the place. */
+export async function writeBackup(
+  place: BackupPlace,
+  wanted: NewBackup,
+  work: Work,
+): Promise<Written & { readonly name: string }> {
+  const { cluster, set } = wanted;
+  const encryption = await openEncryption(wanted);
+  const created = new Date(systemClock.now()).toISOString();
+  const [here, names] = await Promise.all([
+    identityOf(cluster.client, set?.split('/')[0]),
+    place.list(),
+  ]);
+  const name = nextBackupName(created, set, names);
+  const earlier = await findEarlier(
+    place,
+    names.filter((one) => scopeOf(one) === scopeOf(name)),
+    here,
+  );
+  if (earlier && isEncrypted(earlier.info) && !encryption) {
+    work.warn(`this backup is not encrypted, although ${earlier.backup} is; use --recipient`);
+  }
+  work.signal.throwIfAborted();
+  const draft = await place.create(name, work.warn);
+  const written = { bytes: 0, newBytes: 0 };
+  const idleWork = new IdleWork();
+  const describeEarlier = idleWork.add(() => describeRelated(place, scopeOf(name), names));
+  idleWork.add(loadYamlWriter);
+  const stopChecking = checkWhileWaiting(earlier, idleWork);
+  const output = {
+    draft,
+    earlier,
+    encryption,
+    written,
+    sums: new Map<string, string>(),
+    measures: new Map<string, VolumeMeasure>(),
+    idleWork,
+    cleanups: [] as Promise<void>[],
+    onVolume: stopChecking,
+  };
+  let info: BackupInfo;
+  let related: DescribedBackup[];
+  try {
+    const content = await wanted.collect(output);
+    info = describe(content, { created, set, here, encryption });
+    related = await describeEarlier();
+    const history = { ...content, ...output, name, info, earlier: related };
+    if (!info.previous) info = await withHistory(place, history);
+    for (const { before } of info.breaks ?? []) await draft.spare?.(before);
+    await writeObjects(output, info, content);
+    work.signal.throwIfAborted();
+    await draft.finish(withinLimit(SUMS_FILE, Buffer.from(formatSums(output.sums))));
+  } catch (error) {
+    // The first error is the one to report.
+    await draft.abandon().catch((cause: unknown) => {
+      work.warn(`the files of the unfinished backup ${name} are left: ${errorMessage(cause)}`);
+    });
+    throw error;
+  } finally {
+    stopChecking();
+    await Promise.all(output.cleanups);
+  }
+  warnOfBreaks({ name, info, earlier: related }, work);
+  await removeOld(place, { name, info, here, policy: wanted }, work);
+  return { name, ...written };
+}
+
+interface Circumstances {
+  readonly created: string;
+  readonly set: string | undefined;
+  readonly here: ClusterIdentity;
+  readonly encryption: Encryption | undefined;
+}
+
+function describe(
+  { objects, leftOut, details }: BackupContent,
+  { created, set, here, encryption }: Circumstances,
+): BackupInfo {
+  const cluster = mainIdOf(here);
+  const claims = objects.filter(isClaim);
+  const restoredFrom = new Set(
+    claims.flatMap(({ metadata }) => metadata.annotations?.[RESTORED_FROM] ?? []),
+  );
+  const isOfSet = objects.some((object) => isSet(object) && keyOf(object) === set);
+  const operated = objects.find(
+    (one) => set === `${namespaceOf(one)}/${one.kind.toLowerCase()}.${nameOf(one)}`,
+  );
+  const plainFormat = claims.some(isBlock) ? RAW_FORMAT : FORMAT;
+  const usualFormat = encryption ? ENCRYPTED_FORMAT : plainFormat;
+  return {
+    format: details?.previous || details?.covers ? EXTENDED_FORMAT : usualFormat,
+    created,
+    ordinal: VERSION,
+    ...(set === undefined ? {} : { set }),
+    ...(operated && !isOfSet && { setKind: groupKindOf(operated) }),
+    // Earlier versions ignore the format for `--keep`, but count only backups with a `cluster`.
+    ...(cluster === undefined ? {} : { ...(!details?.previous && { cluster }), identity: here }),
+    ...(restoredFrom.size === 0 ? {} : { restoredFrom: [...restoredFrom] }),
+    ...(encryption && { recipients: encryption.recipients }),
+    ...(leftOut.length === 0 ? {} : { leftOut }),
+    ...details,
+  };
+}
+
+const loadYamlWriter = () => import('../../../core/archive/yaml-writer.ts');
+
+async function writeObjects(
+  { draft, encryption, sums }: PartWriterOptions,
+  info: BackupInfo,
+  { objects, namespace }: BackupContent,
+): Promise<void> {
+  const { encodeYaml } = await loadYamlWriter();
+  const write = async (file: string, content: Buffer) => {
+    sums.set(file, sha256(withinLimit(file, content)));
+    await draft.write(file, content);
+  };
+  const writeSecret = async (file: string, text: string) => {
+    if (encryption) await write(file + ENCRYPTED, await encryption.encrypt(Buffer.from(text)));
+    else await write(file, Buffer.from(text));
+  };
+  await write(INFO_FILE, Buffer.from(encodeYaml(info)));
+  await writeSecret(
+    OBJECTS_FILE,
+    objects.map((object) => encodeYaml(portable(object))).join('---\n'),
+  );
+  await writeSecret(OWNERS_FILE, JSON.stringify(fieldOwners(objects)));
+  if (namespace) await writeSecret(NAMESPACE_FILE, JSON.stringify(namespace));
+}
+
+/** A backup that a restore would refuse must not succeed. */
+function withinLimit(file: string, content: Buffer): Buffer {
+  if (content.length <= bytesMaxOf(file)) return content;
+  const message = `${file} would be larger than the limit of ${bytesMaxOf(file) / 2 ** 20} MiB`;
+  throw new OrdinalError('ORD_BACKUP_WHAT', message, { action: 'back up one set at a time' });
+}
+
+/** The last of `names` that is from this cluster, or else the last that can be read. */
+async function findEarlier(
+  place: BackupPlace,
+  names: readonly string[],
+  here: ClusterIdentity,
+): Promise<(Earlier & { readonly info: BackupInfo }) | undefined> {
+  let found;
+  for (const backup of names.toReversed()) {
+    const description = await readDescription(place, backup).catch(unlessDamaged);
+    const isOwn = originOf(description?.info, here) === 'own';
+    if (description && (isOwn || !found)) found = { ...description, place, backup };
+    if (isOwn) break;
+  }
+  if (!found) return undefined;
+  const files = new Map([...found.sums].map(([file, digest]) => [digest, file]));
+  return { ...found, files, createdMs: Date.parse(found.info.created) };
+}
+
+/** Uses the time until the snapshots are mounted to check the parts that may be reused. */
+function checkWhileWaiting(earlier: Earlier | undefined, idleWork: IdleWork): () => void {
+  let isStopped = false;
+  const check = async ({ place, backup, sums }: Earlier) => {
+    for (const [file, digest] of sums) {
+      if (isStopped) return;
+      if (file.startsWith('volumes/')) await place.checkAhead?.({ backup, file, digest });
+    }
+  };
+  if (earlier) idleWork.add(() => check(earlier));
+  return () => void (isStopped = true);
+}

@@ -1,0 +1,148 @@
+// Backs up the files of a volume, and transfers only the segments that have changed.
+import type { Shell } from '../../../core/volume-copy/helper-job.ts';
+import { listFiles, prepareSelection } from '../../../core/volume-copy/volume-archive.ts';
+import type {
+  MountedVolume,
+  PreparedSelection,
+  VolumeReader,
+} from '../../../core/volume-copy/volume-archive.ts';
+import type { Work } from '../../../core/volume-copy/work.ts';
+import { OmittedFileNeeded } from './omitted-files.ts';
+import type { PartWriter } from './part-writer.ts';
+import type { EarlierSegment, Fingerprint, IndexedSegment } from '../format/volume-index.ts';
+import type { VolumeContents } from './volume-contents.ts';
+import { SegmentPlanner, settledSecondsAt, type Segment } from './volume-segments.ts';
+
+/** The script of the next segment is started when this much of a segment is left to read. */
+const PREPARE_BYTES = 48 * 2 ** 20;
+
+export interface VolumeSource {
+  readonly shell: Shell;
+  readonly mounted: MountedVolume;
+  /** The result of `listVolume`, if that has been called already. */
+  readonly listing?: Promise<SegmentPlanner> | undefined;
+  readonly writer: PartWriter;
+  readonly fingerprint: Fingerprint;
+  readonly earlierSegments: readonly EarlierSegment[];
+  /** When the file system was frozen for its snapshot. Undefined: change times prove nothing. */
+  readonly frozenMs: number | undefined;
+  /** The snapshot may lack the data of large files that have no later change time. */
+  readonly omitsUnchangedSince: number | undefined;
+}
+
+interface PlannedSegment extends Omit<Segment, 'stamps'> {
+  readonly stamps: string | undefined;
+  /** The segment of the last backup that has the same names, sizes and modification times. */
+  readonly earlier: EarlierSegment | undefined;
+  /** Its change times prove that it is unchanged, so it need not be read. */
+  readonly isUnchanged: boolean;
+  /** Its data may be missing from the snapshot, so it must not be read. */
+  readonly isOmitted: boolean;
+  /** The next backup will have to compare the content, because it cannot use change times. */
+  readonly withContentDigest: boolean;
+}
+
+export interface WrittenVolume {
+  readonly segments: readonly IndexedSegment[];
+  /** Absent if its files were not listed. */
+  readonly contents?: VolumeContents;
+}
+
+export async function writeSegments(source: VolumeSource, work: Work): Promise<WrittenVolume> {
+  const { segments, contents } = await planSegments(source, work);
+  if (segments.some((one) => one.isOmitted && !one.isUnchanged)) throw new OmittedFileNeeded();
+  const sizeOf = ({ isUnchanged, bytes }: PlannedSegment) => (isUnchanged ? 0 : bytes);
+  const totalBytes = segments.reduce((sum, segment) => sum + sizeOf(segment), 0);
+  const what = `reading PVC ${source.mounted.claim}`;
+  const indexed: IndexedSegment[] = [];
+  const prepared = new Map<PlannedSegment, PreparedSelection>();
+  let doneBytes = 0;
+  const onRead = (index: number, bytes: number) => {
+    const [segment, next] = [segments[index]!, segments[index + 1]];
+    const size = sizeOf(segment);
+    work.onProgress?.({ what, bytes: doneBytes + Math.min(bytes, size), totalBytes });
+    const isAlmostRead = prepared.has(segment) && size - bytes <= PREPARE_BYTES;
+    if (isAlmostRead && next && isCertainToBeRead(next)) prepare(index + 1);
+  };
+  const readerOf = (index: number) => ({
+    ...source.mounted,
+    ...segments[index]!,
+    onData: source.writer.push,
+    onRead: (bytes: number) => onRead(index, bytes),
+  });
+  const prepare = (index: number) => {
+    const segment = segments[index]!;
+    const selection =
+      prepared.get(segment) ?? prepareSelection(source.shell, readerOf(index), work);
+    prepared.set(segment, selection);
+    return selection;
+  };
+  try {
+    for (const [index, segment] of segments.entries()) {
+      work.signal.throwIfAborted();
+      let stored = await reuseSegment(source, readerOf(index), work);
+      if (!stored) {
+        if (segment.isOmitted) throw new OmittedFileNeeded();
+        const digest = await prepare(index).read();
+        prepared.delete(segment);
+        const content = digest ? source.fingerprint(digest) : undefined;
+        stored = { content, parts: await source.writer.endSegment() };
+      }
+      indexed.push({ listing: segment.listing, stamps: segment.stamps, ...stored });
+      onRead(index, segment.bytes);
+      doneBytes += sizeOf(segment);
+    }
+  } finally {
+    for (const selection of prepared.values()) await selection.cancel();
+  }
+  return { segments: indexed, contents };
+}
+
+const isCertainToBeRead = ({ isUnchanged, earlier }: PlannedSegment) =>
+  !isUnchanged && earlier?.content === undefined;
+
+export async function listVolume(
+  shell: Shell,
+  volume: MountedVolume,
+  work: Work,
+): Promise<SegmentPlanner> {
+  const planner = new SegmentPlanner();
+  await listFiles(shell, { ...volume, onData: (piece) => planner.push(piece) }, work);
+  return planner;
+}
+
+async function planSegments(source: VolumeSource, work: Work) {
+  const { fingerprint, frozenMs = -Infinity, omitsUnchangedSince = -Infinity } = source;
+  const planner = await (source.listing ?? listVolume(source.shell, source.mounted, work));
+  const settledSeconds = settledSecondsAt(frozenMs);
+  // In a snapshot that is a copy of a directory, every file has a new change time.
+  const withContentDigest = planner.oldestSeconds >= settledSeconds;
+  const byListing = new Map(source.earlierSegments.map((segment) => [segment.listing, segment]));
+  const segments = planner.end().map((segment): PlannedSegment => {
+    const listing = fingerprint(`${segment.listing} ${segment.isLast}`);
+    const stamps =
+      segment.changedSeconds < settledSeconds ? fingerprint(segment.stamps) : undefined;
+    const earlier = byListing.get(listing);
+    const isUnchanged = stamps !== undefined && stamps === earlier?.stamps;
+    const isOmitted = segment.isLargeFile && segment.changedSeconds <= omitsUnchangedSince;
+    return { ...segment, listing, stamps, earlier, isUnchanged, isOmitted, withContentDigest };
+  });
+  return { segments, contents: planner.contents.result() };
+}
+
+/** Takes the segment from the last backup. Undefined: it has changed, or a part is damaged. */
+async function reuseSegment(
+  { shell, writer, fingerprint }: VolumeSource,
+  reader: PlannedSegment & VolumeReader,
+  work: Work,
+): Promise<Pick<IndexedSegment, 'content' | 'parts'> | undefined> {
+  const { earlier } = reader;
+  if (!earlier || isCertainToBeRead(reader)) return undefined;
+  if (!reader.isUnchanged) {
+    const digestOnly = { ...reader, compression: undefined, withContentDigest: true };
+    const digest = await prepareSelection(shell, digestOnly, work).read();
+    if (digest === undefined || fingerprint(digest) !== earlier.content) return undefined;
+  }
+  const parts = await writer.reuseSegment(earlier);
+  return parts && { content: earlier.content, parts };
+}

@@ -1,0 +1,119 @@
+// Writes the volumes that a helper pod has mounted into a backup.
+import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import { keyOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import { LOCAL_PROVISIONER } from '../../../core/api/storage/volume-disk.ts';
+import { mountPathOf, type Shell } from '../../../core/volume-copy/helper-job.ts';
+import { checkTools, readArchive } from '../../../core/volume-copy/volume-archive.ts';
+import type { Work } from '../../../core/volume-copy/work.ts';
+import { dataKindOf } from '../objects/claim-users.ts';
+import { OmittedFileNeeded } from './omitted-files.ts';
+import { PartWriter, type PartWriterOptions } from './part-writer.ts';
+import { driverOf } from './snapshot-classes.ts';
+import { indexFile, volumesOf } from '../format/backup-format.ts';
+import { fingerprinter, readIndex } from '../format/volume-index.ts';
+import {
+  listVolume,
+  writeSegments,
+  type VolumeSource,
+  type WrittenVolume,
+} from './write-segments.ts';
+
+export interface MountedClaims {
+  /** In the order of their mounts. */
+  readonly claims: readonly PersistentVolumeClaim[];
+  /** By the cluster's clock, not later than their snapshots. Absent: they are the live volumes. */
+  readonly snapshotMs?: number;
+  /** What the snapshots were requested with. */
+  readonly omitsUnchangedSince?: number | undefined;
+  readonly output: PartWriterOptions;
+}
+
+/** A volume that fails leaves nothing in the backup. */
+export async function writeVolumes(
+  shell: Shell,
+  { claims, snapshotMs, omitsUnchangedSince, output }: MountedClaims,
+  work: Work,
+): Promise<void> {
+  const { earlier, encryption } = output;
+  // The first volume is listed while the programs are checked. Without them, that fails unheard.
+  const listing =
+    claims[0] && dataKindOf(claims[0]) === 'tar'
+      ? listVolume(shell, { kind: 'tar', path: mountPathOf(0), claim: keyOf(claims[0]) }, work)
+      : undefined;
+  listing?.catch(() => {});
+  const { compression, canSelect } = await checkTools(shell, claims.map(dataKindOf));
+  output.onVolume?.();
+  for (const [index, claim] of claims.entries()) {
+    const packing = { kind: dataKindOf(claim), compression } as const;
+    const volume = { ...packing, namespace: namespaceOf(claim), claim: nameOf(claim) };
+    const fingerprint = fingerprinter(uidOf(claim), {
+      compression,
+      recipients: encryption?.recipients,
+    });
+    const earlierSegments = await readIndex(earlier, volume, encryption !== undefined);
+    const writer = new PartWriter({ volume, fingerprint, earlierSegments }, output);
+    const mounted = { ...packing, path: mountPathOf(index), claim: keyOf(claim) };
+    // Ordinal's driver freezes the file system. The snapshots of others may contain data whose
+    // change time was still in memory, or the reverse.
+    const frozenMs = driverOf(claim) === LOCAL_PROVISIONER ? snapshotMs : undefined;
+    const source = {
+      shell,
+      mounted,
+      listing: index === 0 ? listing : undefined,
+      writer,
+      fingerprint,
+      earlierSegments,
+      frozenMs,
+      omitsUnchangedSince,
+    };
+    const write = canSelect && packing.kind === 'tar' ? writeSegments : writeWhole;
+    try {
+      const { segments, contents } = await write(source, work);
+      const storedBytes = await writer.finish(segments);
+      output.measures.set(keyOf(claim), { storedBytes, compression, ...contents });
+    } catch (error) {
+      // The first error is the one to report, and SHA256SUMS lists none of these files.
+      await writer.abandon().catch(() => {});
+      throw error;
+    } finally {
+      work.onProgress?.(undefined);
+    }
+    const [file] = writer.damaged;
+    if (file === undefined) continue;
+    work.warn(
+      `${file} of the backup ${earlier?.backup} is damaged or unavailable, so it was not reused`,
+    );
+  }
+}
+
+/** Takes complete volumes out of the backup, so that they can be written again. */
+export async function discardVolumes(
+  { draft, sums, measures }: PartWriterOptions,
+  claims: readonly PersistentVolumeClaim[],
+): Promise<void> {
+  const keys = new Set(claims.map(keyOf));
+  for (const volume of volumesOf(sums)) {
+    const key = `${volume.namespace}/${volume.claim}`;
+    if (!keys.has(key)) continue;
+    measures.delete(key);
+    for (const file of [...volume.files, indexFile(volume)]) {
+      sums.delete(file);
+      await draft.discard(file);
+    }
+  }
+}
+
+async function writeWhole(
+  { shell, mounted, writer, omitsUnchangedSince }: VolumeSource,
+  work: Work,
+): Promise<WrittenVolume> {
+  if (mounted.kind === 'tar' && omitsUnchangedSince !== undefined) throw new OmittedFileNeeded();
+  let bytes = 0;
+  const onData = async (piece: Buffer) => {
+    bytes += piece.length;
+    work.onProgress?.({ what: `reading PVC ${mounted.claim}`, bytes, totalBytes: undefined });
+    await writer.push(piece);
+  };
+  await readArchive(shell, { ...mounted, onData }, work);
+  return { segments: [{ parts: await writer.endSegment() }] };
+}

@@ -1,0 +1,127 @@
+// `restore --extract-to`: copies files from a backup into a folder of this machine.
+import { errorMessage, OrdinalError, systemErrorCode } from '../../../core/base/errors.ts';
+import type { Work } from '../../../core/volume-copy/work.ts';
+import { openFiles, visitSelected } from './backup-files.ts';
+import type { BackupFiles, FileSource, StoredEntry, Visitor } from './backup-files.ts';
+import { textOf, tidyPath } from './file-paths.ts';
+import { Refusal, TargetFolder } from './target-folder.ts';
+
+export interface Extracted {
+  readonly backup: string;
+  /** How many files and links were created. */
+  readonly files: number;
+}
+
+/**
+ * Extracts all that it can, and reports each entry that it leaves out. Throws OrdinalError
+ * `ORD_BACKUP_EXTRACT` if there was one, apart from FIFOs and devices, which have no data.
+ */
+export async function extractFiles(
+  source: FileSource,
+  folder: string,
+  work: Work,
+): Promise<Extracted> {
+  const files = await openFiles(source, work);
+  let extraction: Extraction | undefined;
+  try {
+    extraction = new Extraction(new TargetFolder(folder), work);
+    await visitSelected(files, source, extraction.add);
+    await extraction.addOrphanedLinks(files);
+  } catch (error) {
+    extraction?.target.removeUnfinished();
+    if (error instanceof OrdinalError || systemErrorCode(error) === undefined) throw error;
+    const action = 'specify a folder that you may write to, and that has enough free space';
+    throw new OrdinalError(
+      'ORD_BACKUP_EXTRACT',
+      `cannot extract to ${folder}: ${errorMessage(error)}`,
+      { action, cause: error },
+    );
+  }
+  const { created, refused } = extraction;
+  if (refused === 0) return { backup: files.backup, files: created };
+  const message = `${refused} of the entries of ${files.backup} could not be extracted to ${folder}, and ${created} could`;
+  const action =
+    'see the reasons above; files that exist are never overwritten, so use an empty folder';
+  throw new OrdinalError('ORD_BACKUP_EXTRACT', message, { action });
+}
+
+class Extraction {
+  created = 0;
+  refused = 0;
+  readonly target: TargetFolder;
+  readonly #work: Work;
+  readonly #files = new Set<string>();
+  /** The hard links to files that were not extracted, by the path that has their data. */
+  readonly #orphans = new Map<string, string[]>();
+
+  constructor(target: TargetFolder, work: Work) {
+    this.target = target;
+    this.#work = work;
+  }
+
+  readonly add: Visitor = (entry) => {
+    try {
+      return this.#create(entry);
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error;
+      this.#refuse(entry.path, error.message);
+      return undefined;
+    }
+  };
+
+  /** An archive has the data of a file with several names only once, so it is read again. */
+  async addOrphanedLinks(files: BackupFiles): Promise<void> {
+    if (this.#orphans.size === 0) return;
+    const orphans = new Map(this.#orphans);
+    await files.visit([...orphans.keys()], (entry) => {
+      const paths = orphans.get(entry.path) ?? [];
+      if (entry.type === 'link' || entry.type === 'directory') return undefined;
+      orphans.delete(entry.path);
+      let sink: ReturnType<Visitor>;
+      let first = '';
+      for (const path of paths) {
+        if (sink) this.#link(path, first);
+        else [sink, first] = [this.add({ ...entry, path }), path];
+      }
+      return sink;
+    });
+    for (const path of [...orphans.values()].flat()) {
+      this.#refuse(path, 'it is a hard link to a file that its volume does not contain');
+    }
+  }
+
+  #create(entry: StoredEntry): ReturnType<Visitor> {
+    const { path, type, root, linkName } = entry;
+    if (type === 'file') {
+      const sink = this.target.addFile(entry);
+      this.#files.add(path);
+      this.created++;
+      return sink;
+    }
+    if (type === 'directory') this.target.addDirectory(path);
+    else if (type === 'symlink') {
+      this.target.addSymbolicLink(entry);
+      this.created++;
+    } else if (type === 'link') {
+      const original = tidyPath(`${root}/${linkName}`);
+      if (this.#files.has(original)) this.#link(path, original);
+      else this.#orphans.set(original, [...(this.#orphans.get(original) ?? []), path]);
+    } else this.#work.warn(`${textOf(path)} is left out, because it is a FIFO or a device`);
+    return undefined;
+  }
+
+  #link(path: string, original: string): void {
+    try {
+      this.target.addHardLink(path, original);
+      this.created++;
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error;
+      this.#refuse(path, error.message);
+    }
+  }
+
+  #refuse(path: string, reason: string): void {
+    this.refused++;
+    this.#work.warn(`${textOf(path)} was not extracted: ${reason}`);
+  }
+}

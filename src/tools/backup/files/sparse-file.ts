@@ -1,0 +1,46 @@
+// Places the data of a sparse file, as GNU tar stores it: a map in decimal lines, which is padded
+// to whole blocks, and then the data of each region.
+import { paddingOf } from '../../../core/archive/tar-entry.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+
+/** The map is kept in memory. This is enough for about two million regions. */
+const MAP_BYTES_MAX = 32 * 2 ** 20;
+const NEWLINE = 0x0a;
+
+/** Returns a function that takes the stored bytes in order. */
+export function sparseWriter(
+  { name, bytes }: { readonly name: string; readonly bytes: number },
+  writeAt: (piece: Buffer, position: number) => void,
+): (piece: Buffer) => void {
+  /** The number of regions, and then the position and the length of each. */
+  const numbers: number[] = [];
+  let [digits, mapBytes, padding, region, done] = ['', 0, 0, 1, 0];
+  const hasMap = () => numbers.length === 2 * (numbers[0] ?? Infinity) + 1;
+  const invalid = () =>
+    new OrdinalError('ORD_BACKUP_DAMAGED', `the sparse file ${name} has an invalid map`);
+  const readMap = (piece: Buffer) => {
+    let at = 0;
+    for (; at < piece.length && !hasMap(); at++) {
+      if (++mapBytes > MAP_BYTES_MAX || digits.length > 15) throw invalid();
+      if (piece[at] !== NEWLINE) digits += String.fromCharCode(piece[at]!);
+      else if (/^\d+$/.test(digits)) [numbers[numbers.length], digits] = [Number(digits), ''];
+      else throw invalid();
+    }
+    padding = paddingOf(mapBytes);
+    return piece.subarray(at);
+  };
+  return (piece) => {
+    let rest = hasMap() ? piece : readMap(piece);
+    const skipped = Math.min(padding, rest.length);
+    [rest, padding] = [rest.subarray(skipped), padding - skipped];
+    while (rest.length > 0) {
+      const [position, length] = [numbers[region], numbers[region + 1]];
+      if (position === undefined || length === undefined || position + length > bytes)
+        throw invalid();
+      const part = rest.subarray(0, length - done);
+      writeAt(part, position + done);
+      [rest, done] = [rest.subarray(part.length), done + part.length];
+      if (done === length) [region, done] = [region + 2, 0];
+    }
+  };
+}

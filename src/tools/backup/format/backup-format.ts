@@ -1,0 +1,236 @@
+// The layout of a backup in every location: a folder of ordinary files, described in
+// docs/reference/backup-storage.md. SHA256SUMS lists all other files and is written last; without
+// it the backup does not count.
+import { createHash } from 'node:crypto';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import type { Compression, DataKind } from '../../../core/volume-copy/archive-scripts.ts';
+import type { Break, VolumeRecord } from './volume-record.ts';
+
+export const SUMS_FILE = 'SHA256SUMS';
+export const INFO_FILE = 'backup.yaml';
+export const OBJECTS_FILE = 'objects.yaml';
+/** Backups of version 0.1.0 lack it. */
+export const OWNERS_FILE = 'owners.json';
+/** The labels of a set's namespace, and the names of its other objects. Older backups lack it. */
+export const NAMESPACE_FILE = 'namespace.json';
+/** Written after the backup, so SHA256SUMS does not list it. */
+export const VERIFICATION_FILE = 'verification.json';
+/** The same goes for this one. If it exists, no break holds the backup any longer. */
+export const RELEASE_FILE = 'released.json';
+export const AMENDED_FILES = [VERIFICATION_FILE, RELEASE_FILE];
+
+export const FORMAT = 1;
+/** With raw volumes, which earlier versions would leave empty. */
+export const RAW_FORMAT = 2;
+/** Objects and volumes are encrypted, in files whose names end with `ENCRYPTED`. */
+export const ENCRYPTED_FORMAT = 3;
+/**
+ * Earlier versions would restore replaced data as the latest backup, and only part of a Helm
+ * release or a namespace. It is encrypted if it has recipients.
+ */
+export const EXTENDED_FORMAT = 4;
+export const FORMATS = [FORMAT, RAW_FORMAT, ENCRYPTED_FORMAT, EXTENDED_FORMAT];
+export const ENCRYPTED = '.age';
+
+export const isEncrypted = ({ format, recipients }: BackupInfo) =>
+  format === ENCRYPTED_FORMAT || (format === EXTENDED_FORMAT && recipients !== undefined);
+
+const MIB = 2 ** 20;
+
+/** Files are read into memory, so a backup may not decide how large they are. */
+export function bytesMaxOf(file: string): number {
+  // A part has at most 16 MiB before it is encrypted.
+  if (file.startsWith('volumes/')) return 17 * MIB;
+  // SHA256SUMS reaches its limit at about two million parts.
+  return file === INFO_FILE || AMENDED_FILES.includes(file) ? 16 * MIB : 256 * MIB;
+}
+
+/** The content of backup.yaml. */
+export interface BackupInfo {
+  readonly format: number;
+  readonly created: string;
+  readonly ordinal: string;
+  /** `shop/web`; absent: everything. */
+  readonly set?: string;
+  /** The UID of the namespace kube-system, or of the set's namespace. Older backups have none. */
+  readonly cluster?: string;
+  readonly identity?: ClusterIdentity;
+  /** `shop.web`: the workloads in the backup of a Helm release or a namespace. */
+  readonly covers?: readonly string[];
+  /** Present if this is the data that a restore in place has replaced. */
+  readonly previous?: PreviousData;
+  /** The group and kind of `set`, if it is an operator's object. A set's name may have dots too. */
+  readonly setKind?: string;
+  /** The backups that its PVCs were restored from. */
+  readonly restoredFrom?: readonly string[];
+  /** The public keys that it is encrypted to. */
+  readonly recipients?: readonly string[];
+  /** A backup that lists anything here is partial. */
+  readonly leftOut?: readonly LeftOut[];
+  /** How a restore will differ from the original, although nothing failed. */
+  readonly notes?: readonly LeftOut[];
+  /** `shop/data-web-0`: PVCs whose data could not be read. They are in `leftOut` too. */
+  readonly claimsWithoutData?: readonly string[];
+  /** The sets that have members in other clusters as well. */
+  readonly divided?: readonly DividedSet[];
+  /** Older backups and replaced data have none. */
+  readonly volumes?: readonly VolumeRecord[];
+  /** Where the volumes of this or an earlier backup did not continue those before them. */
+  readonly breaks?: readonly Break[];
+}
+
+export interface ClusterIdentity {
+  /** The UID of the namespace kube-system. */
+  readonly system?: string;
+  /** The UIDs of the set's namespace and of its default ServiceAccount. */
+  readonly namespace?: string;
+  readonly account?: string;
+  /** The digest of the cluster's CA, which outlives a namespace and which every tenant can read. */
+  readonly authority?: string;
+}
+
+export interface PreviousData {
+  /** The backup that replaced it. */
+  readonly replacedBy: string;
+  /** It stays when the restore has succeeded. */
+  readonly isKept: boolean;
+}
+
+export interface DividedSet {
+  /** `shop/web`. */
+  readonly set: string;
+  /**
+   * The cluster whose members are in this backup, and the set's home, as `spec.clusters` has them.
+   */
+  readonly cluster: string;
+  readonly home: string;
+}
+
+export interface LeftOut {
+  readonly what: string;
+  readonly reason: string;
+}
+
+/** The data of a claim: compressed, in parts. */
+export interface VolumeFiles {
+  readonly namespace: string;
+  readonly claim: string;
+  readonly kind: DataKind;
+  readonly compression: Compression;
+  /** In order. */
+  readonly files: readonly string[];
+  /** The size of these files. */
+  readonly bytes?: number | undefined;
+}
+
+export type VolumeName = Omit<VolumeFiles, 'files' | 'bytes'>;
+
+/** Digests by file. */
+export type Sums = ReadonlyMap<string, string>;
+
+export const sha256 = (bytes: Buffer | string) => createHash('sha256').update(bytes).digest('hex');
+
+/** Sorts by time: `20261221T013000.123Z-shop.web`. */
+function backupName(created: string, set: string | undefined): string {
+  return `${created.replace(/[-:]/g, '')}-${scopeName(set)}`;
+}
+
+/**
+ * The name of a new backup. It comes after all others of its place, also if the clock was put back
+ * since: the last by name is the one that is restored, and that `--keep` keeps.
+ */
+export function nextBackupName(
+  created: string,
+  set: string | undefined,
+  others: readonly string[],
+): string {
+  const lastMs = Math.max(-Infinity, ...others.map(timeOfName));
+  const ms = Math.max(Date.parse(created), lastMs + 1);
+  return backupName(new Date(ms).toISOString(), set);
+}
+
+export function timeOfName(name: string): number {
+  const [, date = '', time = ''] = /^(\d{8})T([\d.]+Z)-/.exec(name) ?? [];
+  const day = date.replace(/^(\d{4})(\d\d)/, '$1-$2-');
+  return Date.parse(`${day}T${time.replace(/^(\d\d)(\d\d)/, '$1:$2:')}`) || -Infinity;
+}
+
+export const scopeName = (set: string | undefined) =>
+  set === undefined ? 'all' : set.replace('/', '.');
+
+export function isBackupName(name: string): boolean {
+  return /^\d{8}T\d{6}(\.\d{3})?Z-[a-z0-9.-]+$/.test(name);
+}
+
+/** What the backup has: `all`, or `shop.web`. */
+export const scopeOf = (name: string) => name.slice(name.indexOf('-') + 1);
+
+export function partFile(
+  { namespace, claim, kind, compression }: VolumeName,
+  index: number,
+): string {
+  return `volumes/${namespace}/${claim}.${kind}.${compression}.${`${index}`.padStart(6, '0')}`;
+}
+
+/** Tells the next backup which parts it can reuse. A restore does not need it. */
+export const indexFile = ({ namespace, claim }: Pick<VolumeName, 'namespace' | 'claim'>) =>
+  `index/${namespace}/${claim}.json`;
+
+export function volumesOf(sums: Sums): VolumeFiles[] {
+  const volumes = new Map<string, VolumeFiles & { files: string[] }>();
+  // Part 1000000 has a longer name than part 999999.
+  const inOrder = [...sums.keys()].toSorted().toSorted((one, other) => one.length - other.length);
+  for (const file of inOrder) {
+    const match = /^volumes\/([^/]+)\/([^/]+)\.(tar|raw)\.(zst|gz)\.\d{6,}(?:\.age)?$/.exec(file);
+    if (!match) continue;
+    const [, namespace = '', claim = '', ...rest] = match;
+    const [kind, compression] = rest as [DataKind, Compression];
+    const key = `${namespace}/${claim}`;
+    const known = volumes.get(key);
+    if (known) known.files.push(file);
+    else {
+      const volume = { namespace, claim, kind, compression };
+      volumes.set(key, { ...volume, files: [file] });
+    }
+  }
+  return [...volumes.keys()].toSorted().flatMap((key) => volumes.get(key) ?? []);
+}
+
+/** As `sha256sum` writes and reads them. */
+export function formatSums(sums: Sums): string {
+  return [...sums].map(([file, digest]) => `${digest}  ${file}\n`).join('');
+}
+
+/** Throws OrdinalError `ORD_BACKUP_DAMAGED`. */
+export function parseSums(text: string, name: string): Sums {
+  const sums = new Map<string, string>();
+  for (const [line] of text.matchAll(/[^\n]+/g)) {
+    const [, digest, file] = /^([0-9a-f]{64}) [ *](.{1,1024})$/.exec(line) ?? [];
+    if (!digest || !file || file.split('/').includes('..')) throw damaged(name, SUMS_FILE);
+    sums.set(file, digest);
+  }
+  return sums;
+}
+
+export function damaged(
+  name: string,
+  file: string,
+  fault = 'is not what was written',
+): OrdinalError {
+  const message = `the backup ${name} is damaged: ${file} ${fault}`;
+  const action =
+    'choose another backup from `ordinal restore SOURCE --list`; in a folder, older ones may share the damaged file';
+  return new OrdinalError('ORD_BACKUP_DAMAGED', message, { action });
+}
+
+export const tooLarge = (name: string, file: string) =>
+  damaged(name, file, `is larger than the limit of ${bytesMaxOf(file) / MIB} MiB`);
+
+export const isArchived = (error: unknown) =>
+  error instanceof OrdinalError && error.code === 'ORD_BACKUP_ARCHIVED';
+
+/** For `catch`: a damaged or archived file counts as missing. All other errors are passed on. */
+export function unlessDamaged(error: unknown): undefined {
+  const isDamaged = error instanceof OrdinalError && error.code === 'ORD_BACKUP_DAMAGED';
+  if (!isDamaged && !isArchived(error)) throw error;
+}

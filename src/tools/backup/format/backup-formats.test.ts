@@ -1,0 +1,45 @@
+// A backup keeps its old format wherever earlier versions read it correctly.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { generateIdentity, identityToRecipient } from 'age-encryption';
+import { expect, it, onTestFinished } from 'vitest';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { workOf } from '../../../core/volume-copy/work.ts';
+import { originOf } from './cluster-id.ts';
+import { folderPlace } from '../storage/folder-place.ts';
+import { readBackup } from './read-backup.ts';
+import { writeBackup } from '../create/write-backup.ts';
+
+const client = { resource: () => ({ get: async () => ({ metadata: { uid: 'here' } }) }) };
+const objects = [{ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'password' } }];
+const DETAILS = {
+  'a set': {},
+  'a release': { covers: ['shop.web'] },
+  'replaced data': { previous: { replacedBy: 'another', isKept: true } },
+};
+
+it.for([
+  { what: 'a set', encrypts: false, format: 1, cluster: 'here' },
+  { what: 'a set', encrypts: true, format: 3, cluster: 'here' },
+  { what: 'a release', encrypts: false, format: 4, cluster: 'here' },
+  { what: 'a release', encrypts: true, format: 4, cluster: 'here' },
+  { what: 'replaced data', encrypts: true, format: 4, cluster: undefined },
+] as const)('$what, encrypted: $encrypts, has format $format', async (row) => {
+  const root = mkdtempSync(join(tmpdir(), 'ordinal-formats-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const [identity, keyFile] = [await generateIdentity(), join(root, 'key.txt')];
+  writeFileSync(keyFile, identity);
+  const place = folderPlace(root, Date.now);
+  const wanted = {
+    cluster: { client } as unknown as OpenCluster,
+    set: 'shop/web',
+    recipients: row.encrypts ? [await identityToRecipient(identity)] : undefined,
+    collect: async () => ({ objects, leftOut: [], details: DETAILS[row.what] }),
+  };
+  const { name } = await writeBackup(place, wanted, workOf({}));
+  const read = await readBackup({ place, backup: name }, undefined, { identityFiles: [keyFile] });
+  expect([read.info.format, read.info.cluster]).toEqual([row.format, row.cluster]);
+  expect(originOf(read.info, { system: 'here' })).toBe('own');
+  expect(read.objects).toMatchObject(objects);
+});

@@ -1,0 +1,58 @@
+// Tells the backups of different clusters in one location apart, also when they were written by
+// accounts that may read different things.
+import { uidOf } from '../../../core/api/meta/object.ts';
+import { ignoring, isHidden } from '../../../core/api/meta/status-error.ts';
+import { configMaps, namespaces, serviceAccounts } from '../../../core/api/resources.ts';
+import type { Client } from '../../../core/client/client.ts';
+import { sha256, type BackupInfo, type ClusterIdentity } from './backup-format.ts';
+
+/** What identifies this cluster, as far as the user may read it. */
+export async function identityOf(
+  client: Client,
+  namespace: string | undefined,
+): Promise<ClusterIdentity> {
+  const unlessHidden = ignoring(isHidden);
+  const uidOfNamespace = async (name: string | undefined) =>
+    name && (await client.resource(namespaces).get({ name }).then(uidOf, unlessHidden));
+  const authorityIn = async (name: string) => {
+    const reading = client.resource(configMaps).get({ namespace: name, name: 'kube-root-ca.crt' });
+    const certificate = (await reading.catch(unlessHidden))?.data?.['ca.crt'];
+    return certificate && sha256(certificate);
+  };
+  const accounts = client.resource(serviceAccounts);
+  const [system, own, account, authority] = await Promise.all([
+    uidOfNamespace('kube-system'),
+    uidOfNamespace(namespace),
+    namespace && accounts.get({ namespace, name: 'default' }).then(uidOf, unlessHidden),
+    authorityIn(namespace ?? 'default').then(async (found) => found ?? authorityIn('default')),
+  ]);
+  return {
+    ...(system && { system }),
+    ...(own && { namespace: own }),
+    ...(account && { account }),
+    ...(authority && { authority }),
+  };
+}
+
+/** The value of `cluster` in a description, by which earlier versions tell clusters apart. */
+export const mainIdOf = ({ system, namespace, account }: ClusterIdentity) =>
+  system ?? namespace ?? account;
+
+/** Earlier versions recorded one UID, without saying what it is of. */
+export const recordedIdentity = ({ identity, cluster }: BackupInfo): ClusterIdentity =>
+  identity ?? (cluster === undefined ? {} : { account: cluster });
+
+/** Whether a backup was taken in the cluster `here`. */
+export function originOf(
+  info: BackupInfo | undefined,
+  here: ClusterIdentity,
+): 'own' | 'other' | 'unknown' {
+  const there = info ? recordedIdentity(info) : {};
+  if (there.system && here.system) return there.system === here.system ? 'own' : 'other';
+  const uidsOf = ({ system, namespace, account }: ClusterIdentity) => [system, namespace, account];
+  if (uidsOf(there).some((uid) => uid && uidsOf(here).includes(uid))) return 'own';
+  if (!there.authority || !here.authority) return 'unknown';
+  if (there.authority === here.authority) return 'own';
+  // After the loss of a namespace, a CA that was rotated would look like another cluster.
+  return here.namespace || here.account ? 'other' : 'unknown';
+}

@@ -1,0 +1,213 @@
+// Finds a backup and reads it. Every file is checked against its digest.
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
+import type { Client } from '../../../core/client/client.ts';
+import { objectsOf } from '../../../core/client/manifest-objects.ts';
+import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
+import { describeBackups, readDescription } from './backup-description.ts';
+import type { DescribedBackup, Description } from './backup-description.ts';
+import { damaged, ENCRYPTED, FORMATS, isEncrypted, OBJECTS_FILE } from './backup-format.ts';
+import { NAMESPACE_FILE, OWNERS_FILE, scopeOf, sha256, volumesOf } from './backup-format.ts';
+import type { BackupInfo, VolumeFiles } from './backup-format.ts';
+import type { BackupPlace } from '../storage/backup-place.ts';
+import { identityOf, originOf } from './cluster-id.ts';
+import { keyError, openDecryption, type DecryptionOptions } from './encryption.ts';
+import { withFieldOwners, type FieldOwners } from './field-owners.ts';
+import { checkBreaks } from '../retention/holds.ts';
+import { describeRelated } from '../retention/read-history.ts';
+import { failureText, lastBackup, type Preferences } from '../retention/last-backup.ts';
+import { parseNamespaceFacts, type NamespaceFacts } from '../objects/namespace-facts.ts';
+import type { OpenPlace } from '../storage/open-place.ts';
+import { readVerifications } from './verifications.ts';
+
+export interface ReadBackup {
+  readonly name: string;
+  readonly info: BackupInfo;
+  readonly objects: readonly KubernetesObject[];
+  readonly volumes: readonly VolumeFiles[];
+  readonly namespace?: NamespaceFacts | undefined;
+  /** The archive of a volume. Throws OrdinalError `ORD_BACKUP_DAMAGED`. */
+  data(volume: VolumeFiles): AsyncIterable<Buffer>;
+}
+
+export interface ReadOptions extends DecryptionOptions, Omit<Preferences, 'here' | 'scope'> {
+  /** The backups of its cluster are preferred. */
+  readonly client?: Client;
+  /** Whether the scope names an operator's object, or a set whose name contains a dot. */
+  readonly isOperated?: boolean | undefined;
+  /** Narrows the candidates for the last backup, unless the newest is from this cluster. */
+  readonly narrow?: (backups: readonly DescribedBackup[]) => Promise<readonly DescribedBackup[]>;
+  readonly warn?: ((message: string) => void) | undefined;
+}
+
+/** Parts that are fetched while an earlier one is being sent. Each has at most 16 MiB. */
+const READ_AHEAD = 3;
+/** The API server stores no object of more than a few MiB. */
+const DOCUMENT_LENGTH_MAX = 16 * 2 ** 20;
+
+/** Reads the backup that was named, or else the last one that covers the scope. */
+export async function readBackup(
+  { place, backup }: OpenPlace,
+  scope: string | undefined,
+  options: ReadOptions = {},
+): Promise<ReadBackup> {
+  const name = backup ?? (await lastName(place, scope, options));
+  const description = await readDescription(place, name);
+  if (!description) throw missing(`the backup ${name} does not exist or was never finished`);
+  const { info, sums } = description;
+  if (!FORMATS.includes(info.format)) {
+    const action = 'use the version of Ordinal that wrote it, or a newer one';
+    const message = `the backup ${name} has format ${info.format}, which this version does not support`;
+    throw new OrdinalError('ORD_BACKUP_FORMAT', message, { action });
+  }
+  const verifications = options.isRehearsal ? [] : await readVerifications(place, name);
+  const failure = failureText({ name, info, verifications }, scope);
+  if (failure) options.warn?.(`the backup ${failure}`);
+  const read = await readerOf(place, { ...description, name }, options);
+  const suffix = isEncrypted(info) ? ENCRYPTED : '';
+  const objects = parseObjects((await read(OBJECTS_FILE + suffix)).toString(), name);
+  const owners = sums.has(OWNERS_FILE + suffix) ? await read(OWNERS_FILE + suffix) : '{}';
+  const facts = sums.has(NAMESPACE_FILE + suffix) ? await read(NAMESPACE_FILE + suffix) : undefined;
+  const sizes = await place.sizes(name);
+  const sizeOf = (files: readonly string[]) =>
+    files.reduce((sum, file) => sum + (sizes.get(file) ?? 0), 0);
+  return {
+    name,
+    info,
+    objects: withFieldOwners(objects, parseOwners(owners.toString(), name)),
+    volumes: volumesOf(sums).map((volume) => ({ ...volume, bytes: sizeOf(volume.files) })),
+    namespace: facts && parseNamespaceFacts(facts.toString(), name),
+    data: ({ files }) => readAhead(files, read),
+  };
+}
+
+async function readerOf(
+  place: BackupPlace,
+  { name, info, sums }: Description & { readonly name: string },
+  { identityFiles = [], warn }: ReadOptions,
+): Promise<(file: string) => Promise<Buffer>> {
+  const read = async (file: string) => {
+    const content = await place.read(name, file);
+    if (!content) throw damaged(name, file, 'is missing');
+    if (sha256(content) !== sums.get(file)) throw damaged(name, file);
+    return content;
+  };
+  if (!isEncrypted(info)) {
+    if (identityFiles.length > 0) warn?.(`the backup ${name} is not encrypted`);
+    return read;
+  }
+  const action = `use --identity with the private key of ${listOf(info.recipients ?? [], ' or ')}`;
+  if (identityFiles.length === 0) throw keyError(`the backup ${name} is encrypted`, action);
+  const decrypt = await openDecryption(identityFiles);
+  return async (file) => {
+    const content = await decrypt(await read(file)).catch((error: unknown) => {
+      throw damaged(name, file, `cannot be decrypted: ${errorMessage(error)}`);
+    });
+    if (content) return content;
+    throw keyError(
+      `no key in ${identityFiles.join(' or ')} can decrypt the backup ${name}`,
+      action,
+    );
+  };
+}
+
+async function* readAhead(files: readonly string[], read: (file: string) => Promise<Buffer>) {
+  const pending: Promise<Buffer>[] = [];
+  for (const file of files) {
+    const part = read(file);
+    part.catch(() => {}); // it is reported in its turn, unless the reader stops earlier
+    pending.push(part);
+    if (pending.length > READ_AHEAD) yield* pending.splice(0, 1);
+  }
+  yield* pending;
+}
+
+/** YAML aliases let a document expand, so the documents together may expand only a little. */
+function parseObjects(text: string, name: string): KubernetesObject[] {
+  const objects: KubernetesObject[] = [];
+  let lengthLeft = 2 * text.length + DOCUMENT_LENGTH_MAX;
+  for (const document of text.split(/^---(?=\s|$)/m)) {
+    if (document.length > DOCUMENT_LENGTH_MAX)
+      throw damaged(name, OBJECTS_FILE, 'has an object of more than 16 MiB');
+    const found = objectsOf(document, `${name}/${OBJECTS_FILE}`);
+    lengthLeft -= JSON.stringify(found).length;
+    if (lengthLeft < 0) throw damaged(name, OBJECTS_FILE, 'has excessive aliasing');
+    for (const object of found) objects.push(object);
+  }
+  return objects;
+}
+
+function parseOwners(text: string, name: string): FieldOwners {
+  try {
+    return { ...(JSON.parse(text) as FieldOwners) };
+  } catch {
+    throw damaged(name, OWNERS_FILE, 'is not valid JSON');
+  }
+}
+
+export interface ListedBackup extends DescribedBackup {
+  /** In bytes, including the files that it shares with other backups. */
+  readonly size: number;
+}
+
+/** All finished backups, the oldest first. This needs no decryption key. */
+export async function listBackups(place: BackupPlace): Promise<ListedBackup[]> {
+  const listed: ListedBackup[] = [];
+  for (const backup of await describeBackups(place, await place.list())) {
+    const sizes = [...(await place.sizes(backup.name)).values()];
+    listed.push({ ...backup, size: sizes.reduce((sum, size) => sum + size, 0) });
+  }
+  return listed;
+}
+
+async function lastName(
+  place: BackupPlace,
+  scope: string | undefined,
+  options: ReadOptions,
+): Promise<string> {
+  const { client, isOperated, narrow, warn } = options;
+  const names = await place.list();
+  const isExact = (name: string) => scope === undefined || ['all', scope].includes(scopeOf(name));
+  const isWider = (name: string) =>
+    /^[^.]+\.(release|namespace)\./.test(scopeOf(name)) &&
+    scopeOf(name).split('.')[0] === scope?.split('.')[0];
+  // Backups without a cluster are from versions that did not record the kind either.
+  const isOfKind = ({ info }: DescribedBackup) =>
+    isOperated === undefined ||
+    !info?.set ||
+    !info.cluster ||
+    (info.setKind !== undefined) === isOperated;
+  const related = await describeRelated(place, scope ?? 'all', names);
+  const near = related.filter(({ name }) => isExact(name) || isWider(name));
+  const candidates = near.filter((one) =>
+    isExact(one.name) ? isOfKind(one) : one.info?.covers?.includes(scope ?? ''),
+  );
+  const namespace = (scope ?? candidates.at(-1)?.info?.set)?.split(/[./]/)[0];
+  const here = client ? await identityOf(client, namespace) : {};
+  const origins = candidates.map(({ info }) => originOf(info, here));
+  const isClear = origins.includes('own') && origins.at(-1) !== 'unknown';
+  const narrowed = narrow && !isClear ? await narrow(candidates) : candidates;
+  const choice = lastBackup(narrowed, { ...options, here, scope });
+  for (const warning of choice?.warnings ?? []) warn?.(warning);
+  if (choice) {
+    const chosen = related.find(({ name }) => name === choice.name)!;
+    for (const warning of checkBreaks(chosen, related, { ...options, scope })) warn?.(warning);
+    const others = [...new Set(names.map(scopeOf))].filter((one) => one !== scopeOf(choice.name));
+    if (scope === undefined && scopeOf(choice.name) !== 'all' && others.length > 0) {
+      warn?.(`using ${choice.name}; the backups of ${listOf(others)} are not restored with it`);
+    }
+    return choice.name;
+  }
+  if (scope === undefined) throw missing('there is no backup in this location');
+  const setOf = (one: string) => one.slice(one.indexOf('.'));
+  const namesake = names
+    .map(scopeOf)
+    .findLast((other) => other !== scope && setOf(other) === setOf(scope));
+  const action =
+    namesake && `use -n ${namesake.split('.')[0]} if you mean the set in that namespace`;
+  throw missing(`there is no backup of ${scope}`, action);
+}
+
+function missing(message: string, action = 'see `ordinal restore SOURCE --list`'): OrdinalError {
+  return new OrdinalError('ORD_BACKUP_MISSING', message, { action });
+}

@@ -1,0 +1,51 @@
+import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import { workOf } from '../../../core/volume-copy/work.ts';
+import { openPlace } from '../storage/open-place.ts';
+import { startS3Server } from '../testing/s3-server.ts';
+import { readVerifications, storeFailure, storeSuccess } from './verifications.ts';
+
+const backup = '20261220T010000.000Z-shop.web';
+const failed = new OrdinalError('ORD_VERIFY', 'the command failed');
+let subject: Parameters<typeof storeSuccess>[0];
+let refuseWrites: () => void;
+
+beforeEach(async () => {
+  const server = await startS3Server('bucket');
+  onTestFinished(() => server.stop());
+  const { place } = await openPlace('s3://bucket', server.environment);
+  subject = { place, backup, scope: 'shop.web' };
+  refuseWrites = () => {
+    server.refuse = ({ method }) =>
+      method === 'PUT' ? [403, '<Code>AccessDenied</Code>'] : undefined;
+  };
+});
+
+it('a result replaces the earlier one of the same set only', async () => {
+  expect(await storeFailure(subject, 'no rows', failed)).toBe(failed);
+  await storeFailure({ ...subject, scope: 'shop.db' }, 'no rows', failed);
+  await storeSuccess(subject, workOf({}));
+  const stored = await readVerifications(subject.place, backup);
+  expect(stored.map(({ scope, failure }) => [scope, failure])).toEqual([
+    ['shop.db', 'no rows'],
+    ['shop.web', undefined],
+  ]);
+});
+
+it('a failure that cannot be stored names the cause, the consequence and the way around', async () => {
+  await storeSuccess(subject, workOf({}));
+  refuseWrites();
+  const { code, message, action } = await storeFailure(subject, 'no rows', failed);
+  expect(code).toBe('ORD_VERIFY');
+  expect(message).toMatch(/^the command failed\. .*AccessDenied.* a restore may pick it$/);
+  expect(action).toContain(`delete the backup ${backup}`);
+});
+
+it('a backup stays marked as failed if a later result cannot be stored', async () => {
+  await storeFailure(subject, 'no rows', failed);
+  refuseWrites();
+  expect(await storeFailure(subject, 'no rows', failed)).toBe(failed);
+  const warn = vi.fn<(message: string) => void>();
+  await storeSuccess(subject, workOf({ warn }));
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('it still counts as failed')]]);
+});

@@ -1,0 +1,76 @@
+// The results of `restore --verify`, which are stored with the backup that they are about.
+import { systemClock } from '../../../core/base/clock.ts';
+import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
+import type { Work } from '../../../core/volume-copy/work.ts';
+import { unlessDamaged, VERIFICATION_FILE } from './backup-format.ts';
+import type { BackupPlace } from '../storage/backup-place.ts';
+
+export interface Verification {
+  /** `shop.web`: the set that was started. A backup may contain several. */
+  readonly scope: string;
+  readonly time: string;
+  /** Absent if it passed. */
+  readonly failure?: string;
+}
+
+export async function readVerifications(
+  place: BackupPlace,
+  backup: string,
+): Promise<Verification[]> {
+  const content = await place.read(backup, VERIFICATION_FILE).catch(unlessDamaged);
+  try {
+    const all = JSON.parse(content?.toString() ?? '[]') as Verification[];
+    return all.filter(({ scope, time }) => typeof scope === 'string' && typeof time === 'string');
+  } catch {
+    return [];
+  }
+}
+
+/** The set that was verified, in its backup. */
+interface Subject {
+  readonly place: BackupPlace;
+  readonly backup: string;
+  readonly scope: string;
+}
+
+/** Returns the error to report: `error`, or one that adds that its result was not stored. */
+export async function storeFailure(
+  subject: Subject,
+  reason: string,
+  error: OrdinalError,
+): Promise<OrdinalError> {
+  const refusal = await store(subject, reason);
+  if (refusal === undefined || (await isMarkedFailed(subject))) return error;
+  const message = `${error.message}. This failure could not be stored with the backup (${refusal}), so --list and --max-age still count it as good, and a restore may pick it`;
+  const action = `delete the backup ${subject.backup}, or verify it again with write access to its location; until then, add the name of an earlier backup to the source of every restore`;
+  return new OrdinalError(error.code, message, { action, cause: error });
+}
+
+export async function storeSuccess(subject: Subject, { warn }: Work): Promise<void> {
+  const refusal = await store(subject);
+  if (refusal === undefined) return;
+  const consequence = (await isMarkedFailed(subject))
+    ? 'it still counts as failed, and a restore takes it only by its name or with --allow-failed'
+    : '--list does not show this result';
+  warn(
+    `the backup has passed, but that could not be stored with it (${refusal}), so ${consequence}`,
+  );
+}
+
+/** Replaces the earlier result for the same set. Returns the cause if that fails. */
+async function store({ place, backup, scope }: Subject, failure?: string) {
+  const time = new Date(systemClock.now()).toISOString();
+  try {
+    const others = (await readVerifications(place, backup)).filter((one) => one.scope !== scope);
+    const all: Verification[] = [...others, { scope, time, ...(failure && { failure }) }];
+    await place.amend(backup, VERIFICATION_FILE, Buffer.from(`${JSON.stringify(all, null, 2)}\n`));
+    return undefined;
+  } catch (error) {
+    return errorMessage(error);
+  }
+}
+
+async function isMarkedFailed({ place, backup, scope }: Subject): Promise<boolean> {
+  const all = await readVerifications(place, backup).catch(() => []);
+  return all.some((one) => one.scope === scope && one.failure !== undefined);
+}

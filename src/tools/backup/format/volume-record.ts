@@ -1,0 +1,82 @@
+// What backup.yaml records about the volumes that a backup has read, and about breaks in their
+// history. It is never encrypted, because a nightly job has only the public key.
+import { isJsonObject } from '../../../core/api/meta/object.ts';
+
+export interface VolumeMeasure {
+  /** Of its parts in the backup. */
+  readonly storedBytes: number;
+  /** Sizes that were compressed in different ways cannot be compared. */
+  readonly compression: string;
+  /** How many files it has, and their size. Absent if the volume was read as a whole. */
+  readonly files?: number;
+  readonly fileBytes?: number;
+  /** When each database in it was initialized, in seconds since 1970. */
+  readonly databases?: readonly number[];
+}
+
+export interface VolumeRecord {
+  /** `shop/data-web-0`. */
+  readonly claim: string;
+  /** `shop/data-web`: the PVCs of one claim template are a group. Any other PVC is its own. */
+  readonly group: string;
+  /** The scopes whose restore includes it, such as `shop.web` and `shop.namespace.shop`. */
+  readonly scopes: readonly string[];
+  /** Digests of the UIDs that this data has had. Empty: a member lacks this PVC. */
+  readonly ids: readonly string[];
+  /** Its member is offline or scaled away, so its data is not current. */
+  readonly isIdle?: boolean;
+  /** A migration, a move or a reassignment has brought the data from another PVC. */
+  readonly isMigrated?: boolean;
+  /** The last restore that has completely written it. */
+  readonly restore?: { readonly backup: string; readonly time: string };
+  /** Absent if its data could not be read. */
+  readonly measure?: VolumeMeasure;
+}
+
+export interface Loss {
+  readonly claim: string;
+  /** `unknown`: the earlier backup records no volumes, and may be of other data. */
+  readonly cause: 'replaced' | 'shrunk' | 'reinitialized' | 'gone' | 'unknown';
+  /** Of the volume before the break. */
+  readonly measure: VolumeMeasure;
+}
+
+/** The data of a group does not continue that of an earlier backup. Later backups repeat it. */
+export interface Break {
+  /** The last backup of the earlier data, and the first one without it. */
+  readonly before: string;
+  readonly after: string;
+  readonly group: string;
+  readonly scopes: readonly string[];
+  readonly losses: readonly Loss[];
+  /** `total`: no member has the earlier data. `settled`: it was restored or has returned since. */
+  readonly state: 'total' | 'partial' | 'settled';
+}
+
+const isText = (value: unknown) => typeof value === 'string';
+const isListOf = (value: unknown, isValid: (item: unknown) => boolean) =>
+  Array.isArray(value) && value.every(isValid);
+
+const isMeasure = (value: unknown) =>
+  isJsonObject(value) &&
+  typeof value['storedBytes'] === 'number' &&
+  isListOf(value['databases'] ?? [], Number.isFinite);
+
+const isRecord = (value: unknown) =>
+  isJsonObject(value) &&
+  [value['claim'], value['group']].every(isText) &&
+  [value['scopes'], value['ids']].every((list) => isListOf(list, isText)) &&
+  (value['measure'] === undefined || isMeasure(value['measure']));
+
+const isLoss = (value: unknown) =>
+  isJsonObject(value) && isText(value['claim']) && isMeasure(value['measure']);
+
+const isBreak = (value: unknown) =>
+  isJsonObject(value) &&
+  [value['before'], value['after'], value['group']].every(isText) &&
+  isListOf(value['scopes'], isText) &&
+  isListOf(value['losses'], isLoss);
+
+/** For the content of a backup.yaml, which anyone may have written. */
+export const hasValidHistory = ({ volumes = [], breaks = [] }: Readonly<Record<string, unknown>>) =>
+  isListOf(volumes, isRecord) && isListOf(breaks, isBreak);

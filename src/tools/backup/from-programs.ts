@@ -1,0 +1,19 @@
+// Backup and restore for programs. They are loaded on first use, which most programs never reach.
+import type { OpenCluster } from '../../core/client/open-cluster.ts';
+import type { BackupOptions, BackupResult } from './create/backup.ts';
+import type { RestoreOptions, RestoreResult } from './restore/restore.ts';
+
+/** Backs up a set or the whole cluster. Throws OrdinalError; see `leftOut` for a partial backup. */
+export async function backup(cluster: OpenCluster, options: BackupOptions): Promise<BackupResult> {
+  const module = await import('./create/backup.ts');
+  return await module.backup(cluster, options);
+}
+
+/** Restores what the cluster lacks. Throws OrdinalError; another call continues with the rest. */
+export async function restore(
+  cluster: OpenCluster,
+  options: RestoreOptions,
+): Promise<RestoreResult> {
+  const module = await import('./restore/restore.ts');
+  return await module.restore(cluster, options);
+}

@@ -1,0 +1,98 @@
+// Which PVCs share a helper pod, and when a member may be stopped for a backup.
+import { describe, expect, it } from 'vitest';
+import type {
+  PersistentVolumeClaim,
+  Pod,
+  PodDisruptionBudget,
+} from '../../../core/api/generated/types.ts';
+import { nameOf } from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { memberOf } from '../../../core/volume-copy/plan/member.ts';
+import { claimUsers } from './claim-users.ts';
+import { refuseUnstoppable, stopVerdict } from '../create/plan-stop.ts';
+
+const named = (name: string) => ({ namespace: 'shop', name });
+const using = (...claims: string[]) => ({
+  spec: {
+    containers: [],
+    volumes: claims.map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } })),
+  },
+});
+const setWith = (spec: object, status = {}) =>
+  ({
+    apiVersion: 'apps.ordinal.dev/v1alpha1',
+    kind: 'OrdinalSet',
+    metadata: named('db'),
+    spec: {
+      replicas: 3,
+      template: using('shared'),
+      volumeClaimTemplates: [{ metadata: { name: 'data' } }, { metadata: { name: 'wal' } }],
+      ...spec,
+    },
+    status,
+  }) as unknown as AnySet;
+
+it('the PVCs of one member or workload are together, and each is there once', () => {
+  const names = ['wal-db-0', 'data-db-1', 'data-db-0', 'data-db-7', 'shared', 'a', 'b', 'loose'];
+  const claims = names.map((name) => ({ metadata: named(name) }) as PersistentVolumeClaim);
+  const spec = { template: using('a', 'b', 'shared') };
+  const deployment = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: named('web'), spec };
+  const objects = [deployment, setWith({ ordinals: { offline: [1] } })];
+  const users = claimUsers(claims, { objects, pods: [] });
+  expect(users.map((one) => [one.member.name, one.isActive, one.claims.map(nameOf)])).toEqual([
+    ['db-0', true, ['wal-db-0', 'data-db-0', 'shared']],
+    ['db-1', false, ['data-db-1']],
+    ['db-7', false, ['data-db-7']],
+    ['Deployment web', false, ['a', 'b']],
+    ['PVC loose', false, ['loose']],
+  ]);
+});
+
+describe('stopping db-0', () => {
+  const podOf = (ordinal: number, isReady: boolean) =>
+    ({
+      metadata: { ...named(`db-${ordinal}`), labels: { role: ordinal ? 'replica' : 'primary' } },
+      status: {
+        phase: 'Running',
+        conditions: [{ type: 'Ready', status: isReady ? 'True' : 'False' }],
+      },
+    }) as unknown as Pod;
+  const verdict = (spec: object, ready: boolean[], budgets: PodDisruptionBudget[] = []) => {
+    const pods = ready.map((isReady, ordinal) => podOf(ordinal, isReady));
+    return stopVerdict({
+      set: setWith({ replicas: ready.length, ...spec }),
+      pod: pods[0]!,
+      isLeader: 'leader' in spec,
+      pods,
+      budgets,
+    });
+  };
+
+  it('waits for all others, unless a budget or quorum decides', () => {
+    expect(verdict({}, [true, true, true]).obstacle).toBeUndefined();
+    expect(verdict({}, [true, false, true]).obstacle).toBe('db-1 must be ready first');
+    const budget = { metadata: {}, spec: { selector: {} } } as PodDisruptionBudget;
+    expect(verdict({}, [true, false, true], [budget]).obstacle).toBeUndefined();
+    const majority = { minAvailable: 'Majority' };
+    expect(verdict(majority, [true, false, true, true, true]).obstacle).toBeUndefined();
+    expect(verdict(majority, [true, false, true]).obstacle).toContain('minAvailable needs 2');
+    expect(verdict(majority, [false, false, true]).obstacle).toBeUndefined();
+  });
+
+  it('needs a ready member to take over if it leads', () => {
+    const leader = { selector: { matchLabels: { role: 'primary' } } };
+    expect(verdict({ leader }, [true]).obstacle).toBeUndefined();
+    expect(verdict({ minAvailable: 0 }, [true, false]).obstacle).toBeUndefined();
+    expect(verdict({ leader, minAvailable: 0 }, [true, false]).obstacle).toContain('db-1');
+  });
+
+  it('is refused if that would update it', () => {
+    const set = setWith({ updateStrategy: { type: 'OnDelete' } }, { updateRevision: 'new' });
+    const at = (revision: string) =>
+      memberOf(set, 0, {
+        metadata: { labels: { 'controller-revision-hash': revision } },
+      } as unknown as Pod);
+    expect(() => refuseUnstoppable(set, at('old'))).toThrow('OnDelete');
+    expect(() => refuseUnstoppable(set, at('new'))).not.toThrow();
+  });
+});

@@ -1,0 +1,120 @@
+// Which pod uses which PVCs. The PVCs of one pod share a helper pod, so that new volumes end up on
+// one node or in one zone. Pure.
+import { podReferences } from '../../../core/api/core/pod/pod-references.ts';
+import type {
+  PersistentVolumeClaim,
+  Pod,
+  PodTemplateSpec,
+} from '../../../core/api/generated/types.ts';
+import {
+  controllerOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { ordinalsOf } from '../../../core/api/ordinal/chosen-ordinals.ts';
+import { parseRanges, rangeWith } from '../../../core/api/ordinal/ordinal-ranges.ts';
+import { isBlock } from '../../../core/api/storage/volume-disk.ts';
+import { memberOf, type Member } from '../../../core/volume-copy/plan/member.ts';
+import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
+import { groupKindOf } from './stored-objects.ts';
+import { isSet, memberClaimParts } from './set-objects.ts';
+
+export interface ClaimUser {
+  readonly member: Member;
+  readonly claims: readonly PersistentVolumeClaim[];
+  /** Absent: the PVCs belong to no member of a set. */
+  readonly set?: AnySet;
+  /** True for a member that its set runs: it is neither offline nor scaled away. */
+  readonly isActive: boolean;
+}
+
+/** `claims` and `pods` are those of one namespace. Every PVC is in exactly one entry. */
+export function claimUsers(
+  claims: readonly PersistentVolumeClaim[],
+  { objects, pods }: { objects: readonly KubernetesObject[]; pods: readonly Pod[] },
+): ClaimUser[] {
+  const near = objects.filter((object) => namespaceOf(object) === namespaceOf(claims[0] ?? {}));
+  const rest = new Set(claims);
+  const take = (isWanted: (claim: PersistentVolumeClaim) => boolean) => {
+    const taken = [...rest].filter(isWanted);
+    for (const claim of taken) rest.delete(claim);
+    return taken;
+  };
+  const users: ClaimUser[] = [];
+  for (const set of near.filter(isSet)) {
+    const active = activeOrdinalsOf(set);
+    const ordinalOf = (claim: PersistentVolumeClaim) =>
+      Number(memberClaimParts(nameOf(claim), set)?.ordinal ?? -1);
+    const ordinals = new Set([...active.slice(0, 1), ...[...rest].map(ordinalOf)]);
+    for (const ordinal of [...ordinals].filter((one) => one >= 0).toSorted((a, b) => a - b)) {
+      const pod = pods.find((one) => isPodOf(set, one, ordinal));
+      const member = memberOf(set, ordinal, pod);
+      const named = namedClaims(member.template);
+      const own = take((claim) => ordinalOf(claim) === ordinal || named.has(nameOf(claim)));
+      users.push({ member, claims: own, set, isActive: active.includes(ordinal) });
+    }
+  }
+  for (const [name, template] of near.flatMap(templateOf)) {
+    const own = take((claim) => namedClaims(template).has(nameOf(claim)));
+    const [pod] = podsUsing(own, pods);
+    users.push({ member: { name, template, pod }, claims: own, isActive: false });
+  }
+  for (const claim of rest) {
+    const [pod] = podsUsing([claim], pods);
+    const member = { name: `PVC ${nameOf(claim)}`, template: { spec: pod?.spec }, pod };
+    users.push({ member, claims: [claim], isActive: false });
+  }
+  return users.filter((user) => user.claims.length > 0);
+}
+
+export function activeOrdinalsOf(set: AnySet): number[] {
+  const offline = parseRanges(set.spec?.ordinals?.offline);
+  return ordinalsOf(set).filter((ordinal) => !rangeWith(offline, ordinal));
+}
+
+const isPodOf = (set: AnySet, pod: Pod, ordinal: number) =>
+  nameOf(pod) === `${nameOf(set)}-${ordinal}` && controllerOf(pod)?.name === nameOf(set);
+
+export const namedClaims = ({ spec }: PodTemplateSpec) =>
+  podReferences({ apiVersion: 'v1', kind: 'Pod', metadata: {}, spec }).claims;
+
+/** The pods on a node that have one of the PVCs. */
+export function podsUsing(claims: readonly PersistentVolumeClaim[], pods: readonly Pod[]): Pod[] {
+  const uses = (pod: Pod) => claims.some((claim) => podReferences(pod).claims.has(nameOf(claim)));
+  return pods.filter((pod) => pod.spec?.nodeName && !isTerminal(pod) && uses(pod));
+}
+
+interface Workload {
+  readonly spec?: {
+    readonly template?: PodTemplateSpec;
+    readonly jobTemplate?: Workload;
+  };
+}
+
+export function templateOf(object: KubernetesObject): [name: string, template: PodTemplateSpec][] {
+  const kind = groupKindOf(object);
+  if (kind === '/Pod') return [[nameOf(object), object as Pod]];
+  if (!/^(apps|batch)\//.test(kind)) return [];
+  const { spec } = object as Workload;
+  const template = spec?.template ?? spec?.jobTemplate?.spec?.template;
+  return template ? [[`${object.kind} ${nameOf(object)}`, template]] : [];
+}
+
+/** As the helper pod mounts them. */
+export const mountsOf = (claims: readonly PersistentVolumeClaim[]) =>
+  claims.map((claim) => ({ claim: nameOf(claim), isRaw: isBlock(claim) }));
+
+export const dataKindOf = (claim: PersistentVolumeClaim) => (isBlock(claim) ? 'raw' : 'tar');
+
+export function byNamespace(claims: readonly PersistentVolumeClaim[]): PersistentVolumeClaim[][] {
+  const namespaces = new Set(claims.map(namespaceOf));
+  return [...namespaces].map((one) => claims.filter((claim) => namespaceOf(claim) === one));
+}
+
+export function isClaimOfActiveMember(claim: PersistentVolumeClaim, set: AnySet): boolean {
+  const parts = memberClaimParts(nameOf(claim), set);
+  if (!parts || namespaceOf(claim) !== namespaceOf(set)) return false;
+  return activeOrdinalsOf(set).includes(Number(parts.ordinal));
+}

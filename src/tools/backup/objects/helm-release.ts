@@ -1,0 +1,54 @@
+// What Helm 3 and 4 store about a release: a Secret or a ConfigMap for each revision. Pure.
+import type { Secret } from '../../../core/api/generated/types.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { decodeHelmRecord } from '../../../core/archive/helm-record.ts';
+import { groupKindOf } from './stored-objects.ts';
+
+export const isRecord = (object: KubernetesObject) =>
+  ['/Secret', '/ConfigMap'].includes(groupKindOf(object)) &&
+  object.metadata.labels?.['owner'] === 'helm' &&
+  nameOf(object).startsWith('sh.helm.release.');
+
+export const isRecordOf = (object: KubernetesObject, release: string) =>
+  isRecord(object) && object.metadata.labels?.['name'] === release;
+
+/** The release in the object's own namespace that has rendered it. */
+export function releaseOf(object: KubernetesObject): string | undefined {
+  const { annotations = {} } = object.metadata;
+  const isNear = annotations['meta.helm.sh/release-namespace'] === namespaceOf(object);
+  return isNear ? annotations['meta.helm.sh/release-name'] : undefined;
+}
+
+export const isRenderedBy = (object: KubernetesObject, release: string) =>
+  releaseOf(object) === release;
+
+/** The kinds in the manifests of all revisions. Undefined if a record cannot be decoded. */
+export function renderedKinds(records: readonly KubernetesObject[]): Set<string> | undefined {
+  try {
+    return new Set(records.flatMap((record) => kindsIn(manifestOf(record))));
+  } catch {
+    return undefined;
+  }
+}
+
+const kindsIn = (manifest: string) =>
+  [...manifest.matchAll(/^\s*(?:- )?"?kind"?: *["']?(\w+)/gm)].map(([, kind = '']) => kind);
+
+/** The kinds of the top-level objects of the newest revision. */
+export function currentKinds(records: readonly KubernetesObject[]): string[] {
+  const revisionOf = ({ metadata }: KubernetesObject) => Number(metadata.labels?.['version']);
+  const newest = records.toSorted((one, other) => revisionOf(one) - revisionOf(other)).at(-1);
+  if (!newest || !renderedKinds([newest])) return [];
+  return [
+    ...new Set(
+      manifestOf(newest)
+        .match(/^kind:.*/gm)
+        ?.flatMap(kindsIn),
+    ),
+  ];
+}
+
+function manifestOf(record: KubernetesObject): string {
+  const stored = (record as Secret).data?.['release'] ?? '';
+  return decodeHelmRecord(stored, { isSecret: record.kind === 'Secret' }).manifest ?? '';
+}

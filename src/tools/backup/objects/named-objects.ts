@@ -1,0 +1,72 @@
+// The objects that belong to what a backup or a restore names. Pure.
+import {
+  keyOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
+import { scopeName } from '../format/backup-format.ts';
+import { templateOf } from './claim-users.ts';
+import { isRecordOf, isRenderedBy } from './helm-release.ts';
+import { groupKindOf, isClaim } from './stored-objects.ts';
+import { namedObjects, operatedObjects, ownerOfSets } from './operated-objects.ts';
+import { CLAIM_SUBJECT, setKeyOf, type SetName } from './set-name.ts';
+import { isSet, setObjects, workloadObjects } from './set-objects.ts';
+
+const isDeployment = (object: KubernetesObject) => groupKindOf(object) === 'apps/Deployment';
+
+/** Empty if the subject is not among `objects`. */
+export function subjectObjects(
+  objects: readonly KubernetesObject[],
+  subject: SetName,
+): KubernetesObject[] {
+  const { kind, custom, namespace, name } = subject;
+  const near = objects.filter((object) => namespaceOf(object) === namespace);
+  switch (custom ? undefined : kind) {
+    case 'Namespace':
+      return near;
+    case CLAIM_SUBJECT:
+      return near.filter((one) => isClaim(one) && nameOf(one) === name);
+    case 'Deployment': {
+      const deployment = near.find((one) => isDeployment(one) && nameOf(one) === name);
+      return deployment ? workloadObjects(near, deployment) : [];
+    }
+    case 'Helm release': {
+      const records = near.filter((object) => isRecordOf(object, name));
+      const rendered = records.length > 0 ? near.filter((one) => isRenderedBy(one, name)) : [];
+      const own = new Set([...records, ...rendered.flatMap((one) => withBelongings(near, one))]);
+      return near.filter((object) => own.has(object));
+    }
+    default:
+      return namedObjects(objects, subject);
+  }
+}
+
+function withBelongings(near: readonly KubernetesObject[], object: KubernetesObject) {
+  const name = { kind: object.kind, namespace: namespaceOf(object), name: nameOf(object) };
+  if (isSet(object)) return setObjects(near, name);
+  const [[, template] = []] = templateOf(object);
+  if (template) {
+    const workload = { ...object, spec: { template } };
+    return [object, ...workloadObjects(near, workload)];
+  }
+  const isOperated = near.some((one) => isSet(one) && ownerOfSets([one, object]) === object);
+  return isOperated ? operatedObjects(near, object) : [object];
+}
+
+/** The scopes of the applications that can be restored by themselves from these objects. */
+export function coveredScopes(objects: readonly KubernetesObject[]): string[] {
+  const keys = objects.flatMap((object) => {
+    const [namespace, name] = [namespaceOf(object), nameOf(object)];
+    if (isDeployment(object)) return setKeyOf({ kind: 'Deployment', namespace, name });
+    const release = object.metadata.labels?.['name'] ?? '';
+    if (isRecordOf(object, release)) {
+      return setKeyOf({ kind: 'Helm release', namespace, name: release });
+    }
+    if (!isSet(object)) return [];
+    const owner = object.metadata.ownerReferences?.find(({ controller }) => controller);
+    const ofOwner = owner ? [`${namespace}/${owner.kind.toLowerCase()}.${owner.name}`] : [];
+    return [keyOf(object), ...ofOwner];
+  });
+  return [...new Set(keys.map(scopeName))];
+}

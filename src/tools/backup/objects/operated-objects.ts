@@ -1,0 +1,118 @@
+// What belongs to an object of a custom kind whose operator keeps sets, such as a Cassandra, and
+// what of that is restored. Pure.
+import {
+  controllerOf,
+  isControlledBy,
+  keyOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { groupKindOf } from './stored-objects.ts';
+import { retargeted, selectsPods, withMetadata, withPodLabels } from './renamed-objects.ts';
+import type { SetName } from './set-name.ts';
+import { isSet, memberClaimParts, setObjects } from './set-objects.ts';
+
+/** What is named with all that belongs to it, itself the first if it is no set; or nothing. */
+export function namedObjects(
+  objects: readonly KubernetesObject[],
+  named: SetName,
+): KubernetesObject[] {
+  const { custom, namespace, name } = named;
+  if (!custom) return setObjects(objects, named);
+  const kind = `${custom.group}/${custom.kind}`;
+  const owner = objects.find(
+    (one) => groupKindOf(one) === kind && keyOf(one) === `${namespace}/${name}`,
+  );
+  return owner ? operatedObjects(objects, owner) : [];
+}
+
+/** The object, what it controls, its credentials, and what belongs to its sets. */
+export function operatedObjects(
+  objects: readonly KubernetesObject[],
+  owner: KubernetesObject,
+): KubernetesObject[] {
+  const near = objects.filter((object) => namespaceOf(object) === namespaceOf(owner));
+  const own = [owner, ...near.filter((object) => isControlledBy(object, owner))];
+  const sets = own.filter(isSet);
+  const ofSets = sets.flatMap((set) => {
+    return setObjects(near, { kind: set.kind, namespace: namespaceOf(set), name: nameOf(set) });
+  });
+  return [...new Set([...own, ...ofSets, ...near.filter(isReadByOperator(owner, sets))])];
+}
+
+/**
+ * An operator also reads Secrets and ConfigMaps that it does not own and that no pod mounts: those
+ * that the user has provided, and those that must outlive the object.
+ */
+function isReadByOperator(owner: KubernetesObject, sets: readonly AnySet[]) {
+  const { spec } = owner as { spec?: { users?: unknown } };
+  const users = (Array.isArray(spec?.users) ? spec.users : []) as ({ name?: string } | null)[];
+  const passwords = users.map((user) => `${nameOf(owner)}-user-${user?.name}`);
+  const selectors = sets.map((set) => set.spec?.selector?.matchLabels ?? {});
+  const ownLabels = Object.keys(selectors[0] ?? {}).filter((key) =>
+    selectors.every((selector) => selector[key] === nameOf(owner)),
+  );
+  return (object: KubernetesObject) => {
+    if (!['/Secret', '/ConfigMap'].includes(groupKindOf(object))) return false;
+    const hasLabel = ownLabels.some((key) => object.metadata.labels?.[key] === nameOf(owner));
+    return hasLabel || passwords.includes(nameOf(object)) || isNamedInSpec(owner, object);
+  };
+}
+
+const isNamedInSpec = (owner: KubernetesObject, object: KubernetesObject) =>
+  JSON.stringify((owner as { spec?: unknown }).spec ?? {}).includes(`"${nameOf(object)}"`);
+
+/** The object that all sets have as their controller, if it is there. */
+export function ownerOfSets(objects: readonly KubernetesObject[]): KubernetesObject | undefined {
+  const [uid, ...others] = new Set(objects.filter(isSet).map((set) => controllerOf(set)?.uid));
+  if (uid === undefined || others.length > 0) return undefined;
+  return objects.find(({ metadata }) => metadata.uid === uid);
+}
+
+/** An operator cannot recreate these with the same contents. */
+export const holdsData = (object: KubernetesObject) =>
+  ['/PersistentVolumeClaim', '/Secret', '/ConfigMap'].includes(groupKindOf(object));
+
+/** The operator recreates the other objects, with the right names in them. */
+export function isRestoredWith(owner: KubernetesObject, object: KubernetesObject): boolean {
+  return !isControlledBy(object, owner) || holdsData(object);
+}
+
+/**
+ * Names and values of labels that are the owner's name, or begin with it and a dash, get the other
+ * one; claims follow their sets. What the owner's spec names is the user's, and stays.
+ */
+export function renameOperated(
+  objects: readonly KubernetesObject[],
+  { owner, name }: { owner: KubernetesObject; name: string },
+): KubernetesObject[] {
+  const old = nameOf(owner);
+  const rename = (text: string) =>
+    `${text}-`.startsWith(`${old}-`) ? name + text.slice(old.length) : text;
+  const newName = (object: KubernetesObject) => {
+    for (const set of object.kind === 'PersistentVolumeClaim' ? objects.filter(isSet) : []) {
+      const parts = memberClaimParts(nameOf(object), set);
+      if (parts) return `${parts.template}-${rename(nameOf(set))}-${parts.ordinal}`;
+    }
+    const isUsers =
+      object !== owner && !isControlledBy(object, owner) && isNamedInSpec(owner, object);
+    return isUsers ? nameOf(object) : rename(nameOf(object));
+  };
+  const relabel = (labels: Record<string, string>) =>
+    Object.fromEntries(Object.entries(labels).map(([key, value]) => [key, rename(value)]));
+  return objects.map((object) => {
+    const { labels, ownerReferences } = object.metadata;
+    const owners = ownerReferences?.map((one) => ({ ...one, name: rename(one.name) }));
+    // The operator creates the sets, but their templates decide where the volumes are placed.
+    const relabelled = isSet(object) ? withPodLabels(object, relabel) : object;
+    const renamed = selectsPods(object)
+      ? retargeted(object, relabel, { old, name })
+      : withMetadata(relabelled, { name: newName(object) });
+    return withMetadata(renamed, {
+      ...(labels && { labels: relabel(labels) }),
+      ...(owners && { ownerReferences: owners }),
+    });
+  });
+}

@@ -1,0 +1,213 @@
+// Lists the objects of a cluster or around one set, and reports the kinds that cannot be read.
+import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { isForbidden, isNotFound, StatusError } from '../../../core/api/meta/status-error.ts';
+import { ordinalSets, type AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { networkPolicies } from '../../../core/api/other-resources.ts';
+import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import {
+  configMaps,
+  persistentVolumeClaims,
+  podDisruptionBudgets,
+} from '../../../core/api/resources.ts';
+import { roleBindings, roles, secrets, serviceAccounts } from '../../../core/api/resources.ts';
+import { deployments, services, statefulSets } from '../../../core/api/resources.ts';
+import { volumeSnapshots } from '../../../core/api/snapshot/snapshot-resources.ts';
+import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
+import type { Client } from '../../../core/client/client.ts';
+import { listAll } from '../../../core/client/list-all.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { discoverKinds } from '../../../core/client/served-kinds.ts';
+import type { LeftOut } from '../format/backup-format.ts';
+import { currentKinds, renderedKinds } from './helm-release.ts';
+import { isKept, isKeptKind, isOfBackup } from './stored-objects.ts';
+import type { SetName } from './set-name.ts';
+import { isSet, variantsOf } from './set-objects.ts';
+
+/** Besides its PVCs, objects of these kinds may belong to a set. */
+const SET_KINDS = [
+  services,
+  configMaps,
+  secrets,
+  serviceAccounts,
+  podDisruptionBudgets,
+  networkPolicies,
+  roles,
+  roleBindings,
+] as readonly ResourceDefinition[];
+
+/** Each needs a connection of its own, whose TLS handshake takes longer than a small list. */
+const LISTS_AT_ONCE = 3;
+
+/** These APIs compute their answers and store nothing, so a backup loses nothing without them. */
+const METRICS_GROUPS = /^((custom|external)\.)?metrics\.k8s\.io\//;
+
+export interface Reading {
+  /** Also those that a backup does not store. */
+  readonly objects: readonly KubernetesObject[];
+  readonly leftOut: readonly LeftOut[];
+  readonly notes: readonly LeftOut[];
+}
+
+/** The objects that may belong to the set. Throws if any of them cannot be read. */
+export async function readObjects(client: Client, set: SetName): Promise<KubernetesObject[]> {
+  const { objects, leftOut } = await readAround(client, set);
+  const [missing] = leftOut;
+  if (!missing) return objects.filter(isKept);
+  const action = 'ask for permission to list them; the role `admin` has it';
+  const message = `cannot read the ${missing.what}: ${missing.reason}`;
+  throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
+}
+
+/** Lists the kinds that may belong to the set. Throws if the set or its PVCs cannot be read. */
+export async function readAround(client: Client, set: SetName): Promise<Reading> {
+  const { namespace, custom } = set;
+  const list = async (kind: ResourceDefinition) =>
+    (await listAll(client.resource(kind), { namespace })).items;
+  const sets = custom
+    ? [statefulSets, ordinalSets]
+    : [statefulSets, ordinalSets, deployments].filter(({ kind }) => kind === set.kind);
+  const essential = [...(custom ? [custom] : []), ...sets, persistentVolumeClaims];
+  const lists = await Promise.all(
+    (essential as ResourceDefinition[]).map((kind) =>
+      list(kind).catch((error: unknown) => {
+        // The sets of an operator may be in a cluster without OrdinalSets.
+        if (custom && kind === ordinalSets && isNotFound(error)) return [];
+        throw error;
+      }),
+    ),
+  );
+  const account = ownAccountOf(lists.flat(), set);
+  const outcomes: PromiseSettledResult<KubernetesObject[]>[] = [];
+  for (let at = 0; at < SET_KINDS.length; at += LISTS_AT_ONCE) {
+    outcomes.push(...(await Promise.allSettled(SET_KINDS.slice(at, at + LISTS_AT_ONCE).map(list))));
+  }
+  const leftOut = SET_KINDS.flatMap((kind, index) => {
+    const outcome = outcomes[index]!;
+    if (outcome.status === 'fulfilled') return [];
+    const reason = reasonOf(outcome.reason);
+    if (kind.group !== roles.group) return { what: `${pluralOf(kind)} of ${namespace}`, reason };
+    // The role `edit` cannot list Roles. They matter only to a set with its own ServiceAccount.
+    const what = `${kind.kind}s of the ServiceAccount ${account}`;
+    return account === undefined ? [] : { what, reason };
+  });
+  const others = outcomes.flatMap((one) => (one.status === 'fulfilled' ? one.value : []));
+  return { objects: [...lists.flat(), ...others], leftOut, notes: [] };
+}
+
+function ownAccountOf(objects: readonly KubernetesObject[], set: SetName): string | undefined {
+  return objects
+    .filter((one): one is AnySet => isSet(one) || one.kind === 'Deployment')
+    .filter((one) => set.custom !== undefined || nameOf(one) === set.name)
+    .flatMap(variantsOf)
+    .map(({ spec }) => spec?.template.spec?.serviceAccountName || 'default')
+    .find((name) => name !== 'default');
+}
+
+/** Lists the kinds that a Helm release has, and those that its workloads may need. */
+export async function readRelease(client: Client, { namespace, name }: SetName): Promise<Reading> {
+  const selection = { namespace, labelSelector: `owner=helm,name=${name}` };
+  const records = [
+    ...(await listAll(client.resource(secrets), selection)).items,
+    ...(await listAll(client.resource(configMaps), selection)).items,
+  ];
+  const rendered = renderedKinds(records);
+  const always = [statefulSets, ordinalSets, persistentVolumeClaims, ...SET_KINDS];
+  const isWanted = ({ kind, group }: ResourceDefinition) =>
+    (rendered?.has(kind) ?? true) ||
+    (group !== roles.group && always.some((one) => one.kind === kind && one.group === group));
+  const read = await readNamespace(client, namespace, isWanted);
+  const present = new Set(read.objects.map(({ kind }) => kind));
+  const absent = currentKinds(records).filter((kind) => !present.has(kind));
+  const reason = `the backup has none of its objects of these kinds: ${absent.join(', ')}; after a restore, \`helm upgrade\` creates them`;
+  return { ...read, notes: absent.length > 0 ? [{ what: `Helm release ${name}`, reason }] : [] };
+}
+
+/** Lists the namespaced kinds in one namespace. */
+export async function readNamespace(
+  client: Client,
+  namespace: string,
+  isWanted: (kind: ResourceDefinition) => boolean = () => true,
+): Promise<Reading> {
+  const { kinds, leftOut, notes } = await keptKinds(client);
+  const lists: KubernetesObject[][] = [];
+  for (const versions of kinds) {
+    const kind = versions[0]!;
+    if (!kind.namespaced || !isWanted(kind)) continue;
+    try {
+      lists.push(await listInAnyVersion(client, versions, namespace));
+    } catch (error) {
+      leftOut.push({ what: `${pluralOf(kind)} of ${namespace}`, reason: reasonOf(error) });
+    }
+  }
+  return { objects: lists.flat(), leftOut, notes };
+}
+
+async function keptKinds(client: Client) {
+  const { kinds, failures } = await discoverKinds(client);
+  const [leftOut, notes]: [LeftOut[], LeftOut[]] = [[], []];
+  for (const [version, error] of failures) {
+    const entry = { what: `API ${version}`, reason: reasonOf(error) };
+    if (!METRICS_GROUPS.test(version)) leftOut.push(entry);
+    else notes.push({ ...entry, reason: `it stores no objects, and is down: ${entry.reason}` });
+  }
+  const kept = kinds.filter(([kind]) => isKeptKind(`${kind?.group}/${kind?.kind}`));
+  return { kinds: kept, leftOut, notes };
+}
+
+/** Lists every kind. One that is forbidden in the cluster is listed in the user's namespace. */
+export async function readEverything({ client, namespace }: OpenCluster): Promise<Reading> {
+  const { kinds, leftOut, notes } = await keptKinds(client);
+  notes.unshift(...(await snapshotNotes(client)));
+  const lists: KubernetesObject[][] = [];
+  for (const versions of kinds) {
+    const kind = versions[0]!;
+    try {
+      lists.push(await listInAnyVersion(client, versions));
+    } catch (error) {
+      const reason = reasonOf(error);
+      const own =
+        kind.namespaced && isForbidden(error)
+          ? await listInAnyVersion(client, versions, namespace).catch(
+              (again) => void reasonOf(again),
+            )
+          : undefined;
+      lists.push(own ?? []);
+      leftOut.push({ what: `${pluralOf(kind)}${own ? ` outside ${namespace}` : ''}`, reason });
+    }
+  }
+  return { objects: lists.flat(), leftOut, notes };
+}
+
+/** While a conversion webhook is down, only the stored version of its kind can be read. */
+async function listInAnyVersion(
+  client: Client,
+  [best, ...others]: readonly ResourceDefinition[],
+  namespace?: string,
+): Promise<KubernetesObject[]> {
+  try {
+    return (await listAll(client.resource(best!), namespace ? { namespace } : {})).items;
+  } catch (error) {
+    if (others.length === 0 || isForbidden(error)) throw error;
+    return await listInAnyVersion(client, others, namespace);
+  }
+}
+
+/** Snapshots stay in the storage system of their cluster, and nothing recreates them. */
+async function snapshotNotes(client: Client): Promise<LeftOut[]> {
+  const list = await listAll(client.resource(volumeSnapshots), {}).catch(() => undefined);
+  const isOfUser = (one: KubernetesObject) =>
+    !isOfBackup(one) && !one.metadata.ownerReferences?.length;
+  const count = list?.items.filter(isOfUser).length ?? 0;
+  const reason = `a backup has the current data of PVCs, but not their snapshots (${count})`;
+  return count === 0 ? [] : [{ what: pluralOf(volumeSnapshots), reason }];
+}
+
+/** `deployments.apps`, as kubectl takes it. */
+const pluralOf = ({ resource, group }: Pick<ResourceDefinition, 'resource' | 'group'>) =>
+  group === '' ? resource : `${resource}.${group}`;
+
+/** A lost connection or an expired login concerns every kind, so it ends the backup. */
+function reasonOf(error: unknown): string {
+  if (!(error instanceof StatusError) || error.code === 401) throw error;
+  return errorMessage(error);
+}

@@ -1,0 +1,93 @@
+// A set as it is named on the command line.
+import { ignoring, isHidden } from '../../../core/api/meta/status-error.ts';
+import { ordinalSets, type AnySet } from '../../../core/api/ordinal/any-set.ts';
+import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import { statefulSets } from '../../../core/api/resources.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import type { Client } from '../../../core/client/client.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { findCustomKind } from '../../../core/client/served-kinds.ts';
+
+export interface SetName {
+  /** `StatefulSet`, `OrdinalSet`, that of `custom`, or one of `OTHER_SUBJECTS`. */
+  readonly kind: string;
+  /** Present for an object whose operator creates the sets. */
+  readonly custom?: ResourceDefinition;
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/** `sts/web`, `statefulset/web`, `web`, `oset/web` or `cassandra/shop`. */
+export async function readSetName(
+  word: string,
+  { client, namespace }: OpenCluster,
+): Promise<SetName> {
+  const match = /^(?:([a-z][a-z0-9-]*)(\.[a-z0-9.-]+)?\/)?([a-z0-9][a-z0-9.-]*)$/.exec(word);
+  const [, type = 'sts', group = '', name = ''] = match ?? [];
+  if (name !== '' && /^(sts|statefulsets?)$/.test(type))
+    return { kind: 'StatefulSet', namespace, name };
+  if (name !== '' && /^(oset|ordinalsets?)$/.test(type))
+    return { kind: 'OrdinalSet', namespace, name };
+  const custom = name === '' ? undefined : await findCustomKind(client, type + group);
+  if (custom) return { kind: custom.kind, custom, namespace, name };
+  const action =
+    "name a set as sts/web or oset/web, or an operator's object as mongodb/shop; its CRD must be installed";
+  const message = `"${word}" is neither a set nor an object of a custom kind that this cluster serves`;
+  throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
+}
+
+/** It can only be restored, from the backup of something that contains it. */
+export const CLAIM_SUBJECT = 'PersistentVolumeClaim';
+
+/** What can be backed up besides sets, with the words for it. The first is in the backup's name. */
+const OTHER_SUBJECTS: Readonly<Record<string, readonly string[]>> = {
+  Deployment: ['deployment', 'deployments', 'deploy'],
+  'Helm release': ['release', 'helm'],
+  Namespace: ['namespace', 'namespaces', 'ns'],
+  [CLAIM_SUBJECT]: ['pvc', 'persistentvolumeclaim', 'persistentvolumeclaims'],
+};
+
+/** A set, `deploy/web`, `release/shop` or `namespace/shop`. */
+export async function readSubject(word: string, cluster: OpenCluster): Promise<SetName> {
+  return otherSubject(word, cluster.namespace) ?? (await readSetName(word, cluster));
+}
+
+/** Undefined for a set or an operator's object. */
+export function otherSubject(word: string, namespace: string): SetName | undefined {
+  const [, type = '', name = ''] = /^([a-z]+)(?:\.apps)?\/([a-z0-9][a-z0-9.-]*)$/.exec(word) ?? [];
+  const [kind] = Object.entries(OTHER_SUBJECTS).find(([, words]) => words.includes(type)) ?? [];
+  if (kind === undefined) return undefined;
+  return { kind, namespace: kind === 'Namespace' ? name : namespace, name };
+}
+
+/** False for an operator's object, a Deployment, a Helm release and a namespace. */
+export const isSetName = ({ kind, custom }: SetName) => !custom && !(kind in OTHER_SUBJECTS);
+
+/** `shop/web`: tells its backups from those of others. */
+export function setKeyOf({ kind, custom, namespace, name }: SetName): string {
+  const type = custom?.singular ?? OTHER_SUBJECTS[kind]?.[0];
+  return `${namespace}/${type ? `${type}.` : ''}${name}`;
+}
+
+/** The same set before or after `ordinal adopt`. Nothing else has such a name. */
+export function withOtherKind(set: SetName): SetName | undefined {
+  if (!isSetName(set)) return undefined;
+  return { ...set, kind: set.kind === 'StatefulSet' ? 'OrdinalSet' : 'StatefulSet' };
+}
+
+/** The next step for a user who has named this set with the wrong kind. */
+export function kindHint({ kind, name }: SetName): string {
+  const [article, short] = kind === 'OrdinalSet' ? ['an', 'oset'] : ['a', 'sts'];
+  return `${article} ${kind} has this name; specify ${short}/${name}`;
+}
+
+/** The hint, if the cluster has the set with the other kind. */
+export async function otherKindHint(client: Client, set: SetName): Promise<string | undefined> {
+  const other = withOtherKind(set);
+  if (!other) return undefined;
+  const resource: ResourceDefinition<AnySet> =
+    other.kind === 'OrdinalSet' ? ordinalSets : statefulSets;
+  const { namespace, name } = set;
+  const found = await client.resource(resource).get({ namespace, name }).catch(ignoring(isHidden));
+  return found && kindHint(other);
+}

@@ -1,0 +1,173 @@
+// The objects that a StatefulSet or an OrdinalSet needs to run elsewhere as it runs here. Pure.
+import { podReferences } from '../../../core/api/core/pod/pod-references.ts';
+import type {
+  LabelSelector,
+  NetworkPolicy,
+  PodDisruptionBudget,
+} from '../../../core/api/generated/types.ts';
+import type { RoleBinding, Service, ServiceAccount } from '../../../core/api/generated/types.ts';
+import type {
+  ControllerRevision,
+  PersistentVolumeClaim,
+} from '../../../core/api/generated/types.ts';
+import type { PodTemplateSpec } from '../../../core/api/generated/types.ts';
+import { matches, selectorFromObject } from '../../../core/api/meta/labels.ts';
+import {
+  isControlledBy,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
+import { ORDINAL_GROUP, type AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { ordinalsOf } from '../../../core/api/ordinal/chosen-ordinals.ts';
+import { mergeTemplate } from '../../../core/api/ordinal/overrides.ts';
+import { POD_INDEX_LABEL, POD_NAME_LABEL } from '../../../core/volume-copy/plan/member.ts';
+import { accountOfToken, groupKindOf } from './stored-objects.ts';
+import type { SetName } from './set-name.ts';
+
+/** The set and the objects that belong to it; nothing if the set is not among `objects`. */
+export function setObjects(
+  objects: readonly KubernetesObject[],
+  { kind, namespace, name }: SetName,
+): KubernetesObject[] {
+  const near = objects.filter((object) => namespaceOf(object) === namespace);
+  const set = near.filter(isSet).find((one) => one.kind === kind && nameOf(one) === name);
+  if (!set) return [];
+  const revisions = near.filter(isRevision).filter((one) => isControlledBy(one, set));
+  // During a rollout, the old template may use other ConfigMaps and Secrets than the new one.
+  const versions = [set, ...revisions.map((revision) => setAtRevision(set, revision))];
+  const tests = versions.flatMap(variantsOf).map((variant) => belongingTo(variant, near));
+  const own = new Set<KubernetesObject>([set, ...revisions]);
+  return near.filter((object) => own.has(object) || tests.some((belongs) => belongs(object)));
+}
+
+/** A Deployment or another workload with a pod template, and the objects that belong to it. */
+export function workloadObjects(objects: readonly KubernetesObject[], workload: KubernetesObject) {
+  const near = objects.filter((object) => namespaceOf(object) === namespaceOf(workload));
+  const belongs = belongingTo(workload as AnySet, near);
+  return near.filter((object) => object === workload || belongs(object));
+}
+
+export const isRevision = (object: KubernetesObject): object is ControllerRevision =>
+  groupKindOf(object) === 'apps/ControllerRevision';
+
+/** The set with the pod template of one of its revisions. */
+export function setAtRevision(set: AnySet, { data }: ControllerRevision): AnySet {
+  type Data = { spec?: { template?: PodTemplateSpec & { $patch?: string } } } | undefined;
+  const stored = (data as Data)?.spec?.template;
+  if (!set.spec || !stored) return set;
+  const { $patch: _directive, ...template } = stored;
+  return { ...set, spec: { ...set.spec, template } };
+}
+
+/** The set, and what it is for the members of each override: they may use other objects. */
+export function variantsOf(set: AnySet): AnySet[] {
+  const { spec } = set;
+  const variants = (spec?.overrides ?? []).flatMap(({ template }) => {
+    try {
+      return spec && template
+        ? [{ ...set, spec: { ...spec, template: mergeTemplate(spec.template, template) } }]
+        : [];
+    } catch {
+      return []; // no member runs with it
+    }
+  });
+  return [set, ...variants];
+}
+
+export function isSet(object: KubernetesObject): object is AnySet {
+  return ['apps/StatefulSet', `${ORDINAL_GROUP}/OrdinalSet`].includes(groupKindOf(object));
+}
+
+function belongingTo(set: AnySet, near: readonly KubernetesObject[]) {
+  const { template, serviceName } = set.spec ?? {};
+  const pod = { ...template, apiVersion: 'v1', kind: 'Pod', metadata: template?.metadata ?? {} };
+  const { secrets, configMaps, claims } = podReferences(pod);
+  const account = template?.spec?.serviceAccountName || 'default';
+  const bindings = near.filter((object) => binds(object, account)) as RoleBinding[];
+  const isAccount = (one: KubernetesObject) =>
+    groupKindOf(one) === '/ServiceAccount' && nameOf(one) === account;
+  const { imagePullSecrets = [] } = (near.find(isAccount) ?? {}) as Partial<ServiceAccount>;
+  const isPullSecret = (one: KubernetesObject) =>
+    imagePullSecrets.some(({ name }) => name === nameOf(one));
+  // Every namespace has the account `default`, but not with these pull secrets.
+  const needsAccount = account !== 'default' || imagePullSecrets.length > 0;
+  // The control plane deletes a token Secret whose account does not exist.
+  const tokenAccounts = near.filter((one) => secrets.has(nameOf(one))).map(accountOfToken);
+  const isBoundRole = (object: KubernetesObject) =>
+    bindings.some(({ roleRef }) => roleRef.kind === 'Role' && roleRef.name === nameOf(object));
+  const tests: Readonly<Record<string, (object: KubernetesObject) => boolean>> = {
+    '/ConfigMap': (object) => configMaps.has(nameOf(object)),
+    '/Secret': (object) => secrets.has(nameOf(object)) || isPullSecret(object),
+    '/PersistentVolumeClaim': (claim) => claims.has(nameOf(claim)) || isMemberClaim(claim, set),
+    '/Service': (service) => {
+      const { selector: matchLabels = {} } = (service as Service).spec ?? {};
+      const hasSelector = Object.keys(matchLabels).length > 0;
+      return nameOf(service) === serviceName || (hasSelector && selects({ matchLabels }, set));
+    },
+    '/ServiceAccount': (object) =>
+      (isAccount(object) && needsAccount) || tokenAccounts.includes(nameOf(object)),
+    'networking.k8s.io/NetworkPolicy': (policy) =>
+      selects((policy as NetworkPolicy).spec?.podSelector ?? {}, set),
+    'policy/PodDisruptionBudget': (budget) => {
+      const { selector } = (budget as PodDisruptionBudget).spec ?? {};
+      return selectorFromObject(selector).requirements.length > 0 && selects(selector ?? {}, set);
+    },
+    'rbac.authorization.k8s.io/RoleBinding': (object) => bindings.includes(object as RoleBinding),
+    'rbac.authorization.k8s.io/Role': isBoundRole,
+  };
+  return (object: KubernetesObject) => tests[groupKindOf(object)]?.(object) === true;
+}
+
+/**
+ * True if the selector matches a member. A selector that identifies the set or one member may also
+ * ask for labels that pods get while they run, such as `role: primary`.
+ */
+function selects(selector: LabelSelector, set: AnySet): boolean {
+  const parsed = selectorFromObject(selector);
+  const { matchLabels: wanted = {} } = selector;
+  const named = ordinalInName(wanted[POD_NAME_LABEL], nameOf(set));
+  const isOfSet = named !== undefined || matches(selectorFromObject(set.spec?.selector), wanted);
+  const labels = { ...(isOfSet && wanted), ...set.spec?.template.metadata?.labels };
+  const ordinals = [named ?? wanted[POD_INDEX_LABEL] ?? '0', ...ordinalsOf(set).map(String)];
+  return ordinals.some((ordinal) => {
+    const identity = { [POD_NAME_LABEL]: `${nameOf(set)}-${ordinal}`, [POD_INDEX_LABEL]: ordinal };
+    return matches(parsed, { ...labels, ...identity });
+  });
+}
+
+/** `1` for the pod `web-1` of the set `web`. */
+export function ordinalInName(pod: string | undefined, set: string): string | undefined {
+  const ordinal = pod?.slice(set.length + 1) ?? '';
+  return pod === `${set}-${ordinal}` && /^\d+$/.test(ordinal) ? ordinal : undefined;
+}
+
+function binds(object: KubernetesObject, account: string): boolean {
+  if (object.kind !== 'RoleBinding' || account === 'default') return false;
+  const { subjects = [] } = object as RoleBinding;
+  const own = namespaceOf(object);
+  return subjects.some(
+    ({ kind, name, namespace }) =>
+      kind === 'ServiceAccount' && name === account && (namespace || own) === own,
+  );
+}
+
+/** `data-web-0`, also of members that the set does not have just now. */
+export function isMemberClaim(claim: PersistentVolumeClaim, set: AnySet): boolean {
+  return memberClaimParts(nameOf(claim), set) !== undefined;
+}
+
+/** The template and the ordinal in the name of a member's claim. */
+export function memberClaimParts(
+  claimName: string,
+  set: AnySet,
+): { template: string; ordinal: string } | undefined {
+  for (const template of set.spec?.volumeClaimTemplates ?? []) {
+    const prefix = `${nameOf(template)}-${nameOf(set)}-`;
+    const ordinal = claimName.slice(prefix.length);
+    if (claimName.startsWith(prefix) && /^\d+$/.test(ordinal)) {
+      return { template: nameOf(template), ordinal };
+    }
+  }
+  return undefined;
+}

@@ -1,0 +1,252 @@
+// Which objects a backup stores, and in what form. It omits what the cluster recreates by itself
+// and what describes one particular cluster. The rules are listed in docs/guides/backup.md. Pure.
+import type {
+  Job,
+  JobCondition,
+  ObjectMeta,
+  Pod,
+  Secret,
+} from '../../../core/api/generated/types.ts';
+import type { PersistentVolume, PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import {
+  controllerOf,
+  isTerminating,
+  keyOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
+import { ORDINAL_GROUP } from '../../../core/api/ordinal/any-set.ts';
+import { withoutBreakage } from '../../../core/api/ordinal/breakage.ts';
+import { DATA_ORIGIN } from '../../../core/api/ordinal/data-origin.ts';
+import { INCOMPLETE, RESTORED_UID, RESTORING } from '../../../core/api/ordinal/restore-marks.ts';
+import { REPLACE } from '../../../core/api/storage/lost-volume.ts';
+import { BACKUP_MANAGER, MANAGED_BY } from '../../../core/volume-copy/leased-job.ts';
+
+/** By group and kind: the state of controllers, nodes and storage systems. */
+const NEVER_KEPT = new Set([
+  '/Event',
+  '/Node',
+  '/ComponentStatus',
+  'networking.k8s.io/IPAddress',
+  'events.k8s.io/Event',
+  'apps/ControllerRevision',
+  'certificates.k8s.io/CertificateSigningRequest',
+  'coordination.k8s.io/Lease',
+  'coordination.k8s.io/LeaseCandidate',
+  'storage.k8s.io/CSINode',
+  'storage.k8s.io/CSIStorageCapacity',
+  'storage.k8s.io/VolumeAttachment',
+  'resource.k8s.io/ResourceSlice',
+  'snapshot.storage.k8s.io/VolumeSnapshot',
+  'snapshot.storage.k8s.io/VolumeSnapshotContent',
+  'groupsnapshot.storage.k8s.io/VolumeGroupSnapshot',
+  'groupsnapshot.storage.k8s.io/VolumeGroupSnapshotContent',
+]);
+/** Labels and annotations of objects that the control plane maintains, with the values it uses. */
+const BUILT_IN_MARKS: Readonly<Record<string, RegExp>> = {
+  'apf.kubernetes.io/autoupdate-spec': /^true$/,
+  'endpoints.kubernetes.io/managed-by': /^endpoint-controller$/,
+  'kubernetes.io/bootstrapping': /^rbac-defaults$/,
+  'kube-aggregator.kubernetes.io/automanaged': /^/,
+  'endpointslice.kubernetes.io/managed-by': /-controller\.k8s\.io$|ordinal\.dev/,
+  // The keys of a link belong to two running clusters, and imports are derived from links.
+  'ordinal.dev/link': /^/,
+  'multicluster.ordinal.dev/imported': /^/,
+};
+/** They contain the addresses, certificates or state of one particular cluster. */
+const CLUSTER_CONFIG_MAPS = new Set([
+  'kube-public/cluster-info',
+  'kube-public/local-registry-hosting',
+  'kube-system/cluster-autoscaler-status',
+  'kube-system/extension-apiserver-authentication',
+  'kube-system/kube-apiserver-legacy-service-account-token-tracking',
+  'kube-system/kube-proxy',
+  'kube-system/kubeadm-config',
+  'kube-system/kubelet-config',
+  'kube-system/ordinal-stop',
+]);
+/** By the group and kind of a controller: the kinds that it recreates. */
+const RECREATED_BY: Readonly<Record<string, RegExp>> = {
+  '/Node': /^Pod$/,
+  '/PersistentVolumeClaim': /^Pod$/,
+  '/Pod': /^(PersistentVolumeClaim|ResourceClaim)$/,
+  '/ReplicationController': /^Pod$/,
+  'apps/DaemonSet': /^Pod$/,
+  'apps/Deployment': /^ReplicaSet$/,
+  'apps/ReplicaSet': /^Pod$/,
+  'apps/StatefulSet': /^Pod$/,
+  'batch/CronJob': /^Job$/,
+  'batch/Job': /^Pod$/,
+  [`${ORDINAL_GROUP}/OrdinalSet`]: /^(Pod|PodDisruptionBudget|ServiceExport)$/,
+};
+const TOKEN_TYPE = 'kubernetes.io/service-account-token';
+const TOKEN_ACCOUNT = 'kubernetes.io/service-account.name';
+
+type Typed = Pick<KubernetesObject, 'apiVersion' | 'kind'>;
+
+export const groupOf = ({ apiVersion }: Typed) =>
+  apiVersion.includes('/') ? apiVersion.slice(0, apiVersion.indexOf('/')) : '';
+/** `apps/StatefulSet`, `/Secret`. */
+export const groupKindOf = (object: Typed) => `${groupOf(object)}/${object.kind}`;
+/** `Secret shop/password`, for messages. */
+export const titleOf = (object: KubernetesObject) => `${object.kind} ${keyOf(object)}`;
+
+export const isClaim = (object: KubernetesObject): object is PersistentVolumeClaim =>
+  groupKindOf(object) === '/PersistentVolumeClaim';
+export const isVolume = (object: KubernetesObject): object is PersistentVolume =>
+  groupKindOf(object) === '/PersistentVolume';
+
+export const isKeptKind = (groupKind: string) => !NEVER_KEPT.has(groupKind);
+
+export const isKept = (object: KubernetesObject) => !isTerminating(object) && isOfUser(object);
+
+/** True for what users and operators have created, even if it is being deleted. */
+export function isOfUser(object: KubernetesObject): boolean {
+  if (!isKeptKind(groupKindOf(object)) || isRecreated(object)) return false;
+  return !isBuiltIn(object) && !isOver(object) && !isOfBackup(object);
+}
+
+/** True if the controller that owns the object creates another one when it is missing. */
+export function isRecreated(object: KubernetesObject): boolean {
+  const controller = controllerOf(object);
+  return !!controller && RECREATED_BY[groupKindOf(controller)]?.test(object.kind) === true;
+}
+
+/** The ServiceAccount whose token a Secret holds; undefined for any other object. */
+export function accountOfToken(object: KubernetesObject): string | undefined {
+  const isToken = groupKindOf(object) === '/Secret' && (object as Secret).type === TOKEN_TYPE;
+  return isToken ? object.metadata.annotations?.[TOKEN_ACCOUNT] : undefined;
+}
+
+/** A pod or Job that has finished would run again. */
+function isOver(object: KubernetesObject): boolean {
+  const { status } = object as Job & Pod;
+  if (groupKindOf(object) === '/Pod') return /^(Succeeded|Failed)$/.test(status?.phase ?? '');
+  const ends = ['Complete', 'Failed'];
+  const isEnd = ({ type, status: state }: JobCondition) => ends.includes(type) && state === 'True';
+  return groupKindOf(object) === 'batch/Job' && ((status?.conditions ?? []) as []).some(isEnd);
+}
+
+/** A temporary object of a backup, restore or move that is running. */
+export function isOfBackup({ metadata }: KubernetesObject): boolean {
+  const { labels, ownerReferences = [] } = metadata;
+  return (
+    labels?.[MANAGED_BY] === BACKUP_MANAGER ||
+    ownerReferences.some(({ kind, name }) => kind === 'Job' && name.startsWith(BACKUP_MANAGER))
+  );
+}
+
+function isBuiltIn(object: KubernetesObject): boolean {
+  const name = nameOf(object);
+  const { labels, annotations } = object.metadata;
+  const hasMark = ([key, values]: [string, RegExp]) => {
+    const value = labels?.[key] ?? annotations?.[key];
+    return value !== undefined && values.test(value);
+  };
+  if (Object.entries(BUILT_IN_MARKS).some(hasMark)) return true;
+  switch (groupKindOf(object)) {
+    case '/ConfigMap':
+      return name === 'kube-root-ca.crt' || CLUSTER_CONFIG_MAPS.has(keyOf(object));
+    case '/PersistentVolume':
+      return annotations?.['pv.kubernetes.io/provisioned-by'] !== undefined;
+    case '/Service':
+    case '/Endpoints':
+    case 'discovery.k8s.io/EndpointSlice':
+      return namespaceOf(object) === 'default' && name === 'kubernetes';
+    case 'networking.k8s.io/ServiceCIDR':
+      return name === 'kubernetes';
+    case 'scheduling.k8s.io/PriorityClass':
+      return name.startsWith('system-');
+    default:
+      return false;
+  }
+}
+
+/** They are true only in the cluster that wrote them. */
+const LOCAL_ANNOTATIONS = [
+  RESTORING,
+  INCOMPLETE,
+  RESTORED_UID,
+  DATA_ORIGIN,
+  REPLACE,
+  'kubernetes.io/service-account.uid',
+  'pv.kubernetes.io/bind-completed',
+  'pv.kubernetes.io/bound-by-controller',
+  'volume.beta.kubernetes.io/storage-provisioner',
+  'volume.kubernetes.io/selected-node',
+  'volume.kubernetes.io/storage-provisioner',
+];
+
+/** The object without what is true only in its cluster. Its dependents still need its UID. */
+export function portable(object: KubernetesObject): KubernetesObject {
+  const { status: _status, ...rest } = object as KubernetesObject & { status?: unknown };
+  const { name, namespace, uid, labels, annotations = {}, ownerReferences } = object.metadata;
+  // Faults injected by `ordinal break` are not restored.
+  const mine = Object.entries(withoutBreakage(annotations)).filter(
+    ([key]) => !LOCAL_ANNOTATIONS.includes(key),
+  );
+  const metadata: ObjectMeta = {
+    ...(name === undefined ? {} : { name }),
+    ...(namespace === undefined ? {} : { namespace }),
+    ...(uid === undefined ? {} : { uid }),
+    ...(labels === undefined ? {} : { labels }),
+    ...(mine.length === 0 ? {} : { annotations: Object.fromEntries(mine) }),
+    ...(ownerReferences === undefined ? {} : { ownerReferences }),
+  };
+  const kept = { ...rest, metadata };
+  // A PVC that has no volume yet still needs to know where its data is to come from.
+  if (isClaim(object) && object.status?.phase === 'Pending') return kept;
+  if (accountOfToken(kept) !== undefined) return withoutToken(kept as Secret);
+  if (isVolume(kept)) return withoutBinding(kept);
+  return groupKindOf(kept) === 'batch/Job' ? withoutUid(kept as Job) : withoutAssignedFields(kept);
+}
+
+/** A token is valid for one ServiceAccount of one cluster. The control plane issues a new one. */
+function withoutToken({ data = {}, ...secret }: Secret): Secret {
+  const { token: _token, 'ca.crt': _ca, namespace: _namespace, ...others } = data;
+  return Object.keys(others).length > 0 ? { ...secret, data: others } : secret;
+}
+
+/** The volume stays reserved for a PVC of the same name. */
+function withoutBinding(volume: PersistentVolume): PersistentVolume {
+  if (!volume.spec?.claimRef) return volume;
+  const { namespace = '', name = '' } = volume.spec.claimRef;
+  return { ...volume, spec: { ...volume.spec, claimRef: { namespace, name } } };
+}
+
+/** A Job selects its pods by its UID, and the restored Job will have another one. */
+function withoutUid(job: Job): Job {
+  const { spec } = job;
+  if (!spec || spec.manualSelector) return job;
+  const { selector: _selector, template, ...rest } = spec;
+  const isOwn = (key: string) => /^(batch\.kubernetes\.io\/)?(controller-uid|job-name)$/.test(key);
+  const others = (labels: Record<string, string> = {}) =>
+    Object.fromEntries(Object.entries(labels).filter(([key]) => !isOwn(key)));
+  const podMetadata = { ...template.metadata, labels: others(template.metadata?.labels) };
+  return {
+    ...job,
+    metadata: { ...job.metadata, labels: others(job.metadata.labels) },
+    spec: { ...rest, template: { ...template, metadata: podMetadata } },
+  };
+}
+
+type Spec = Record<string, unknown>;
+
+/** Drops the fields that the cluster has assigned, or that it refuses in a new object. */
+export function withoutAssignedFields(object: KubernetesObject): KubernetesObject {
+  const { spec } = object as KubernetesObject & { spec?: Spec };
+  const dropped = ASSIGNED_FIELDS[groupKindOf(object)];
+  if (!spec || !dropped) return object;
+  const kept = Object.entries(spec).filter(
+    ([name, value]) => !dropped.includes(name) || (name === 'clusterIP' && value === 'None'),
+  );
+  return { ...object, spec: Object.fromEntries(kept) } as KubernetesObject;
+}
+
+const ASSIGNED_FIELDS: Readonly<Record<string, readonly string[]>> = {
+  '/PersistentVolumeClaim': ['volumeName', 'dataSource', 'dataSourceRef'],
+  '/Service': ['clusterIP', 'clusterIPs', 'healthCheckNodePort'],
+  '/Pod': ['nodeName', 'ephemeralContainers'],
+  '/Namespace': ['finalizers'],
+};

@@ -1,0 +1,223 @@
+// Creates and removes the pod that blocks one workload.
+import type { Pod } from '../../../../core/api/generated/types.ts';
+import { canonicalJson } from '../../../../core/api/meta/canonical-json.ts';
+import { findCondition } from '../../../../core/api/meta/conditions.ts';
+import {
+  controllerOf,
+  isTerminating,
+  nameOf,
+  namespaceOf,
+  uidOf,
+} from '../../../../core/api/meta/object.ts';
+import {
+  ignoring,
+  isAlreadyExists,
+  isConflict,
+  isForbidden,
+} from '../../../../core/api/meta/status-error.ts';
+import { isNotFound, StatusError } from '../../../../core/api/meta/status-error.ts';
+import { blockerSelects } from '../../../../core/api/ordinal/restore-blocker.ts';
+import { RESTORING } from '../../../../core/api/ordinal/restore-marks.ts';
+import { jobs } from '../../../../core/api/other-resources.ts';
+import { pods } from '../../../../core/api/resources.ts';
+import { steadyMs, systemClock } from '../../../../core/base/clock.ts';
+import { OrdinalError } from '../../../../core/base/errors.ts';
+import type { Client } from '../../../../core/client/client.ts';
+import { untilSeen } from '../../../../core/client/until-seen.ts';
+import { planHelper } from '../../../../core/volume-copy/helper-job.ts';
+import { BACKUP_MANAGER, MANAGED_BY } from '../../../../core/volume-copy/leased-job.ts';
+import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts';
+import { timeoutOf, type Work } from '../../../../core/volume-copy/work.ts';
+import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
+import { sha256 } from '../../format/backup-format.ts';
+import { listPods } from '../../objects/list-pods.ts';
+import {
+  BEFORE_BLOCKER,
+  HELD_BY,
+  blockerPod,
+  isInEffect,
+  occupiesNode,
+} from '../plan/blocker-pod.ts';
+import { withClaims } from '../plan/blocker-pod.ts';
+import { isPodOf, type ClaimWorkload } from './claim-workloads.ts';
+
+/** kube-scheduler retries a pod after at most 10 seconds. */
+const UNSCHEDULABLE_MS_MAX = 25_000;
+/** Another restore may be writing large volumes. */
+const OTHER_MS_MAX = 24 * 3600 * 1000;
+const REMOVAL_MS_MAX = 60_000;
+/** The deletion of their pods costs nothing: it neither counts as a failure nor ends the pod. */
+const RECREATES_PODS = /^(ReplicaSet|ReplicationController|DaemonSet|StatefulSet|OrdinalSet)$/;
+
+const isGone = (error: unknown) => isNotFound(error) || isConflict(error);
+const placeOf = (pod: Pod) => ({ namespace: namespaceOf(pod), name: nameOf(pod) });
+
+/** A repeated restore finds the blocker of the one before by this name. */
+export function blockerNameOf({ object, selector, template }: ClaimWorkload): string {
+  const digest = sha256(canonicalJson([selector ?? {}, template.spec?.priorityClassName ?? '']));
+  return `ordinal-blocker-${nameOf(object).replaceAll('.', '-').slice(0, 36)}-${digest.slice(0, 8)}`;
+}
+
+export interface WantedBlocker {
+  readonly workload: ClaimWorkload;
+  readonly backup: string;
+  /** The Job of a restore that replaces data. No other restore uses the blocker while it exists. */
+  readonly holder: string | undefined;
+}
+
+/**
+ * Resolves when no further pod of the workload can be scheduled. Throws OrdinalError
+ * `ORD_HELPER_POD` if the cluster does not accept the blocker.
+ */
+export async function raiseBlocker(
+  client: Client,
+  wanted: WantedBlocker,
+  work: Work,
+): Promise<Pod> {
+  const { workload } = wanted;
+  const [namespace, name] = [namespaceOf(workload.object), blockerNameOf(workload)];
+  const exempted = new Map<string, Pod>();
+  const exemptRunning = async (all: readonly Pod[]) => {
+    for (const pod of all.filter((one) => occupiesNode(one) && isPodOf(workload, one))) {
+      exempted.set(uidOf(pod), pod);
+      if (!pod.metadata.labels?.[BEFORE_BLOCKER])
+        await patchPod(client, pod, { labels: { [BEFORE_BLOCKER]: 'true' } });
+    }
+  };
+  let firstLookMs: number | undefined;
+  const look = async () => {
+    const all = await listPods(client, namespace);
+    const blocker = all.find((pod) => nameOf(pod) === name);
+    if (!blocker)
+      throw new OrdinalError('ORD_RESTORE', `pod ${name} was deleted during the restore`);
+    if (isInEffect(blocker)) return blocker;
+    await exemptRunning(all);
+    firstLookMs ??= steadyMs(systemClock);
+    const { status, message } = findCondition(blocker.status?.conditions, 'PodScheduled') ?? {};
+    const isHopeless =
+      status === 'False' && steadyMs(systemClock) - firstLookMs > UNSCHEDULABLE_MS_MAX;
+    if (!isHopeless) return undefined;
+    await removeBlocker(client, blocker);
+    throw new OrdinalError('ORD_HELPER_POD', `pod ${name} cannot be scheduled: ${message}`);
+  };
+  const { signal } = work;
+  try {
+    await exemptRunning(await listPods(client, namespace));
+    await untilSeen(() => takeBlocker(client, wanted, work), {
+      what: `no other restore uses pod ${name}`,
+      timeoutMs: work.timeoutMs ?? OTHER_MS_MAX,
+      signal,
+    });
+    const what = `pod ${name} is scheduled`;
+    return await untilSeen(look, { what, timeoutMs: timeoutOf(work), signal, isEager: true });
+  } finally {
+    for (const pod of exempted.values())
+      await patchPod(client, pod, { labels: { [BEFORE_BLOCKER]: null } });
+  }
+}
+
+/** Returns undefined if it has to be tried again. */
+async function takeBlocker(
+  client: Client,
+  wanted: WantedBlocker,
+  work: Work,
+): Promise<Pod | undefined> {
+  const { workload, holder } = wanted;
+  const name = { namespace: namespaceOf(workload.object), name: blockerNameOf(workload) };
+  const annotationsOf = (blocker: Pod) => ({
+    ...blocker.metadata.annotations,
+    ...withClaims(blocker, workload),
+    [RESTORING]: wanted.backup,
+    ...(holder && { [HELD_BY]: holder }),
+  });
+  const found = await client.resource(pods).get(name).catch(ignoring(isNotFound));
+  if (found && (isTerminal(found) || isTerminating(found))) {
+    await removeBlocker(client, found);
+    return undefined;
+  }
+  if (found) {
+    if (await isHeldByOther(client, found, holder)) return undefined;
+    const { resourceVersion } = found.metadata;
+    return await patchPod(client, found, { resourceVersion, annotations: annotationsOf(found) });
+  }
+  const blocker = await plannedBlocker(client, workload, work);
+  const annotated = {
+    ...blocker,
+    metadata: { ...blocker.metadata, annotations: annotationsOf(blocker) },
+  };
+  return await client
+    .resource(pods)
+    .create(annotated)
+    .catch(ignoring(isAlreadyExists))
+    .catch((cause: unknown) => {
+      if (!(cause instanceof StatusError) || ![400, 403, 422].includes(cause.code)) throw cause;
+      throw new OrdinalError('ORD_HELPER_POD', cause.message, { cause });
+    });
+}
+
+async function plannedBlocker(client: Client, workload: ClaimWorkload, work: Work): Promise<Pod> {
+  const { object, template, selector = {} } = workload;
+  const namespace = namespaceOf(object);
+  const member = withoutPlacement({ name: `${object.kind} ${nameOf(object)}`, template });
+  // The workload's pods would preempt a blocker that has a lower priority.
+  const { priorityClassName } = template.spec ?? {};
+  const spec = { containers: [], ...member.template.spec, priorityClassName };
+  const request = { namespace, member: { ...member, template: { spec } }, volumes: [] };
+  const helper = await planHelper(client, { ...request, placement: 'near-member' }, work);
+  const labels = { [MANAGED_BY]: BACKUP_MANAGER };
+  return blockerPod(helper, { namespace, name: blockerNameOf(workload), selector, labels });
+}
+
+/** True while the Job of another restore that uses this pod exists. */
+export async function isHeldByOther(client: Client, pod: Pod, own: string | undefined) {
+  const name = pod.metadata.annotations?.[HELD_BY];
+  if (name === undefined || name === own) return false;
+  const reading = client.resource(jobs).get({ namespace: namespaceOf(pod), name });
+  return (await reading.catch(ignoring(isNotFound))) !== undefined;
+}
+
+/** Returns undefined if the pod was changed or replaced meanwhile. */
+export async function patchPod(client: Client, pod: Pod, metadata: object) {
+  const body = { metadata: { uid: uidOf(pod), ...metadata } };
+  return await client
+    .resource(pods)
+    .patch(placeOf(pod), { type: 'merge', body })
+    .catch(ignoring(isGone));
+}
+
+export async function removeBlocker(client: Client, blocker: Pod): Promise<void> {
+  const api = client.resource(pods);
+  const deletion = { gracePeriodSeconds: 0, preconditions: { uid: uidOf(blocker) } };
+  try {
+    await api.delete(placeOf(blocker), deletion).catch(ignoring(isGone));
+  } catch (error) {
+    if (!isForbidden(error)) throw error;
+    // A restore needs no permission to delete pods: the garbage collector removes an orphan.
+    const owner = {
+      apiVersion: 'batch/v1',
+      kind: 'Job',
+      name: nameOf(blocker),
+      uid: uidOf(blocker).replace(/^.{8}/, '00000000'),
+    };
+    await patchPod(client, blocker, { ownerReferences: [owner] });
+    const look = async () =>
+      (await api.get(placeOf(blocker)).catch(ignoring(isNotFound))) ? undefined : true;
+    await untilSeen(look, { timeoutMs: REMOVAL_MS_MAX, what: `pod ${nameOf(blocker)} is deleted` });
+  }
+}
+
+/** kube-scheduler takes up to five minutes to retry a pod that a blocker has kept pending. */
+export async function replacePendingPods(client: Client, blockers: readonly Pod[]): Promise<void> {
+  const isWaiting = (pod: Pod) =>
+    !pod.spec?.nodeName &&
+    !isTerminating(pod) &&
+    RECREATES_PODS.test(controllerOf(pod)?.kind ?? '') &&
+    blockers.some((blocker) => blockerSelects(blocker, pod));
+  for (const pod of (await listPods(client, namespaceOf(blockers[0] ?? {}))).filter(isWaiting)) {
+    const preconditions = { uid: uidOf(pod), resourceVersion: pod.metadata.resourceVersion };
+    await client
+      .resource(pods)
+      .delete(placeOf(pod), { preconditions })
+      .catch(ignoring((error) => isGone(error) || isForbidden(error)));
+  }
+}

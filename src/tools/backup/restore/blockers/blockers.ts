@@ -1,0 +1,209 @@
+// Keeps the workloads of one namespace from starting on the PVCs that a restore writes.
+import type { Pod } from '../../../../core/api/generated/types.ts';
+import { isTerminating, nameOf, namespaceOf, uidOf } from '../../../../core/api/meta/object.ts';
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { isBlocker } from '../../../../core/api/ordinal/restore-blocker.ts';
+import { isPartlyRestored } from '../../../../core/api/ordinal/restore-marks.ts';
+import { OrdinalError } from '../../../../core/base/errors.ts';
+import type { Client } from '../../../../core/client/client.ts';
+import { isSuspendedFor, resumeCommands } from '../../../owners/plan/suspension.ts';
+import { resumeOwners } from '../../../owners/suspend-owners.ts';
+import { type Work } from '../../../../core/volume-copy/work.ts';
+import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
+import { allOrFirstError } from '../../all-or-first-error.ts';
+import { listPods } from '../../objects/list-pods.ts';
+import { claimFacts, viewNamespace, type NamespaceView } from '../claims/claim-facts.ts';
+import { claimsOfBlocker, isInEffect, isStillNeeded, withClaims } from '../plan/blocker-pod.ts';
+import type { ClaimFacts } from '../plan/next-step.ts';
+import { claimWorkloads, blockerObstacle, listWorkloads } from './claim-workloads.ts';
+import type { Candidates, ClaimWorkload } from './claim-workloads.ts';
+import { blockerNameOf, isHeldByOther, patchPod, raiseBlocker } from './blocker.ts';
+import { removeBlocker, replacePendingPods } from './blocker.ts';
+import { stopUsers } from './stop-users.ts';
+import { ownersOf, stopUnblocked } from './unblocked-workloads.ts';
+
+export interface BlockerOptions {
+  /** Suspend the owners of workloads that cannot be blocked, instead of refusing. */
+  readonly suspend?: boolean | undefined;
+}
+
+export interface BlockerScope extends BlockerOptions {
+  readonly namespace: string;
+  /** The names of all PVCs that the restore may write. */
+  readonly claims: readonly string[];
+  readonly backup: string;
+  /** Those of the backup. */
+  readonly objects: readonly KubernetesObject[];
+  /** The Job of a restore that keeps the members of its sets stopped by their names. */
+  readonly holder?: string | undefined;
+  /** The PVCs that are not created again. Their stopped member needs no blocker. */
+  readonly intact?: readonly string[];
+}
+
+export class Blockers {
+  readonly #client: Client;
+  readonly #scope: BlockerScope;
+  readonly #work: Work;
+  /** By the name of a PVC. It has none if its workloads are stopped in another way. */
+  readonly #raised = new Map<string, Pod[]>();
+  readonly #unused = new Set<string>();
+  /** The UIDs of the pods that had ended before anything was written. */
+  #ended = new Set<string>();
+
+  constructor(client: Client, scope: BlockerScope, work: Work) {
+    [this.#client, this.#scope, this.#work] = [client, scope, work];
+  }
+
+  /** Changes nothing. Throws what `raise` would throw because of a workload's template. */
+  async check(): Promise<void> {
+    const { claims, suspend = false } = this.#scope;
+    const workloads = this.#obstaclesOf(await this.#workloadsToBlock(claims));
+    await stopUnblocked(this.#client, { workloads, suspend, isDryRun: true }, this.#work);
+  }
+
+  /** Resolves when no further pod can start on these PVCs. Throws OrdinalError `ORD_OWNER`. */
+  async raise(claims: readonly string[]): Promise<void> {
+    const { holder, backup, suspend = false } = this.#scope;
+    const workloads = await this.#workloadsToBlock(claims);
+    const byBlocker = new Map<string, ClaimWorkload[]>();
+    // Even where it cannot block, a blocker tells backups and the next run that a restore began.
+    for (const workload of workloads.filter(({ selector }) => selector)) {
+      const name = blockerNameOf(workload);
+      byBlocker.set(name, [...(byBlocker.get(name) ?? []), workload]);
+    }
+    const raised: Pod[] = [];
+    const refusals = new Map<ClaimWorkload, string>();
+    const raise = async (same: readonly ClaimWorkload[]) => {
+      const workload = { ...same[0]!, claims: same.flatMap((one) => one.claims) };
+      try {
+        raised.push(await raiseBlocker(this.#client, { workload, holder, backup }, this.#work));
+      } catch (error) {
+        if (!(error instanceof OrdinalError) || error.code !== 'ORD_HELPER_POD') throw error;
+        for (const one of same) refusals.set(one, error.message);
+      }
+    };
+    await allOrFirstError([...byBlocker.values()].map(raise));
+    const unblocked = this.#obstaclesOf(workloads, refusals);
+    await stopUnblocked(this.#client, { workloads: unblocked, suspend }, this.#work);
+    for (const claim of claims) {
+      this.#raised.set(
+        claim,
+        raised.filter((blocker) => claimsOfBlocker(blocker).includes(claim)),
+      );
+    }
+    const view = await viewNamespace(this.#client, this.#scope.namespace);
+    const hasNoData = (name: string) => {
+      const { live, isBeingFilled, user } = claimFacts(name, view);
+      return !live || (!user && (isBeingFilled || isTerminating(live)));
+    };
+    // Without a known workload, nothing keeps a pod from using a PVC that appears later.
+    const isGuarded = (name: string) => workloads.some((one) => one.claims.includes(name));
+    await this.recordUnused(claims.filter((name) => isGuarded(name) && hasNoData(name)));
+  }
+
+  /** Stops the pods that run on the PVCs. Call it when the blockers are raised. */
+  async stopUsers(): Promise<void> {
+    const pods = await stopUsers(this.#client, this.#scope, this.#work);
+    this.#ended = new Set(pods.filter(isTerminal).map(uidOf));
+  }
+
+  /** From now on, a new PVC with one of these names may be deleted, also by the next run. */
+  async recordUnused(claims: readonly string[]): Promise<void> {
+    for (const claim of claims) this.#unused.add(claim);
+    const blockers = new Set(claims.flatMap((claim) => this.#raised.get(claim) ?? []).map(uidOf));
+    if (blockers.size === 0) return;
+    for (const blocker of await listPods(this.#client, this.#scope.namespace)) {
+      if (!blockers.has(uidOf(blocker))) continue;
+      const unused = claims.filter((claim) => claimsOfBlocker(blocker).includes(claim));
+      await patchPod(this.#client, blocker, {
+        annotations: withClaims(blocker, { claims: [], unused }),
+      });
+    }
+  }
+
+  factsOf(claim: string, view: NamespaceView): ClaimFacts & { readonly isBlocked: boolean } {
+    const isStillThere = (blocker: Pod) =>
+      view.pods.some((pod) => uidOf(pod) === uidOf(blocker) && isInEffect(pod));
+    const isBlocked = this.#raised.get(claim)?.every(isStillThere) ?? false;
+    if (!isBlocked) this.#unused.delete(claim);
+    const pods = view.pods.filter((pod) => !this.#ended.has(uidOf(pod)));
+    const facts = claimFacts(claim, { ...view, pods });
+    return { ...facts, isBlocked, isKnownUnused: facts.isKnownUnused || this.#unused.has(claim) };
+  }
+
+  /** Lets the workloads start whose data is complete, and reports those that stay down. */
+  async release(): Promise<void> {
+    const { namespace, claims, holder } = this.#scope;
+    const view = await viewNamespace(this.#client, namespace);
+    const isOurs = (pod: Pod) =>
+      isBlocker(pod) && claimsOfBlocker(pod).some((one) => claims.includes(one));
+    const removed: Pod[] = [];
+    for (const blocker of view.pods.filter(isOurs)) {
+      if (await isHeldByOther(this.#client, blocker, holder)) continue;
+      if (isStillNeeded(blocker, view)) this.#reportBlocker(blocker);
+      else removed.push(blocker);
+    }
+    await allOrFirstError(removed.map((blocker) => removeBlocker(this.#client, blocker)));
+    if (removed.length > 0) await replacePendingPods(this.#client, removed);
+    const isComplete = (name: string) =>
+      view.claims.some(
+        (one) => nameOf(one) === name && !isTerminating(one) && !isPartlyRestored(one),
+      );
+    await this.#resume(claims.every(isComplete));
+  }
+
+  /** Reports what keeps the workloads down after a failure, and changes nothing. */
+  async report(): Promise<void> {
+    for (const blocker of new Set([...this.#raised.values()].flat())) this.#reportBlocker(blocker);
+    await this.#resume(false);
+  }
+
+  #reportBlocker(blocker: Pod): void {
+    this.#work.warn(
+      `pod ${namespaceOf(blocker)}/${nameOf(blocker)} keeps the pods that use PVC ${claimsOfBlocker(blocker).join(', ')} from starting until a restore succeeds; delete it only if they may start without their data`,
+    );
+  }
+
+  async #resume(isSafe: boolean): Promise<void> {
+    const { namespace, claims } = this.#scope;
+    const all = await ownersOf(this.#client, claimWorkloads(claims, await this.#candidates()));
+    const purpose = { command: 'restore', namespace, claims } as const;
+    const owners = all.filter((owner) => isSuspendedFor(owner, purpose));
+    const report = this.#work.warn;
+    if (isSafe || owners.length === 0)
+      return await resumeOwners(this.#client, { purpose, owners, report });
+    report(
+      `what --suspend has suspended stays so until a restore succeeds; to resume it now, run${resumeCommands(owners).trimEnd()}`,
+    );
+  }
+
+  async #workloadsToBlock(claims: readonly string[]): Promise<ClaimWorkload[]> {
+    const candidates = await this.#candidates();
+    const recreated = claims.filter((claim) => !this.#scope.intact?.includes(claim));
+    return [
+      ...claimWorkloads(claims, candidates).filter(({ isOfMembers }) => !isOfMembers),
+      ...claimWorkloads(recreated, candidates).filter(({ isOfMembers }) => isOfMembers),
+    ];
+  }
+
+  /** A stopped member keeps its name, so its set cannot start it, whatever its template says. */
+  #obstaclesOf(workloads: readonly ClaimWorkload[], refusals?: ReadonlyMap<ClaimWorkload, string>) {
+    const exposed = workloads.filter(({ isOfMembers }) => !isOfMembers || !this.#scope.holder);
+    return new Map(
+      exposed.flatMap((workload) => {
+        const obstacle = blockerObstacle(workload) ?? refusals?.get(workload);
+        return obstacle ? [[workload, obstacle] as const] : [];
+      }),
+    );
+  }
+
+  async #candidates(): Promise<Candidates> {
+    const { namespace, objects } = this.#scope;
+    const [live, pods] = await Promise.all([
+      listWorkloads(this.#client, namespace),
+      listPods(this.#client, namespace),
+    ]);
+    const stored = objects.filter((object) => namespaceOf(object) === namespace);
+    return { live, stored, pods };
+  }
+}

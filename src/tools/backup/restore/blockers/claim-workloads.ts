@@ -1,0 +1,121 @@
+// The workloads that would start pods on some PVCs: those in the cluster, and those of the backup,
+// which their owner may apply at any moment.
+import type { LabelSelector, Pod, PodTemplateSpec } from '../../../../core/api/generated/types.ts';
+import { matches, selectorFromObject } from '../../../../core/api/meta/labels.ts';
+import { controllerOf, isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { ignoring, isHidden } from '../../../../core/api/meta/status-error.ts';
+import { ordinalSets } from '../../../../core/api/ordinal/any-set.ts';
+import { cronJobs, daemonSets, jobs } from '../../../../core/api/other-resources.ts';
+import type { ResourceDefinition } from '../../../../core/api/resource-definition.ts';
+import { deployments, statefulSets } from '../../../../core/api/resources.ts';
+import type { Client } from '../../../../core/client/client.ts';
+import { listAll } from '../../../../core/client/list-all.ts';
+import { POD_NAME_LABEL } from '../../../../core/volume-copy/plan/member.ts';
+import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
+import { namedClaims, templateOf } from '../../objects/claim-users.ts';
+import { isSet, memberClaimParts, variantsOf } from '../../objects/set-objects.ts';
+import { isOfBackup, isOfUser } from '../../objects/stored-objects.ts';
+
+export interface ClaimWorkload {
+  /** A workload, or a pod that belongs to none. */
+  readonly object: KubernetesObject;
+  /** False if only the backup has it in this form. */
+  readonly isLive: boolean;
+  readonly template: PodTemplateSpec;
+  readonly claims: readonly string[];
+  /** Each PVC belongs to one member of a set. */
+  readonly isOfMembers: boolean;
+  /** Selects the pods that would use these PVCs. Undefined if they have no labels. */
+  readonly selector: LabelSelector | undefined;
+}
+
+const KINDS: readonly ResourceDefinition[] = [
+  statefulSets,
+  ordinalSets,
+  deployments,
+  daemonSets,
+  cronJobs,
+  jobs,
+];
+/** These differ between the pods that a controller creates from one template. */
+const OF_ONE_POD = /(controller-uid|job-name|-hash|completion-index)$/;
+
+/** The kinds that the user may not list are known by their pods only. */
+export async function listWorkloads(
+  client: Client,
+  namespace: string,
+): Promise<KubernetesObject[]> {
+  const lists = await Promise.all(
+    KINDS.map((kind) => listAll(client.resource(kind), { namespace }).catch(ignoring(isHidden))),
+  );
+  return lists.flatMap((list) => list?.items ?? []).filter(isOfUser);
+}
+
+export interface Candidates {
+  readonly live: readonly KubernetesObject[];
+  readonly stored: readonly KubernetesObject[];
+  readonly pods: readonly Pod[];
+}
+
+/** Everything is in one namespace. */
+export function claimWorkloads(
+  claims: readonly string[],
+  { live, stored, pods }: Candidates,
+): ClaimWorkload[] {
+  const describe = (objects: readonly KubernetesObject[], isLive: boolean) =>
+    objects.flatMap((object) => workloadOf(object, claims)).map((one) => ({ ...one, isLive }));
+  const known = describe(live, true);
+  const isOfKnown = (pod: Pod) => known.some((workload) => isPodOf(workload, pod));
+  const others = pods.filter(
+    (pod) => !isTerminal(pod) && !isTerminating(pod) && !isOfBackup(pod) && !isOfKnown(pod),
+  );
+  return [...known, ...describe(others, true), ...describe(stored, false)];
+}
+
+export function isPodOf({ object, selector }: ClaimWorkload, pod: Pod): boolean {
+  if (selector) return matches(selectorFromObject(selector), pod.metadata.labels);
+  // The Jobs of a CronJob are named after it.
+  return controllerOf(pod)?.name.startsWith(nameOf(object)) === true;
+}
+
+function workloadOf(object: KubernetesObject, wanted: readonly string[]) {
+  const templates = isSet(object)
+    ? variantsOf(object).map(({ spec }) => spec?.template ?? {})
+    : templateOf(object).map(([, template]) => template);
+  const named = wanted.filter((claim) => templates.some((one) => namedClaims(one).has(claim)));
+  const ordinals = new Map(
+    wanted.flatMap((claim) => {
+      const parts = isSet(object) ? memberClaimParts(claim, object) : undefined;
+      return parts ? [[claim, parts.ordinal] as const] : [];
+    }),
+  );
+  const claims = [...named, ...ordinals.keys()];
+  if (claims.length === 0) return [];
+  const template = templates.find(({ spec }) => spec?.nodeName) ?? templates[0]!;
+  // The other members of a set keep running.
+  const values = [...new Set(ordinals.values())]
+    .toSorted()
+    .map((one) => `${nameOf(object)}-${one}`);
+  const members = { matchExpressions: [{ key: POD_NAME_LABEL, operator: 'In', values }] };
+  const isOfMembers = named.length === 0;
+  const selector = isOfMembers ? members : selectorOf(object, template);
+  return [{ object, template, claims, isOfMembers, selector }];
+}
+
+function selectorOf(object: KubernetesObject, { metadata }: PodTemplateSpec) {
+  const { selector } = (object as { spec?: { selector?: LabelSelector } }).spec ?? {};
+  if (object.apiVersion.startsWith('apps') && selector) return selector;
+  const labels = Object.entries(metadata?.labels ?? {}).filter(([key]) => !OF_ONE_POD.test(key));
+  return labels.length > 0 ? { matchLabels: Object.fromEntries(labels) } : undefined;
+}
+
+/** Why no blocker can keep the workload's pods from starting. */
+export function blockerObstacle({ object, template, selector }: ClaimWorkload): string | undefined {
+  if (!selector) return 'its pods have no labels';
+  if (object.kind !== 'Pod') return template.spec?.nodeName && 'its pod template sets nodeName';
+  const controller = controllerOf(object);
+  // An operator may give the next pod other labels, or replace the PVC of a pod that stays pending.
+  const isOfOperator = controller?.apiVersion.includes('.');
+  return isOfOperator ? `${controller?.kind} ${controller?.name} creates its pods` : undefined;
+}

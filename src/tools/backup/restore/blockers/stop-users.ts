@@ -1,0 +1,52 @@
+// Stops the pods that run on some PVCs, once a blocker keeps their successors pending.
+import type { Pod } from '../../../../core/api/generated/types.ts';
+import { controllerOf, isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
+import { ignoring, isConflict, isNotFound } from '../../../../core/api/meta/status-error.ts';
+import { pods } from '../../../../core/api/resources.ts';
+import { OrdinalError } from '../../../../core/base/errors.ts';
+import type { Client } from '../../../../core/client/client.ts';
+import { untilSeen } from '../../../../core/client/until-seen.ts';
+import { timeoutOf, type Work } from '../../../../core/volume-copy/work.ts';
+import { listPods } from '../../objects/list-pods.ts';
+import { usersOf } from '../claims/claim-facts.ts';
+import { refuseSilentNode } from '../in-place/lost-claims.ts';
+
+/** A pod without a controller would be gone for good, and that of a Job would count as failed. */
+export const canBeStopped = (pod: Pod) =>
+  isTerminating(pod) || (controllerOf(pod)?.kind ?? 'Job') !== 'Job';
+
+export function stopAdvice(pod: Pod): string {
+  const owner = controllerOf(pod);
+  return `stop ${owner ? `${owner.kind} ${owner.name}` : 'that pod'} first`;
+}
+
+/** Returns the pods of the namespace when none runs on the PVCs any more. */
+export async function stopUsers(
+  client: Client,
+  { namespace, claims }: { readonly namespace: string; readonly claims: readonly string[] },
+  work: Work,
+): Promise<readonly Pod[]> {
+  let users: Pod[] = [];
+  const look = async () => {
+    const all = await listPods(client, namespace);
+    users = usersOf(claims, all);
+    for (const pod of users.filter((one) => !isTerminating(one))) {
+      if (!canBeStopped(pod)) {
+        const message = `pod ${nameOf(pod)} uses one of the PVCs, and would not come back if it were stopped`;
+        throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action: stopAdvice(pod) });
+      }
+      await refuseSilentNode(client, pod);
+      await client
+        .resource(pods)
+        .delete({ namespace, name: nameOf(pod) }, { preconditions: { uid: uidOf(pod) } })
+        .catch(ignoring((error) => isNotFound(error) || isConflict(error)));
+    }
+    return users.length === 0 ? all : undefined;
+  };
+  return await untilSeen(look, {
+    what: 'the pods that use the PVCs have stopped',
+    reason: () => `pod ${users.map(nameOf).join(', ')} is still running`,
+    timeoutMs: timeoutOf(work),
+    signal: work.signal,
+  });
+}

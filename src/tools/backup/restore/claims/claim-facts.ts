@@ -1,0 +1,67 @@
+// Reads what the cluster shows about the PVCs of a restore.
+import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
+import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
+import { keyOf, nameOf } from '../../../../core/api/meta/object.ts';
+import { restoredFromOf } from '../../../../core/api/ordinal/restore-marks.ts';
+import { persistentVolumeClaims } from '../../../../core/api/resources.ts';
+import { OrdinalError } from '../../../../core/base/errors.ts';
+import type { Client } from '../../../../core/client/client.ts';
+import { listAll } from '../../../../core/client/list-all.ts';
+import { listPods } from '../../objects/list-pods.ts';
+import { isOfBackup } from '../../objects/stored-objects.ts';
+import { occupiesNode, unusedClaimsIn } from '../plan/blocker-pod.ts';
+import type { ClaimFacts } from '../plan/next-step.ts';
+
+export interface NamespaceView {
+  readonly claims: readonly PersistentVolumeClaim[];
+  readonly pods: readonly Pod[];
+}
+
+/** The pods are read last, so that they include every pod that can have used these PVCs. */
+export async function viewNamespace(client: Client, namespace: string): Promise<NamespaceView> {
+  const { items: claims } = await listAll(client.resource(persistentVolumeClaims), { namespace });
+  return { claims, pods: await listPods(client, namespace) };
+}
+
+/** The application's pods that have a node and one of the PVCs, and have not ended. */
+export const usersOf = (claims: readonly string[], pods: readonly Pod[]) =>
+  pods.filter(
+    (pod) =>
+      occupiesNode(pod) && !isOfBackup(pod) && claimNames(pod).some((one) => claims.includes(one)),
+  );
+
+export function claimFacts(name: string, { claims, pods }: NamespaceView): ClaimFacts {
+  const live = claims.find((claim) => nameOf(claim) === name);
+  // A pod that has ended counts too, unless it ended before the PVC was created.
+  const since = live?.metadata.creationTimestamp ?? '';
+  const hasRun = (pod: Pod) =>
+    !!pod.spec?.nodeName && (occupiesNode(pod) || endOf(pod) > since) && !isOfBackup(pod);
+  const user = pods.find((pod) => claimNames(pod).includes(name) && hasRun(pod));
+  return {
+    live,
+    isBeingFilled: !!live && isOfBackup(live),
+    user: user && nameOf(user),
+    isKnownUnused: unusedClaimsIn(pods).has(name),
+  };
+}
+
+function endOf({ status }: Pod): string {
+  const containers = [
+    ...(status?.initContainerStatuses ?? []),
+    ...(status?.containerStatuses ?? []),
+  ];
+  const ends = containers.map(({ state }) => state?.terminated?.finishedAt ?? '');
+  return ends.toSorted().at(-1) ?? '';
+}
+
+/** The refusal for PVCs that may hold data. */
+export function existingClaimsError(claims: readonly PersistentVolumeClaim[]): OrdinalError {
+  const names = claims.map((claim) => {
+    const from = restoredFromOf(claim);
+    return keyOf(claim) + (from === undefined ? '' : ` (restored from ${from})`);
+  });
+  const action =
+    'replace the data of the set or Deployment with --in-place, that of a lost member with --ordinal, or restore a copy with --new-name or --new-namespace';
+  const message = `these PVCs already exist: ${names.join(', ')}`;
+  return new OrdinalError('ORD_RESTORE_EXISTS', message, { action });
+}

@@ -1,0 +1,74 @@
+// A restore identifies a PVC by its UID, because others may replace it between two requests.
+import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
+import {
+  isTerminating,
+  keyOf,
+  nameOf,
+  namespaceOf,
+  uidOf,
+} from '../../../../core/api/meta/object.ts';
+import {
+  ignoring,
+  isConflict,
+  isInvalid,
+  isNotFound,
+} from '../../../../core/api/meta/status-error.ts';
+import { persistentVolumeClaims } from '../../../../core/api/resources.ts';
+import { OrdinalError } from '../../../../core/base/errors.ts';
+import type { Client } from '../../../../core/client/client.ts';
+import { listAll } from '../../../../core/client/list-all.ts';
+import { byNamespace } from '../../objects/claim-users.ts';
+import { viewNamespace } from './claim-facts.ts';
+import type { Blockers } from '../blockers/blockers.ts';
+
+const disturbed = (claim: PersistentVolumeClaim, what: string) =>
+  new OrdinalError('ORD_RESTORE', `PVC ${keyOf(claim)} was not restored, because ${what}`, {
+    action: 'stop or suspend what did that, wait until it is idle, and run the same command again',
+  });
+export const DELETED = 'it was deleted during the restore';
+
+/** Throws OrdinalError `ORD_RESTORE` unless these very PVCs exist, and only helpers use them. */
+export async function checkUndisturbed(
+  client: Client,
+  { claims, blockers }: { claims: readonly PersistentVolumeClaim[]; blockers: Blockers },
+): Promise<void> {
+  if (claims.length === 0) return;
+  const view = await viewNamespace(client, namespaceOf(claims[0]!));
+  for (const claim of claims) {
+    const { live, user, isBlocked } = blockers.factsOf(nameOf(claim), view);
+    if (!live || uidOf(live) !== uidOf(claim) || isTerminating(live))
+      throw disturbed(claim, DELETED);
+    if (user) throw disturbed(claim, `pod ${user} was started on it during the restore`);
+    if (!isBlocked)
+      throw disturbed(claim, 'the pod that kept its workload from starting was deleted');
+  }
+}
+
+/** Changes the metadata of this very PVC. Throws OrdinalError `ORD_RESTORE` if it was deleted. */
+export async function patchClaim(client: Client, claim: PersistentVolumeClaim, metadata: object) {
+  const name = { namespace: namespaceOf(claim), name: nameOf(claim) };
+  const body = { metadata: { uid: uidOf(claim), ...metadata } };
+  const patched = await client
+    .resource(persistentVolumeClaims)
+    .patch(name, { type: 'strategic', body })
+    .catch(ignoring((error) => isNotFound(error) || isConflict(error) || isInvalid(error)));
+  if (!patched || isTerminating(patched)) throw disturbed(claim, DELETED);
+}
+
+/** Those of the PVCs that have been deleted or replaced since they were read. */
+export async function goneClaims(client: Client, claims: readonly PersistentVolumeClaim[]) {
+  const gone: PersistentVolumeClaim[] = [];
+  for (const same of byNamespace(claims)) {
+    const namespace = namespaceOf(same[0]!);
+    const { items } = await listAll(client.resource(persistentVolumeClaims), { namespace });
+    const uids = new Set(items.filter((one) => !isTerminating(one)).map(uidOf));
+    gone.push(...same.filter((claim) => !uids.has(uidOf(claim))));
+  }
+  return gone;
+}
+
+/** The last step before a restore reports success. Throws OrdinalError `ORD_RESTORE`. */
+export async function checkStillThere(client: Client, claims: readonly PersistentVolumeClaim[]) {
+  const [gone] = await goneClaims(client, claims);
+  if (gone) throw disturbed(gone, DELETED);
+}

@@ -1,0 +1,248 @@
+// Creates PVCs and fills them. Until its data is complete a PVC belongs to the Job that fills it,
+// and is deleted with that Job if the command is killed.
+import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
+import {
+  isTerminating,
+  keyOf,
+  nameOf,
+  namespaceOf,
+  uidOf,
+} from '../../../../core/api/meta/object.ts';
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import {
+  ignoring,
+  isAlreadyExists,
+  isConflict,
+  isNotFound,
+} from '../../../../core/api/meta/status-error.ts';
+import {
+  RESTORED_FROM,
+  restoredMarks,
+  RESTORING,
+} from '../../../../core/api/ordinal/restore-marks.ts';
+import { persistentVolumeClaims } from '../../../../core/api/resources.ts';
+import { OrdinalError } from '../../../../core/base/errors.ts';
+import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
+import { untilSeen } from '../../../../core/client/until-seen.ts';
+import {
+  createHelper,
+  mountAll,
+  mountPathOf,
+  type Helper,
+} from '../../../../core/volume-copy/helper-job.ts';
+import type { HelperRequest } from '../../../../core/volume-copy/helper-job.ts';
+import type { Member } from '../../../../core/volume-copy/plan/member.ts';
+import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts';
+import {
+  checkTools,
+  emptyVolume,
+  writeArchive,
+} from '../../../../core/volume-copy/volume-archive.ts';
+import { timeoutOf, type Work } from '../../../../core/volume-copy/work.ts';
+import { transferAll } from '../../all-or-first-error.ts';
+import type { VolumeFiles } from '../../format/backup-format.ts';
+import type { ReadBackup } from '../../format/read-backup.ts';
+import { claimUsers, dataKindOf, mountsOf, type ClaimUser } from '../../objects/claim-users.ts';
+import { ownerOfArchive } from './archive-owner.ts';
+import { existingClaimsError, viewNamespace } from './claim-facts.ts';
+import { checkUndisturbed, patchClaim } from './claim-identity.ts';
+import type { Blockers } from '../blockers/blockers.ts';
+import { claimState } from '../plan/next-step.ts';
+import { bindableSpec } from './restore-class.ts';
+
+export interface ClaimsRestore {
+  /** With their new names, also those that an operator will create. */
+  readonly objects: readonly KubernetesObject[];
+  readonly backup: ReadBackup;
+  /** Other PVCs of the same members. A new volume has to be where these are. */
+  readonly beside?: readonly PersistentVolumeClaim[];
+  readonly volumes: ReadonlyMap<PersistentVolumeClaim, VolumeFiles>;
+  readonly blockers: Blockers;
+  readonly ignorePlacement: boolean;
+  /** For a PVC that is restored without its workload: as whom and where that would use it. */
+  readonly member?: Member | undefined;
+  /** Receives each PVC as soon as its data is complete. */
+  readonly filled: Set<PersistentVolumeClaim>;
+  /** Receives the error of each PVC whose data could not be written. */
+  readonly failed: Map<PersistentVolumeClaim, unknown>;
+}
+
+interface Filling extends ClaimUser {
+  /** Those of its PVCs that are to be created. */
+  readonly missing: readonly PersistentVolumeClaim[];
+}
+
+interface Started {
+  readonly helper: Helper;
+  /** The PVCs as they were created, in the order of `missing`. */
+  readonly created: PersistentVolumeClaim[];
+}
+
+/** The workloads of the PVCs in `missing` must be blocked. */
+export async function fillClaims(
+  cluster: OpenCluster,
+  restore: ClaimsRestore & {
+    readonly claims: readonly PersistentVolumeClaim[];
+    readonly missing: readonly PersistentVolumeClaim[];
+    readonly pods: readonly Pod[];
+  },
+  work: Work,
+): Promise<void> {
+  const { objects, pods, missing, ignorePlacement } = restore;
+  const fillings = claimUsers([...restore.claims, ...(restore.beside ?? [])], {
+    objects,
+    pods,
+  }).map((user) => {
+    const member = restore.member ?? user.member;
+    return {
+      ...user,
+      member: ignorePlacement ? withoutPlacement(member) : member,
+      missing: user.claims.filter((claim) => missing.includes(claim)),
+    };
+  });
+  const isMissing = (filling: Filling) => filling.missing.length > 0;
+  // The helpers of all members run at once, so that they repel each other as the members will. A
+  // member that an earlier run has restored gets one too, unless its own pod has a node.
+  const active = fillings.filter(
+    (one) => one.isActive && (isMissing(one) || !one.member.pod?.spec?.nodeName),
+  );
+  if (active.some(isMissing)) await fillTogether(cluster, { ...restore, fillings: active }, work);
+  for (const filling of fillings.filter((one) => !one.isActive && isMissing(one))) {
+    await fillTogether(cluster, { ...restore, fillings: [filling] }, work);
+  }
+}
+
+async function fillTogether(
+  cluster: OpenCluster,
+  restore: ClaimsRestore & { readonly fillings: readonly Filling[] },
+  work: Work,
+): Promise<void> {
+  const { fillings } = restore;
+  const started = new Map<Filling, Started>();
+  try {
+    for (const filling of fillings) {
+      const count = fillings.length - started.size;
+      const helper = await createHelper(cluster, { ...requestFor(filling, restore), count }, work);
+      const created: PersistentVolumeClaim[] = [];
+      started.set(filling, { helper, created });
+      for (const claim of filling.missing) {
+        created.push(await createClaim(cluster, { ...restore, claim, helper }, work));
+      }
+    }
+    await startAll([...started].toSorted(([a], [b]) => a.missing.length - b.missing.length));
+    for (const { helper } of started.values()) await helper.dropMemberLabels();
+    await transferAll([...started], ([filling, one]) =>
+      fill(cluster, { ...restore, ...one, filling }, work),
+    );
+  } catch (error) {
+    throw withAdvice(error);
+  } finally {
+    await Promise.all([...started.values()].map(({ helper }) => helper.remove()));
+  }
+}
+
+/** Helpers whose volumes exist have no choice of node, so they go first. */
+async function startAll(helpers: readonly [Filling, Started][]): Promise<void> {
+  const hasVolume = ([{ missing, claims }]: [Filling, Started]) => missing.length < claims.length;
+  for (const batch of [helpers.filter(hasVolume), helpers.filter((one) => !hasVolume(one))]) {
+    await Promise.all(batch.map(([, { helper }]) => helper.start()));
+  }
+}
+
+function requestFor(
+  { member, claims, missing, isActive }: Filling,
+  { backup, volumes }: ClaimsRestore,
+): HelperRequest {
+  const complete = claims.filter((claim) => !missing.includes(claim));
+  const [volume] = claims.flatMap((claim) => volumes.get(claim) ?? []);
+  const fsGroup = member.template.spec?.securityContext?.fsGroup;
+  return {
+    namespace: namespaceOf(claims[0] ?? {}),
+    member,
+    // The pod affinity of a member that will not run may be impossible to satisfy.
+    placement: isActive ? 'as-member' : 'near-member',
+    volumes: [
+      ...mountAll(mountsOf(missing), { readOnly: false }),
+      ...complete.map((claim, index) => ({ name: `complete-${index}`, claim: nameOf(claim) })),
+    ],
+    findUser: async () =>
+      volume && (await ownerOfArchive(backup.data(volume), { ...volume, fsGroup })),
+  };
+}
+
+/** Its set or its owner creates the PVC again as soon as it is missing, so this may take turns. */
+async function createClaim(
+  { client }: OpenCluster,
+  restore: ClaimsRestore & { readonly claim: PersistentVolumeClaim; readonly helper: Helper },
+  work: Work,
+): Promise<PersistentVolumeClaim> {
+  const { claim, helper, backup, blockers } = restore;
+  const { namespace = '', name = '', labels, annotations } = claim.metadata;
+  const wanted = {
+    ...claim,
+    metadata: {
+      namespace,
+      name,
+      ...(labels ? { labels } : {}),
+      annotations: { ...annotations, [RESTORED_FROM]: backup.name, [RESTORING]: backup.name },
+      ownerReferences: [helper.owner],
+    },
+    spec: await bindableSpec(client, claim, work),
+  };
+  const api = client.resource(persistentVolumeClaims);
+  const isReplaced = (error: unknown) => isNotFound(error) || isConflict(error);
+  const displace = async () => {
+    const existing = await api.get({ namespace, name }).catch(ignoring(isNotFound));
+    if (existing && isTerminating(existing)) return undefined;
+    if (existing) {
+      const facts = blockers.factsOf(name, await viewNamespace(client, namespace));
+      if (!facts.live || isTerminating(facts.live)) return undefined;
+      if (claimState(facts, backup.name) !== 'replaceable') throw existingClaimsError([facts.live]);
+      const preconditions = { uid: uidOf(facts.live) };
+      await api.delete({ namespace, name }, { preconditions }).catch(ignoring(isReplaced));
+    }
+    return await api.create(wanted).catch(ignoring(isAlreadyExists));
+  };
+  const waiting = { signal: work.signal, timeoutMs: timeoutOf(work), isEager: true };
+  return await untilSeen(displace, { ...waiting, what: `PVC ${keyOf(claim)} can be created` });
+}
+
+async function fill(
+  { client }: OpenCluster,
+  restore: ClaimsRestore & Started & { readonly filling: Filling },
+  work: Work,
+): Promise<void> {
+  const { filling, helper, created, backup, volumes, blockers } = restore;
+  const tools = await checkTools(helper, filling.missing.map(dataKindOf));
+  for (const [index, claim] of filling.missing.entries()) {
+    const volume = volumes.get(claim)!;
+    const mounted = { ...volume, claim: keyOf(claim), path: mountPathOf(index), tools };
+    const own = created[index]!;
+    try {
+      // The helper has mounted whichever PVC had the name when it started.
+      await checkUndisturbed(client, { claims: [own], blockers });
+      if (volume.kind === 'raw') await emptyVolume(helper, mounted);
+      await writeArchive(helper, { ...mounted, data: backup.data(volume) }, work);
+      await checkUndisturbed(client, { claims: [own], blockers });
+      const ownerReferences = [{ $patch: 'delete', uid: helper.owner.uid }];
+      await patchClaim(client, own, {
+        ownerReferences,
+        annotations: restoredMarks(backup.name, uidOf(own)),
+      });
+    } catch (error) {
+      restore.failed.set(claim, error);
+      throw error;
+    }
+    restore.filled.add(claim);
+  }
+}
+
+function withAdvice(error: unknown): unknown {
+  const isOfPlacement =
+    error instanceof OrdinalError &&
+    /cannot be scheduled|(Priority|Runtime)Class/.test(error.message);
+  if (!isOfPlacement) return error;
+  const action =
+    'the member could not run here either; to restore its data anyway, use --ignore-placement';
+  return new OrdinalError(error.code, error.message, { action, cause: error });
+}

@@ -1,0 +1,55 @@
+// Some applications, such as Patroni, record their leader and its position in the annotations of
+// empty ConfigMaps. With records that are newer than its data, no member would take the lead.
+import type { ConfigMap } from '../../../../core/api/generated/types.ts';
+import { matches, selectorFromObject } from '../../../../core/api/meta/labels.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { ignoring, isNotFound } from '../../../../core/api/meta/status-error.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { configMaps } from '../../../../core/api/resources.ts';
+import type { Client } from '../../../../core/client/client.ts';
+import { listAll } from '../../../../core/client/list-all.ts';
+import { groupKindOf } from '../../objects/stored-objects.ts';
+import { objectMaker } from '../objects/create-objects.ts';
+
+const OF_MANIFESTS = [
+  'kubectl.kubernetes.io/last-applied-configuration',
+  'meta.helm.sh/release-name',
+];
+
+/** It has a set's labels, annotations and no data, and no manifest or owner manages it. */
+function isCoordinationRecord(object: KubernetesObject, sets: readonly AnySet[]): boolean {
+  const { metadata, data = {}, binaryData = {} } = object as ConfigMap;
+  const { labels, annotations = {}, ownerReferences = [] } = metadata;
+  const isOfSet = (set: AnySet) =>
+    namespaceOf(set) === namespaceOf(object) &&
+    matches(selectorFromObject(set.spec?.selector), labels);
+  return (
+    groupKindOf(object) === '/ConfigMap' &&
+    Object.keys({ ...data, ...binaryData }).length === 0 &&
+    Object.keys(annotations).length > 0 &&
+    ownerReferences.length === 0 &&
+    !OF_MANIFESTS.some((key) => key in annotations) &&
+    sets.some(isOfSet)
+  );
+}
+
+export async function coordinationRecords(client: Client, sets: readonly AnySet[]) {
+  if (sets.length === 0) return [];
+  const namespace = namespaceOf(sets[0]!);
+  const { items } = await listAll(client.resource(configMaps), { namespace });
+  return items.filter((one) => isCoordinationRecord(one, sets));
+}
+
+/** Leaves the records as a restore into an empty cluster would. Returns the old ones' names. */
+export async function resetRecords(
+  client: Client,
+  { sets, stored }: { sets: readonly AnySet[]; stored: readonly KubernetesObject[] },
+): Promise<string[]> {
+  const old = await coordinationRecords(client, sets);
+  for (const record of old) {
+    const name = { namespace: namespaceOf(record), name: nameOf(record) };
+    await client.resource(configMaps).delete(name).catch(ignoring(isNotFound));
+  }
+  await objectMaker(client).make(stored.filter((one) => isCoordinationRecord(one, sets)));
+  return old.map(nameOf);
+}

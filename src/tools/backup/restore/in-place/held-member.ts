@@ -1,0 +1,155 @@
+// Keeps a member of a set away from its volumes. Its pod is deleted, and a finalizer keeps the
+// object. While the name is taken no controller starts the member again, even if this command is
+// killed. A member that is offline has no pod, so it gets a placeholder that never runs.
+import type { Pod, PodSpec } from '../../../../core/api/generated/types.ts';
+import { isTerminating, uidOf } from '../../../../core/api/meta/object.ts';
+import {
+  ignoring,
+  isAlreadyExists,
+  isConflict,
+  isNotFound,
+} from '../../../../core/api/meta/status-error.ts';
+import { RESTORE_FINALIZER } from '../../../../core/api/ordinal/restore-finalizer.ts';
+import { RESTORING } from '../../../../core/api/ordinal/restore-marks.ts';
+import { pods } from '../../../../core/api/resources.ts';
+import type { Client, ObjectName } from '../../../../core/client/client.ts';
+import { untilSeen } from '../../../../core/client/until-seen.ts';
+import { BACKUP_MANAGER, MANAGED_BY } from '../../../../core/volume-copy/leased-job.ts';
+import { timeoutOf, type Work } from '../../../../core/volume-copy/work.ts';
+import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
+import { isHeldByOther } from '../blockers/blocker.ts';
+import { HELD_BY } from '../plan/blocker-pod.ts';
+
+/** On the pod: its volumes are incomplete until this backup has been written to them. */
+const FILLED_FROM = 'ordinal.dev/filled-from';
+
+const OTHER_MS_MAX = 24 * 3600 * 1000;
+const WRITE_MS_MAX = 60_000;
+
+export interface HeldMember {
+  /** Resolves when nothing of the member runs any more. */
+  stop(work: Work): Promise<Pod>;
+  /** The pods that `stop` has stopped, with their final status. */
+  readonly stopped: readonly Pod[];
+  /** From now on the member stays down until it is released. */
+  fill(from: string): Promise<void>;
+  /** Lets the member start again. */
+  release(): Promise<void>;
+}
+
+export interface Holder {
+  /** The name of the Job that owns the helper pods which fill the volumes. */
+  readonly job: string;
+  readonly backup: string;
+  /** A pod that the namespace admits, for a member that has none. */
+  readonly placeholderSpec: () => Promise<PodSpec | undefined>;
+}
+
+export function heldMember(client: Client, name: ObjectName, holder: Holder): HeldMember {
+  const { job } = holder;
+  const api = client.resource(pods);
+  const get = async () => await api.get(name).catch(ignoring(isNotFound));
+  /** Returns undefined if the pod was changed or deleted meanwhile. */
+  const write = async ({ metadata }: Pod, changed: object) => {
+    const { uid, resourceVersion } = metadata;
+    const body = { metadata: { uid, resourceVersion, ...changed } };
+    return await api
+      .patch(name, { type: 'merge', body })
+      .catch(ignoring((error) => isConflict(error) || isNotFound(error)));
+  };
+  const release = async () => {
+    const free = async () => {
+      const pod = await get();
+      if (!pod || heldBy(pod) !== job) return true;
+      const finalizers = (pod.metadata.finalizers ?? []).filter((one) => one !== RESTORE_FINALIZER);
+      const annotations = { [HELD_BY]: null, [RESTORING]: null, [FILLED_FROM]: null };
+      return (await write(pod, { finalizers, annotations })) && true;
+    };
+    await untilSeen(free, { timeoutMs: WRITE_MS_MAX, what: `pod ${name.name} is released` });
+  };
+  const stopped: Pod[] = [];
+  return {
+    stopped,
+    async stop(work) {
+      const { signal } = work;
+      const take = async () => {
+        const pod = await get();
+        if (!pod)
+          return await api.create(await placeholder(name, holder)).catch(ignoring(isAlreadyExists));
+        if (!(await isFree(client, pod, job))) return undefined;
+        const finalizers = [...new Set([...(pod.metadata.finalizers ?? []), RESTORE_FINALIZER])];
+        return await write(pod, { finalizers, annotations: marksOf(holder) });
+      };
+      const what = `pod ${name.name} can be stopped`;
+      const pod = await untilSeen(take, {
+        signal,
+        timeoutMs: work.timeoutMs ?? OTHER_MS_MAX,
+        what,
+      });
+      if (!isTerminating(pod)) await api.delete(name, { preconditions: { uid: uidOf(pod) } });
+      const isOut = async () => {
+        const seen = await get();
+        return seen && uidOf(seen) === uidOf(pod) && hasStopped(seen) ? seen : undefined;
+      };
+      const graceMs = (pod.spec?.terminationGracePeriodSeconds ?? 0) * 1000;
+      const timeoutMs = work.timeoutMs ?? timeoutOf(work) + graceMs;
+      const out = await untilSeen(isOut, {
+        signal,
+        timeoutMs,
+        what: `pod ${name.name} has stopped`,
+      });
+      stopped.push(out);
+      return out;
+    },
+    async fill(from) {
+      const mark = async () => {
+        const pod = await get();
+        if (!pod || heldBy(pod) !== job)
+          throw new Error(`pod ${name.name} is no longer held by this restore`);
+        return await write(pod, { annotations: { [FILLED_FROM]: from } });
+      };
+      await untilSeen(mark, { timeoutMs: WRITE_MS_MAX, what: `pod ${name.name} is marked` });
+    },
+    release,
+  };
+}
+
+const marksOf = ({ job, backup }: Holder) => ({ [HELD_BY]: job, [RESTORING]: backup });
+
+/** It is never scheduled. */
+async function placeholder({ namespace, name }: ObjectName, holder: Holder): Promise<Pod> {
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: {
+      ...(namespace === undefined ? {} : { namespace }),
+      name,
+      labels: { [MANAGED_BY]: BACKUP_MANAGER },
+      annotations: marksOf(holder),
+      finalizers: [RESTORE_FINALIZER],
+    },
+    spec: {
+      containers: [],
+      ...(await holder.placeholderSpec()),
+      schedulingGates: [{ name: RESTORE_FINALIZER }],
+    },
+  };
+}
+
+/** The backup that an unfinished restore has begun to write to the member's volumes. */
+export const unfinishedRestoreOf = ({ metadata }: Pod) => metadata.annotations?.[FILLED_FROM];
+
+const heldBy = ({ metadata }: Pod) => metadata.annotations?.[HELD_BY];
+
+/** Finalizers can't be added to a terminating pod, so its successor is awaited. */
+async function isFree(client: Client, pod: Pod, job: string): Promise<boolean> {
+  const { finalizers = [] } = pod.metadata;
+  if (isTerminating(pod) && !finalizers.includes(RESTORE_FINALIZER)) return false;
+  return !(await isHeldByOther(client, pod, job));
+}
+
+/** The kubelet confirms this by requesting the removal of the object. */
+function hasStopped(pod: Pod): boolean {
+  if (!pod.spec?.nodeName) return true;
+  return pod.metadata.deletionGracePeriodSeconds === 0 && isTerminal(pod);
+}

@@ -1,0 +1,179 @@
+// Finds out what a restore in place would stop and overwrite. It refuses to mix old and new data.
+import type { Pod, Secret } from '../../../../core/api/generated/types.ts';
+import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
+import {
+  controllerOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
+import { ignoring, isHidden } from '../../../../core/api/meta/status-error.ts';
+import { isDivided } from '../../../../core/api/ordinal/any-set.ts';
+import { isBlocker } from '../../../../core/api/ordinal/restore-blocker.ts';
+import { RESTORING } from '../../../../core/api/ordinal/restore-marks.ts';
+import { secrets } from '../../../../core/api/resources.ts';
+import { OrdinalError } from '../../../../core/base/errors.ts';
+import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
+import type { Work } from '../../../../core/volume-copy/work.ts';
+import { moveObstacle } from '../../create/backup-objects.ts';
+import type { ReadBackup } from '../../format/read-backup.ts';
+import { isClaimOfActiveMember, namedClaims, templateOf } from '../../objects/claim-users.ts';
+import { isRecord } from '../../objects/helm-release.ts';
+import { subjectObjects } from '../../objects/named-objects.ts';
+import { withOtherKind, type SetName } from '../../objects/set-name.ts';
+import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
+import { groupKindOf, isClaim } from '../../objects/stored-objects.ts';
+import { usersOf, viewNamespace, type NamespaceView } from '../claims/claim-facts.ts';
+import { claimWorkloads, isPodOf, listWorkloads } from '../blockers/claim-workloads.ts';
+import { canBeStopped, stopAdvice } from '../blockers/stop-users.ts';
+import { liveSet, restoredMembers, type RestoredMember } from './restored-members.ts';
+
+export interface InPlacePlan {
+  /** Those that use the PVCs: as they are now, or else as in the backup. */
+  readonly workloads: readonly KubernetesObject[];
+  /** Those of them that have to be created from the backup. */
+  readonly missing: readonly KubernetesObject[];
+  readonly members: readonly RestoredMember[];
+}
+
+type Refuse = (reason: string, action: string) => OrdinalError;
+
+/** A set may have become one of the other kind since the backup. */
+export function storedSubject({ objects }: ReadBackup, subject: SetName): SetName {
+  const other = withOtherKind(subject);
+  return other && subjectObjects(objects, other).length > 0 ? other : subject;
+}
+
+/** Changes nothing. Throws OrdinalError unless all data of the application can be replaced. */
+export async function planInPlace(
+  cluster: OpenCluster,
+  { backup, subject }: { readonly backup: ReadBackup; readonly subject: SetName },
+  work: Work,
+): Promise<InPlacePlan> {
+  const { client } = cluster;
+  const { namespace } = subject;
+  const what = `${subject.kind} ${subject.kind === 'Namespace' ? '' : `${namespace}/`}${subject.name}`;
+  const refuse: Refuse = (reason, action) =>
+    new OrdinalError('ORD_RESTORE_IN_PLACE', `cannot restore ${what} in place: ${reason}`, {
+      action,
+    });
+  const stored = subjectObjects(backup.objects, storedSubject(backup, subject));
+  if (stored.length === 0) {
+    throw new OrdinalError('ORD_BACKUP_WHAT', `the backup ${backup.name} contains no ${what}`);
+  }
+  const claims = stored.filter(isClaim).map(nameOf);
+  const { workloads, missing } = await presentWorkloads(cluster, { stored, claims, refuse });
+  const isWanted = (claim: string) => claims.includes(claim);
+  const members = await restoredMembers(client, backup, { namespace, workloads, isWanted });
+  if (members.length === 0) {
+    throw refuse(`the backup ${backup.name} has none of its data`, 'choose another backup');
+  }
+  const view = await viewNamespace(client, namespace);
+  const hasBegun = members.some(
+    ({ unfinished, volumes }) => unfinished ?? volumes.some(({ live }) => live),
+  );
+  if (!hasBegun && missing.length === workloads.length && !view.pods.some(isBlocker)) {
+    throw refuse('neither its workloads nor its PVCs exist', 'omit --in-place');
+  }
+  const plan = { workloads, missing, members };
+  refuseNewerData({ ...plan, view, refuse }, work);
+  refuseOtherPods({ ...plan, view, refuse, isWholeNamespace: subject.kind === 'Namespace' });
+  await warnOfSecrets(cluster, stored, work);
+  return plan;
+}
+
+async function presentWorkloads(
+  { client }: OpenCluster,
+  { stored, claims, refuse }: { stored: KubernetesObject[]; claims: string[]; refuse: Refuse },
+) {
+  const live = await listWorkloads(client, namespaceOf(stored[0]!));
+  const [workloads, missing]: [KubernetesObject[], KubernetesObject[]] = [[], []];
+  const users = claimWorkloads(claims, { live: [], stored, pods: [] });
+  for (const { object, claims: own } of users.filter((one) => one.object.kind !== 'Pod')) {
+    const present = isSet(object)
+      ? await liveSet(client, object)
+      : live.find((one) => one.kind === object.kind && nameOf(one) === nameOf(object));
+    if (present) refuseChanged(present, own, refuse);
+    workloads.push(present ?? object);
+    if (!present || present.metadata.annotations?.[RESTORING]) missing.push(object);
+  }
+  return { workloads, missing };
+}
+
+function refuseChanged(
+  workload: KubernetesObject,
+  claims: readonly string[],
+  refuse: Refuse,
+): void {
+  if (isSet(workload)) {
+    const moved = moveObstacle(workload);
+    if (moved) throw refuse(moved.reason, moved.action);
+    if (isDivided(workload)) {
+      const action = 'delete it with its PVCs, and restore it in each cluster';
+      throw refuse('it has members in other clusters', action);
+    }
+  }
+  const [still] = claimWorkloads(claims, { live: [workload], stored: [], pods: [] });
+  const dropped = claims.filter((claim) => !still?.claims.includes(claim));
+  if (dropped.length === 0) return;
+  throw refuse(
+    `${workload.kind} ${nameOf(workload)} no longer uses PVC ${dropped.join(', ')}, so it would not see the restored data`,
+    `make it use that PVC again, or get a copy with \`ordinal restore SOURCE pvc/${dropped[0]} --new-name NAME\``,
+  );
+}
+
+interface Surroundings extends InPlacePlan {
+  readonly view: NamespaceView;
+  readonly refuse: Refuse;
+}
+
+const restoredNames = ({ members }: InPlacePlan) =>
+  members.flatMap(({ volumes }) => volumes.map(({ stored }) => nameOf(stored)));
+
+/** A member whose volume stays as it is would bring the newer data back. */
+function refuseNewerData(plan: Surroundings, { warn }: Work): void {
+  const { workloads, view, refuse } = plan;
+  const [sets, restored] = [workloads.filter(isSet), restoredNames(plan)];
+  const others = view.claims.filter((claim) => !restored.includes(nameOf(claim)));
+  const ofMembers = others.filter((claim) => sets.some((set) => isMemberClaim(claim, set)));
+  const used = ofMembers.filter(
+    (claim) => claim.spec?.volumeName && sets.some((set) => isClaimOfActiveMember(claim, set)),
+  );
+  const lacks = (claims: readonly KubernetesObject[]) =>
+    `the backup has no data of PVC ${claims.map(nameOf).join(', ')}`;
+  if (used.length > 0)
+    throw refuse(lacks(used), 'choose another backup, or scale these members away first');
+  if (ofMembers.length > 0) warn(`${lacks(ofMembers)}; delete them before you scale up`);
+  const templates = workloads.flatMap(templateOf).map(([, template]) => template);
+  const named = others.filter((claim) =>
+    templates.some((one) => namedClaims(one).has(nameOf(claim))),
+  );
+  if (named.length > 0) warn(`${lacks(named)}, so it keeps its present data`);
+}
+
+/** Only the pods of the named application are stopped, and only if they come back. */
+function refuseOtherPods(plan: Surroundings & { readonly isWholeNamespace: boolean }): void {
+  const { workloads, view, refuse, isWholeNamespace } = plan;
+  const claims = restoredNames(plan);
+  const own = claimWorkloads(claims, { live: workloads, stored: [], pods: [] });
+  const isOwn = (pod: Pod) =>
+    isWholeNamespace || own.some((one) => !!controllerOf(pod) && isPodOf(one, pod));
+  const other = usersOf(claims, view.pods).find((pod) => !isOwn(pod) || !canBeStopped(pod));
+  if (other) throw refuse(`pod ${nameOf(other)} uses one of its PVCs`, stopAdvice(other));
+}
+
+/** Most databases store their passwords with the data, which then no longer match the Secrets. */
+async function warnOfSecrets({ client }: OpenCluster, stored: KubernetesObject[], { warn }: Work) {
+  const changed = new Set<string>();
+  for (const secret of stored.filter((one): one is Secret => groupKindOf(one) === '/Secret')) {
+    const name = { namespace: namespaceOf(secret), name: nameOf(secret) };
+    const live = await client.resource(secrets).get(name).catch(ignoring(isHidden));
+    if (live && !isRecord(secret) && !jsonEqual(live.data ?? {}, secret.data ?? {}))
+      changed.add(name.name);
+  }
+  if (changed.size === 0) return;
+  warn(
+    `Secret ${[...changed].join(', ')} has changed since the backup and stays as it is, but the restored data may expect the earlier passwords or keys; ` +
+      'to get those back too, delete the Secret, restore once more without --in-place, and restart the pods',
+  );
+}

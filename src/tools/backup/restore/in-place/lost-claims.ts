@@ -1,0 +1,100 @@
+// Finds the PVCs that have no usable volume, and that a restore therefore recreates.
+import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
+import { findCondition } from '../../../../core/api/meta/conditions.ts';
+import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
+import {
+  ignoring,
+  isForbidden,
+  isHidden,
+  isNotFound,
+} from '../../../../core/api/meta/status-error.ts';
+import { nodes, persistentVolumes } from '../../../../core/api/resources.ts';
+import { isOnNoNode } from '../../../../core/api/storage/lost-volume.ts';
+import { OrdinalError } from '../../../../core/base/errors.ts';
+import type { Client } from '../../../../core/client/client.ts';
+import { listAll } from '../../../../core/client/list-all.ts';
+import { untilSeen } from '../../../../core/client/until-seen.ts';
+import { timeoutOf, type Work } from '../../../../core/volume-copy/work.ts';
+import { listPods } from '../../objects/list-pods.ts';
+import { usersOf } from '../claims/claim-facts.ts';
+
+/** The scheduler's words in several versions of Kubernetes. */
+const OUT_OF_REACH = /volume node affinity conflict|match PersistentVolume's node affinity/;
+
+/** `empty`: it has never held data, or does not exist. `lost`: its data cannot be reached. */
+export type Loss = 'empty' | 'lost';
+
+export async function lossOf(
+  client: Client,
+  claim: PersistentVolumeClaim | undefined,
+  pod: Pod | undefined,
+): Promise<Loss | undefined> {
+  // The Job of a restore owns a PVC until it is filled.
+  if (!claim || claim.metadata.ownerReferences?.some(({ kind }) => kind === 'Job')) return 'empty';
+  if (isTerminating(claim) || claim.status?.phase === 'Lost') return 'lost';
+  const name = claim.spec?.volumeName;
+  if (!name) return 'empty';
+  if (pod?.spec?.nodeName && !isTerminating(pod)) return undefined;
+  try {
+    const volume = await client.resource(persistentVolumes).get({ name });
+    if (!volume.spec?.nodeAffinity) return undefined;
+    return isOnNoNode(volume, (await listAll(client.resource(nodes), {})).items)
+      ? 'lost'
+      : undefined;
+  } catch (error) {
+    if (isNotFound(error)) return 'lost';
+    if (!isForbidden(error)) throw error;
+    const { status, message = '' } = findCondition(pod?.status?.conditions, 'PodScheduled') ?? {};
+    if (status !== 'False' || !OUT_OF_REACH.test(message)) return undefined;
+    // The scheduler says the same of a node that is only full or cordoned.
+    const problem = `pod ${nameOf(pod ?? {})} cannot reach the volume of PVC ${nameOf(claim)}, and you may not read nodes to see why`;
+    const action = `if its node is gone for good, run \`kubectl delete pvc ${nameOf(claim)} --wait=false\` and restore again`;
+    throw new OrdinalError('ORD_RESTORE_MEMBER', problem, { action });
+  }
+}
+
+/** Only the kubelet can confirm that a member has stopped. Throws if it does not answer. */
+export async function refuseSilentNode(client: Client, pod: Pod | undefined): Promise<void> {
+  const name = pod?.spec?.nodeName;
+  if (!pod || !name) return;
+  const node = await client.resource(nodes).get({ name }).catch(ignoring(isHidden));
+  if (findCondition(node?.status?.conditions, 'Ready')?.status !== 'Unknown') return;
+  const message = `pod ${nameOf(pod)} cannot be stopped, because its node ${name} is unreachable`;
+  const action = `if that node is gone for good, run \`kubectl delete node ${name}\` and restore again`;
+  throw new OrdinalError('ORD_RESTORE_MEMBER', message, { action });
+}
+
+/** Kubernetes removes the pods of a deleted node after 40 to 60 seconds. */
+export async function awaitPodsOfDeletedNodes(
+  client: Client,
+  { namespace, claims }: { readonly namespace: string; readonly claims: readonly string[] },
+  work: Work,
+): Promise<void> {
+  const isDeleted = async (name: string) => {
+    const reading = client.resource(nodes).get({ name });
+    return await reading.then(
+      () => false,
+      (error: unknown) => isNotFound(error) || ignoring(isForbidden)(error),
+    );
+  };
+  for (const pod of usersOf(claims, await listPods(client, namespace))) {
+    const node = pod.spec?.nodeName ?? '';
+    if (!(await isDeleted(node))) continue;
+    const what = `Kubernetes has removed pod ${nameOf(pod)} of the deleted node ${node}`;
+    work.warn(`waiting until ${what}`);
+    const look = async () =>
+      !usersOf(claims, await listPods(client, namespace)).some(
+        (one) => uidOf(one) === uidOf(pod),
+      ) || undefined;
+    await untilSeen(look, { what, timeoutMs: timeoutOf(work), signal: work.signal });
+  }
+}
+
+/** For `catch`. A user who may not read nodes sees only that the helper pod fits on none. */
+export function withLostNodeAdvice(error: unknown): never {
+  const isOfHelper = error instanceof OrdinalError && error.code === 'ORD_HELPER_POD';
+  if (!isOfHelper || error.action || !/cannot be scheduled/.test(error.message)) throw error;
+  const action =
+    "if the member's node was just deleted, wait until its pod is gone, and run this again";
+  throw new OrdinalError(error.code, error.message, { action, cause: error });
+}

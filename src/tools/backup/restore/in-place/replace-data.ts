@@ -1,0 +1,184 @@
+// Gives the PVCs of a running application the data of a backup. The backup, the helper pods and
+// their image are checked before any pod is stopped. Once data has been deleted, the application
+// stays down until a run has succeeded.
+import { nameOf, uidOf } from '../../../../core/api/meta/object.ts';
+import {
+  INCOMPLETE,
+  RESTORED_FROM,
+  restoredMarks,
+  RESTORING,
+} from '../../../../core/api/ordinal/restore-marks.ts';
+import { REPLACE } from '../../../../core/api/storage/lost-volume.ts';
+import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
+import { planHelper } from '../../../../core/volume-copy/helper-job.ts';
+import {
+  createLeasedJob,
+  newJobName,
+  type LeasedJob,
+} from '../../../../core/volume-copy/leased-job.ts';
+import type { Work } from '../../../../core/volume-copy/work.ts';
+import { allOrFirstError, transferAll } from '../../all-or-first-error.ts';
+import type { ReadBackup } from '../../format/read-backup.ts';
+import { checkUndisturbed, patchClaim } from '../claims/claim-identity.ts';
+import { heldMember } from './held-member.ts';
+import { Blockers, type BlockerOptions } from '../blockers/blockers.ts';
+import { refuseSilentNode, withLostNodeAdvice } from './lost-claims.ts';
+import { recreateLost, refuseFilledMeanwhile, type StoppedMember } from './recreate-lost.ts';
+import { helperFor, Refill } from './refill-volumes.ts';
+import type { RestoredMember } from './restored-members.ts';
+
+export interface Replacement extends BlockerOptions {
+  readonly backup: ReadBackup;
+  /** Of one namespace. */
+  readonly members: readonly RestoredMember[];
+  /** Runs when all have stopped, unless an earlier run has already changed their data. */
+  readonly beforeChange?: ((refills: readonly Refill[]) => Promise<void>) | undefined;
+  /** Runs when all data is complete, before any member starts. */
+  readonly beforeStart?: () => Promise<void>;
+}
+
+interface Run extends Replacement {
+  readonly steps: readonly (StoppedMember & { readonly refill: Refill })[];
+  readonly blockers: Blockers;
+  /** True while the application must not start. */
+  isIncomplete: boolean;
+}
+
+/** Resolves with the restored PVCs when the application may start. */
+export async function replaceData(cluster: OpenCluster, wanted: Replacement, work: Work) {
+  const { backup, members, suspend } = wanted;
+  const { client } = cluster;
+  for (const { member } of members) await refuseSilentNode(client, member.pod);
+  const request = helperFor(members[0]!, backup);
+  const { namespace } = request;
+  const template = await planHelper(client, request, work);
+  // This Job has no pod. While it exists, no other restore takes the members over.
+  const lease = { namespace, name: newJobName(), template, parallelism: 0 };
+  const job = await createLeasedJob(client, lease, work);
+  const placeholderSpec = () => Promise.resolve(template.spec);
+  const holder = { job: lease.name, backup: backup.name, placeholderSpec };
+  const steps = members.map((target, index) => {
+    const own = { name: `${lease.name}-${index}`, owner: job.owner };
+    const held = target.set && heldMember(client, { namespace, name: target.member.name }, holder);
+    return { target, held, refill: new Refill({ cluster, backup, target, job: own }, work) };
+  });
+  const claims = members.flatMap(({ volumes }) => volumes.map(({ stored }) => nameOf(stored)));
+  const intact = steps.flatMap(({ refill }) => refill.claims.map(nameOf));
+  const scope = { namespace, claims, intact, holder: lease.name, suspend };
+  const blockers = new Blockers(
+    client,
+    { ...scope, backup: backup.name, objects: backup.objects },
+    work,
+  );
+  const run = {
+    ...wanted,
+    steps,
+    blockers,
+    isIncomplete: members.some(({ unfinished }) => unfinished),
+  };
+  try {
+    await stopApplication(cluster, run, work);
+    return await writeData(cluster, run, work);
+  } finally {
+    await Promise.all(steps.map(({ refill }) => refill.close()));
+    await letStart(run, job, work);
+  }
+}
+
+async function stopApplication(
+  cluster: OpenCluster,
+  { steps, blockers, members }: Run,
+  work: Work,
+) {
+  const refills = steps.map(({ refill }) => refill);
+  await blockers.check();
+  await transferAll(refills, (refill) => refill.prepare()).catch(withLostNodeAdvice);
+  await blockers.raise(
+    members.flatMap(({ volumes }) => volumes.map(({ stored }) => nameOf(stored))),
+  );
+  await allOrFirstError(steps.flatMap(({ held }) => held?.stop(work) ?? []));
+  await blockers.stopUsers();
+  for (const step of steps) await refuseFilledMeanwhile(cluster, { ...step, blockers });
+  await transferAll(refills, (refill) => refill.check());
+}
+
+async function writeData(cluster: OpenCluster, run: Run, work: Work) {
+  const { backup, steps, blockers } = run;
+  const { client } = cluster;
+  const refills = steps.map(({ refill }) => refill);
+  const claims = refills.flatMap((refill) => refill.claims);
+  const checkClaims = () => checkUndisturbed(client, { claims, blockers });
+  await checkClaims();
+  if (!run.isIncomplete) await run.beforeChange?.(refills);
+  await stageAll(refills, checkClaims, work);
+  run.isIncomplete = true;
+  for (const { held } of steps) await held?.fill(backup.name);
+  await replaceAll(cluster, { backup, refills }, work);
+  await Promise.all(refills.map((refill) => refill.close()));
+  const recreated = await recreateLost(cluster, run, work);
+  await run.beforeStart?.();
+  const all = [...claims, ...recreated];
+  await checkUndisturbed(client, { claims: all, blockers });
+  for (const claim of all) {
+    const annotations = { ...restoredMarks(backup.name, uidOf(claim)), [RESTORING]: null };
+    await patchClaim(client, claim, { annotations });
+  }
+  run.isIncomplete = false;
+  return all;
+}
+
+async function letStart(
+  { isIncomplete, members, steps, blockers }: Run,
+  job: LeasedJob,
+  work: Work,
+) {
+  const names = members.map(({ member }) => member.name).join(', ');
+  if (isIncomplete)
+    work.warn(`the data of ${names} is incomplete; it stays down until this command succeeds`);
+  try {
+    if (isIncomplete) await blockers.report();
+    else
+      await allOrFirstError([
+        blockers.release(),
+        ...steps.flatMap(({ held }) => held?.release() ?? []),
+      ]);
+  } finally {
+    await job.remove();
+  }
+}
+
+/** No volume loses its data before all that have room for it are staged. */
+async function stageAll(
+  refills: readonly Refill[],
+  check: () => Promise<void>,
+  work: Work,
+): Promise<void> {
+  try {
+    await transferAll(refills, (refill) => refill.stage());
+    await check();
+    work.signal.throwIfAborted();
+  } catch (error) {
+    await Promise.all(refills.map((refill) => refill.unstage()));
+    throw error;
+  }
+}
+
+async function replaceAll(
+  { client }: OpenCluster,
+  { backup, refills }: { backup: ReadBackup; refills: readonly Refill[] },
+  work: Work,
+): Promise<void> {
+  const explain = () =>
+    work.warn('the old data is already being replaced, so the restore continues');
+  work.signal.addEventListener('abort', explain);
+  try {
+    // A request to replace the member is outdated now, and would delete the restored data.
+    const annotations = { [INCOMPLETE]: backup.name, [RESTORED_FROM]: null, [REPLACE]: null };
+    for (const claim of refills.flatMap(({ claims }) => claims)) {
+      await patchClaim(client, claim, { annotations });
+    }
+    await transferAll(refills, (refill) => refill.replace());
+  } finally {
+    work.signal.removeEventListener('abort', explain);
+  }
+}

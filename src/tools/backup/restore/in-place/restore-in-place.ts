@@ -1,0 +1,90 @@
+// `ordinal restore --in-place`: returns all PVCs of a running application to a backup at once, so
+// that none of its members can pass its newer data on to the others.
+import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
+import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
+import type { Work } from '../../../../core/volume-copy/work.ts';
+import type { ReadBackup } from '../../format/read-backup.ts';
+import type { SetName } from '../../objects/set-name.ts';
+import { isSet } from '../../objects/set-objects.ts';
+import { awaitApplication } from '../await-members.ts';
+import { checkStillThere } from '../claims/claim-identity.ts';
+import { resetRecords } from './coordination-records.ts';
+import type { BlockerOptions } from '../blockers/blockers.ts';
+import { planInPlace, storedSubject } from './in-place-plan.ts';
+import { awaitPodsOfDeletedNodes } from './lost-claims.ts';
+import type { BackupSource } from '../open-backup.ts';
+import { previousData, type PreviousOptions } from './previous-data.ts';
+import { replaceData } from './replace-data.ts';
+import { restoreObjects } from '../objects/restore-objects.ts';
+import { selectObjects } from '../objects/restore-selection.ts';
+
+interface InPlace {
+  readonly backup: ReadBackup;
+  readonly subject: SetName;
+  readonly options: BackupSource & PreviousOptions & BlockerOptions;
+}
+
+/** Resolves when the application is ready with the data of the backup. */
+export async function restoreInPlace(
+  cluster: OpenCluster,
+  { backup, subject, options }: InPlace,
+  work: Work,
+): Promise<{ members: string[]; made: number }> {
+  const { client } = cluster;
+  const { namespace } = subject;
+  const all = selectObjects(backup, { set: storedSubject(backup, subject) });
+  const claims = all.flatMap(({ volume }) => volume?.claim ?? []);
+  await awaitPodsOfDeletedNodes(client, { namespace, claims }, work);
+  const { workloads, members, missing } = await planInPlace(cluster, { backup, subject }, work);
+  refuseOtherBackup(members, { backup, options });
+  const sets = workloads.filter(isSet);
+  const previous = options.discardPrevious
+    ? undefined
+    : await previousData(cluster, { options, backup, subject, sets, missing }, work);
+  const beforeStart = async () => {
+    const names = await resetRecords(client, { sets, stored: backup.objects });
+    if (names.length > 0)
+      work.warn(`the application's records in these ConfigMaps were reset: ${names.join(', ')}`);
+  };
+  const beforeChange = previous && previous.save.bind(previous);
+  const { suspend } = options;
+  const restored = await replaceData(
+    cluster,
+    { backup, members, suspend, beforeChange, beforeStart },
+    work,
+  );
+  const wanted = all.filter(({ volume }) => !volume);
+  const { made } =
+    missing.length === 0
+      ? { made: 0 }
+      : await restoreObjects(
+          cluster,
+          { backup, wanted, ignorePlacement: false, isOriginal: true },
+          work,
+        );
+  await awaitApplication(cluster, { subject, members }, work).catch(async (cause: unknown) => {
+    work.signal.throwIfAborted();
+    await checkStillThere(client, restored);
+    const [source] = (await previous?.list()) ?? [];
+    const message = `the data of ${backup.name} was restored, but the application is not ready: ${errorMessage(cause)}`;
+    const undo = source && `; to return to the previous data, restore ${source} with --in-place`;
+    throw new OrdinalError('ORD_RESTORE', message, {
+      action: `run \`ordinal why\`${undo ?? ''}`,
+      cause,
+    });
+  });
+  await checkStillThere(client, restored);
+  await previous?.drop();
+  return { members: members.map(({ member }) => member.name), made };
+}
+
+function refuseOtherBackup(
+  members: readonly { readonly unfinished: string | undefined }[],
+  { backup, options }: Omit<InPlace, 'subject'>,
+): void {
+  const other = members.find(({ unfinished }) => (unfinished ?? backup.name) !== backup.name);
+  if (!other || options.from.includes(backup.name)) return;
+  const message = `an unfinished restore has begun to write ${other.unfinished}, but the last backup is now ${backup.name}`;
+  const action = 'add the name of the backup that you want to the source';
+  throw new OrdinalError('ORD_BACKUP_AMBIGUOUS', message, { action });
+}

@@ -1,0 +1,268 @@
+// Creates objects of any kind unless they exist, and gives them their owners, whose UIDs differ
+// from those in the backup.
+import type {
+  CustomResourceDefinition,
+  OwnerReference,
+} from '../../../../core/api/generated/types.ts';
+import {
+  isTerminating,
+  nameOf,
+  namespaceOf,
+  uidOf,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
+import {
+  ignoring,
+  isAlreadyExists,
+  isForbidden,
+  isNotFound,
+  StatusError,
+} from '../../../../core/api/meta/status-error.ts';
+import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
+import type { Client } from '../../../../core/client/client.ts';
+import { KindFinder, type ServedKind } from '../../../../core/client/kind-finder.ts';
+import { untilSeen } from '../../../../core/client/until-seen.ts';
+import { additionsTo, differs } from './existing-objects.ts';
+import { RESTORING } from '../../../../core/api/ordinal/restore-marks.ts';
+import { groupKindOf, titleOf, withoutAssignedFields } from '../../objects/stored-objects.ts';
+
+/** How long the server may take to serve the kind of a new CRD. */
+const KIND_MS_MAX = 30_000;
+
+export interface MakerOptions {
+  /** Marks each new object until it is complete, so that another run can finish it. */
+  readonly backup?: string;
+  /** Owners that already exist in this cluster. */
+  readonly owners?: readonly OwnerReference[];
+  /** With it, a Secret or ConfigMap gets an existing owner of the same name, or else a warning. */
+  readonly warn?: (message: string) => void;
+}
+
+/** For an object that cannot be created in its final form. */
+export interface Stages {
+  readonly first: KubernetesObject;
+  finish(): Promise<void>;
+}
+
+export const objectMaker = (client: Client, options: MakerOptions = {}) =>
+  new ObjectMaker(client, options);
+
+export class ObjectMaker {
+  /** By this run. */
+  readonly created = new Set<KubernetesObject>();
+  /** They existed with other contents, and were left unchanged. */
+  readonly differing = new Set<KubernetesObject>();
+  /** False as long as this run has written nothing. */
+  hasWritten = false;
+  readonly #client: Client;
+  readonly #backup: string | undefined;
+  readonly #warn: MakerOptions['warn'];
+  #kinds: KindFinder;
+  /** The groups and kinds of CRDs whose kinds have not been looked up yet. */
+  readonly #expectedKinds = new Set<string>();
+  /** By the UID in the backup. */
+  readonly #owners = new Map<string, Pick<OwnerReference, 'name' | 'uid'>>();
+  /** The paths of the objects whose owners did not exist when they were created. */
+  readonly #unowned = new Map<KubernetesObject, string>();
+
+  constructor(client: Client, { backup, owners = [], warn }: MakerOptions) {
+    this.#warn = warn;
+    this.#client = client;
+    this.#backup = backup;
+    this.#kinds = new KindFinder(client);
+    for (const { name, uid } of owners) this.#owners.set(uid, { name, uid });
+  }
+
+  /** Throws OrdinalError `ORD_RESTORE`, with the server's error as its cause. */
+  async make(objects: readonly KubernetesObject[]): Promise<void> {
+    for (const object of objects) await this.makeOne(object);
+  }
+
+  async makeOne(object: KubernetesObject, stages?: Stages): Promise<void> {
+    await this.#makeOne(object, stages).catch((cause: unknown) => {
+      throw failure(object, cause);
+    });
+  }
+
+  /** Like `makeOne`, for an object that was created elsewhere. Throws if it does not exist. */
+  async completeOne(object: KubernetesObject): Promise<void> {
+    await this.#makeOne(object, 'existing').catch((cause: unknown) => {
+      throw failure(object, cause);
+    });
+  }
+
+  /** The objects that `giveOwners` has yet to complete. */
+  get unowned(): KubernetesObject[] {
+    return [...this.#unowned.keys()];
+  }
+
+  /** Owners that were not restored are dropped: the garbage collector would delete the object. */
+  async giveOwners(object: KubernetesObject): Promise<void> {
+    const path = this.#unowned.get(object)!;
+    try {
+      await this.#findOwners(object);
+      const live = await this.#get(path);
+      if (live) await this.#complete(object, { live, path });
+    } catch (cause) {
+      throw failure(object, cause);
+    }
+  }
+
+  async #makeOne(object: KubernetesObject, how: Stages | 'existing' | undefined): Promise<void> {
+    const stages = how === 'existing' ? undefined : how;
+    const collection = collectionOf(object, await this.#kindOf(object));
+    const path = `${collection}/${encodeURIComponent(nameOf(object))}`;
+    const live =
+      how === 'existing'
+        ? await this.#get(path)
+        : await this.#createOrGet(object, { collection, path, first: stages?.first });
+    if (!live) throw new OrdinalError('ORD_RESTORE', 'it was deleted during the restore');
+    this.#owners.set(uidOf(object), { name: nameOf(live), uid: uidOf(live) });
+    if (groupKindOf(object) === 'apiextensions.k8s.io/CustomResourceDefinition') {
+      const { group, names } = (object as CustomResourceDefinition).spec;
+      this.#expectedKinds.add(`${group}/${names.kind}`);
+    }
+    const isMarked = !!this.#backup && live.metadata.annotations?.[RESTORING] === this.#backup;
+    if (!isMarked && !this.created.has(object)) return await this.#keep(object, { live, path });
+    await stages?.finish();
+    const { ownerReferences = [] } = object.metadata;
+    if (this.#ownersOf(object).length < ownerReferences.length) this.#unowned.set(object, path);
+    if (!this.#unowned.has(object) || !isMarked) await this.#complete(object, { live, path });
+  }
+
+  /** The controllers that create Secrets from their own objects refuse one that is not theirs. */
+  async #findOwners(object: KubernetesObject): Promise<void> {
+    if (!this.#warn || !['/Secret', '/ConfigMap'].includes(groupKindOf(object))) return;
+    for (const { apiVersion, kind, name, uid } of object.metadata.ownerReferences ?? []) {
+      if (this.#owners.has(uid)) continue;
+      const served = await this.#kinds.find({ apiVersion, kind, metadata: {} });
+      const metadata = served?.namespaced ? { namespace: namespaceOf(object) } : {};
+      const collection = served && collectionOf({ apiVersion, kind, metadata }, served);
+      const reading = collection && this.#get(`${collection}/${encodeURIComponent(name)}`);
+      const owner = reading && (await reading.catch(ignoring(isForbidden)));
+      if (owner && !isTerminating(owner)) this.#owners.set(uid, { name, uid: uidOf(owner) });
+      else {
+        this.#warn(
+          `${titleOf(object)} was restored without its owner, ${kind} ${name}, which was not found; its controller may refuse to update it`,
+        );
+      }
+    }
+  }
+
+  async #kindOf(object: KubernetesObject): Promise<ServedKind> {
+    const look = async () => {
+      const found = await this.#kinds.find(object).catch((error: unknown) => {
+        this.#kinds = new KindFinder(this.#client);
+        throw error;
+      });
+      // The finder caches what it has read, and CRDs may have been created since.
+      if (!found) this.#kinds = new KindFinder(this.#client);
+      return found;
+    };
+    const kind = `${object.kind} of ${object.apiVersion}`;
+    const found = this.#expectedKinds.delete(groupKindOf(object))
+      ? await untilSeen(look, { timeoutMs: KIND_MS_MAX, what: `the cluster serves ${kind}` })
+      : ((await look()) ?? (await look()));
+    if (found) return found;
+    throw new OrdinalError('ORD_RESTORE', `the cluster does not serve ${kind}`);
+  }
+
+  async #createOrGet(
+    object: KubernetesObject,
+    place: { collection: string; path: string; first: KubernetesObject | undefined },
+  ): Promise<KubernetesObject> {
+    const { uid: _uid, ownerReferences: _owners, managedFields: _fields, ...own } = object.metadata;
+    const owners = this.#ownersOf(object);
+    const metadata = {
+      ...own,
+      ...(this.#backup && { annotations: { ...own.annotations, [RESTORING]: this.#backup } }),
+      ...(owners.length > 0 && { ownerReferences: owners }),
+    };
+    // Backups of earlier versions have the ephemeral containers of pods.
+    const content = object.kind === 'Pod' ? withoutAssignedFields(object) : object;
+    const body = { ...(place.first ?? content), metadata };
+    try {
+      const request = { method: 'POST', path: place.collection, body } as const;
+      const created = await this.#client.transport.request(request);
+      this.created.add(object);
+      this.hasWritten = true;
+      return created as unknown as KubernetesObject;
+    } catch (error) {
+      if (!(error instanceof StatusError)) throw error;
+      // Quotas, webhooks and node ports are checked before the name is.
+      const existing = await this.#get(place.path).catch((unread: unknown) => {
+        if (isAlreadyExists(error)) throw unread;
+        return undefined;
+      });
+      if (existing) return existing;
+      throw error;
+    }
+  }
+
+  async #keep(object: KubernetesObject, { live, path }: Live): Promise<void> {
+    const additions = additionsTo(live, object);
+    const kept = additions ? await this.#patch(path, additions) : live;
+    if (differs(kept, object)) this.differing.add(object);
+  }
+
+  /** The server ignores the field owners of a new object, so they need a request of their own. */
+  async #complete(object: KubernetesObject, { live, path }: Live): Promise<void> {
+    const { ownerReferences: present = [], uid, resourceVersion } = live.metadata;
+    const hasController = present.some(({ controller }) => controller);
+    const added = this.#ownersOf(object).filter(
+      (owner) =>
+        !present.some((one) => one.uid === owner.uid) && !(owner.controller && hasController),
+    );
+    const { managedFields } = object.metadata;
+    const changes = {
+      ...(added.length > 0 && { resourceVersion, ownerReferences: [...present, ...added] }),
+      ...(managedFields && { managedFields }),
+      ...(this.#backup && { annotations: { [RESTORING]: null } }),
+    };
+    if (Object.keys(changes).length === 0) return;
+    // A Job that is deleted when it has finished may be gone already.
+    await this.#patch(path, { metadata: { uid, ...changes } }).catch(ignoring(isNotFound));
+  }
+
+  #ownersOf({ metadata: { ownerReferences = [] } }: KubernetesObject): OwnerReference[] {
+    return ownerReferences.flatMap((owner) => {
+      const restored = this.#owners.get(owner.uid);
+      return restored ? [{ ...owner, ...restored }] : [];
+    });
+  }
+
+  async #get(path: string): Promise<KubernetesObject | undefined> {
+    const reply = this.#client.transport.request({ method: 'GET', path });
+    return (await reply.catch(ignoring(isNotFound))) as unknown as KubernetesObject | undefined;
+  }
+
+  async #patch(path: string, body: object): Promise<KubernetesObject> {
+    const contentType = 'application/merge-patch+json';
+    this.hasWritten = true;
+    const reply = this.#client.transport.request({ method: 'PATCH', path, contentType, body });
+    return (await reply) as unknown as KubernetesObject;
+  }
+}
+
+interface Live {
+  readonly live: KubernetesObject;
+  readonly path: string;
+}
+
+/**
+ * The server would ignore a namespace that disguises a cluster-scoped object, so that is refused.
+ */
+export function collectionOf(object: KubernetesObject, kind: ServedKind): string {
+  const namespace = namespaceOf(object);
+  if (kind.namespaced === (namespace === '')) {
+    const scope = kind.namespaced ? 'namespaced, but it has no' : 'cluster-scoped, but it has a';
+    throw new OrdinalError('ORD_RESTORE', `its kind is ${scope} namespace in the backup`);
+  }
+  const scope = kind.namespaced ? `/namespaces/${encodeURIComponent(namespace)}` : '';
+  return `${kind.root}${scope}/${kind.name}`;
+}
+
+function failure(object: KubernetesObject, cause: unknown): OrdinalError {
+  const message = `${object.kind}/${nameOf(object)}: ${errorMessage(cause)}`;
+  return new OrdinalError('ORD_RESTORE', message, { cause });
+}

@@ -1,0 +1,47 @@
+// What a restore does about an object that already exists. Pure.
+import type { ServiceAccount } from '../../../../core/api/generated/types.ts';
+import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
+import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { groupKindOf, isClaim, portable } from '../../objects/stored-objects.ts';
+import { withoutNodePorts } from '../../objects/renamed-objects.ts';
+
+const BUILT_IN_NAMESPACES = /^(default|kube-(system|public|node-lease))$/;
+
+/** The cluster creates these itself, so a restore always finds them there. */
+function isCreatedByCluster(object: KubernetesObject): boolean {
+  const kind = groupKindOf(object);
+  if (kind === '/Namespace') return BUILT_IN_NAMESPACES.test(nameOf(object));
+  return kind === '/ServiceAccount' && nameOf(object) === 'default';
+}
+
+/** A merge patch with what users had added to such an object. It changes no existing value. */
+export function additionsTo(live: KubernetesObject, wanted: KubernetesObject): object | undefined {
+  if (!isCreatedByCluster(wanted)) return undefined;
+  const missing = (field: 'labels' | 'annotations') => {
+    const isMissing = ([key]: [string, string]) => live.metadata[field]?.[key] === undefined;
+    return Object.fromEntries(Object.entries(wanted.metadata[field] ?? {}).filter(isMissing));
+  };
+  const [present, account] = [live, wanted] as [ServiceAccount, ServiceAccount];
+  const { imagePullSecrets: known = [] } = present;
+  const added = (account.imagePullSecrets ?? []).filter(
+    ({ name }) => !known.some((one) => one.name === name),
+  );
+  const { automountServiceAccountToken } = account;
+  const isUnset = present.automountServiceAccountToken === undefined;
+  const fields = {
+    ...(added.length > 0 && { imagePullSecrets: [...known, ...added] }),
+    ...(isUnset && automountServiceAccountToken !== undefined && { automountServiceAccountToken }),
+  };
+  const metadata = { labels: missing('labels'), annotations: missing('annotations') };
+  const isEmpty = [fields, ...Object.values(metadata)].every((one) => semanticEqual(one, {}));
+  return isEmpty ? undefined : { ...fields, metadata };
+}
+
+/** Compares the contents, but not the metadata. A restore may have changed the class of a PVC. */
+export function differs(live: KubernetesObject, wanted: KubernetesObject): boolean {
+  const content = (object: KubernetesObject) => {
+    const { metadata: _metadata, ...rest } = withoutNodePorts(portable(object));
+    return rest;
+  };
+  return !isClaim(wanted) && !semanticEqual(content(live), content(wanted));
+}

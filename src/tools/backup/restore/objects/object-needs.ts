@@ -1,0 +1,33 @@
+// Which objects must not be created while another one is missing. Pure.
+import {
+  isControlledBy,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
+import { isClaimOfActiveMember, namedClaims, templateOf } from '../../objects/claim-users.ts';
+import { isClaim } from '../../objects/stored-objects.ts';
+import { holdsData, operatedObjects } from '../../objects/operated-objects.ts';
+import { isSet, variantsOf } from '../../objects/set-objects.ts';
+
+/**
+ * A set would replace a missing PVC with an empty one, and an operator a missing Secret with new
+ * credentials. Any other pod would start on its PVC while a later run is still filling it.
+ */
+export function needs(
+  object: KubernetesObject,
+  missing: KubernetesObject,
+  all: readonly KubernetesObject[],
+): boolean {
+  if (object === missing || !holdsData(missing)) return false;
+  if (namespaceOf(object) !== namespaceOf(missing)) return false;
+  if (all.some((one) => isSet(one) && isControlledBy(one, object))) {
+    return operatedObjects(all, object).includes(missing);
+  }
+  if (!isClaim(missing)) return false;
+  if (isSet(object) && isClaimOfActiveMember(missing, object)) return true;
+  const templates = isSet(object)
+    ? variantsOf(object).map(({ spec }) => spec?.template ?? {})
+    : templateOf(object).map(([, template]) => template);
+  return templates.some((template) => namedClaims(template).has(nameOf(missing)));
+}

@@ -1,0 +1,42 @@
+// A workload that is restored without its Helm release runs, but `helm upgrade` no longer finds it.
+import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { configMaps, secrets } from '../../../../core/api/resources.ts';
+import type { Client } from '../../../../core/client/client.ts';
+import type { Work } from '../../../../core/volume-copy/work.ts';
+import { isRecordOf, releaseOf } from '../../objects/helm-release.ts';
+import { titleOf } from '../../objects/stored-objects.ts';
+import { ownerOfSets } from '../../objects/operated-objects.ts';
+import type { ReadBackup } from '../../format/read-backup.ts';
+import { isSet } from '../../objects/set-objects.ts';
+
+/** Call it after `restored` were restored under their own names. It never throws. */
+export async function warnOfMissingRelease(
+  client: Client,
+  { backup, restored }: { backup: ReadBackup; restored: readonly KubernetesObject[] },
+  { warn }: Work,
+): Promise<void> {
+  const subject = ownerOfSets(restored) ?? restored.find(isWorkload);
+  const release = subject && releaseOf(subject);
+  if (!subject || !release) return;
+  const namespace = namespaceOf(subject);
+  const isRecord = (one: KubernetesObject) =>
+    namespaceOf(one) === namespace && isRecordOf(one, release);
+  if (restored.some(isRecord) || (await isInstalled(client, namespace, release))) return;
+  const remedy = backup.objects.some(isRecord)
+    ? `to get the rest of it, restore release/${release} from the backup ${backup.name}`
+    : `this backup does not have it, so run \`helm upgrade --install\` with the same chart and values, and back up release/${release} in future`;
+  warn(
+    `${titleOf(subject)} belongs to the Helm release ${release}, which was not found in this cluster; ${remedy}`,
+  );
+}
+
+const isWorkload = (object: KubernetesObject) => isSet(object) || object.kind === 'Deployment';
+
+async function isInstalled(client: Client, namespace: string, release: string): Promise<boolean> {
+  const selection = { namespace, labelSelector: `owner=helm,name=${release}`, limit: 1 };
+  const lists = await Promise.allSettled([
+    client.resource(secrets).list(selection),
+    client.resource(configMaps).list(selection),
+  ]);
+  return lists.some((list) => list.status === 'fulfilled' && list.value.items.length > 0);
+}

@@ -1,0 +1,177 @@
+// Creates the selected objects of a backup. PVCs come first, with their data; what uses them is
+// created when they are complete.
+import type {
+  OwnerReference,
+  PersistentVolumeClaim,
+} from '../../../../core/api/generated/types.ts';
+import {
+  keyOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
+import { ignoring, isNotFound, StatusError } from '../../../../core/api/meta/status-error.ts';
+import { namespaces, persistentVolumeClaims } from '../../../../core/api/resources.ts';
+import { OrdinalError } from '../../../../core/base/errors.ts';
+import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
+import type { Work } from '../../../../core/volume-copy/work.ts';
+import type { ReadBackup } from '../../format/read-backup.ts';
+import { byNamespace } from '../../objects/claim-users.ts';
+import { storedLabels } from '../../objects/namespace-facts.ts';
+import { isSet } from '../../objects/set-objects.ts';
+import { groupKindOf, isClaim, titleOf } from '../../objects/stored-objects.ts';
+import { claimFacts, existingClaimsError, viewNamespace } from '../claims/claim-facts.ts';
+import { DELETED, goneClaims } from '../claims/claim-identity.ts';
+import { objectMaker } from './create-objects.ts';
+import type { BlockerOptions } from '../blockers/blockers.ts';
+import { claimState } from '../plan/next-step.ts';
+import { withExistingClasses } from '../claims/restore-class.ts';
+import { restoreData } from '../claims/restore-data.ts';
+import { restoreSteps } from './restore-order.ts';
+import { RestoreQueue } from './restore-queue.ts';
+import type { Wanted } from './restore-selection.ts';
+
+export interface ObjectsRestore extends BlockerOptions {
+  readonly backup: ReadBackup;
+  readonly wanted: readonly Wanted[];
+  readonly ignorePlacement: boolean;
+  /** Owners that the objects name and that already exist in the cluster. */
+  readonly owners?: readonly OwnerReference[];
+  /** The objects have their own names, so an owner with the original name is theirs. */
+  readonly isOriginal?: boolean;
+}
+
+/** Throws OrdinalError if any object is left, after it has restored all the others. */
+export async function restoreObjects(
+  cluster: OpenCluster,
+  restore: ObjectsRestore,
+  work: Work,
+): Promise<{ made: number; kept: number; volumes: number; hasWritten: boolean }> {
+  const { backup, wanted: selected, owners = [], isOriginal } = restore;
+  const { client } = cluster;
+  const conflicts = await conflictsOf(cluster, selected, backup.name);
+  if (conflicts.size > 0) throw existingClaimsError([...conflicts.values()]);
+  const all = await withExistingClasses(client, selected, work);
+  const wanted = all.filter(({ skipped }) => !skipped);
+  work.signal.throwIfAborted();
+  const maker = objectMaker(client, {
+    backup: backup.name,
+    owners,
+    ...(isOriginal && { warn: work.warn }),
+  });
+  const queue = new RestoreQueue({ client, maker }, all, work);
+  for (const { object, obstacle } of wanted) {
+    const exists = !!obstacle && isClaim(object) && !!(await liveClaim(cluster, object));
+    if (obstacle && !exists) queue.giveUp(object, obstacle);
+  }
+  const objects = wanted.filter(({ obstacle }) => !obstacle).map(({ object }) => object);
+  const { before, claims, after } = restoreSteps(objects);
+  await createNamespaces(cluster, { backup, objects }, work);
+  await queue.create(before);
+  const { filled, failures, restored } = await restoreData(
+    cluster,
+    { ...restore, all, queue },
+    work,
+  );
+  await queue.create([...claims, ...after]);
+  await queue.finish();
+  for (const claim of await goneClaims(client, restored)) {
+    queue.giveUp(
+      claims.find((one) => keyOf(one) === keyOf(claim))!,
+      DELETED,
+    );
+  }
+  reportOmissions(all, maker.differing, work);
+  const { left } = queue;
+  const made = [...new Set([...maker.created, ...filled])].filter((one) => !left.has(one)).length;
+  const hasWritten = maker.hasWritten || filled.size > 0;
+  if (left.size === 0)
+    return { made, kept: wanted.length - made, volumes: filled.size, hasWritten };
+  for (const [object, reason] of left) work.warn(`not restored: ${titleOf(object)}: ${reason}`);
+  throw incomplete(left, { total: wanted.length, cause: [...failures.values()][0] });
+}
+
+/** The PVCs that exist and may hold data, which is never overwritten, by those of the backup. */
+export async function conflictsOf(
+  { client }: OpenCluster,
+  wanted: readonly Wanted[],
+  backup: string,
+): Promise<Map<KubernetesObject, PersistentVolumeClaim>> {
+  const conflicts = new Map<KubernetesObject, PersistentVolumeClaim>();
+  const withData = wanted.filter(({ volume, skipped }) => volume && !skipped);
+  for (const claims of byNamespace(withData.map(({ object }) => object))) {
+    const view = await viewNamespace(client, namespaceOf(claims[0]!));
+    for (const claim of claims) {
+      const facts = claimFacts(nameOf(claim), view);
+      if (facts.live && claimState(facts, backup) === 'foreign') conflicts.set(claim, facts.live);
+    }
+  }
+  return conflicts;
+}
+
+async function liveClaim({ client }: OpenCluster, object: KubernetesObject) {
+  const name = { namespace: namespaceOf(object), name: nameOf(object) };
+  return await client.resource(persistentVolumeClaims).get(name).catch(ignoring(isNotFound));
+}
+
+/** Those that are not in the backup. If one is refused, so are its objects, which are reported. */
+async function createNamespaces(
+  { client }: OpenCluster,
+  { backup, objects }: { backup: ReadBackup; objects: readonly KubernetesObject[] },
+  { warn }: Work,
+) {
+  const known = objects.filter((object) => groupKindOf(object) === '/Namespace').map(nameOf);
+  for (const name of new Set(objects.map(namespaceOf))) {
+    if (name === '' || known.includes(name)) continue;
+    const isOriginal = backup.objects.some((object) => namespaceOf(object) === name);
+    const labels = isOriginal ? storedLabelsOf(backup, name) : undefined;
+    const object = {
+      apiVersion: 'v1',
+      kind: 'Namespace',
+      metadata: { name, ...(labels && { labels }) },
+    };
+    const isRefusal = (error: unknown) => error instanceof StatusError && error.code !== 401;
+    const created = await client.resource(namespaces).create(object).catch(ignoring(isRefusal));
+    if (created && isOriginal && !labels) {
+      warn(
+        `the namespace ${name} was created without labels, which this backup does not have; apply its Pod Security labels, quotas and backup schedule again`,
+      );
+    }
+  }
+}
+
+function storedLabelsOf({ objects, namespace }: ReadBackup, name: string) {
+  const stored = objects.find((one) => groupKindOf(one) === '/Namespace' && nameOf(one) === name);
+  return stored ? storedLabels(stored.metadata.labels ?? {}) : namespace?.labels;
+}
+
+function reportOmissions(
+  all: readonly Wanted[],
+  differing: ReadonlySet<KubernetesObject>,
+  { warn }: Work,
+): void {
+  for (const { object, skipped } of all) {
+    if (skipped && skipped.by !== 'operator') {
+      warn(`${titleOf(object)} is not created here: ${skipped.reason}`);
+    } else if (!skipped && isSet(object) && object.spec?.clusters) {
+      warn(`${titleOf(object)}: its members in other clusters start when their PVCs are restored`);
+    }
+  }
+  if (differing.size === 0) return;
+  const names = [...differing].map(titleOf).join(', ');
+  warn(
+    `these objects exist with other contents than in the backup, and were not changed: ${names}`,
+  );
+}
+
+/** The failure of a volume keeps its code and its advice. */
+function incomplete(
+  left: ReadonlyMap<KubernetesObject, string>,
+  { total, cause }: { total: number; cause: unknown },
+): OrdinalError {
+  const [object, reason] = [...left][0]!;
+  const message = `${left.size} of ${total} objects were not restored; ${titleOf(object)}: ${reason}`;
+  const known = cause instanceof OrdinalError ? cause : undefined;
+  const action = known?.action ?? 'remove the causes, and run the same command again';
+  return new OrdinalError(known?.code ?? 'ORD_RESTORE', message, { action, cause });
+}

@@ -1,0 +1,145 @@
+// Creates the objects of a restore, and keeps going when the cluster rejects one: a later object
+// may remove the cause, as the Deployment of a conversion webhook does.
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { isInvalid, StatusError } from '../../../../core/api/meta/status-error.ts';
+import { sleep, steadyMs, systemClock } from '../../../../core/base/clock.ts';
+import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
+import type { Client } from '../../../../core/client/client.ts';
+import type { Work } from '../../../../core/volume-copy/work.ts';
+import { groupKindOf, titleOf } from '../../objects/stored-objects.ts';
+import type { ObjectMaker } from './create-objects.ts';
+import { needs } from './object-needs.ts';
+import { withoutNodePorts } from '../../objects/renamed-objects.ts';
+import type { Wanted } from './restore-selection.ts';
+import { resumeRollout, withoutMembers } from '../../objects/rollouts.ts';
+import { isSet } from '../../objects/set-objects.ts';
+
+/** How long to retry after the last success. A webhook's pod may have to pull its image first. */
+const RETRY_MS_MAX = 120_000;
+const PAUSES_MS = [100, 200, 500, 1000, 2000];
+/** The control plane prepares these shortly after a namespace or a quota was created. */
+const NOT_READY = /serviceaccount "default" not found|status unknown for quota/;
+
+interface Rejection {
+  readonly reason: string;
+  readonly isTemporary: boolean;
+  /** Absent: another attempt is pointless. */
+  readonly retry?: () => Promise<void>;
+}
+
+export class RestoreQueue {
+  readonly #client: Client;
+  readonly #maker: ObjectMaker;
+  readonly #all: readonly KubernetesObject[];
+  readonly #wanted: ReadonlyMap<KubernetesObject, Wanted>;
+  readonly #work: Work;
+  readonly #rejected = new Map<KubernetesObject, Rejection>();
+
+  constructor(
+    { client, maker }: { client: Client; maker: ObjectMaker },
+    wanted: readonly Wanted[],
+    work: Work,
+  ) {
+    this.#client = client;
+    this.#maker = maker;
+    this.#wanted = new Map(wanted.map((one) => [one.object, one]));
+    this.#all = [...this.#wanted.keys()];
+    this.#work = work;
+  }
+
+  /** The reason for each object that is not restored. */
+  get left(): Map<KubernetesObject, string> {
+    return new Map([...this.#rejected].map(([object, { reason }]) => [object, reason]));
+  }
+
+  /** Records an object that cannot be restored. What depends on its data is held back. */
+  giveUp(object: KubernetesObject, reason: string): void {
+    this.#rejected.set(object, { reason, isTemporary: false });
+  }
+
+  async create(objects: readonly KubernetesObject[]): Promise<void> {
+    for (const object of objects) {
+      if (!this.#rejected.has(object)) await this.#attempt(object, () => this.#create(object));
+    }
+  }
+
+  /** Retries what was rejected, and then connects the objects to their owners. */
+  async finish(): Promise<void> {
+    await this.#retry();
+    const missing = new Set([...this.#rejected.keys()].map(({ metadata }) => metadata.uid));
+    // An object whose owner is missing stays marked, for the run that restores the owner.
+    const owned = this.#maker.unowned.filter(
+      ({ metadata }) => !metadata.ownerReferences?.some(({ uid }) => missing.has(uid)),
+    );
+    for (const object of owned) await this.#attempt(object, () => this.#maker.giveOwners(object));
+    if (owned.some((object) => this.#rejected.has(object))) await this.#retry();
+  }
+
+  async #retry(): Promise<void> {
+    const { signal, warn, timeoutMs = RETRY_MS_MAX } = this.#work;
+    let progressMs = steadyMs(systemClock);
+    for (let pauses = 0; this.#rejected.size > 0;) {
+      const before = this.#rejected.size;
+      for (const [object, { retry }] of new Map(this.#rejected)) {
+        if (retry) await this.#attempt(object, retry);
+      }
+      if (this.#rejected.size < before) {
+        progressMs = steadyMs(systemClock);
+        continue;
+      }
+      const awaited = [...this.#rejected].find(([, { isTemporary }]) => isTemporary);
+      if (!awaited || steadyMs(systemClock) - progressMs > timeoutMs) return;
+      if (pauses === PAUSES_MS.length)
+        warn(`retrying ${titleOf(awaited[0])}: ${awaited[1].reason}`);
+      await sleep(systemClock, PAUSES_MS[pauses++] ?? PAUSES_MS.at(-1)!, signal);
+    }
+  }
+
+  async #attempt(object: KubernetesObject, retry: () => Promise<void>): Promise<void> {
+    this.#work.signal.throwIfAborted();
+    try {
+      await retry();
+      this.#rejected.delete(object);
+    } catch (error) {
+      this.#work.signal.throwIfAborted();
+      const cause = (error as Error).cause ?? error;
+      // Without a connection or a login, every other object would fail as well.
+      const isOfObject = cause instanceof StatusError ? cause.code !== 401 : isOwnError(cause);
+      if (!isOfObject) throw error;
+      const reason = errorMessage(cause);
+      this.#rejected.set(object, { reason, isTemporary: isTemporary(cause), retry });
+    }
+  }
+
+  async #create(object: KubernetesObject): Promise<void> {
+    const missing = [...this.#rejected.keys()].find((one) => needs(object, one, this.#all));
+    if (missing) {
+      throw new OrdinalError('ORD_RESTORE', `it must not start without ${titleOf(missing)}`);
+    }
+    const { earlier, volume } = this.#wanted.get(object) ?? {};
+    // If it has been deleted since it was filled, it must not come back empty.
+    if (volume) return await this.#maker.completeOne(object);
+    if (earlier && isSet(object)) {
+      const finish = () => resumeRollout(this.#client, object, this.#work.signal);
+      return await this.#maker.makeOne(object, { first: withoutMembers(earlier), finish });
+    }
+    await this.#maker.makeOne(object).catch(async (error: unknown) => {
+      const { cause } = error as Error;
+      const isOfPort = isInvalid(cause) && errorMessage(cause).includes('nodePort');
+      if (groupKindOf(object) !== '/Service' || !isOfPort) throw error;
+      await this.#maker.makeOne(object, {
+        first: withoutNodePorts(object),
+        finish: async () => {},
+      });
+      this.#work.warn(`${titleOf(object)} has new node ports: ${errorMessage(cause)}`);
+    });
+  }
+}
+
+const isOwnError = (error: unknown) =>
+  error instanceof OrdinalError && ['ORD_RESTORE', 'ORD_TIMEOUT'].includes(error.code);
+
+function isTemporary(error: unknown): boolean {
+  if (!(error instanceof StatusError)) return (error as OrdinalError).code === 'ORD_TIMEOUT';
+  return error.code >= 500 || [409, 429].includes(error.code) || NOT_READY.test(error.message);
+}

@@ -1,0 +1,227 @@
+// Which objects of a backup a restore creates, and under which names. Pure.
+import {
+  keyOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
+import { AWAITS_RESTORE, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { OrdinalError } from '../../../../core/base/errors.ts';
+import { assert } from '../../../../core/base/pure/assert.ts';
+import type { Member } from '../../../../core/volume-copy/plan/member.ts';
+import { claimUsers } from '../../objects/claim-users.ts';
+import type { VolumeFiles } from '../../format/backup-format.ts';
+import { isRecord } from '../../objects/helm-release.ts';
+import { isClaim, isRecreated, isVolume } from '../../objects/stored-objects.ts';
+import {
+  isRestoredWith,
+  namedObjects,
+  ownerOfSets,
+  renameOperated,
+} from '../../objects/operated-objects.ts';
+import type { ReadBackup } from '../../format/read-backup.ts';
+import { inNamespace, renameSet } from '../../objects/renamed-objects.ts';
+import { versionsOf } from '../../objects/rollouts.ts';
+import {
+  CLAIM_SUBJECT,
+  isSetName,
+  kindHint,
+  withOtherKind,
+  type SetName,
+} from '../../objects/set-name.ts';
+import { isRevision, isSet } from '../../objects/set-objects.ts';
+import { subjectObjects } from '../../objects/named-objects.ts';
+
+export interface Choice {
+  readonly set: SetName | undefined;
+  readonly newName?: string | undefined;
+  readonly newNamespace?: string | undefined;
+}
+
+export interface Wanted {
+  /** With its new name. */
+  readonly object: KubernetesObject;
+  readonly volume?: VolumeFiles | undefined;
+  /** For a PVC that is restored by itself: the pod that used it. */
+  readonly member?: Member | undefined;
+  /** A set as it was before the rollout that is in progress. */
+  readonly earlier?: AnySet | undefined;
+  /** Present if the object is not created on purpose. */
+  readonly skipped?: Skipped | undefined;
+  /** Why the object cannot be restored, unless it exists already. */
+  readonly obstacle?: string | undefined;
+}
+
+export interface Skipped {
+  readonly by: 'operator' | 'home' | 'new-volume' | 'helm';
+  readonly reason: string;
+}
+
+/** Throws OrdinalError `ORD_BACKUP_WHAT` or `ORD_RESTORE_NAME`. */
+export function selectObjects(backup: ReadBackup, choice: Choice): Wanted[] {
+  const { set, newNamespace } = choice;
+  const found = set ? subjectObjects(backup.objects, set) : backup.objects;
+  if (found.length === 0) {
+    const what = set ? `no ${set.kind} ${set.name} of namespace ${set.namespace}` : 'no objects';
+    const other = set && withOtherKind(set);
+    const hint =
+      other && namedObjects(backup.objects, other).length > 0 ? { action: kindHint(other) } : {};
+    throw new OrdinalError('ORD_BACKUP_WHAT', `the backup ${backup.name} contains ${what}`, hint);
+  }
+  if (set?.kind === CLAIM_SUBJECT) return [singleClaim(backup, found[0]!, choice)];
+  // Backups of earlier versions have the PVCs of generic ephemeral volumes.
+  let originals = found.filter((object) => !isRevision(object) && !isRecreated(object));
+  if (newNamespace !== undefined) {
+    originals = originals.filter((object) => namespaceOf(object) !== '');
+    refuseSeveral(new Set(originals.map(namespaceOf)).size, '--new-namespace', 'namespaces');
+  }
+  if (choice.newName !== undefined && !canBeRenamed(backup, set)) {
+    const message = "--new-name works only for a set, an operator's object or one PVC";
+    throw new OrdinalError('ORD_RESTORE_NAME', message, {
+      action: 'use --new-namespace, or name a PVC as pvc/NAME',
+    });
+  }
+  const ownerAt = ownerIndex(originals, { set, backup });
+  const owner = originals[ownerAt];
+  const versions = originals.map((one) => (isSet(one) ? versionsOf(one, found) : { wanted: one }));
+  const rename = (objects: KubernetesObject[]) => renamed(objects, ownerAt, choice);
+  const objects = rename(versions.map(({ wanted }) => wanted));
+  const earlier = rename(versions.map((one) => ('earlier' in one && one.earlier) || one.wanted));
+  const data = dataOf(backup);
+  const wanted = originals.map((original, index) => ({
+    object: awaitingOtherClusters(objects[index]!),
+    volume: isClaim(original) ? data.get(keyOf(original)) : undefined,
+    earlier: 'earlier' in versions[index]! ? (earlier[index] as AnySet) : undefined,
+    skipped: skippedCopy(original, objects[index]!) ?? skippedOf(original, { backup, owner, data }),
+    obstacle: obstacleOf(original, backup),
+  }));
+  assertKeepsData(originals, wanted);
+  return wanted;
+}
+
+/** A copy gets no labels, annotations or owners, because those of the original would prune it. */
+function singleClaim(backup: ReadBackup, original: KubernetesObject, choice: Choice): Wanted {
+  const volume = dataOf(backup).get(keyOf(original));
+  if (!volume) {
+    throw new OrdinalError(
+      'ORD_BACKUP_WHAT',
+      `the backup ${backup.name} has no data of PVC ${keyOf(original)}`,
+    );
+  }
+  const { newName: name = nameOf(original), newNamespace: namespace = namespaceOf(original) } =
+    choice;
+  const isCopy = `${namespace}/${name}` !== keyOf(original);
+  const object = isCopy ? { ...original, metadata: { namespace, name } } : original;
+  const [user] = claimUsers([original], { objects: backup.objects, pods: [] });
+  return { object, volume, member: user?.member, obstacle: obstacleOf(original, backup) };
+}
+
+/** The rules on which data depends. A selection that breaks one is not restored. */
+export function assertKeepsData(
+  originals: readonly KubernetesObject[],
+  wanted: readonly Wanted[],
+): void {
+  const filled = new Set<string>();
+  for (const [index, { object, volume }] of wanted.entries()) {
+    if (!volume) continue;
+    const source = `${volume.namespace}/${volume.claim}`;
+    const isOwnData = isClaim(object) && keyOf(originals[index]!) === source;
+    assert(isOwnData, `the data of PVC ${source} goes into the copy of that PVC`);
+    assert(!filled.has(keyOf(object)), `PVC ${keyOf(object)} gets the data of one volume only`);
+    filled.add(keyOf(object));
+  }
+  for (const { object, skipped } of wanted) {
+    if (skipped || !isVolume(object)) continue;
+    const claim = keyOf({ metadata: { ...object.spec?.claimRef } });
+    assert(!filled.has(claim), `nothing is written to the original volume of PVC ${claim}`);
+  }
+}
+
+/** The backup of one operator's object can be restored without naming the object. -1: none. */
+function ownerIndex(
+  objects: readonly KubernetesObject[],
+  { set, backup }: { set: SetName | undefined; backup: ReadBackup },
+): number {
+  if (set) return set.custom ? 0 : -1;
+  const { set: key, covers } = backup.info;
+  const owner = key === undefined || covers ? undefined : ownerOfSets(objects);
+  return owner ? objects.indexOf(owner) : -1;
+}
+
+const canBeRenamed = ({ info }: ReadBackup, set: SetName | undefined) =>
+  set ? isSetName(set) || !!set.custom : !info.covers;
+
+/** With the original's record, `helm upgrade` of the copy would change or delete the original. */
+function skippedCopy(original: KubernetesObject, copy: KubernetesObject): Skipped | undefined {
+  if (!isRecord(original) || namespaceOf(original) === namespaceOf(copy)) return undefined;
+  const reason = 'it describes the original; `helm upgrade --install` takes the copy over';
+  return { by: 'helm', reason };
+}
+
+function renamed(
+  originals: KubernetesObject[],
+  ownerAt: number,
+  { newName: name, newNamespace }: Choice,
+): KubernetesObject[] {
+  const objects = newNamespace === undefined ? originals : inNamespace(originals, newNamespace);
+  if (name === undefined) return objects;
+  const owner = objects[ownerAt];
+  if (owner) return renameOperated(objects, { owner, name });
+  const sets = objects.filter(isSet);
+  refuseSeveral(sets.length, '--new-name', 'sets');
+  return sets[0] ? renameSet(objects, { set: sets[0], name }) : objects;
+}
+
+function refuseSeveral(count: number, option: string, what: string): void {
+  if (count <= 1) return;
+  const message = `${option} cannot be used for a backup with ${count} ${what}`;
+  const action = 'name the set that you want: ordinal restore SOURCE sts/web';
+  throw new OrdinalError('ORD_RESTORE_NAME', message, { action });
+}
+
+function dataOf({ volumes, info }: ReadBackup): Map<string, VolumeFiles> {
+  const data = new Map(volumes.map((volume) => [`${volume.namespace}/${volume.claim}`, volume]));
+  for (const key of info.claimsWithoutData ?? []) data.delete(key);
+  return data;
+}
+
+/** Otherwise the home would start the members in the other clusters on empty volumes. */
+function awaitingOtherClusters(object: KubernetesObject): KubernetesObject {
+  if (!isSet(object) || !object.spec?.clusters) return object;
+  const annotations = { ...object.metadata.annotations, [AWAITS_RESTORE]: 'true' };
+  return { ...object, metadata: { ...object.metadata, annotations } };
+}
+
+interface Surroundings {
+  readonly backup: ReadBackup;
+  readonly owner: KubernetesObject | undefined;
+  readonly data: ReadonlyMap<string, VolumeFiles>;
+}
+
+function skippedOf(
+  object: KubernetesObject,
+  { backup, owner, data }: Surroundings,
+): Skipped | undefined {
+  if (owner && !isRestoredWith(owner, object)) {
+    return { by: 'operator', reason: 'its operator creates it' };
+  }
+  const part = backup.info.divided?.find(({ set }) => set === keyOf(object));
+  if (object.kind === 'OrdinalSet' && part && part.cluster !== part.home) {
+    const reason = `its home creates it; restore the backup of cluster ${part.home} there`;
+    return { by: 'home', reason };
+  }
+  // Its storage may have survived and still be in use, so nothing is written to it.
+  const claim = isVolume(object) ? keyOf({ metadata: { ...object.spec?.claimRef } }) : '';
+  if (!data.has(claim)) return undefined;
+  return { by: 'new-volume', reason: `the data of PVC ${claim} is restored into another volume` };
+}
+
+function obstacleOf(object: KubernetesObject, { info }: ReadBackup): string | undefined {
+  // Checksums show damage, but not who has written a backup.
+  const namespace = info.set?.split('/')[0];
+  if (namespace !== undefined && namespaceOf(object) !== namespace) {
+    return `the backup of the set ${info.set} must not contain objects outside its namespace`;
+  }
+  if (!isClaim(object) || !info.claimsWithoutData?.includes(keyOf(object))) return undefined;
+  return 'its data is not in this backup; use an earlier one, or create the PVC yourself and run the restore again';
+}

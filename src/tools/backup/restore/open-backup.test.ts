@@ -1,0 +1,27 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { RESTORE_FINALIZER } from '../../../core/api/ordinal/restore-finalizer.ts';
+import { RESTORING } from '../../../core/api/ordinal/restore-marks.ts';
+import { SUMS_FILE } from '../format/backup-format.ts';
+import { openBackup } from './open-backup.ts';
+
+test("a tenant's pod cannot choose an older backup for all namespaces", async () => {
+  const [older, newest] = ['20261220T020000Z-all', '20261221T020000Z-all'];
+  const from = mkdtempSync(join(tmpdir(), 'ordinal-open-'));
+  onTestFinished(() => rmSync(from, { recursive: true }));
+  for (const name of [older, newest]) {
+    mkdirSync(join(from, name));
+    writeFileSync(join(from, name, SUMS_FILE), '');
+  }
+  const pod = {
+    metadata: { annotations: { [RESTORING]: older }, finalizers: [RESTORE_FINALIZER] },
+    spec: { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] },
+  };
+  const client = { resource: () => ({ list: async () => ({ metadata: {}, items: [pod] }) }) };
+
+  await expect(openBackup({ client } as never, { from, mayContinue: true })).rejects.toThrow(
+    `an unfinished restore of ${older}, but the newest backup is ${newest}`,
+  );
+});

@@ -1,0 +1,176 @@
+// Opens the backup that a restore, a plan or a verification is about.
+import { ignoring, isForbidden } from '../../../core/api/meta/status-error.ts';
+import { LINK_SECRETS, readLink } from '../../../core/api/multicluster/link-secret.ts';
+import { secrets } from '../../../core/api/resources.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import type { Environment } from '../../../core/client/connection/proxy.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import type { Work } from '../../../core/volume-copy/work.ts';
+import { readDescription, type DescribedBackup } from '../format/backup-description.ts';
+import { scopeName, scopeOf, unlessDamaged, volumesOf } from '../format/backup-format.ts';
+import type { DecryptionOptions } from '../format/encryption.ts';
+import { subjectObjects } from '../objects/named-objects.ts';
+import { restoreHookWarnings } from '../objects/restore-hooks.ts';
+import { openPlace, type OpenPlace } from '../storage/open-place.ts';
+import { readBackup, type ReadBackup } from '../format/read-backup.ts';
+import {
+  CLAIM_SUBJECT,
+  isSetName,
+  readSubject,
+  setKeyOf,
+  type SetName,
+} from '../objects/set-name.ts';
+import type { VolumeRecord } from '../format/volume-record.ts';
+import { unfinishedRestores } from './unfinished-restores.ts';
+
+export interface BackupSource extends Partial<Work>, DecryptionOptions {
+  /** A target of `backup`, for its latest backup, or one backup in it. */
+  readonly from: string;
+  /** `sts/web`, or nothing for all that the backup contains. */
+  readonly set?: string | undefined;
+  /** As `process.env`: has the address and the credentials of S3. */
+  readonly environment?: Environment;
+  /** Take the newest backup even if it has failed its verification. */
+  readonly allowFailed?: boolean | undefined;
+}
+
+export interface OpenBackup {
+  readonly place: OpenPlace['place'];
+  readonly backup: ReadBackup;
+  readonly set: SetName | undefined;
+}
+
+export async function openBackup(
+  cluster: OpenCluster,
+  source: BackupSource & { readonly isRehearsal?: boolean; readonly mayContinue?: boolean },
+): Promise<OpenBackup> {
+  const set = source.set === undefined ? undefined : await readSubject(source.set, cluster);
+  const open = await openPlace(source.from, source.environment ?? {});
+  const isOfClaim = set?.kind === CLAIM_SUBJECT;
+  const scope = set && (await (isOfClaim ? scopeWithClaim(open, set) : scopeIn(open, set)));
+  const begun = source.mayContinue ? await begunBackup(cluster, open, { set, scope }) : undefined;
+  if (begun) source.warn?.(`continuing the unfinished restore of ${begun}`);
+  const backup = await readBackup(begun ? { ...open, backup: begun } : open, scope, {
+    client: cluster.client,
+    identityFiles: source.identityFiles,
+    warn: source.warn,
+    allowFailed: source.allowFailed,
+    isRehearsal: source.isRehearsal,
+    isOperated: isOfClaim
+      ? undefined
+      : set && (!isSetName(set) || scope !== scopeName(setKeyOf(set))),
+    narrow: (backups) => backupsForThisCluster(cluster, backups),
+  });
+  const objects = set ? subjectObjects(backup.objects, set) : backup.objects;
+  for (const warning of restoreHookWarnings(objects)) source.warn?.(warning);
+  return { backup, set, place: open.place };
+}
+
+/** The backup of an unfinished restore of this subject, even if a newer one exists by now. */
+async function begunBackup(
+  { client }: OpenCluster,
+  { place, backup }: OpenPlace,
+  wanted: { set: SetName | undefined; scope: string | undefined },
+): Promise<string | undefined> {
+  if (backup !== undefined) return undefined;
+  const names = await place.list();
+  const scope = wanted.scope ?? scopeOf(names.at(-1) ?? '');
+  const namespace = scope === 'all' ? '' : (scope.split('.')[0] ?? '');
+  const claims = await unfinishedRestores(client, wanted.set?.namespace ?? namespace);
+  for (const name of new Set(claims.values())) {
+    if (!names.includes(name)) continue;
+    if (scopeOf(name) === scope) {
+      if (!wanted.set && scope === 'all') requireNewest(name, names.at(-1)!);
+      return name;
+    }
+    // A wider backup counts if that restore has begun with a PVC of this subject.
+    const { info } = (await readDescription(place, name).catch(unlessDamaged)) ?? {};
+    const isWider = scopeOf(name) === 'all' || info?.covers?.includes(scope);
+    const isBegun = ({ claim, scopes }: VolumeRecord) =>
+      scopes.includes(scope) && claims.get(claim.split('/')[1] ?? '') === name;
+    if (isWider && info?.volumes?.some(isBegun)) return name;
+  }
+  return undefined;
+}
+
+/** Any tenant can create such a pod, so it must not choose the backup for all namespaces. */
+function requireNewest(begun: string, newest: string): void {
+  if (begun === newest) return;
+  const message = `a pod records an unfinished restore of ${begun}, but the newest backup is ${newest}`;
+  const action = `name the backup to restore: SOURCE/${begun} or SOURCE/${newest}`;
+  throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
+}
+
+/** What the last backup that has the PVC was taken of. The usual rules then choose among those. */
+async function scopeWithClaim({ place, backup }: OpenPlace, { namespace, name }: SetName) {
+  if (backup !== undefined) return scopeOf(backup);
+  const isNear = (one: string) =>
+    scopeOf(one) === 'all' || scopeOf(one).startsWith(`${namespace}.`);
+  for (const one of (await place.list()).filter(isNear).toReversed()) {
+    const description = await readDescription(place, one).catch(unlessDamaged);
+    const volumes = description && !description.info.previous ? volumesOf(description.sums) : [];
+    if (volumes.some((volume) => volume.namespace === namespace && volume.claim === name))
+      return scopeOf(one);
+  }
+  const action = 'check the name and -n; see `ordinal restore SOURCE --list`';
+  throw new OrdinalError(
+    'ORD_BACKUP_MISSING',
+    `no backup has the data of PVC ${namespace}/${name}`,
+    { action },
+  );
+}
+
+/** The set `shop` or `shop-rack1` may be in the backup of an operator's object `shop`. */
+async function scopeIn({ place, backup }: OpenPlace, set: SetName): Promise<string> {
+  const own = scopeName(setKeyOf(set));
+  if (backup !== undefined || !isSetName(set)) return own;
+  const scopes = (await place.list()).map(scopeOf);
+  const isOfOwner = (scope: string) => {
+    const [namespace, kind = '', name] = scope.split('.');
+    if (['deployment', 'release', 'namespace'].includes(kind)) return false;
+    return namespace === set.namespace && !!name && `${set.name}-`.startsWith(`${name}-`);
+  };
+  return scopes.includes(own) ? own : (scopes.findLast(isOfOwner) ?? own);
+}
+
+/**
+ * The clusters of a divided set may share a target. After a disaster they have new UIDs, so their
+ * backups are told apart by the names that the links give them.
+ */
+async function backupsForThisCluster(
+  cluster: OpenCluster,
+  backups: readonly DescribedBackup[],
+): Promise<readonly DescribedBackup[]> {
+  const latest = backups.at(-1);
+  if (!latest?.info?.divided?.[0]) return backups;
+  const ofSet = backups.filter(({ name }) => scopeOf(name) === scopeOf(latest.name));
+  const latestOf = new Map<string, string>();
+  for (const { name, info } of ofSet) {
+    const part = info?.divided?.[0];
+    if (part) latestOf.set(part.cluster, name);
+  }
+  if (latestOf.size <= 1) return backups;
+  const ownName = await linkNameOf(cluster);
+  if (ownName && latestOf.has(ownName)) {
+    return ofSet.filter(({ info }) => !info || info.divided?.[0]?.cluster === ownName);
+  }
+  const message = 'the source has backups of a set from several clusters, each with other members';
+  const choices = [...latestOf].map(([context, name]) => `${name} of ${context}`).join(', ');
+  throw new OrdinalError('ORD_BACKUP_WHAT', message, { action: `name one of them: ${choices}` });
+}
+
+/** What the linked clusters call this one; undefined without links, or if they are hidden. */
+async function linkNameOf({ client }: OpenCluster): Promise<string | undefined> {
+  const list = await client.resource(secrets).list(LINK_SECRETS).catch(ignoring(isForbidden));
+  return list?.items.flatMap((secret) => readLink(secret) ?? [])[0]?.ownName;
+}
+
+/** A partial backup is never restored silently. */
+export function warnOfGaps({ name, info }: ReadBackup, { warn }: Work): void {
+  for (const { what, reason } of info.leftOut ?? []) {
+    warn(`the backup ${name} is partial; it lacks ${what}: ${reason}`);
+  }
+  for (const { what, reason } of info.notes ?? []) {
+    if (/^(rollout of|Helm release) /.test(what)) warn(`${what}: ${reason}`);
+  }
+}

@@ -1,0 +1,120 @@
+// A blocker keeps the pods of one workload from being scheduled while their PVCs are restored. It
+// is a pod whose required anti-affinity selects them on every node. It does not depend on the
+// workload's object, so it also works while Flux or Argo CD recreates that, and after a kill.
+import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
+import type {
+  LabelSelector,
+  PersistentVolumeClaim,
+  Pod,
+} from '../../../../core/api/generated/types.ts';
+import type { PodTemplateSpec } from '../../../../core/api/generated/types.ts';
+import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
+import {
+  BLOCKER,
+  blockerSelects,
+  isBlocker,
+} from '../../../../core/api/ordinal/restore-blocker.ts';
+import { isPartlyRestored, restoredFromOf } from '../../../../core/api/ordinal/restore-marks.ts';
+import { PLACED_AS_MEMBER } from '../../../../core/volume-copy/plan/placement.ts';
+import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
+
+/** On a pod that had a node before the blocker, which could otherwise never be scheduled itself. */
+export const BEFORE_BLOCKER = 'ordinal.dev/before-blocker';
+/** On a blocker: the PVCs for which it exists. */
+const CLAIMS = 'ordinal.dev/claims';
+/** On a blocker: those of them that had no data when it took effect, and so cannot have got any. */
+const UNUSED_CLAIMS = 'ordinal.dev/unused-claims';
+/** On a blocker or a stopped member: the Job of the restore that replaces its data. */
+export const HELD_BY = 'ordinal.dev/restored-by';
+
+/** The blocker waits for this ConfigMap, so it needs no image and runs no process. */
+const NEVER_CREATED = 'ordinal-blocker-never-starts';
+const NODE_FAULTS = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable'];
+
+export interface BlockerRequest {
+  readonly namespace: string;
+  readonly name: string;
+  readonly selector: LabelSelector;
+  readonly labels: Readonly<Record<string, string>>;
+}
+
+/** `template` is a helper pod that the namespace admits. */
+export function blockerPod({ metadata, spec }: PodTemplateSpec, request: BlockerRequest): Pod {
+  const { namespace, name, selector, labels } = request;
+  const exempt = [BEFORE_BLOCKER, PLACED_AS_MEMBER].map((key) => ({
+    key,
+    operator: 'DoesNotExist',
+  }));
+  const matchExpressions = [...(selector.matchExpressions ?? []), ...exempt];
+  const term = {
+    labelSelector: { ...selector, matchExpressions },
+    topologyKey: 'kubernetes.io/os',
+  };
+  const volumeMounts = [{ name: 'never', mountPath: '/never' }];
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: {
+      ...metadata,
+      namespace,
+      name,
+      labels: { ...metadata?.labels, ...labels, [BLOCKER]: 'true' },
+    },
+    spec: {
+      ...spec,
+      affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [term] } },
+      tolerations: [
+        ...(spec?.tolerations ?? []).filter(({ key = '' }) => !NODE_FAULTS.includes(key)),
+        ...NODE_FAULTS.map((key) => ({ key, operator: 'Exists', effect: 'NoExecute' })),
+      ],
+      containers: (spec?.containers ?? []).map((container) => ({ ...container, volumeMounts })),
+      volumes: [{ name: 'never', configMap: { name: NEVER_CREATED } }],
+    },
+  };
+}
+
+/** The scheduler considers only the pods that have a node and have not ended. */
+export const occupiesNode = (pod: Pod) => !!pod.spec?.nodeName && !isTerminal(pod);
+
+export const isInEffect = (blocker: Pod) => occupiesNode(blocker) && !isTerminating(blocker);
+
+const namesIn = ({ metadata }: Pod, key: string) => metadata.annotations?.[key]?.split(',') ?? [];
+export const claimsOfBlocker = (blocker: Pod) => namesIn(blocker, CLAIMS);
+
+/** The PVCs on which no container of the application can have run. */
+export const unusedClaimsIn = (pods: readonly Pod[]) =>
+  new Set(
+    pods
+      .filter((pod) => isBlocker(pod) && isInEffect(pod))
+      .flatMap((pod) => namesIn(pod, UNUSED_CLAIMS)),
+  );
+
+/** The annotations that add PVCs to the two lists of a blocker. */
+export function withClaims(
+  blocker: Pod,
+  added: { readonly claims: readonly string[]; readonly unused?: readonly string[] },
+): Record<string, string> {
+  const lists = Object.entries({ [CLAIMS]: added.claims, [UNUSED_CLAIMS]: added.unused ?? [] });
+  return Object.fromEntries(
+    lists
+      .map(([key, names]) => [key, [...new Set([...namesIn(blocker, key), ...names])].join()])
+      .filter(([, names]) => names !== ''),
+  ) as Record<string, string>;
+}
+
+/** True if removing the blocker could let a pod start without all of its data. */
+export function isStillNeeded(
+  blocker: Pod,
+  { claims, pods }: { claims: readonly PersistentVolumeClaim[]; pods: readonly Pod[] },
+): boolean {
+  const unused = namesIn(blocker, UNUSED_CLAIMS);
+  return claimsOfBlocker(blocker).some((name) => {
+    const claim = claims.find((one) => nameOf(one) === name && !isTerminating(one));
+    if (claim && isPartlyRestored(claim)) return true;
+    if (!unused.includes(name) || (claim && restoredFromOf(claim))) return false;
+    return pods.some(
+      (pod) =>
+        !pod.spec?.nodeName && claimNames(pod).includes(name) && blockerSelects(blocker, pod),
+    );
+  });
+}

@@ -1,0 +1,163 @@
+// `ordinal restore --plan`: what a restore would do with each object. It changes nothing.
+import {
+  keyOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
+import { isNotFound, StatusError } from '../../../core/api/meta/status-error.ts';
+import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
+import { KindFinder, type ServedKind } from '../../../core/client/kind-finder.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { workOf } from '../../../core/volume-copy/work.ts';
+import { additionsTo, differs } from './objects/existing-objects.ts';
+import { groupKindOf, isClaim, titleOf } from '../objects/stored-objects.ts';
+import { collectionOf } from './objects/create-objects.ts';
+import { needs } from './objects/object-needs.ts';
+import { bindableSpec, withExistingClasses } from './claims/restore-class.ts';
+import type { ReadBackup } from '../format/read-backup.ts';
+import { planInPlace } from './in-place/in-place-plan.ts';
+import { missingMembers } from './in-place/restore-member.ts';
+import { conflictsOf } from './objects/restore-objects.ts';
+import { selectObjects, type Wanted } from './objects/restore-selection.ts';
+import { openForRestore, setOfMember, type RestoreOptions } from './restore.ts';
+import type { RestoredMember } from './in-place/restored-members.ts';
+import type { SetName } from '../objects/set-name.ts';
+import { isSet, memberClaimParts } from '../objects/set-objects.ts';
+
+export interface PlannedObject {
+  readonly object: KubernetesObject;
+  readonly action: 'create' | 'keep' | 'extend' | 'overwrite' | 'skip' | 'refuse' | 'conflict';
+  readonly isClusterScoped: boolean;
+  readonly remark: string;
+}
+
+export interface RestorePreview {
+  readonly backup: string;
+  readonly objects: readonly PlannedObject[];
+}
+
+type Verdict = Pick<PlannedObject, 'action' | 'remark'>;
+
+export async function previewRestore(
+  cluster: OpenCluster,
+  options: RestoreOptions,
+): Promise<RestorePreview> {
+  const work = workOf(options);
+  const { backup, set } = await openForRestore(cluster, options);
+  if (set && options.ordinal !== undefined) {
+    return { backup: backup.name, objects: memberClaims(backup, set, options.ordinal) };
+  }
+  if (set && options.inPlace) {
+    const { members, missing } = await planInPlace(cluster, { backup, subject: set }, work);
+    const remark = 'with its other missing objects';
+    const created = missing.map(
+      (object) => ({ object, action: 'create', isClusterScoped: false, remark }) as const,
+    );
+    return { backup: backup.name, objects: [...members.flatMap(replacedClaims), ...created] };
+  }
+  const all = await withExistingClasses(
+    cluster.client,
+    selectObjects(backup, { ...options, set }),
+    work,
+  );
+  const conflicts = await conflictsOf(cluster, all, backup.name);
+  const isCopy = options.newName !== undefined || options.newNamespace !== undefined;
+  const { claims } = await missingMembers(cluster, { backup, wanted: isCopy ? [] : all });
+  for (const claim of conflicts.keys()) if (claims.has(keyOf(claim))) conflicts.delete(claim);
+  const kinds = new KindFinder(cluster.client);
+  const planned: PlannedObject[] = [];
+  for (const wanted of all) {
+    work.signal.throwIfAborted();
+    const { object } = wanted;
+    const kind = await kinds.find(object).catch(() => undefined);
+    const verdict: Verdict = conflicts.has(object)
+      ? { action: 'conflict', remark: 'it exists, so the whole restore would be refused' }
+      : await verdictOn(cluster, wanted, kind);
+    const isClusterScoped = kind ? !kind.namespaced : namespaceOf(object) === '';
+    planned.push({ object, isClusterScoped, ...verdict });
+  }
+  const namespaces = await newNamespaces(cluster, planned);
+  return { backup: backup.name, objects: [...namespaces, ...withHeldBack(planned)] };
+}
+
+async function verdictOn(
+  { client }: OpenCluster,
+  { object, volume, earlier, skipped, obstacle }: Wanted,
+  kind: ServedKind | undefined,
+): Promise<Verdict> {
+  if (skipped) return { action: 'skip', remark: skipped.reason };
+  if (obstacle && !isClaim(object)) return { action: 'refuse', remark: obstacle };
+  if (!kind) return { action: 'create', remark: 'the cluster does not serve this kind yet' };
+  try {
+    const path = `${collectionOf(object, kind)}/${encodeURIComponent(nameOf(object))}`;
+    const reply = await client.transport.request({ method: 'GET', path });
+    const live = reply as unknown as KubernetesObject;
+    if (additionsTo(live, object)) return { action: 'extend', remark: 'missing fields are added' };
+    return { action: 'keep', remark: differs(live, object) ? 'it differs from the backup' : '' };
+  } catch (error) {
+    if (error instanceof OrdinalError && error.code === 'ORD_RESTORE') {
+      return { action: 'refuse', remark: error.message };
+    }
+    if (!(error instanceof StatusError)) throw error;
+    if (obstacle) return { action: 'refuse', remark: obstacle };
+    if (!isNotFound(error)) {
+      return { action: 'create', remark: `unless it exists: ${errorMessage(error)}` };
+    }
+    if (earlier) return { action: 'create', remark: 'with its rollout in progress' };
+    if (!volume || !isClaim(object)) return { action: 'create', remark: '' };
+    const { storageClassName: name } = await bindableSpec(client, object, workOf({}));
+    const storage = name === undefined ? 'the default storage class' : `storage class "${name}"`;
+    return { action: 'create', remark: `with its data, in ${storage}` };
+  }
+}
+
+function withHeldBack(planned: readonly PlannedObject[]): PlannedObject[] {
+  const all = planned.map(({ object }) => object);
+  const refused = planned.filter(({ action }) => action === 'refuse').map(({ object }) => object);
+  return planned.map((one) => {
+    const missing = refused.find((other) => needs(one.object, other, all));
+    if (!missing || one.action !== 'create') return one;
+    return { ...one, action: 'refuse', remark: `it must not start without ${titleOf(missing)}` };
+  });
+}
+
+/** A restore also creates the namespaces that are not in the backup. */
+async function newNamespaces(cluster: OpenCluster, planned: readonly PlannedObject[]) {
+  const objects = planned.map(({ object }) => object);
+  const known = objects.filter((object) => groupKindOf(object) === '/Namespace').map(nameOf);
+  const used = planned.filter((one) => one.action === 'create' && !one.isClusterScoped);
+  const kind = { root: '/api/v1', name: 'namespaces', namespaced: false };
+  const added: PlannedObject[] = [];
+  for (const name of new Set(used.map(({ object }) => namespaceOf(object)))) {
+    if (known.includes(name)) continue;
+    const object = { apiVersion: 'v1', kind: 'Namespace', metadata: { name } };
+    const verdict = await verdictOn(cluster, { object }, kind);
+    if (verdict.action === 'create') added.push({ object, isClusterScoped: true, ...verdict });
+  }
+  return added;
+}
+
+function memberClaims(backup: ReadBackup, named: SetName, ordinal: number): PlannedObject[] {
+  const { namespace, name } = setOfMember(backup, named, ordinal);
+  const near = backup.objects.filter((object) => namespaceOf(object) === namespace);
+  const set = near.filter(isSet).find((one) => nameOf(one) === name);
+  const claims = near
+    .filter(isClaim)
+    .filter((claim) => set && memberClaimParts(nameOf(claim), set)?.ordinal === `${ordinal}`);
+  if (claims.length === 0) {
+    const message = `the backup ${backup.name} has no data of ${namespace}/${name}-${ordinal}`;
+    throw new OrdinalError('ORD_BACKUP_WHAT', message);
+  }
+  const remark = `${name}-${ordinal} is stopped, and its present data is lost`;
+  return claims.map((object) => ({ object, action: 'overwrite', isClusterScoped: false, remark }));
+}
+
+function replacedClaims({ member, volumes }: RestoredMember): PlannedObject[] {
+  return volumes.map(({ stored, loss }) => ({
+    object: stored,
+    action: 'overwrite',
+    isClusterScoped: false,
+    remark: `${member.name} is stopped${loss ? ', and gets a new volume' : ''}`,
+  }));
+}

@@ -1,0 +1,202 @@
+// Restores what a backup has and the cluster lacks, or the data of a running set or of one member.
+import { keyOf, nameOf } from '../../../core/api/meta/object.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { workOf, type Work } from '../../../core/volume-copy/work.ts';
+import { isClaim } from '../objects/stored-objects.ts';
+import { missingFrom } from '../objects/namespace-facts.ts';
+import { openBackup, warnOfGaps, type BackupSource } from './open-backup.ts';
+import { namedObjects } from '../objects/operated-objects.ts';
+import type { PreviousOptions } from './in-place/previous-data.ts';
+import type { ReadBackup } from '../format/read-backup.ts';
+import { warnOfMissingRelease } from './objects/release-hint.ts';
+import { replaceData } from './in-place/replace-data.ts';
+import { checkStillThere } from './claims/claim-identity.ts';
+import type { BlockerOptions } from './blockers/blockers.ts';
+import { reportOwners } from './report-owners.ts';
+import { withStorageClass } from './claims/restore-class.ts';
+import { restoreInPlace } from './in-place/restore-in-place.ts';
+import { missingMembers, restoreMember } from './in-place/restore-member.ts';
+import { restoreObjects } from './objects/restore-objects.ts';
+import { selectObjects } from './objects/restore-selection.ts';
+import { CLAIM_SUBJECT, otherSubject, type SetName } from '../objects/set-name.ts';
+import { isSet, memberClaimParts } from '../objects/set-objects.ts';
+
+export interface RestoreOptions extends BackupSource, PreviousOptions, BlockerOptions {
+  readonly newName?: string | undefined;
+  readonly newNamespace?: string | undefined;
+  /** The class of the PVCs that are created, and of the claim templates of their sets. */
+  readonly storageClass?: string | undefined;
+  /** Replace the data of the running application. */
+  readonly inPlace?: boolean | undefined;
+  /** Only the data of this member, in place. */
+  readonly ordinal?: number | undefined;
+  /** Fill volumes on any node, for a cluster that cannot meet the members' own constraints. */
+  readonly ignorePlacement?: boolean | undefined;
+}
+
+export interface RestoreResult {
+  /** The name of the backup. */
+  readonly backup: string;
+  /** The members whose data was restored in place, separated by commas. */
+  readonly member?: string;
+  /** How many objects were created. */
+  readonly made: number;
+  /** How many objects already existed. */
+  readonly kept: number;
+  /** How many of the created PVCs were filled with data. */
+  readonly volumes: number;
+  /** False if the cluster already had everything, so that no data and no object was written. */
+  readonly hasWritten: boolean;
+  /** What the namespace had and the backup does not contain, such as `CronJob/backup`. */
+  readonly toApplyAgain: readonly string[];
+}
+
+/**
+ * Restores all that it can. If anything is left, it reports each object to `warn` and throws
+ * OrdinalError. Calling it again continues with what is missing.
+ */
+export async function restore(
+  cluster: OpenCluster,
+  options: RestoreOptions,
+): Promise<RestoreResult> {
+  const work = workOf(options);
+  const { ordinal, suspend } = options;
+  const { backup, set } = await openForRestore(cluster, options);
+  const inPlace = {
+    backup: backup.name,
+    made: 0,
+    kept: 0,
+    volumes: 0,
+    hasWritten: true,
+    toApplyAgain: [],
+  };
+  if (set && options.inPlace) {
+    const { members, made } = await restoreInPlace(
+      cluster,
+      { backup, subject: set, options },
+      work,
+    );
+    return { ...inPlace, made, member: members.join(', ') };
+  }
+  if (set && ordinal !== undefined) {
+    const own = setOfMember(backup, set, ordinal);
+    return {
+      ...inPlace,
+      member: await restoreMember(cluster, backup, { set: own, ordinal, suspend, ...work }),
+    };
+  }
+  return await restoreMissing(cluster, { backup, set, options }, work);
+}
+
+/** Checks the options, and reports what the user should know before anything is changed. */
+export async function openForRestore(cluster: OpenCluster, options: RestoreOptions) {
+  const work = workOf(options);
+  refuseMemberElsewhere(options);
+  const isOriginal = options.newName === undefined && options.newNamespace === undefined;
+  const { backup, set } = await openBackup(cluster, { ...options, mayContinue: isOriginal });
+  warnOfGaps(backup, work);
+  if (isOriginal) await reportOwners(cluster.client, { backup, set }, work);
+  return {
+    set,
+    backup: await withStorageClass(cluster.client, backup, { ...options, set, ...work }),
+  };
+}
+
+async function restoreMissing(
+  cluster: OpenCluster,
+  {
+    backup,
+    set,
+    options,
+  }: { backup: ReadBackup; set: SetName | undefined; options: RestoreOptions },
+  work: Work,
+): Promise<RestoreResult> {
+  const selected = selectObjects(backup, { ...options, set });
+  const isCopy = options.newName !== undefined || options.newNamespace !== undefined;
+  const { members, claims } = await missingMembers(cluster, {
+    backup,
+    wanted: isCopy ? [] : selected,
+  });
+  const wanted = selected.filter(({ object }) => !isClaim(object) || !claims.has(keyOf(object)));
+  const ignorePlacement = options.ignorePlacement === true;
+  const { suspend } = options;
+  const counts = await restoreObjects(
+    cluster,
+    { backup, wanted, ignorePlacement, suspend, isOriginal: !isCopy },
+    work,
+  );
+  const filled = members.flatMap(({ volumes }) => volumes).length;
+  if (members.length > 0) {
+    await checkStillThere(
+      cluster.client,
+      await replaceData(cluster, { backup, members, suspend }, work),
+    );
+    const names = members.map(({ member }) => member.name).join(', ');
+    if (claims.size > filled)
+      work.warn(`only the missing PVCs of ${names} were restored; the other PVCs keep their data`);
+  }
+  if (!isCopy && (set ?? backup.info.set)) {
+    const restored = selected.map(({ object }) => object);
+    await warnOfMissingRelease(cluster.client, { backup, restored }, work);
+  }
+  const [namespace] = backup.info.set?.split('/') ?? [];
+  const facts = isCopy ? undefined : backup.namespace;
+  return {
+    backup: backup.name,
+    made: counts.made + filled,
+    kept: counts.kept + claims.size - filled,
+    volumes: counts.volumes + filled,
+    hasWritten: counts.hasWritten || members.length > 0,
+    toApplyAgain: namespace && facts ? await missingFrom(cluster.client, namespace, facts) : [],
+  };
+}
+
+function refuseMemberElsewhere(options: RestoreOptions): void {
+  const { set, ordinal, inPlace, newName, newNamespace } = options;
+  const isOfOriginal = set !== undefined && newName === undefined && newNamespace === undefined;
+  if ((inPlace || ordinal !== undefined) && options.storageClass !== undefined) {
+    const message =
+      '--storage-class cannot be used with --in-place or --ordinal, which keep the volumes';
+    const action = 'restore a copy with --new-name or --new-namespace';
+    throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
+  }
+  if ((inPlace || ordinal !== undefined) && otherSubject(set ?? '', '')?.kind === CLAIM_SUBJECT) {
+    const message = 'a single PVC is restored only if it is missing, or as a copy with --new-name';
+    const action = 'to replace its data, name the workload that uses it instead';
+    throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
+  }
+  if (inPlace && (!isOfOriginal || ordinal !== undefined)) {
+    const message = '--in-place restores all data of an existing application';
+    const action =
+      'name the set, Deployment, release or namespace, without --ordinal, --new-name or --new-namespace: ordinal restore SOURCE sts/web --in-place';
+    throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
+  }
+  if (ordinal === undefined || isOfOriginal) return;
+  const message = '--ordinal restores one member of an existing set in place';
+  const action =
+    'name the set, without --new-name or --new-namespace: ordinal restore SOURCE sts/web --ordinal 1';
+  throw new OrdinalError('ORD_RESTORE_MEMBER', message, { action });
+}
+
+/** For an operator's object, the one of its sets that has this ordinal. */
+export function setOfMember(backup: ReadBackup, named: SetName, ordinal: number): SetName {
+  if (!named.custom) return named;
+  const objects = namedObjects(backup.objects, named);
+  const claims = objects.filter(isClaim).map(nameOf);
+  const sets = objects
+    .filter(isSet)
+    .filter((set) => claims.some((one) => memberClaimParts(one, set)?.ordinal === `${ordinal}`));
+  const [only] = sets;
+  if (only && sets.length === 1) {
+    return { kind: only.kind, namespace: named.namespace, name: nameOf(only) };
+  }
+  const what = `${named.kind} ${named.namespace}/${named.name}`;
+  if (!only) {
+    const message = `the backup ${backup.name} has no data of a member ${ordinal} of ${what}`;
+    throw new OrdinalError('ORD_BACKUP_WHAT', message);
+  }
+  const names = sets.map((set) => `${set.kind.toLowerCase()}/${nameOf(set)}`).join(', ');
+  const message = `several sets of ${what} have a member ${ordinal}`;
+  throw new OrdinalError('ORD_RESTORE_MEMBER', message, { action: `name one of them: ${names}` });
+}

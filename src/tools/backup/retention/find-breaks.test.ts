@@ -1,0 +1,399 @@
+// Histories of a set's volumes: which backups are held, and whether a restore asks.
+import { beforeEach, describe, expect, it } from 'vitest';
+import { DATA_ORIGIN, originMark } from '../../../core/api/ordinal/data-origin.ts';
+import { RESTORED_FROM, RESTORED_UID } from '../../../core/api/ordinal/restore-marks.ts';
+import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import { keyOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { volumeRecords } from '../create/volume-records.ts';
+import type { DescribedBackup } from '../format/backup-description.ts';
+import { timeOfName, type BackupInfo } from '../format/backup-format.ts';
+import type { VolumeMeasure } from '../format/volume-record.ts';
+import { staleBackups } from './backup-age.ts';
+import { findBreaks, unrecordedBackups } from './find-breaks.ts';
+import { checkBreaks, heldBackups } from './holds.ts';
+import { expiredBackups } from './retention.ts';
+
+const FULL = 1e6;
+const HOUR_MS = 3600_000;
+
+interface Volume {
+  claim: PersistentVolumeClaim;
+  bytes: number;
+  databases?: number[];
+}
+
+let nowMs: number;
+let system: string;
+let replicas: number;
+let volumes: Map<string, Volume>;
+let backups: DescribedBackup[];
+let unrecorded: Map<string, Map<string, VolumeMeasure>>;
+
+function create(name: string, bytes = 0): Volume {
+  nowMs += HOUR_MS;
+  const [uid, creationTimestamp] = [`uid-${nowMs}`, new Date(nowMs).toISOString()];
+  const metadata = { namespace: 'shop', name, uid, creationTimestamp };
+  const spec = { volumeName: `volume-${nowMs}` };
+  volumes.set(name, {
+    claim: { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec },
+    bytes,
+  });
+  return volumes.get(name)!;
+}
+
+const member = (ordinal: number) => volumes.get(`data-db-${ordinal}`)!;
+const replace = (ordinal: number, bytes = 0) => create(`data-db-${ordinal}`, bytes);
+const replaceAll = (bytes = 0) => [0, 1, 2].map((ordinal) => replace(ordinal, bytes));
+const resizeAll = (bytes: number) => volumes.forEach((volume) => (volume.bytes = bytes));
+
+function restoreInPlace(backup: string, bytes = FULL) {
+  const time = new Date((nowMs += HOUR_MS)).toISOString();
+  for (const volume of volumes.values()) {
+    const { metadata } = volume.claim;
+    const annotations = { [RESTORED_FROM]: backup, [RESTORED_UID]: metadata.uid! };
+    const fieldsV1 = { 'f:metadata': { 'f:annotations': { [`f:${RESTORED_UID}`]: {} } } };
+    Object.assign(metadata, { annotations, managedFields: [{ time, fieldsV1 }] });
+    volume.bytes = bytes;
+  }
+}
+
+const setOf = (name: string) =>
+  ({
+    apiVersion: 'apps/v1',
+    kind: 'StatefulSet',
+    metadata: { namespace: 'shop', name },
+    spec: { replicas, template: {}, volumeClaimTemplates: [{ metadata: { name: 'data' } }] },
+  }) as KubernetesObject;
+
+const deploymentOf = (claimName: string) =>
+  ({
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata: { namespace: 'shop', name: 'wiki' },
+    spec: {
+      template: {
+        spec: { containers: [], volumes: [{ name: 'a', persistentVolumeClaim: { claimName } }] },
+      },
+    },
+  }) as KubernetesObject;
+
+interface Options {
+  scope?: string;
+  workloads?: KubernetesObject[];
+  unread?: string;
+  byReleasedVersion?: boolean;
+}
+
+/** Takes a backup, and then deletes what `--keep 1` would. */
+function backUp({ scope = 'shop.db', workloads, unread, byReleasedVersion }: Options = {}) {
+  const created = new Date((nowMs += HOUR_MS)).toISOString();
+  const name = `${created.replaceAll(/[-:]/g, '')}-${scope}`;
+  const all = [...volumes.values()];
+  const read = all.filter(({ claim }) => claim.metadata.name !== unread);
+  const measures = new Map(
+    read.map(({ claim, bytes, databases }) => {
+      const sizes = { storedBytes: 200 + bytes, files: Math.sign(bytes), fileBytes: bytes };
+      return [keyOf(claim), { ...sizes, compression: 'gz', ...(databases && { databases }) }];
+    }),
+  );
+  const leftOut = unread ? [{ what: unread, reason: 'no snapshot' }] : [];
+  let info: BackupInfo = { format: 1, created, ordinal: '', identity: { system }, leftOut };
+  if (byReleasedVersion) {
+    const sizes = [...measures].map(
+      ([claim, { storedBytes, compression }]) => [claim, { storedBytes, compression }] as const,
+    );
+    unrecorded.set(name, new Map(sizes));
+    backups.push({ name, info });
+    return name;
+  }
+  const objects = [...(workloads ?? [setOf('db')]), ...all.map(({ claim }) => claim)];
+  info = { ...info, volumes: volumeRecords({ objects, measures, isPartial: !!unread }) };
+  const history = { name, info, earlier: backups };
+  const breaks = findBreaks({
+    ...history,
+    createdMs: new Map(
+      all.map(({ claim }) => [keyOf(claim), Date.parse(claim.metadata.creationTimestamp!)]),
+    ),
+    unrecorded: new Map(unrecordedBackups(history).map((one) => [one, unrecorded.get(one)!])),
+  });
+  backups.push({ name, info: { ...info, breaks } });
+  const own = backups.filter(
+    (one) => one.name.endsWith(scope) && one.info?.identity?.system === system,
+  );
+  const expired = expiredBackups(own, { keep: 1 }).filter((one) => !held().includes(one.name));
+  if (!unread) backups = backups.filter((one) => !expired.includes(one));
+  return name;
+}
+
+const held = () => [...heldBackups(backups).keys()].toSorted();
+const restore = (scope = 'shop.db') => checkBreaks(backups.at(-1)!, backups, { scope });
+const change = (name: string, fields: Partial<DescribedBackup>) =>
+  (backups = backups.map((one) => (one.name === name ? { ...one, ...fields } : one)));
+
+function expectRefusal(earlier: string, scope?: string) {
+  expect(backups.map(({ name }) => name)).toContain(earlier);
+  const action = expect.stringMatching(
+    `/${earlier}.* for the earlier .* /${backups.at(-1)?.name} for`,
+  );
+  expect(() => restore(scope)).toThrow(
+    expect.objectContaining({ code: 'ORD_BACKUP_BREAK', action }),
+  );
+}
+
+const expectNoBreak = () => expect([held(), restore()]).toEqual([[], []]);
+
+beforeEach(() => {
+  [nowMs, system, replicas] = [Date.parse('2026-12-01T00:00:00Z'), 'first', 3];
+  [volumes, backups, unrecorded] = [new Map(), [], new Map()];
+  replaceAll(FULL);
+});
+
+describe('a restore asks, and the earlier backup stays, when', () => {
+  it.for<[string, () => unknown]>([
+    ['all PVCs were recreated empty', () => replaceAll()],
+    ['they were recreated, and have the same size', () => replaceAll(FULL)],
+    ['the data has shrunk sharply', () => resizeAll(FULL / 10)],
+    ['the set has no PVCs yet', () => volumes.clear()],
+    ['only its first member exists yet', () => [volumes.clear(), replace(0)]],
+    ['the cluster was rebuilt', () => [(system = 'second'), replaceAll(FULL)]],
+    ['only scaled-away members have the data', () => [(replicas = 1), replace(0)]],
+  ])('%s', ([, incident]) => {
+    const good = backUp();
+    incident();
+    for (let night = 0; night < 4; night++) {
+      backUp();
+      expectRefusal(good);
+    }
+    expect(backups).toHaveLength(2);
+  });
+
+  it('a database was initialized again on the same PVCs', () => {
+    volumes.forEach((volume) => (volume.databases = [1]));
+    const good = backUp();
+    volumes.forEach((volume) => (volume.databases = [2]));
+    backUp();
+    expectRefusal(good);
+  });
+
+  it('manifests have copied our annotations to the new PVCs', () => {
+    const good = backUp();
+    restoreInPlace(good);
+    for (const ordinal of [0, 1, 2]) {
+      const { claim } = member(ordinal);
+      const annotations = {
+        ...claim.metadata.annotations,
+        ...originMark(claim, claim.spec!.volumeName!),
+      };
+      expect(annotations).toHaveProperty([DATA_ORIGIN]);
+      Object.assign(replace(ordinal, FULL).claim.metadata, { annotations });
+    }
+    backUp();
+    expectRefusal(good);
+  });
+
+  it('the members came back empty one after another', () => {
+    const good = backUp();
+    for (const ordinal of [0, 1, 2]) {
+      expect(restore).not.toThrow();
+      replace(ordinal);
+      backUp();
+    }
+    expectRefusal(good);
+  });
+
+  it('restored data was lost again before the next backup', () => {
+    const good = backUp();
+    replaceAll();
+    backUp();
+    restoreInPlace(good, 0);
+    backUp();
+    expectRefusal(good);
+  });
+
+  it('a Deployment has a new PVC of another name', () => {
+    volumes.clear();
+    create('files', FULL);
+    const good = backUp({ workloads: [deploymentOf('files')] });
+    volumes.clear();
+    create('wiki-files', 10);
+    backUp({ workloads: [deploymentOf('wiki-files')] });
+    expectRefusal(good);
+  });
+});
+
+describe('there is no break after', () => {
+  it.for<[string, (first: string) => unknown]>([
+    ['growth and a moderate deletion', () => [resizeAll(2 * FULL), backUp(), resizeAll(FULL)]],
+    ['scaling up', () => [(replicas = 4), replace(3)]],
+    ['scaling down', () => [(replicas = 2), volumes.delete('data-db-2')]],
+    ['a restore into new PVCs', (first) => [replaceAll(), restoreInPlace(first)]],
+    [
+      'a restore in another cluster',
+      (first) => [(system = 'b'), replaceAll(), restoreInPlace(first)],
+    ],
+    [
+      'two restores in place of an older, smaller backup',
+      (first) => {
+        for (const _ of [1, 2]) {
+          resizeAll(10 * FULL);
+          backUp();
+          restoreInPlace(first);
+        }
+      },
+    ],
+    [
+      'two migrations',
+      () => {
+        for (const ordinal of [0, 1, 2, 0, 1, 2]) {
+          const [old, { claim }] = [member(ordinal).claim, replace(ordinal, FULL)];
+          Object.assign(claim.metadata, { annotations: originMark(old, claim.spec!.volumeName!) });
+        }
+      },
+    ],
+  ])('%s', ([, step]) => {
+    step(backUp());
+    backUp();
+    expectNoBreak();
+  });
+
+  it('the first backup of a cluster that has run beside another', () => {
+    backUp();
+    system = 'second';
+    for (const { claim } of volumes.values())
+      Object.assign(claim.metadata, { uid: `other-${keyOf(claim)}` });
+    backUp();
+    expectNoBreak();
+  });
+});
+
+describe('the earlier backup stays, and a restore only warns, when', () => {
+  it.for<[string, () => unknown]>([
+    ['one member of three was replaced', () => replace(1)],
+    ['one lacks its PVC', () => volumes.delete('data-db-1')],
+    ['scaling has recreated two', () => [replace(1), replace(2)]],
+  ])('%s', ([, incident]) => {
+    const good = backUp();
+    incident();
+    backUp();
+    backUp();
+    expect(held()).toEqual([good]);
+    expect(restore()).toEqual([expect.stringContaining(good)]);
+  });
+
+  it('each member was replaced in turn, and has caught up', () => {
+    backUp();
+    for (const ordinal of [0, 1, 2]) {
+      replace(ordinal, FULL);
+      backUp();
+    }
+    expect(restore()).toHaveLength(3);
+  });
+});
+
+describe('a break', () => {
+  let good: string;
+  beforeEach(() => void (good = backUp()));
+  const stale = () => staleBackups(backups, { nowMs, maxAgeMs: HOUR_MS, scopes: ['shop.db'] });
+
+  it('is settled by a restore, and its backup stays until it is released', () => {
+    replaceAll();
+    backUp();
+    expect(stale()).toEqual([expect.stringContaining(good)]);
+    restoreInPlace(good);
+    backUp();
+    backUp();
+    expect([held(), restore(), stale()]).toEqual([[good], [], []]);
+  });
+
+  it('ends when its backup is released', () => {
+    replaceAll();
+    backUp();
+    change(good, { isReleased: true });
+    expectNoBreak();
+    backUp();
+    expect(backups).toHaveLength(1);
+  });
+
+  it('is seen across a partial backup, and holds the last complete one', () => {
+    const partial = backUp({ unread: 'data-db-0' });
+    replaceAll();
+    backUp();
+    expect(held()).toEqual([good, partial]);
+    expectRefusal(good);
+  });
+
+  it('holds the last good backup if the one before it has failed its verification', () => {
+    const all = [...backups];
+    const failed = backUp();
+    backups = [...all, ...backups];
+    change(failed, { verifications: [{ scope: 'shop.db', time: '', failure: 'no rows' }] });
+    replaceAll();
+    backUp();
+    expectRefusal(good);
+  });
+
+  it('is seen from a wider backup, and concerns only its own application', () => {
+    replaceAll();
+    backUp({ scope: 'shop.namespace.shop' });
+    expectRefusal(good);
+    expectRefusal(good, 'shop.namespace.shop');
+    expect(restore('shop.cache')).toEqual([]);
+  });
+
+  it('is seen when an application returns after backups that lacked it', () => {
+    const wide = { scope: 'shop.namespace.shop' };
+    const last = backUp(wide);
+    volumes.clear();
+    for (const _ of [1, 2]) backUp({ ...wide, workloads: [] });
+    expect(restore(wide.scope)).toEqual([expect.stringContaining('no longer exist')]);
+    replaceAll();
+    backUp(wide);
+    expectRefusal(last);
+  });
+
+  it('is not hidden by a later backup of a released version', () => {
+    replaceAll();
+    backUp();
+    backUp({ byReleasedVersion: true });
+    expectRefusal(good);
+  });
+});
+
+describe('backups that record no volumes', () => {
+  const old = { byReleasedVersion: true };
+
+  it('expire if the PVCs are older than they are', () => {
+    backUp(old);
+    backUp();
+    expect(backups).toHaveLength(1);
+  });
+
+  it.for<[string, () => unknown]>([
+    ['replaced', () => replaceAll(FULL)],
+    ['emptied', () => resizeAll(0)],
+    ['initialized again', () => volumes.forEach((one) => (one.databases = [nowMs / 1000 + 1]))],
+  ])('stay if the volumes were %s between two of them', ([, incident]) => {
+    const [first, second] = [backUp(old), backUp(old)];
+    incident();
+    backUp(old);
+    backUp();
+    backUp();
+    expect(held()).toEqual([first, second]);
+    expectRefusal(second);
+  });
+
+  it('do not make a restore ask once one of them was restored', () => {
+    const [first, second] = [backUp(old), backUp(old)];
+    replaceAll();
+    restoreInPlace(second);
+    backUp();
+    expect(held()).toEqual([first]);
+    expect(restore).not.toThrow();
+  });
+});
+
+it('--keep-within keeps all backups that are close to the newest', () => {
+  const all = [0, 1, 2, 3].map(() => backUp({ byReleasedVersion: true }));
+  const keepWithin = timeOfName(all[3]!) - timeOfName(all[1]!);
+  expect(expiredBackups(backups, { keepWithin }).map(({ name }) => name)).toEqual([all[0]]);
+});

@@ -1,0 +1,106 @@
+// What follows from the breaks that backups record: which backups are held, and when a restore has
+// to ask which side is meant. Pure.
+import { OrdinalError } from '../../../core/base/errors.ts';
+import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
+import { isGood, type DescribedBackup } from '../format/backup-description.ts';
+import { scopeOf } from '../format/backup-format.ts';
+import { originOf, recordedIdentity } from '../format/cluster-id.ts';
+import type { Break, Loss } from '../format/volume-record.ts';
+
+/** What happened to one PVC, and to several. */
+const CAUSES: Readonly<Record<Loss['cause'], readonly [string, string]>> = {
+  replaced: [
+    'was replaced by one that no restore has filled',
+    'were replaced by ones that no restore has filled',
+  ],
+  shrunk: ['has lost most of its data', 'have lost most of their data'],
+  reinitialized: ['no longer has the same database', 'no longer have the same database'],
+  gone: ['no longer exists', 'no longer exist'],
+  unknown: ['may have received other data', 'may have received other data'],
+};
+
+export const releaseCommand = (backup: string) =>
+  `\`ordinal restore SOURCE/${backup} --release-hold\``;
+
+/** For example, `PVC shop/data-web-0 has lost most of its data`. */
+export function lossText({ losses }: Break): string {
+  const sentences = Object.entries(CAUSES).flatMap(([cause, [ofOne, ofSeveral]]) => {
+    const claims = losses.filter((loss) => loss.cause === cause).map(({ claim }) => claim);
+    if (claims.length === 0) return [];
+    return claims.length === 1
+      ? `PVC ${claims[0]} ${ofOne}`
+      : `PVCs ${listOf(claims)} ${ofSeveral}`;
+  });
+  return sentences.join(', and ');
+}
+
+/** The backups that retention must keep, each with its reason. `all` has the oldest first. */
+export function heldBackups(all: readonly DescribedBackup[]): Map<string, Break> {
+  const held = new Map<string, Break>();
+  for (const one of all.flatMap(({ info }) => info?.breaks ?? [])) {
+    for (const name of heldFor(one, all)) held.set(name, one);
+  }
+  return held;
+}
+
+/** The last backup before the break and, if that is partial or has failed, the last good one. */
+function heldFor({ before }: Break, all: readonly DescribedBackup[]): string[] {
+  const last = all.find(({ name }) => name === before);
+  if (!last || last.isReleased) return [];
+  const isOfLine = ({ name, info }: DescribedBackup) =>
+    name <= before &&
+    scopeOf(name) === scopeOf(before) &&
+    (!last.info || originOf(info, recordedIdentity(last.info)) !== 'other');
+  const good = all.findLast((one) => isOfLine(one) && isGood(one));
+  return good && good !== last && !good.isReleased ? [good.name, before] : [before];
+}
+
+/** The breaks before `backup` that concern the scope, and that nobody has settled or released. */
+export function openBreaks(
+  backup: DescribedBackup,
+  all: readonly DescribedBackup[],
+  scope: string | undefined,
+): Break[] {
+  // An earlier version does not repeat the breaks.
+  const isSource = ({ name, info }: DescribedBackup) =>
+    name < backup.name &&
+    scopeOf(name) === scopeOf(backup.name) &&
+    !!info?.volumes &&
+    originOf(backup.info, recordedIdentity(info)) === 'own';
+  const { info } = (backup.info?.volumes ? backup : all.findLast(isSource)) ?? {};
+  const isWhole = scope === undefined || scope === scopeOf(backup.name);
+  return (info?.breaks ?? []).filter(
+    (one) =>
+      one.state !== 'settled' &&
+      (isWhole || one.scopes.includes(scope)) &&
+      heldFor(one, all).length > 0,
+  );
+}
+
+/** Says what happened, and which backup still has the earlier data. */
+export function breakText(one: Break, all: readonly DescribedBackup[]): string {
+  const [good = one.before] = heldFor(one, all);
+  const other = good === one.before ? '' : `; the last good backup before it is ${good}`;
+  return `${lossText(one)} since the backup ${one.before}${other}`;
+}
+
+/**
+ * Returns the warnings for a restore that has chosen `backup` by itself. Throws OrdinalError
+ * `ORD_BACKUP_BREAK` if no member in it has the data of an earlier backup.
+ */
+export function checkBreaks(
+  backup: DescribedBackup,
+  all: readonly DescribedBackup[],
+  { scope, isRehearsal }: { scope?: string | undefined; isRehearsal?: boolean | undefined },
+): string[] {
+  const breaks = openBreaks(backup, all, scope);
+  const total = breaks.filter(({ state }) => state === 'total');
+  if (total.length === 0 || isRehearsal) return breaks.map((one) => breakText(one, all));
+  const earlier = [...new Set(total.map((one) => heldFor(one, all)[0] ?? one.before))];
+  const message = `the last backup, ${backup.name}, does not continue the earlier data: ${total.map((one) => breakText(one, all)).join('; ')}`;
+  const action = `add ${listOf(
+    earlier.map((name) => `/${name}`),
+    ' or ',
+  )} to the source for the earlier data, or /${backup.name} for the new data`;
+  throw new OrdinalError('ORD_BACKUP_BREAK', message, { action });
+}

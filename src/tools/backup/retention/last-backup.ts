@@ -1,0 +1,126 @@
+// Decides which backup a restore takes when none is named, in a location that several clusters may
+// share. It never takes an older one silently. Pure.
+import { OrdinalError } from '../../../core/base/errors.ts';
+import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
+import {
+  failureOf,
+  isGood,
+  isPartial,
+  type DescribedBackup,
+} from '../format/backup-description.ts';
+import { scopeOf, type BackupInfo, type ClusterIdentity } from '../format/backup-format.ts';
+import { originOf, recordedIdentity } from '../format/cluster-id.ts';
+
+export interface Choice {
+  readonly name: string;
+  readonly warnings: readonly string[];
+}
+
+export interface Preferences {
+  readonly here: ClusterIdentity;
+  /** `shop.web`, if one set is wanted. */
+  readonly scope?: string | undefined;
+  /** Take the newest backup even if it has failed its verification. */
+  readonly allowFailed?: boolean | undefined;
+  /** Nothing is restored for good, so this cluster's last backup is right in case of doubt. */
+  readonly isRehearsal?: boolean | undefined;
+}
+
+const NAME_ONE = 'add the name of the backup that you want to the source';
+
+/**
+ * `all` are the candidates, the oldest first. Throws OrdinalError `ORD_BACKUP_AMBIGUOUS` or
+ * `ORD_BACKUP_FAILED`. It also throws if the last one cannot be read, because falling back would
+ * lose recent data.
+ */
+export function lastBackup(
+  all: readonly DescribedBackup[],
+  preferences: Preferences,
+): Choice | undefined {
+  const { here, scope, allowFailed, isRehearsal } = preferences;
+  const backups = all.filter(({ info }) => !info?.previous);
+  const isOwn = ({ info }: DescribedBackup) => originOf(info, here) === 'own';
+  const hasOwn = backups.some(isOwn);
+  const eligible = hasOwn ? backups.filter((one) => isOwn(one) || !one.info) : backups;
+  const newest = eligible.at(-1);
+  if (!newest) return undefined;
+  const hasFailed = (one: DescribedBackup) => !allowFailed && !!failureOf(one, scope);
+  // An older backup of another set is no substitute.
+  const isAlike = ({ name }: DescribedBackup) => !!scope || scopeOf(name) === scopeOf(newest.name);
+  const last = eligible.findLast((one) => !hasFailed(one) && isAlike(one));
+  if (!last) throw allFailed(newest, scope);
+  const complete = eligible.findLast(isGood);
+  if (!last.info) throw unreadable(last, complete);
+  if (!hasOwn) refuseSeveralClusters(backups);
+  const newer = backups.filter((one) => one.name > last.name && isAlike(one));
+  const warnings = newer
+    .filter((one) => eligible.includes(one))
+    .map((one) => `${failureText(one, scope)}; using the older backup ${last.name}`);
+  const strangers = newer.filter((one) => !eligible.includes(one));
+  const doubtful = strangers.findLast(
+    (one) => originOf(one.info, here) === 'unknown' && !hasFailed(one),
+  );
+  if (doubtful && !isRehearsal) {
+    const message = `${last.name} is the last backup that is known to be from this cluster, but ${doubtful.name} is newer and may be from it too`;
+    throw new OrdinalError('ORD_BACKUP_AMBIGUOUS', message, { action: NAME_ONE });
+  }
+  if (strangers.length > 0) {
+    warnings.push(
+      `using ${last.name}, the last backup of this cluster; ${strangers.at(-1)?.name} is newer, but is not known to be from this cluster`,
+    );
+  }
+  if (isPartial(last.info)) {
+    const other = complete
+      ? `the last complete one is ${complete.name}`
+      : 'there is no complete one';
+    warnings.push(`the last backup, ${last.name}, is partial; ${other}`);
+  }
+  return { name: last.name, warnings };
+}
+
+/** Undefined unless the backup has failed its verification. */
+export function failureText(backup: DescribedBackup, scope?: string): string | undefined {
+  const found = failureOf(backup, scope);
+  return found && `${backup.name} failed its verification at ${found.time}: ${found.failure}`;
+}
+
+function allFailed(newest: DescribedBackup, scope: string | undefined): OrdinalError {
+  const message = `no backup is usable: ${failureText(newest, scope)}`;
+  const action = 'verify it again, or add --allow-failed to restore it anyway';
+  return new OrdinalError('ORD_BACKUP_FAILED', message, { action });
+}
+
+function unreadable(last: DescribedBackup, complete: DescribedBackup | undefined): OrdinalError {
+  const [code, state] = last.isArchived
+    ? (['ORD_BACKUP_ARCHIVED', 'archived'] as const)
+    : (['ORD_BACKUP_DAMAGED', 'damaged'] as const);
+  const message = `the last backup, ${last.name}, is ${state}: its description cannot be read`;
+  const action = complete
+    ? `to restore an older one, add /${complete.name} to the source`
+    : 'see `ordinal restore SOURCE --list`';
+  return new OrdinalError(code, message, { action });
+}
+
+/** A cluster whose last backup was restored into another one has been succeeded by it. */
+function refuseSeveralClusters(backups: readonly DescribedBackup[]): void {
+  const clusters: { names: string[]; infos: BackupInfo[]; last: string | undefined }[] = [];
+  for (const backup of backups.toReversed()) {
+    const { name, info } = backup;
+    if (!info?.cluster) continue;
+    const isSame = (other: BackupInfo) => originOf(info, recordedIdentity(other)) === 'own';
+    const known = clusters.find(({ infos }) => infos.some(isSame));
+    const cluster = known ?? { names: [], infos: [], last: undefined };
+    if (!known) clusters.push(cluster);
+    cluster.infos.push(info);
+    // A restore passes over the backups that have failed.
+    if (cluster.last === undefined) cluster.names.push(name);
+    if (!failureOf(backup)) cluster.last ??= name;
+  }
+  const restored = new Set(backups.flatMap(({ info }) => info?.restoredFrom ?? []));
+  const names = clusters
+    .filter((cluster) => !cluster.names.some((name) => restored.has(name)))
+    .map(({ last, names: [newest = ''] }) => last ?? newest);
+  if (names.length < 2) return;
+  const message = `this location has backups of ${names.length} other clusters; their last ones are ${listOf(names.toReversed())}`;
+  throw new OrdinalError('ORD_BACKUP_AMBIGUOUS', message, { action: NAME_ONE });
+}

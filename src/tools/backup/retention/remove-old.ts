@@ -1,0 +1,89 @@
+// Removes the backups that a retention policy does not keep, but only those that are known to be of
+// the same set and cluster, and never the last good one or one that a break holds.
+import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
+import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
+import type { Work } from '../../../core/volume-copy/work.ts';
+import { isGood, isPartial, readDescription } from '../format/backup-description.ts';
+import type { DescribedBackup } from '../format/backup-description.ts';
+import { scopeOf, type BackupInfo, type ClusterIdentity } from '../format/backup-format.ts';
+import { readIntact, type BackupPlace } from '../storage/backup-place.ts';
+import { originOf } from '../format/cluster-id.ts';
+import { heldBackups, lossText, releaseCommand } from './holds.ts';
+import { describeRelated } from './read-history.ts';
+import { expiredBackups, hasRules, type RetentionPolicy } from './retention.ts';
+
+export interface Retention {
+  /** The backup that was just written or verified, each part of which was stored or checked. */
+  readonly name: string;
+  readonly info: BackupInfo;
+  readonly here: ClusterIdentity;
+  readonly policy: RetentionPolicy;
+}
+
+export async function removeOld(
+  place: BackupPlace,
+  { name: newest, info: own, here, policy }: Retention,
+  { warn, signal }: Work,
+): Promise<void> {
+  if (!hasRules(policy)) return;
+  const related = await describeRelated(place, scopeOf(newest), await place.list());
+  const all = related.filter(
+    ({ name, info }) => name <= newest && scopeOf(name) === scopeOf(newest) && !info?.previous,
+  );
+  const held = heldBackups(related);
+  const unknown = expiredBackups(all, policy)
+    .filter(({ info }) => originOf(info, here) === 'unknown')
+    .map(({ name }) => name);
+  if (unknown.length > 0) {
+    warn(
+      `--keep cannot tell which cluster these backups are from, so delete them yourself when you no longer need them: ${listOf(unknown)}`,
+    );
+  }
+  const ours = all.filter(
+    ({ info }) =>
+      originOf(info, here) === 'own' && info?.set === own.set && info?.setKind === own.setKind,
+  );
+  const expired = expiredBackups(ours, policy);
+  if (expired.length === 0) return;
+  const lastVerified = ours.findLast((one) => isGood(one) && one.verifications?.length);
+  const lastComplete = isPartial(own) ? await lastIntact(place, ours, signal) : undefined;
+  for (const backup of expired) {
+    const { name } = backup;
+    const hold = held.get(name);
+    if (hold) {
+      warn(
+        `the backup ${name} is kept, because ${lossText(hold)} after it; to let --keep delete it, run ${releaseCommand(name)}`,
+      );
+      continue;
+    }
+    if (backup === lastComplete || backup === lastVerified) {
+      const which = backup === lastComplete ? 'complete' : 'verified';
+      warn(`the backup ${name} is kept, because it is the last ${which} one`);
+      continue;
+    }
+    try {
+      await place.remove(name);
+      warn(`deleted the backup ${name}, which no --keep option keeps`);
+    } catch (error) {
+      // A bucket may protect its objects for longer than the policy keeps them.
+      if (!(error instanceof OrdinalError) || error.code !== 'ORD_S3') throw error;
+      warn(`the old backup ${name} could not be deleted: ${errorMessage(error)}`);
+    }
+  }
+}
+
+async function lastIntact(place: BackupPlace, backups: DescribedBackup[], signal: AbortSignal) {
+  for (const backup of backups.filter(isGood).toReversed()) {
+    if (await isIntact(place, backup.name, signal)) return backup;
+  }
+  return undefined;
+}
+
+async function isIntact(place: BackupPlace, backup: string, signal: AbortSignal): Promise<boolean> {
+  const description = await readDescription(place, backup);
+  for (const [file, digest] of description?.sums ?? []) {
+    signal.throwIfAborted();
+    if (!(await readIntact(place, { backup, file, digest }))) return false;
+  }
+  return description !== undefined;
+}

@@ -1,0 +1,55 @@
+// Where backups are kept, as it stands on the command line.
+import { statSync } from 'node:fs';
+import { basename, dirname, extname, resolve } from 'node:path';
+import { systemClock } from '../../../core/base/clock.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import type { Environment } from '../../../core/client/connection/proxy.ts';
+import { isBackupName } from '../format/backup-format.ts';
+import type { BackupPlace } from './backup-place.ts';
+import { folderPlace } from './folder-place.ts';
+import { sparingFilePlace } from './spared-files.ts';
+
+const nowMs = () => systemClock.now();
+
+export interface OpenPlace {
+  readonly place: BackupPlace;
+  /** The one of its backups that was named. */
+  readonly backup?: string;
+}
+
+/**
+ * `s3://bucket/prefix`, a folder, or a file; each may end with the name of a backup.
+ */
+export async function openPlace(words: string, environment: Environment): Promise<OpenPlace> {
+  if (words.startsWith('s3:')) return await openBucket(words, environment);
+  const path = resolve(words);
+  if (isBackupName(basename(path)) && !words.endsWith('.tar')) {
+    const isInFile = statSync(dirname(path), { throwIfNoEntry: false })?.isFile();
+    const place = (isInFile ? sparingFilePlace : folderPlace)(dirname(path), nowMs);
+    return { place, backup: basename(path) };
+  }
+  return { place: isFolder(words) ? folderPlace(path, nowMs) : sparingFilePlace(path, nowMs) };
+}
+
+/** A path that does not exist yet is a file if it has an extension. */
+export function isFolder(words: string): boolean {
+  const stats = statSync(resolve(words), { throwIfNoEntry: false });
+  return stats?.isDirectory() ?? (words.endsWith('/') || extname(resolve(words)) === '');
+}
+
+async function openBucket(words: string, environment: Environment): Promise<OpenPlace> {
+  // Google allows `_` in a name, Backblaze capitals, and Ceph has `tenant:bucket`.
+  const match = /^s3:\/\/([A-Za-z0-9][\w.:-]+)(?:\/+(.*?))?\/*$/.exec(words);
+  if (!match) {
+    const action = 'use the form s3://bucket/prefix';
+    throw new OrdinalError('ORD_S3', `${words} is not a valid S3 location`, { action });
+  }
+  const [, bucket = '', path = ''] = match;
+  const { s3Client } = await import('./s3/s3-client.ts');
+  const { s3Place } = await import('./s3/s3-place.ts');
+  const { s3Settings } = await import('./s3/s3-settings.ts');
+  const last = basename(path);
+  const prefix = isBackupName(last) ? path.slice(0, -last.length).replace(/\/+$/, '') : path;
+  const place = s3Place(s3Client(bucket, await s3Settings(environment)), prefix, nowMs);
+  return isBackupName(last) ? { place, backup: last } : { place };
+}

@@ -1,0 +1,301 @@
+// The few requests of S3 that backups need, tried again where the server or the network fails.
+import { createHash } from 'node:crypto';
+import { unescape } from 'node:querystring';
+import { setTimeout as wait } from 'node:timers/promises';
+import { Agent, type Dispatcher } from 'undici';
+import { systemClock } from '../../../../core/base/clock.ts';
+import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
+import { proxyFor, type Environment } from '../../../../core/client/connection/proxy.ts';
+import { readUpTo } from '../bounded-read.ts';
+import type { S3Settings } from './s3-settings.ts';
+import { encodeS3, signS3, type S3Credentials } from './s3-signature.ts';
+
+export interface S3Object {
+  readonly key: string;
+  readonly modifiedMs: number;
+  readonly bytes: number;
+  readonly storageClass: string | undefined;
+}
+
+interface Copied {
+  readonly sha256: string | undefined;
+}
+
+export interface S3Client {
+  put(key: string, content: Buffer): Promise<void>;
+  /** Returns undefined if the object does not exist. Throws ResponseTooLarge. */
+  get(key: string, bytesMax: number): Promise<Buffer | undefined>;
+  has(key: string): Promise<boolean>;
+  /** Whether the object has to be retrieved before it can be read. */
+  isArchived(key: string): Promise<boolean>;
+  /** Returns the server's checksum of the copy if it computes one, or undefined without a copy. */
+  copy(from: string, to: string): Promise<Copied | undefined>;
+  delete(key: string): Promise<void>;
+  list(prefix: string): Promise<S3Object[]>;
+  /** What keys with the prefix have up to the next `/`. */
+  folders(prefix: string): Promise<string[]>;
+}
+
+/** The objects of other classes can be read at once, except in Intelligent-Tiering's archives. */
+export const ARCHIVE_CLASSES = ['GLACIER', 'DEEP_ARCHIVE'];
+
+const TRIES_MAX = 6;
+const PAUSE_MS = 200;
+const CONNECT_TIMEOUT_MS = 10_000;
+/** A page of a listing has 1,000 keys of at most 1 KiB each. */
+const RESPONSE_BYTES_MAX = 8 * 2 ** 20;
+/** Both allow for the two million parts that a backup can have. */
+const PAGES_MAX = 5000;
+const LISTING_BYTES_MAX = 2 ** 30;
+
+export class ResponseTooLarge extends OrdinalError {
+  constructor(what: string, bytesMax: number) {
+    super('ORD_S3', `${what}: the response is larger than the limit of ${bytesMax / 2 ** 20} MiB`);
+  }
+}
+
+export class S3Refusal extends OrdinalError {
+  readonly status: number;
+  /** Such as `AccessDenied`. */
+  readonly reason: string | undefined;
+
+  constructor(what: string, { code, body }: Answer) {
+    const text = body.toString();
+    const [reason] = valuesOf(text, 'Code');
+    const why = [reason, valuesOf(text, 'Message')[0]].filter(Boolean).join(': ');
+    super('ORD_S3', `${what}: ${why.slice(0, 1000) || `HTTP status ${code}`}`);
+    [this.status, this.reason] = [code, reason];
+  }
+}
+
+interface Call {
+  readonly method: string;
+  readonly key?: string;
+  readonly query?: Readonly<Record<string, string>>;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: Buffer;
+  readonly bytesMax?: number;
+}
+
+interface Answer {
+  readonly code: number;
+  readonly body: Buffer;
+  readonly headers: Dispatcher.ResponseData['headers'];
+}
+
+export function s3Client(bucket: string, settings: S3Settings): S3Client {
+  const { environment } = settings;
+  let { region } = settings;
+  let endpoint = endpointOf(bucket, settings);
+  let dispatcher: Promise<Dispatcher> | undefined;
+  const once = async (wanted: Call, credentials: S3Credentials, what: string) => {
+    const { method, key = '', query = {}, headers = {}, body } = wanted;
+    const path = key.split('/').map(encodeS3).join('/');
+    const search = Object.entries(query).map(([name, value]) => `${name}=${encodeS3(value)}`);
+    const url = new URL(`${endpoint}/${path}${search.length > 0 ? `?${search.join('&')}` : ''}`);
+    const request = { method, url, headers, body: body ?? Buffer.alloc(0) };
+    dispatcher ??= createDispatcher(url, environment);
+    const answer = await (
+      await dispatcher
+    ).request({
+      origin: url.origin,
+      path: `${url.pathname}${url.search}`,
+      method: method as Dispatcher.HttpMethod,
+      headers: signS3(request, credentials, systemClock.now()),
+      body: body ?? null,
+    });
+    const bytesMax = (answer.statusCode === 200 && wanted.bytesMax) || RESPONSE_BYTES_MAX;
+    const content = await readUpTo(answer.body, bytesMax);
+    if (!content) throw new ResponseTooLarge(what, bytesMax);
+    return { code: answer.statusCode, body: content, headers: answer.headers };
+  };
+  const call = async (wanted: Call): Promise<Answer> => {
+    const what = `${wanted.method} s3://${bucket}/${wanted.key ?? ''}`;
+    for (let tries = 1; ; tries++) {
+      const keys = await settings.credentials();
+      const credentials = { ...keys, region };
+      const answer = await once(wanted, credentials, what).catch((error: unknown) =>
+        failure(what, error),
+      );
+      const home = answer instanceof OrdinalError ? undefined : regionIn(answer);
+      if (home && home !== credentials.region && tries < TRIES_MAX) {
+        // Only the region is taken from the answer, so a request never goes to another service.
+        region = home;
+        endpoint = endpointOf(bucket, { ...settings, region });
+        continue;
+      }
+      const isFinal = !(answer instanceof OrdinalError) && !mayPass(answer);
+      if (isFinal && (answer.code < 300 || answer.code === 404)) return answer;
+      if (isFinal || tries === TRIES_MAX) {
+        throw answer instanceof OrdinalError ? answer : new S3Refusal(what, answer);
+      }
+      await wait(PAUSE_MS * 2 ** tries);
+    }
+  };
+  return requestsWith(bucket, call);
+}
+
+type Caller = (wanted: Call) => Promise<Answer>;
+
+/** The contents of the elements named `element` on all pages of a listing. */
+async function* listing(call: Caller, query: Record<string, string>, element: string) {
+  let [token, bytes] = ['', 0];
+  for (let page = 0; page < PAGES_MAX && bytes < LISTING_BYTES_MAX; page++) {
+    const next: Record<string, string> = token === '' ? {} : { 'continuation-token': token };
+    const all = { 'list-type': '2', 'encoding-type': 'url', ...query, ...next };
+    const answer = await call({ method: 'GET', query: all });
+    if (answer.code === 404) throw new S3Refusal('listing the bucket', answer);
+    const text = answer.body.toString();
+    bytes += text.length;
+    yield* valuesOf(text, element);
+    const [nextToken] = valuesOf(text, 'NextContinuationToken');
+    if (!nextToken && valuesOf(text, 'IsTruncated')[0] === 'true') {
+      const message = 'the service returns only part of a listing, because it lacks ListObjectsV2';
+      throw new OrdinalError('ORD_S3', message, { action: 'upgrade it, or use another location' });
+    }
+    if (!nextToken) return;
+    if (nextToken === token) break;
+    token = nextToken;
+  }
+  throw new OrdinalError(
+    'ORD_S3',
+    `the listing of "${query['prefix']}" in the bucket does not end`,
+  );
+}
+
+function requestsWith(bucket: string, call: Caller): S3Client {
+  return {
+    async put(key, body) {
+      // Buckets that protect their objects (Object Lock) take none without a checksum.
+      const headers = { 'content-md5': createHash('md5').update(body).digest('base64') };
+      const answer = await call({ method: 'PUT', key, headers, body });
+      if (answer.code === 404) throw new S3Refusal(`PUT ${key}`, answer);
+    },
+    async get(key, bytesMax) {
+      const answer = await call({ method: 'GET', key, bytesMax });
+      return answer.code === 404 ? undefined : answer.body;
+    },
+    has: async (key) => (await call({ method: 'HEAD', key })).code !== 404,
+    async isArchived(key) {
+      const { headers } = await call({ method: 'HEAD', key });
+      if (headers['x-amz-restore']?.includes('ongoing-request="false"')) return false;
+      const storageClass = headers['x-amz-storage-class']?.toString() ?? '';
+      return 'x-amz-archive-status' in headers || ARCHIVE_CLASSES.includes(storageClass);
+    },
+    copy: copier(bucket, call),
+    async delete(key) {
+      await call({ method: 'DELETE', key });
+    },
+    async list(prefix) {
+      const objects: S3Object[] = [];
+      for await (const text of listing(call, { prefix }, 'Contents')) {
+        objects.push({
+          key: keyOf(valuesOf(text, 'Key')[0] ?? '', prefix),
+          modifiedMs: Date.parse(valuesOf(text, 'LastModified')[0] ?? ''),
+          bytes: Number(valuesOf(text, 'Size')[0] ?? 0),
+          storageClass: valuesOf(text, 'StorageClass')[0],
+        });
+      }
+      return objects.filter(({ key }) => key.startsWith(prefix));
+    },
+    async folders(prefix) {
+      const folders: string[] = [];
+      for await (const text of listing(call, { prefix, delimiter: '/' }, 'CommonPrefixes')) {
+        folders.push(keyOf(valuesOf(text, 'Prefix')[0] ?? '', prefix));
+      }
+      return folders;
+    },
+  };
+}
+
+/** From the best method to the last resort. Not every service implements the first two. */
+const COPY_METHODS = ['with-checksum', 'plain', 'none'] as const;
+
+function copier(bucket: string, call: Caller): S3Client['copy'] {
+  let method = 0;
+  let first: Promise<unknown> | undefined;
+  const copy = async (from: string, to: string): Promise<Copied | undefined> => {
+    const used = method;
+    if (COPY_METHODS[used] === 'none') return undefined;
+    const headers = {
+      'x-amz-copy-source': `/${encodeS3(bucket)}/${from.split('/').map(encodeS3).join('/')}`,
+      ...(COPY_METHODS[used] === 'with-checksum' && { 'x-amz-checksum-algorithm': 'SHA256' }),
+    };
+    try {
+      const text = (await call({ method: 'PUT', key: to, headers })).body.toString();
+      // A server may report a failure after it has sent the status 200.
+      if (!text.includes('<CopyObjectResult')) return undefined;
+      const checksum = Buffer.from(valuesOf(text, 'ChecksumSHA256')[0] ?? '', 'base64');
+      return { sha256: checksum.length === 32 ? checksum.toString('hex') : undefined };
+    } catch (error) {
+      // Whatever keeps the server from copying, such as an archived source, an upload can replace.
+      if (!(error instanceof S3Refusal) || ![400, 501].includes(error.status)) return undefined;
+      method = Math.max(method, used + 1);
+      return await copy(from, to);
+    }
+  };
+  // The first copy finds the method, so that the others are not refused too.
+  return async (from, to) => {
+    if (first) return await first.then(() => copy(from, to));
+    const trial = copy(from, to);
+    first = trial;
+    return await trial;
+  };
+}
+
+/** Names are requested as in a URL, but some services ignore that, for keys or for folders. */
+function keyOf(listed: string, prefix: string): string {
+  const decoded = unescape(listed.replaceAll('+', ' '));
+  return decoded.startsWith(prefix) ? decoded : listed;
+}
+
+/** The contents of all elements of a name: the answers are flat enough for that. */
+function valuesOf(xml: string, name: string): string[] {
+  const pieces = xml.split(`<${name}>`).slice(1);
+  return pieces.map((piece) => (piece.split(`</${name}>`, 1)[0] ?? '').replaceAll('&amp;', '&'));
+}
+
+/** A slow connection and a concurrent write are reported as errors of the client. */
+function mayPass({ code, body }: Answer): boolean {
+  if (code >= 500) return code !== 501;
+  const [reason = ''] = code >= 400 ? valuesOf(body.toString(), 'Code') : [];
+  return code === 408 || code === 429 || ['RequestTimeout', 'OperationAborted'].includes(reason);
+}
+
+/** The region that a server names when a request was sent to, or signed for, another one. */
+function regionIn({ code, body, headers }: Answer): string | undefined {
+  if (![301, 307, 400].includes(code)) return undefined;
+  const named =
+    headers['x-amz-bucket-region']?.toString() ?? valuesOf(body.toString(), 'Region')[0];
+  // It becomes part of a host name.
+  return /^[a-z0-9][a-z0-9-]{0,40}$/.exec(named ?? '')?.[0];
+}
+
+function failure(what: string, cause: unknown): OrdinalError {
+  if (cause instanceof ResponseTooLarge) throw cause;
+  return new OrdinalError('ORD_S3', `${what}: ${errorMessage(cause)}`, { cause });
+}
+
+async function createDispatcher(url: URL, environment: Environment): Promise<Dispatcher> {
+  const connect = { timeout: CONNECT_TIMEOUT_MS };
+  const proxy = proxyFor(url, environment);
+  if (!proxy) return new Agent({ connect });
+  const { createProxyAgent } = await import('../../../../core/client/connection/proxy-agent.ts');
+  return createProxyAgent(proxy, { connect, connectProxy: connect });
+}
+
+/** Address of the bucket, without a final slash. */
+export function endpointOf(
+  bucket: string,
+  { endpoint: own = '', region }: Pick<S3Settings, 'endpoint' | 'region'>,
+): string {
+  const path = encodeS3(bucket);
+  if (own === '') {
+    const server = `s3.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`;
+    // The server's certificate is good for one more label, not for two.
+    const isLabel = /^[a-z0-9-]+$/.test(bucket);
+    return isLabel ? `https://${bucket}.${server}` : `https://${server}/${path}`;
+  }
+  if (URL.canParse(own)) return `${own.replace(/\/$/, '')}/${path}`;
+  throw new OrdinalError('ORD_S3', `the S3 endpoint is not a valid URL: ${own}`);
+}

@@ -1,0 +1,60 @@
+// A file holds one backup, which the next one replaces. A backup that a break holds is moved to a
+// file beside it instead, `web.tar.NAME.tar`, and still belongs to the location.
+import { constants, copyFile, link, readdir, rename } from 'node:fs/promises';
+import { basename, dirname } from 'node:path';
+import { exists } from '../../../core/base/path-exists.ts';
+import { AMENDED_FILES, isBackupName } from '../format/backup-format.ts';
+import { readIntact, type BackupPlace } from './backup-place.ts';
+import { filePlace } from './file-place.ts';
+
+export function sparingFilePlace(path: string, nowMs: () => number): BackupPlace {
+  const main = filePlace(path, nowMs);
+  const spared = new Map<string, BackupPlace>();
+  const pathOf = (backup: string) => `${path}.${backup}.tar`;
+  const sparedPlace = (backup: string) => {
+    if (!spared.has(backup)) spared.set(backup, filePlace(pathOf(backup), nowMs));
+    return spared.get(backup)!;
+  };
+  const placeOf = async (backup: string) =>
+    (await exists(pathOf(backup))) ? sparedPlace(backup) : main;
+  const spare = async (backup: string, warn?: (message: string) => void) => {
+    if (!(await main.list()).includes(backup) || (await exists(pathOf(backup)))) return;
+    await link(path, pathOf(backup)).catch(async () => {
+      // The file system has no hard links.
+      await copyFile(path, `${pathOf(backup)}.part`, constants.COPYFILE_FICLONE);
+      await rename(`${pathOf(backup)}.part`, pathOf(backup));
+    });
+    for (const file of AMENDED_FILES) {
+      const content = await main.read(backup, file);
+      if (content) await sparedPlace(backup).amend(backup, file, content);
+    }
+    warn?.(`the backup ${backup} is not replaced, but kept as ${pathOf(backup)}`);
+  };
+  return {
+    async list() {
+      const prefix = `${basename(path)}.`;
+      const beside = (await readdir(dirname(path)).catch(() => []))
+        .filter((file) => file.startsWith(prefix) && file.endsWith('.tar'))
+        .map((file) => file.slice(prefix.length, -'.tar'.length))
+        .filter(isBackupName);
+      return [...new Set([...beside, ...(await main.list())])].toSorted();
+    },
+    read: async (backup, file) => await (await placeOf(backup)).read(backup, file),
+    sizes: async (backup) => await (await placeOf(backup)).sizes(backup),
+    amend: async (backup, file, content) =>
+      await (await placeOf(backup)).amend(backup, file, content),
+    remove: async (backup) => await (await placeOf(backup)).remove(backup),
+    async create(backup, warn) {
+      const draft = await main.create(backup, warn);
+      return {
+        ...draft,
+        spare: (held) => spare(held, warn),
+        async reuse(file, from) {
+          const content = await readIntact(await placeOf(from.backup), from);
+          if (content) await draft.write(file, content);
+          return content !== undefined;
+        },
+      };
+    },
+  };
+}

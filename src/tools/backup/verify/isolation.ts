@@ -1,0 +1,157 @@
+// Cuts a scratch namespace off from the rest of the cluster, and checks that this works: a cluster
+// accepts NetworkPolicies even if its network plugin ignores them.
+import type { NetworkPolicy, NetworkPolicyEgressRule } from '../../../core/api/generated/types.ts';
+import { ignoring, isHidden } from '../../../core/api/meta/status-error.ts';
+import { networkPolicies } from '../../../core/api/other-resources.ts';
+import { endpointSlices, pods } from '../../../core/api/resources.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import type { Client } from '../../../core/client/client.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { untilSeen } from '../../../core/client/until-seen.ts';
+import { createHelper, type Helper } from '../../../core/volume-copy/helper-job.ts';
+import type { Member } from '../../../core/volume-copy/plan/member.ts';
+import type { Work } from '../../../core/volume-copy/work.ts';
+import type { Scratch } from './scratch-namespace.ts';
+
+/** The policy treats the probe that has this label as a pod of another namespace. */
+const OUTSIDE = 'ordinal.dev/outside';
+/** They differ, because pods without a network of their own share the ports of their node. */
+const PROBE_PORTS = [38_471, 38_472] as const;
+const CONNECT_MS_MAX = 1000;
+/** Network plugins apply a policy within a few seconds. */
+const POLICY_MS_MAX = 15_000;
+
+export interface Isolation {
+  readonly scratch: Scratch;
+  /** The probes run where this member may run. */
+  readonly member: Member;
+  /** The copy has Roles, so its pods use the API server. */
+  readonly usesApi: boolean;
+}
+
+/** Creates the policy. Pods may reach each other and DNS, and nothing may reach them. */
+export async function isolate(client: Client, { scratch, usesApi }: Isolation): Promise<void> {
+  const { name: namespace, owner } = scratch;
+  const inside = { matchExpressions: [{ key: OUTSIDE, operator: 'NotIn', values: [owner.uid] }] };
+  const dns = { ports: ['UDP', 'TCP'].map((protocol) => ({ protocol, port: 53 })) };
+  const api = usesApi ? await apiServerRules(client) : [];
+  const policy: NetworkPolicy = {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'NetworkPolicy',
+    metadata: { namespace, name: 'ordinal-verify' },
+    spec: {
+      podSelector: inside,
+      policyTypes: ['Ingress', 'Egress'],
+      ingress: [{ from: [{ podSelector: inside }] }],
+      egress: [{ to: [{ podSelector: inside }] }, dns, ...api],
+    },
+  };
+  await client.resource(networkPolicies).create(policy);
+}
+
+/** Policies see the API server's own addresses, not the one of its Service. */
+async function apiServerRules(client: Client): Promise<NetworkPolicyEgressRule[]> {
+  const rule = (address: string, port: number) => ({
+    to: [{ ipBlock: { cidr: `${address}/${address.includes(':') ? 128 : 32}` } }],
+    ports: [{ protocol: 'TCP', port }],
+  });
+  const slice = await client
+    .resource(endpointSlices)
+    .get({ namespace: 'default', name: 'kubernetes' })
+    .catch(ignoring(isHidden));
+  if (slice) {
+    const addresses = (slice.endpoints ?? []).flatMap((endpoint) => endpoint.addresses);
+    return addresses.map((address) => rule(address, slice.ports?.[0]?.port ?? 443));
+  }
+  // Every user may read this, but it names only the server that answers.
+  const versions = await client.transport.request({ method: 'GET', path: '/api' });
+  type Versions = { serverAddressByClientCIDRs?: { serverAddress: string }[] };
+  return ((versions as Versions).serverAddressByClientCIDRs ?? []).flatMap(({ serverAddress }) => {
+    const [, address, port] = /^\[?([\d.]+|[\da-f:]+)\]?:(\d+)$/.exec(serverAddress) ?? [];
+    return address ? [rule(address, Number(port))] : [];
+  });
+}
+
+interface Probe {
+  readonly helper: Helper;
+  readonly address: string;
+  readonly port: number;
+}
+
+/**
+ * Creates the policy while two pods connect to each other. Returns why the namespace is not known
+ * to be isolated, or undefined if connections that worked before now fail in both directions.
+ */
+export async function isolateAndCheck(
+  cluster: OpenCluster,
+  isolation: Isolation,
+  work: Work,
+): Promise<string | undefined> {
+  const { scratch, member } = isolation;
+  const request = { namespace: scratch.name, member, volumes: [], owner: scratch.owner, count: 2 };
+  const helpers: Helper[] = [];
+  try {
+    for (const labels of [{}, { [OUTSIDE]: scratch.owner.uid }]) {
+      helpers.push(
+        await createHelper(cluster, { ...request, labels, placement: 'near-member' }, work),
+      );
+    }
+    const starting = helpers.map(async (helper, index) => {
+      await helper.start();
+      const address = await addressOf(cluster.client, scratch.name, helper);
+      return { helper, address, port: PROBE_PORTS[index]! };
+    });
+    const probes = (await Promise.all(starting)) as [Probe, Probe];
+    for (const probe of probes) {
+      if (!(await listen(probe))) return 'the helper image has no Node.js to test connections with';
+    }
+    if (!(await becomes(probes, true, work))) return 'two test pods could not reach each other';
+    await isolate(cluster.client, isolation);
+    const isBlocked = await becomes(probes, false, work);
+    // A probe that has stopped listening looks like a blocked one.
+    const listening = await Promise.all(
+      probes.map((one) => connects(one, { ...one, address: '127.0.0.1' })),
+    );
+    if (listening.includes(false)) return 'a test pod stopped listening';
+    return isBlocked ? undefined : 'this cluster does not enforce NetworkPolicies';
+  } finally {
+    await Promise.all(helpers.map((helper) => helper.remove()));
+  }
+}
+
+async function addressOf(client: Client, namespace: string, { owner }: Helper): Promise<string> {
+  const labelSelector = `batch.kubernetes.io/job-name=${owner.name}`;
+  const look = async () => {
+    const [pod] = (await client.resource(pods).list({ namespace, labelSelector })).items;
+    return /^[\da-f.:]+$/.exec(pod?.status?.podIP ?? '')?.[0];
+  };
+  return await untilSeen(look, { what: 'the test pod has an address', timeoutMs: POLICY_MS_MAX });
+}
+
+/** The listener ends with its pod. */
+async function listen({ helper, port }: Probe): Promise<boolean> {
+  if ((await helper.exec('command -v node')).exitCode !== 0) return false;
+  const server = `require("net").createServer((one) => one.destroy()).listen(${port})`;
+  helper.exec(`exec node -e '${server}'`).catch(() => {});
+  return true;
+}
+
+async function connects({ helper }: Probe, { address, port }: Probe): Promise<boolean> {
+  const client = `const socket = require("net").connect({ port: ${port}, host: "${address}", timeout: ${CONNECT_MS_MAX} });
+    socket.on("connect", () => require("fs").writeSync(1, "open"));
+    for (const event of ["connect", "timeout", "error"]) socket.on(event, () => socket.destroy());`;
+  const { exitCode, stdout, stderr } = await helper.exec(`node -e '${client}'`);
+  if (exitCode === 0) return stdout.toString() === 'open';
+  const message = `the test of the isolation exited with ${exitCode}: ${stderr.toString().trim()}`;
+  throw new OrdinalError('ORD_VERIFY', message);
+}
+
+/** Waits until both directions work, or until both have failed twice in a row. */
+async function becomes([one, other]: [Probe, Probe], isOpen: boolean, { signal }: Work) {
+  const isSo = async () =>
+    (await Promise.all([connects(one, other), connects(other, one)])).every((is) => is === isOpen);
+  const look = async () => ((await isSo()) && (isOpen || (await isSo()))) || undefined;
+  const isTimeout = (error: unknown) => (error as OrdinalError).code === 'ORD_TIMEOUT';
+  const waiting = { what: 'the network has settled', timeoutMs: POLICY_MS_MAX, signal };
+  return (await untilSeen(look, waiting).catch(ignoring(isTimeout))) === true;
+}

@@ -1,0 +1,223 @@
+// The namespace in which a backup is verified: a temporary one, or one that the user has set aside.
+import type { Namespace, OwnerReference } from '../../../core/api/generated/types.ts';
+import { isTerminating, nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import {
+  ignoring,
+  isAlreadyExists,
+  isForbidden,
+  isHidden,
+  isNotFound,
+} from '../../../core/api/meta/status-error.ts';
+import { ordinalSets } from '../../../core/api/ordinal/any-set.ts';
+import { SCRATCH_LABEL } from '../../../core/api/ordinal/restore-marks.ts';
+import { jobs, networkPolicies, resourceQuotas } from '../../../core/api/other-resources.ts';
+import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import {
+  configMaps,
+  namespaces,
+  persistentVolumeClaims,
+  pods,
+} from '../../../core/api/resources.ts';
+import { persistentVolumes, roleBindings, roles, secrets } from '../../../core/api/resources.ts';
+import { serviceAccounts, services, statefulSets } from '../../../core/api/resources.ts';
+import { systemClock } from '../../../core/base/clock.ts';
+import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
+import { nameSuffix, systemRandom } from '../../../core/base/random.ts';
+import type { Client } from '../../../core/client/client.ts';
+import { untilSeen } from '../../../core/client/until-seen.ts';
+import {
+  BACKUP_MANAGER,
+  createLeasedJob,
+  MANAGED_BY,
+} from '../../../core/volume-copy/leased-job.ts';
+import { timeoutOf, type Work } from '../../../core/volume-copy/work.ts';
+import { titleOf } from '../objects/stored-objects.ts';
+
+const TEMPORARY = 'temporary';
+/** One verification at a time uses a namespace. This Job ends a minute after a killed command. */
+const LOCK = `${BACKUP_MANAGER}-verify`;
+/** A namespace that is older than this and has no lock was left by a killed command. */
+const ABANDONED_MS = 60_000;
+const CLEANUP_MS_MAX = 180_000;
+const NAMESPACE_DELETION_MS_MAX = 30_000;
+/** Keeps a third-party operator from exposing the copy or scheduling work for it. */
+const NO_SIDE_EFFECTS = {
+  'services.loadbalancers': '0',
+  'services.nodeports': '0',
+  'count/ingresses.networking.k8s.io': '0',
+  'count/cronjobs.batch': '0',
+};
+
+export interface ScratchRequest {
+  readonly name: string;
+  /** The namespace of the original. */
+  readonly original: string;
+  /** The kind of the operator's object. */
+  readonly custom: ResourceDefinition | undefined;
+}
+
+export interface Scratch {
+  readonly name: string;
+  /** What has this owner is deleted even if the command is killed. */
+  readonly owner: OwnerReference;
+  /** When this verification took the namespace, by the cluster's clock. */
+  readonly sinceMs: number;
+}
+
+export const newScratchName = () => `ordinal-verify-${nameSuffix(systemRandom)}`;
+
+/** Passes an empty namespace to `use`, and empties or deletes it however that ends. */
+export async function withScratchNamespace<T>(
+  client: Client,
+  { request, work }: { readonly request: ScratchRequest; readonly work: Work },
+  use: (scratch: Scratch) => Promise<T>,
+): Promise<T> {
+  const { name } = request;
+  await deleteAbandoned(client, name);
+  const { isNew, isTemporary } = await openNamespace(client, request);
+  const lock = await takeLock(client, name, work).catch(async (error: unknown) => {
+    if (isNew) await deleteNamespace(client, name, work);
+    throw error;
+  });
+  const cleanUp = async () => {
+    try {
+      await emptyNamespace(client, request, work);
+    } finally {
+      await lock.remove();
+    }
+    if (isTemporary) await deleteNamespace(client, name, work);
+  };
+  let result: T;
+  try {
+    if (!isNew) await emptyNamespace(client, request, work);
+    result = await use({ name, owner: lock.owner, sinceMs: lock.createdMs });
+  } catch (error) {
+    await cleanUp().catch((failure: unknown) => work.warn(errorMessage(failure)));
+    throw error;
+  }
+  await cleanUp();
+  return result;
+}
+
+async function openNamespace(client: Client, { name, original }: ScratchRequest) {
+  const api = client.resource(namespaces);
+  const read = (one: string) => api.get({ name: one }).catch(ignoring(isHidden));
+  const existing = await read(name);
+  const mark = existing?.metadata.labels?.[SCRATCH_LABEL] ?? '';
+  if (name === original || (existing && !['true', TEMPORARY].includes(mark))) {
+    const message = `namespace ${name} is not a scratch namespace, and --verify would empty it`;
+    const action = `leave out --new-namespace, or use an unused namespace with the label ${SCRATCH_LABEL}=true`;
+    throw new OrdinalError('ORD_VERIFY', message, { action });
+  }
+  if (existing) return { isNew: false, isTemporary: mark === TEMPORARY };
+  const security = Object.entries((await read(original))?.metadata.labels ?? {}).filter(([key]) =>
+    key.startsWith('pod-security.kubernetes.io/'),
+  );
+  const own = { [SCRATCH_LABEL]: TEMPORARY, [MANAGED_BY]: BACKUP_MANAGER };
+  const metadata = { name, labels: { ...Object.fromEntries(security), ...own } };
+  await api.create({ apiVersion: 'v1', kind: 'Namespace', metadata }).catch((cause: unknown) => {
+    if (!isForbidden(cause)) throw cause;
+    const action = `pass --new-namespace with a namespace that you administer and that has the label ${SCRATCH_LABEL}=true`;
+    const message = `cannot create a scratch namespace: ${errorMessage(cause)}`;
+    throw new OrdinalError('ORD_VERIFY', message, { action, cause });
+  });
+  const quota = { metadata: { namespace: name, name: LOCK }, spec: { hard: NO_SIDE_EFFECTS } };
+  await client
+    .resource(resourceQuotas)
+    .create({ apiVersion: 'v1', kind: 'ResourceQuota', ...quota })
+    .catch(ignoring(isForbidden));
+  return { isNew: true, isTemporary: true };
+}
+
+async function takeLock(client: Client, namespace: string, work: Work) {
+  // The Job has no pod, but its template has to be valid.
+  const template = { spec: { containers: [{ name: 'lock', image: 'none' }] } };
+  const request = { namespace, name: LOCK, template, parallelism: 0 };
+  return await untilSeen(
+    () => createLeasedJob(client, request, work).catch(ignoring(isAlreadyExists)),
+    {
+      what: `no other verification uses namespace ${namespace}`,
+      timeoutMs: timeoutOf(work),
+      signal: work.signal,
+    },
+  );
+}
+
+async function deleteAbandoned(client: Client, except: string): Promise<void> {
+  const api = client.resource(namespaces);
+  const selection = { labelSelector: `${SCRATCH_LABEL}=${TEMPORARY}` };
+  const isOld = ({ metadata }: Namespace) =>
+    systemClock.now() - Date.parse(metadata.creationTimestamp ?? '') > ABANDONED_MS;
+  const list = await api.list(selection).catch(ignoring(isForbidden));
+  for (const name of (list?.items ?? []).filter(isOld).map(nameOf)) {
+    const lock = client.resource(jobs).get({ namespace: name, name: LOCK });
+    const isUnused = await lock.then(() => false, isNotFound);
+    if (isUnused && name !== except) await api.delete({ name }).catch(ignoring(isHidden));
+  }
+}
+
+/** The NetworkPolicies are deleted last, when no pod of the copy runs any more. */
+async function emptyNamespace(client: Client, request: ScratchRequest, work: Work): Promise<void> {
+  const { name: namespace, custom } = request;
+  const ours = { namespace, labelSelector: `${MANAGED_BY}=${BACKUP_MANAGER}` };
+  const data = [persistentVolumeClaims, services, secrets, configMaps];
+  const steps = [
+    {
+      kinds: [...(custom ? [custom] : []), ordinalSets, statefulSets, pods],
+      selection: { namespace },
+    },
+    { kinds: [...data, networkPolicies], selection: { namespace } },
+    { kinds: [roleBindings, roles, serviceAccounts], selection: ours },
+  ];
+  for (const { kinds, selection } of steps) {
+    let left: KubernetesObject[] = [];
+    const look = async () => {
+      left = [];
+      for (const kind of kinds as ResourceDefinition[]) {
+        const list = await client.resource(kind).list(selection).catch(ignoring(isNotFound));
+        const items = (list?.items ?? []).filter((one) => nameOf(one) !== 'kube-root-ca.crt');
+        for (const object of items) await remove(client, { kind, object }, work);
+        left.push(...items);
+      }
+      return left.length === 0 || undefined;
+    };
+    const reason = () => `${left.map(titleOf).join(', ')} must be deleted`;
+    const what = `the scratch namespace ${namespace} is empty`;
+    await untilSeen(look, { what, reason, timeoutMs: CLEANUP_MS_MAX });
+  }
+}
+
+async function remove(
+  client: Client,
+  { kind, object }: { kind: ResourceDefinition; object: KubernetesObject },
+  { warn }: Work,
+): Promise<void> {
+  const { namespace = '', name = '', deletionGracePeriodSeconds = 0 } = object.metadata;
+  if (isTerminating(object) && deletionGracePeriodSeconds <= 1) return;
+  const { volumeName } = (object as { spec?: { volumeName?: string } }).spec ?? {};
+  if (kind.kind === persistentVolumeClaims.kind && volumeName) {
+    const volume = await client
+      .resource(persistentVolumes)
+      .get({ name: volumeName })
+      .catch(ignoring(isHidden));
+    if (volume?.spec?.persistentVolumeReclaimPolicy === 'Retain') {
+      warn(`PersistentVolume ${volumeName} has the reclaim policy Retain; delete it and its data`);
+    }
+  }
+  // Nothing needs the data of the copy, so its pods get no time to shut down.
+  const options = kind.kind === pods.kind ? { gracePeriodSeconds: 1 } : {};
+  await client.resource(kind).delete({ namespace, name }, options).catch(ignoring(isNotFound));
+}
+
+async function deleteNamespace(client: Client, name: string, { warn }: Work): Promise<void> {
+  const api = client.resource(namespaces);
+  const look = async () => void (await api.get({ name }));
+  const waiting = { what: `namespace ${name} is deleted`, timeoutMs: NAMESPACE_DELETION_MS_MAX };
+  try {
+    await api.delete({ name });
+    // The wait ends with NotFound.
+    await untilSeen(look, waiting);
+  } catch (error) {
+    if (!isNotFound(error)) warn(`the empty namespace ${name} is left: ${errorMessage(error)}`);
+  }
+}

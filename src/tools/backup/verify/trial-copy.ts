@@ -1,0 +1,145 @@
+// Turns the objects of a set into a copy that has no effect outside its scratch namespace. Pure.
+import type { Container, OwnerReference, PodSpec } from '../../../core/api/generated/types.ts';
+import type { RoleBinding, Service } from '../../../core/api/generated/types.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { AWAITS_RESTORE, type AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { ordinalsOf } from '../../../core/api/ordinal/chosen-ordinals.ts';
+import { parseOrdinals, rangeWith } from '../../../core/api/ordinal/ordinal-ranges.ts';
+import { BACKUP_MANAGER, MANAGED_BY } from '../../../core/volume-copy/leased-job.ts';
+import { groupKindOf } from '../objects/stored-objects.ts';
+import type { Wanted } from '../restore/objects/restore-selection.ts';
+import { isSet, memberClaimParts, variantsOf } from '../objects/set-objects.ts';
+
+/** The copy gets NetworkPolicies of its own, and needs no PodDisruptionBudget. */
+const COPIED_KINDS = new Set([
+  '/ConfigMap',
+  '/PersistentVolumeClaim',
+  '/Secret',
+  '/Service',
+  '/ServiceAccount',
+  'rbac.authorization.k8s.io/Role',
+  'rbac.authorization.k8s.io/RoleBinding',
+]);
+/** Volumes of these types belong to one pod or one namespace. */
+const PRIVATE_VOLUMES = new Set([
+  'configMap',
+  'downwardAPI',
+  'emptyDir',
+  'ephemeral',
+  'image',
+  'persistentVolumeClaim',
+  'projected',
+  'secret',
+]);
+
+export interface Trial {
+  /** Deletes the copy if the command is killed. */
+  readonly owner: OwnerReference;
+  /** The group and kind of the operator's object, if that is what is verified. */
+  readonly customKind: string | undefined;
+  /** For a set divided over clusters, the cluster whose members are in the backup. */
+  readonly cluster: string | undefined;
+}
+
+export function trialCopy(wanted: readonly Wanted[], trial: Trial): Wanted[] {
+  const claims = wanted.filter(({ volume }) => volume).map(({ object }) => nameOf(object));
+  const isCopied = ({ object }: Wanted) =>
+    isSet(object) || [...COPIED_KINDS, trial.customKind].includes(groupKindOf(object));
+  const confine = (set: AnySet) => confinedSet(withLocalMembers(set, claims, trial.cluster));
+  return wanted.filter(isCopied).map(({ object, earlier, skipped, ...rest }) => {
+    const isOperated = skipped?.by === 'operator';
+    const copy = isSet(object) ? confine(object) : confined(object);
+    return {
+      ...rest,
+      object: withOwner(copy, trial.owner),
+      earlier: earlier && confine(earlier),
+      skipped: isOperated ? skipped : undefined,
+    };
+  });
+}
+
+function withOwner(object: KubernetesObject, owner: OwnerReference): KubernetesObject {
+  const { labels, ownerReferences = [], annotations = {} } = object.metadata;
+  const { [AWAITS_RESTORE]: _awaits, ...others } = annotations;
+  const metadata = {
+    ...object.metadata,
+    labels: { ...labels, [MANAGED_BY]: BACKUP_MANAGER },
+    // A DNS controller would publish the copy under the names of the original.
+    annotations: object.kind === 'Service' ? {} : others,
+    // A PVC that a Job owns counts as being filled.
+    ownerReferences: [
+      ...ownerReferences,
+      ...(object.kind === 'PersistentVolumeClaim' ? [] : [owner]),
+    ],
+  };
+  return { ...object, metadata };
+}
+
+function confined(object: KubernetesObject): KubernetesObject {
+  const kind = groupKindOf(object);
+  if (kind === '/Service') {
+    const { clusterIP, ports, selector, publishNotReadyAddresses } = (object as Service).spec ?? {};
+    const spec = { clusterIP, ports, selector, publishNotReadyAddresses };
+    return { ...object, spec } as Service;
+  }
+  if (kind !== 'rbac.authorization.k8s.io/RoleBinding') return object;
+  const own = namespaceOf(object);
+  const subjects = (object as RoleBinding).subjects?.filter(
+    ({ kind: subject, namespace }) => subject === 'ServiceAccount' && (namespace || own) === own,
+  );
+  return { ...object, subjects } as RoleBinding;
+}
+
+/** The members of other clusters have no data in this backup, so they stay offline. */
+function withLocalMembers(set: AnySet, claims: readonly string[], cluster?: string): AnySet {
+  if (!set.spec?.clusters) return set;
+  const { clusters, ...spec } = set.spec;
+  const own = clusters.find(({ context }) => context === cluster);
+  const isHere = (ordinal: number) =>
+    own
+      ? rangeWith(parseOrdinals(own.ordinals), ordinal) !== undefined
+      : claims.some((claim) => memberClaimParts(claim, set)?.ordinal === `${ordinal}`);
+  const offline = [
+    ...(spec.ordinals?.offline ?? []),
+    ...ordinalsOf(set).filter((one) => !isHere(one)),
+  ];
+  const { fence: _fence, ...hooks } = spec.hooks ?? {};
+  return { ...set, spec: { ...spec, hooks, ordinals: { ...spec.ordinals, offline } } };
+}
+
+/** The copy takes no host ports and preempts no pods. Fencing would need the API server. */
+function confinedSet(set: AnySet): AnySet {
+  if (!set.spec?.template.spec) return set;
+  const { fencing: _fencing, template, ...spec } = set.spec;
+  const { priorityClassName: _class, priority: _priority, ...pod } = set.spec.template.spec;
+  const withoutHostPorts = (container: Container) => ({
+    ...container,
+    ports: container.ports?.map(({ hostPort: _port, hostIP: _address, ...port }) => port),
+  });
+  const containers = pod.containers.map(withoutHostPorts);
+  return { ...set, spec: { ...spec, template: { ...template, spec: { ...pod, containers } } } };
+}
+
+/** How the pods could affect the original in spite of NetworkPolicies; undefined if they cannot. */
+export function leakOf(wanted: readonly Wanted[]): string | undefined {
+  const sets = wanted.flatMap(({ object, earlier }) => [object, ...(earlier ? [earlier] : [])]);
+  for (const set of sets.filter(isSet).flatMap(variantsOf)) {
+    const spec = set.spec?.template.spec;
+    if (spec?.hostNetwork) return `the pods of ${set.kind} ${nameOf(set)} use the host's network`;
+    const volume = spec && sharedVolumeOf(spec);
+    if (volume) return `the pods of ${set.kind} ${nameOf(set)} can write to the ${volume}`;
+  }
+  return undefined;
+}
+
+function sharedVolumeOf(spec: PodSpec): string | undefined {
+  const containers = [...(spec.initContainers ?? []), ...spec.containers];
+  const mounts = containers.flatMap(({ volumeMounts = [] }) => volumeMounts);
+  for (const { name, ...source } of spec.volumes ?? []) {
+    const [type = 'emptyDir', settings] = Object.entries(source)[0] ?? [];
+    const isReadOnly = (settings as { readOnly?: boolean } | undefined)?.readOnly === true;
+    const isWritten = mounts.some((mount) => mount.name === name && !mount.readOnly);
+    if (!PRIVATE_VOLUMES.has(type) && !isReadOnly && isWritten) return `${type} volume ${name}`;
+  }
+  return undefined;
+}

@@ -1,0 +1,113 @@
+// Implements the calls that the agent answers, for any driver.
+import { systemClock } from '../../../core/base/clock.ts';
+import type { MemberRead } from '../plan/traffic.ts';
+import type { AgentCalls, AnswerOf, Asking, RequestOf } from '../plan/workloads/agent-messages.ts';
+import type { LoginAnswer, LoginRequest, MemberAddress } from '../plan/workloads/agent-messages.ts';
+import { IdSet } from '../plan/workloads/id-set.ts';
+import type { Driver, Session } from './driver.ts';
+import { describe, kindOf, open, openForWriting, within } from './sessions.ts';
+import { Writer } from './writer.ts';
+
+/** The first topic or index of a cluster takes much longer than a write. */
+const FIRST_WRITE_MS_MAX = 15_000;
+const ROLE_MS_MAX = 2000;
+const READ_MS_MAX = 60_000;
+
+export type Calls = {
+  readonly [Name in keyof AgentCalls]: (request: RequestOf<Name>) => Promise<AnswerOf<Name>>;
+};
+
+export function agentCalls(driver: Driver): Calls {
+  const writer = new Writer(driver);
+  return {
+    now: async () => systemClock.now(),
+    logIn: (request) => logIn(driver, request),
+    write: (writing) => writer.start(writing).then(() => null),
+    async reroute(route) {
+      writer.reroute(route);
+      return null;
+    },
+    pause: () => writer.pause().then(() => null),
+    collect: async ({ known }) => writer.collect(known),
+    async roles(asking) {
+      const roleOf = async (session: Session) => await within(ROLE_MS_MAX, session.role());
+      const answers = await Promise.allSettled(
+        asking.members.map(
+          async (one) => [one.member, await ask(driver, { asking, one }, roleOf)] as const,
+        ),
+      );
+      return Object.fromEntries(answers.flatMap((one) => ('value' in one ? [one.value] : [])));
+    },
+    async read(asking) {
+      return (await Promise.all(asking.members.map((one) => read(driver, asking, one)))).flat();
+    },
+  };
+}
+
+async function ask<T>(
+  driver: Driver,
+  { asking, one }: { asking: Asking; one: MemberAddress },
+  question: (session: Session) => Promise<T>,
+): Promise<T> {
+  const destination = { ...one, ...asking.access, memberCount: asking.members.length };
+  const { session, close } = await open(driver, destination);
+  try {
+    return await question(session);
+  } finally {
+    close();
+  }
+}
+
+async function read(driver: Driver, asking: Asking, one: MemberAddress): Promise<AnswerOf<'read'>> {
+  let known: Pick<MemberRead, 'member' | 'role'> = { member: one.member };
+  const readIds = async (session: Session) => {
+    const role = await session.role();
+    if (role === 'arbiter') return [];
+    known = { ...known, role };
+    const ids = new IdSet();
+    await session.read((id) => ids.add(id));
+    const answer = session.describeRead?.();
+    return [
+      {
+        ...known,
+        ids: ids.ranges(),
+        ...(session.hasOnlyCopy && { hasOnlyCopy: true }),
+        ...(answer !== undefined && { answer: describe(answer) }),
+      },
+    ];
+  };
+  return await ask(driver, { asking, one }, (session) =>
+    within(READ_MS_MAX, readIds(session)),
+  ).catch((error: unknown) => [{ ...known, error: describe(error) }]);
+}
+
+/** A login counts only if it may write. It writes 0, which is not an ID. */
+async function logIn(driver: Driver, request: LoginRequest): Promise<LoginAnswer> {
+  const failures: Extract<LoginAnswer, { error: string }>[] = [];
+  for (const [transport, tls] of request.transports.entries()) {
+    for (const [position, login] of request.logins.entries()) {
+      let opened;
+      try {
+        const access = { login, tls, http: request.http, connectMsMax: driver.firstLoginMsMax };
+        opened = await openForWriting(driver, request.route, access);
+        const { session } = opened;
+        const writeOnce = async () => {
+          await session.prepare?.();
+          await session.write(0);
+        };
+        await within(FIRST_WRITE_MS_MAX, writeOnce());
+        return { login: position, transport };
+      } catch (error) {
+        const kind = kindOf(driver, error);
+        const failure = { error: describe(error), obstacle: kind === 'refused' ? undefined : kind };
+        // The server has accepted this login, so the other logins are not the problem.
+        if (kind !== 'login' && (opened || kind)) return failure;
+        failures.push(failure);
+        if (kind !== 'login') break;
+      } finally {
+        opened?.close();
+      }
+    }
+  }
+  return failures.find(({ obstacle }) => obstacle) ?? failures[0] ?? { error: 'there is no login' };
+}

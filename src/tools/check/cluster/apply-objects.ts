@@ -1,0 +1,106 @@
+// Applies and deletes manifests through the API.
+import {
+  keyOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
+import {
+  ignoring,
+  isAlreadyExists,
+  isNotFound,
+  StatusError,
+} from '../../../core/api/meta/status-error.ts';
+import { namespaces } from '../../../core/api/resources.ts';
+import { errorMessage } from '../../../core/base/errors.ts';
+import type { Client } from '../../../core/client/client.ts';
+import { KindFinder } from '../../../core/client/kind-finder.ts';
+import { poll } from '../../../core/client/until-seen.ts';
+import type { CheckedCluster } from '../checked-cluster.ts';
+import { changedImmutableFields, isAboutImmutableFields } from './immutable-fields.ts';
+
+/** An operator in the same manifests needs this long to serve its webhooks. */
+const WEBHOOK_MS_MAX = 60_000;
+const CRD_MS_MAX = 5000;
+
+interface Place {
+  /** For the objects that name none. */
+  readonly namespace: string;
+  readonly signal: AbortSignal;
+}
+
+/** Removing one of these would remove all objects in it or of it, which no uninstallation does. */
+export const isContainer = ({ kind }: KubernetesObject): boolean =>
+  kind === 'Namespace' || kind === 'CustomResourceDefinition';
+
+/** Returns the message if an object is rejected. */
+export async function applyObjects(
+  cluster: CheckedCluster,
+  objects: readonly KubernetesObject[],
+  place: Place,
+): Promise<string | undefined> {
+  const { client } = cluster;
+  for (const name of new Set([place.namespace, ...objects.map(namespaceOf)])) {
+    if (name === '' || cluster.namespace !== undefined) continue;
+    await client
+      .resource(namespaces)
+      .create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
+      .catch(ignoring(isAlreadyExists));
+  }
+  for (const object of [
+    ...objects.filter(isContainer),
+    ...objects.filter((one) => !isContainer(one)),
+  ]) {
+    const refusal = await apply(client, object, place);
+    if (refusal === undefined) continue;
+    const fields = isAboutImmutableFields(refusal)
+      ? await changedImmutableFields(client, [object], place.namespace)
+      : [];
+    return [...fields, `${object.kind} ${keyOf(object)}: ${refusal}`].join('\n');
+  }
+  return undefined;
+}
+
+export async function deleteObjects(
+  client: Client,
+  objects: readonly KubernetesObject[],
+  namespace: string,
+): Promise<void> {
+  for (const object of objects.toReversed()) {
+    const path = await pathOf(client, object, namespace);
+    if (path === undefined) continue;
+    const body = { propagationPolicy: 'Background' };
+    await client.transport.request({ method: 'DELETE', path, body }).catch(ignoring(isNotFound));
+  }
+}
+
+/** Undefined if the cluster does not serve its kind. */
+export async function pathOf(client: Client, object: KubernetesObject, namespace: string) {
+  const kind = await new KindFinder(client).find(object);
+  if (!kind) return undefined;
+  const scope = kind.namespaced ? ['namespaces', namespaceOf(object) || namespace] : [];
+  return [kind.root, ...[...scope, kind.name, nameOf(object)].map(encodeURIComponent)].join('/');
+}
+
+async function apply(client: Client, object: KubernetesObject, { namespace, signal }: Place) {
+  const find = () => pathOf(client, object, namespace);
+  const { last: path } = await poll(find, Boolean, { timeoutMs: CRD_MS_MAX, signal });
+  if (!path) return `the cluster does not serve this kind; install its operator with --setup`;
+  const request = {
+    method: 'PATCH',
+    path,
+    query: { fieldManager: 'ordinal-check', force: 'true', fieldValidation: 'Strict' },
+    contentType: 'application/apply-patch+yaml',
+    body: object,
+  } as const;
+  const attempt = () =>
+    client.transport.request(request).then(
+      () => undefined,
+      (error: unknown) => {
+        if (error instanceof StatusError) return errorMessage(error);
+        throw error;
+      },
+    );
+  const isFinal = (refusal?: string) => !refusal?.includes('failed calling webhook');
+  return (await poll(attempt, isFinal, { timeoutMs: WEBHOOK_MS_MAX, signal })).last;
+}

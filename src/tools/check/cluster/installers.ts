@@ -1,0 +1,134 @@
+// Installs, upgrades and uninstalls the checked application: manifests through the API, and a chart
+// with helm or as Argo CD does.
+import { hookEventsOf } from '../../../core/api/helm-hooks.ts';
+import { keyOf, nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { objectsOf } from '../../../core/client/manifest-objects.ts';
+import {
+  notInstalled,
+  type ApplicationSource,
+  type ChartSource,
+  type ManifestSource,
+  type Tools,
+} from '../../lint/render/application-source.ts';
+import { renderSource } from '../../lint/render/render-source.ts';
+import { chartArguments } from '../../lint/render/run-helm.ts';
+import { runTool } from '../../../core/shell/run-tool.ts';
+import type { CheckedCluster } from '../checked-cluster.ts';
+import { applyObjects, deleteObjects, isContainer } from './apply-objects.ts';
+import { changedImmutableFields, isAboutImmutableFields } from './immutable-fields.ts';
+import { runShell, toolsFor } from './user-commands.ts';
+
+/** Returns the message if it is rejected. */
+export type Preparation = (cluster: CheckedCluster, tools: Tools) => Promise<string | undefined>;
+
+export interface Installer {
+  /** Upgrades the application if it exists. */
+  readonly install: Preparation;
+  readonly uninstall: Preparation;
+}
+
+export const commandPreparation =
+  (command: string): Preparation =>
+  (cluster, tools) =>
+    runShell(command, toolsFor(cluster, tools));
+
+export function installerOf(source: ApplicationSource, previous?: ApplicationSource): Installer {
+  return source.kind === 'chart' ? chartInstaller(source) : manifestInstaller(source, previous);
+}
+
+const identityOf = (object: KubernetesObject) => `${object.kind}/${keyOf(object)}`;
+
+function manifestInstaller(
+  { objects, namespace }: ManifestSource,
+  previous?: ApplicationSource,
+): Installer {
+  const kept = new Set(objects.map(identityOf));
+  const old = previous?.kind === 'manifests' ? previous.objects : [];
+  // Argo CD, Flux and Helm remove what a new version no longer has.
+  const pruned = old.filter((object) => !kept.has(identityOf(object)) && !isContainer(object));
+  return {
+    async install(cluster, { signal }) {
+      const place = { namespace: cluster.namespace ?? namespace, signal };
+      const refusal = await applyObjects(cluster, objects, place);
+      if (refusal === undefined) await deleteObjects(cluster.client, pruned, place.namespace);
+      return refusal;
+    },
+    async uninstall(cluster) {
+      // Nobody who wants to keep the data deletes a PVC by hand.
+      const removed = objects.filter(
+        (one) => !isContainer(one) && !one.kind.startsWith('PersistentVolume'),
+      );
+      await deleteObjects(cluster.client, removed, cluster.namespace ?? namespace);
+      return undefined;
+    },
+  };
+}
+
+async function helm(args: readonly string[], cluster: CheckedCluster, tools: Tools) {
+  const outcome = await runTool(['helm', ...args], toolsFor(cluster, tools));
+  if (!outcome) throw notInstalled('--chart needs helm');
+  return outcome;
+}
+
+const placed = (source: ChartSource, { namespace = source.namespace }: CheckedCluster) => ({
+  ...source,
+  namespace,
+});
+
+function chartInstaller(source: ChartSource): Installer {
+  const release = (cluster: CheckedCluster) => [
+    `--namespace=${placed(source, cluster).namespace}`,
+    '--',
+    source.release,
+  ];
+  return {
+    async install(cluster, tools) {
+      const own = placed(source, cluster);
+      const create = cluster.namespace === undefined ? ['--create-namespace'] : [];
+      const outcome = await helm(
+        // Without any values, helm would reuse those of the previous version.
+        ['upgrade', '--install', '--reset-values', ...create, ...chartArguments(own)],
+        cluster,
+        tools,
+      );
+      if (outcome.exitCode === 0) return undefined;
+      if (!isAboutImmutableFields(outcome.stderr)) return outcome.stderr;
+      // helm also records the manifest of a revision that has failed.
+      const failed = await helm(['get', 'manifest', ...release(cluster)], cluster, tools);
+      const objects = failed.exitCode === 0 ? objectsOf(failed.stdout, source.chart) : [];
+      const fields = await changedImmutableFields(cluster.client, objects, own.namespace);
+      return [...fields, outcome.stderr].join('\n');
+    },
+    async uninstall(cluster, tools) {
+      const { exitCode, stderr } = await helm(['uninstall', ...release(cluster)], cluster, tools);
+      return exitCode === 0 ? undefined : stderr;
+    },
+  };
+}
+
+/** Each installation renders the chart again and without a cluster, so `lookup` finds nothing. */
+export function renderingInstaller(source: ChartSource): Installer {
+  const render = async (cluster: CheckedCluster, tools: Tools) => {
+    const own = placed(source, cluster);
+    const isSynced = (object: KubernetesObject) =>
+      hookEventsOf(object).length === 0 ||
+      hookEventsOf(object).some((event) => /-(install|upgrade)$/.test(event));
+    const objects = (await renderSource(own, tools)).filter(
+      (object) => nameOf(object) && isSynced(object),
+    );
+    return { kind: 'manifests', objects, namespace: own.namespace } as const;
+  };
+  return {
+    async install(cluster, tools) {
+      const rendered = await render(cluster, tools);
+      // Each sync runs the hooks again.
+      const hooks = rendered.objects.filter(
+        (one) => hookEventsOf(one).length > 0 && one.kind === 'Job',
+      );
+      await deleteObjects(cluster.client, hooks, rendered.namespace);
+      return await manifestInstaller(rendered).install(cluster, tools);
+    },
+    uninstall: async (cluster, tools) =>
+      await manifestInstaller(await render(cluster, tools)).uninstall(cluster, tools),
+  };
+}

@@ -1,0 +1,44 @@
+// Runs helm and the user's shell commands against the checked cluster, and against no other.
+import { join } from 'node:path';
+import { notInstalled, type Tools } from '../../lint/render/application-source.ts';
+import { runTool } from '../../../core/shell/run-tool.ts';
+import type { CheckedCluster } from '../checked-cluster.ts';
+
+/** A command that hangs must not hang the check. */
+const COMMAND_MINUTES_MAX = 15;
+
+/** Without the variables that would lead helm, kubectl or ordinal to a cluster of the user. */
+export function toolsFor(cluster: CheckedCluster, { environment, signal }: Tools): Tools {
+  const leadsElsewhere = /^(HELM_(KUBE|NAMESPACE|DRIVER)|KUBERNETES_|ORDINAL_)/;
+  const own = Object.entries(environment).filter(([name]) => !leadsElsewhere.test(name));
+  return {
+    signal,
+    environment: {
+      ...Object.fromEntries(own),
+      KUBECONFIG: cluster.kubeconfigPath,
+      KUBECACHEDIR: join(cluster.folder, 'kube-cache'),
+      ORDINAL_DATA_DIR: join(cluster.folder, 'data'),
+    },
+  };
+}
+
+/** Returns how the command failed, if it did. */
+export async function runShell(
+  command: string,
+  tools: Tools,
+  variables: Readonly<Record<string, string>> = {},
+): Promise<string | undefined> {
+  const deadline = AbortSignal.timeout(COMMAND_MINUTES_MAX * 60_000);
+  const signal = AbortSignal.any([tools.signal, deadline]);
+  try {
+    const outcome = await runTool(['sh', '-c', command], {
+      signal,
+      environment: { ...tools.environment, ...variables },
+    });
+    if (!outcome) throw notInstalled('a shell command needs sh');
+    return outcome.exitCode === 0 ? undefined : `exit code ${outcome.exitCode} ${outcome.stderr}`;
+  } catch (error) {
+    if (!deadline.aborted) throw error;
+    return `it did not finish within ${COMMAND_MINUTES_MAX} minutes`;
+  }
+}

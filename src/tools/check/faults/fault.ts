@@ -1,0 +1,56 @@
+// What a fault is, and how faults reach the nodes of an embedded cluster.
+import type { Pod } from '../../../core/api/generated/types.ts';
+import type { Breakage } from '../../../core/api/ordinal/breakage.ts';
+import { pods } from '../../../core/api/resources.ts';
+import { breakTargets, FaultRefused, type Target } from '../../../cluster/faults/inject-faults.ts';
+import type { Injection } from '../plan/schedules/schedule.ts';
+import type { Member, PodGroup } from '../plan/subject.ts';
+import { objectName, Skipped, type Run } from '../run/run.ts';
+import { lackOfDisks, lackOfSandbox } from './machine-limits.ts';
+
+const SEE_DOCTOR = '(see `ordinal doctor`)';
+
+/** What the target of a step means at the moment of the step. */
+export interface Aim {
+  readonly step: Injection;
+  readonly members: readonly Member[];
+  readonly groups: readonly PodGroup[];
+  readonly nodes: readonly string[];
+  /** The members in words. */
+  readonly names: string;
+  /** Records the beginning of the fault. `after` is a clause that can follow "after". */
+  readonly begin: (text: string, after: string, members?: readonly Member[]) => void;
+}
+
+/** A fault that lasts until it is healed. */
+export interface Lasting {
+  /** Returns when Kubernetes has noticed the fault. */
+  readonly untilNoticed?: () => Promise<void>;
+  /** What is away, in words, if other members should take over its writes. */
+  readonly away?: string;
+  readonly heal: () => Promise<void>;
+}
+
+/** Returns when the fault has taken effect, and throws if it has not. */
+export type Fault = (run: Run, aim: Aim) => Promise<Lasting | undefined>;
+
+export const podTarget = (pod: Pod): Target => ({ resource: pods, ...objectName(pod) });
+
+/** Skips the run if the cluster cannot inject the fault. */
+export async function breakAll(
+  run: Run,
+  targets: readonly Target[],
+  breakage: Breakage,
+): Promise<void> {
+  await breakTargets(run.client, targets, [breakage]).catch(async (error: unknown) => {
+    if (!(error instanceof FaultRefused && error.obstacle === 'unsupported')) throw error;
+    // Its advice is for users of `ordinal break`.
+    const cause = error.message.replace(/; use --.*/, '');
+    const problem = cause.includes(SEE_DOCTOR) ? cause : `${cause} ${SEE_DOCTOR}`;
+    if (cause.includes(' is a directory')) throw lackOfDisks(run, problem);
+    throw breakage === 'cut' ? await lackOfSandbox(run, problem) : new Skipped(problem);
+  });
+}
+
+/** The application cannot have this fault, but it may have the other faults of the schedule. */
+export class NotApplicable extends Error {}

@@ -1,0 +1,112 @@
+// Decides which of the files that a pod has written are data that is not on a PVC. It knows nothing
+// of the application, so it reports a file only on good evidence.
+import type { WrittenFile } from '../../../core/api/ordinal/written-files.ts';
+import type { ClaimMount, MemberFiles } from './history.ts';
+
+/** Files that only a database writes. */
+const DATABASE_FILE =
+  /\/(PG_VERSION|pg_control|ibdata1|aria_log_control|WiredTiger[^/]*|meta\.properties|MANIFEST-\d+|segments_\w+|[^/]+\.(rdb|aof|wal|sst|ibd|wt))$/;
+const DATA_NAME = /\/(data[^/]*|[^/]*[-_]data|db|database|storage|store)(\/|$)|\.(db|sqlite3?)$/i;
+
+const NOT_DATA_FOLDERS = [
+  /^\/(var\/)?(run|lock)\//,
+  /^\/(dev|etc|proc|sys|bin|sbin|lib|lib64)\//,
+  /^\/usr\/(local\/)?(bin|sbin|lib|include)\//,
+  /^\/var\/lib\/(apt|dpkg|apk|rpm|dnf|nginx|systemd)\//,
+  /\/(__pycache__|node_modules|site-packages|\.git|conf|config|conf\.d|certs|tls|plugins)\//,
+];
+const DISPOSABLE = /(^|[/._-])(logs?|caches?|te?mp|scratch)([/._-]|$)/i;
+const NOT_DATA_FILE =
+  /\.(pid|lock|sock|out|err|conf|cnf|cfg|ini|ya?ml|toml|xml|properties|env|pem|crt|key|jks|p12|sh|py|pyc|js|css|html|jar|so)$|\/(pid|lock|ready|started|healthy)$/i;
+const HIDDEN_FILE = /\/\.[^/]*$/;
+
+export interface PodFiles {
+  readonly files: readonly WrittenFile[];
+  /** When the first container started. Earlier files are from init containers. */
+  readonly startedMs: number;
+  /** The mount paths of PVCs. */
+  readonly claimPaths: readonly string[];
+  /** See `namesPath`. */
+  readonly namesMount: boolean;
+  /** Nothing else suggests that the pod keeps data, so only the name of a file can. */
+  readonly isStateless?: boolean;
+  /** Patterns in which `*` matches any text. A folder stands for everything below it. */
+  readonly notData: readonly string[];
+}
+
+/** Whether commands, arguments or environment values name one of the paths, or a file below it. */
+export function namesPath(settings: readonly string[], paths: readonly string[]): boolean {
+  const words = settings.flatMap((text) => text.split(/[\s=;'"]+/));
+  return paths.some((path) => words.some((word) => `${word}/`.startsWith(`${path}/`)));
+}
+
+/** Files that a program removes when it stops, or writes again when it starts. */
+const TRANSIENT =
+  /\.(pid|lock|sock|tmp|swp|old|bak|opts)$|-(wal|shm|journal)$|\/\.?(pid|lock|ready|started|healthy)$/i;
+/** A few empty files are markers, which come and go. More of them are data. */
+const MARKERS_MAX = 10;
+
+/** Returns how to find the mount that has a file. */
+export function mountFinder(mounts: readonly ClaimMount[]) {
+  const deepestFirst = mounts.toSorted((left, right) => right.path.length - left.path.length);
+  return (file: string) => deepestFirst.find(({ path }) => `${file}/`.startsWith(`${path}/`));
+}
+
+/** The files on PVCs that must outlast a fault. Where a PVC is mounted says nothing about them. */
+export function storedFiles(
+  { files = [], mounts }: Pick<MemberFiles, 'files' | 'mounts'>,
+  notData: readonly string[] = [],
+): WrittenFile[] {
+  const [excluded, mountOf] = [notData.map(patternOf), mountFinder(mounts)];
+  const isStored = ({ storage, path }: WrittenFile) => {
+    const mount = storage === 'claim' ? mountOf(path) : undefined;
+    if (!mount || TRANSIENT.test(path) || excluded.some((one) => one.test(path))) return false;
+    // A chart that divides a PVC names the part for its logs or temporary files.
+    const isDivided = mounts.some((other) => other !== mount && other.claim === mount.claim);
+    const inner = `${isDivided ? mount.subPath : ''}${path.slice(mount.path.length)}`;
+    return !DISPOSABLE.test(inner);
+  };
+  const stored = files.filter(isStored);
+  const filled = stored.filter(({ size }) => size > 0);
+  return stored.length - filled.length > MARKERS_MAX ? stored : filled;
+}
+
+export function dataOutsideClaims(pod: PodFiles): WrittenFile[] {
+  const onClaims = pod.files.filter(({ storage, size }) => storage === 'claim' && size > 0);
+  // An application that is told to use a PVC may simply have written nothing yet.
+  const usesClaims = onClaims.length > 0 || pod.namesMount;
+  // A file that ends in .log may be a journal, but not that of a database which is elsewhere.
+  const hasOnlyLogsOnClaims = onClaims.every(
+    ({ path }) =>
+      [DISPOSABLE, NOT_DATA_FILE, HIDDEN_FILE].some((pattern) => pattern.test(path)) &&
+      !DATABASE_FILE.test(path),
+  );
+  const excluded = pod.notData.map(patternOf);
+  const isData = (file: WrittenFile) => {
+    const { path, storage } = file;
+    // Some databases keep their data in /tmp unless they are configured.
+    if (DATABASE_FILE.test(path) && hasOnlyLogsOnClaims) return !/cache/i.test(path);
+    if (!couldBeData(file, pod.startedMs)) return false;
+    if (pod.isStateless) return DATA_NAME.test(path);
+    if (!usesClaims) return true;
+    // An emptyDir beside a PVC that is in use was chosen to be temporary.
+    if (storage === 'emptyDir') return false;
+    const hidesClaim = pod.claimPaths.some((mount) => path.startsWith(`${mount}/`));
+    return hidesClaim || DATABASE_FILE.test(path) || DATA_NAME.test(path);
+  };
+  return pod.files
+    .filter(({ storage, path }) => storage !== 'claim' && !excluded.some((one) => one.test(path)))
+    .filter(isData);
+}
+
+function couldBeData({ path, size, mode, modifiedMs }: WrittenFile, startedMs: number): boolean {
+  if (size === 0 || (mode & 0o111) !== 0 || modifiedMs < startedMs) return false;
+  const patterns = [...NOT_DATA_FOLDERS, DISPOSABLE, NOT_DATA_FILE, HIDDEN_FILE];
+  return !patterns.some((pattern) => pattern.test(path));
+}
+
+function patternOf(glob: string): RegExp {
+  const parts = glob.replace(/\/+$/, '').split(/\*+/);
+  const text = parts.map((part) => part.replaceAll(/[^\w/]/g, '\\$&')).join('.*');
+  return new RegExp(`${glob.startsWith('/') ? '^' : '(^|/)'}${text}(/|$)`);
+}

@@ -1,0 +1,96 @@
+// Pairs the files of each member before the faults with those that it has afterwards.
+import type { WrittenFile } from '../../../core/api/ordinal/written-files.ts';
+import { mountFinder, storedFiles } from './data-files.ts';
+import { faultsOf, filesAt, type ClaimMount, type History, type MemberFiles } from './history.ts';
+import { writeOutcomes } from './write-outcome.ts';
+
+export interface StoredFile extends WrittenFile {
+  readonly mount: ClaimMount;
+  /** Its PVC and its path on the volume, which stay when the mount path changes. */
+  readonly key: string;
+}
+
+export interface FileChange {
+  readonly before: MemberFiles;
+  /** The members that have one of its PVCs now, or else the member of the same name. */
+  readonly after: readonly MemberFiles[];
+  readonly stored: readonly StoredFile[];
+  /** All files that they have on PVCs. */
+  readonly present: readonly StoredFile[];
+  /** A workload has found all its writes in this member's database. */
+  readonly isVerified: boolean;
+  /** Its database was read at the end, whatever the result was. */
+  readonly wasRead: boolean;
+}
+
+function placed(files: readonly WrittenFile[], { mounts }: MemberFiles): StoredFile[] {
+  const mountOf = mountFinder(mounts);
+  return files.flatMap((file) => {
+    const mount = mountOf(file.path);
+    if (!mount || file.storage !== 'claim') return [];
+    const parts = [mount.claim, mount.subPath, file.path.slice(mount.path.length + 1)];
+    return { ...file, mount, key: parts.filter(Boolean).join('/') };
+  });
+}
+
+/** These faults take the member's files away on purpose. */
+const DESTRUCTIVE = new Set(['empty-disk', 'old-disk', 'truncate', 'flip-bit']);
+
+/** Several rules ask, and a member may have a million files. */
+const known = new WeakMap<History, readonly FileChange[]>();
+
+export function fileChanges(history: History): readonly FileChange[] {
+  const changes = known.get(history) ?? pairFiles(history);
+  known.set(history, changes);
+  return changes;
+}
+
+/** With the files that the history only counts. */
+export const storedCountOf = ({ before, stored }: FileChange): number =>
+  stored.length + (before.unchanged?.count ?? 0);
+
+function pairFiles(history: History): FileChange[] {
+  const [first, last] = [filesAt(history, 'before'), filesAt(history, 'after')];
+  if (!first || !last || !history.comparesFiles) return [];
+  const damaged = faultsOf(history).flatMap(({ fault = '', members = [] }) =>
+    DESTRUCTIVE.has(fault) ? members : [],
+  );
+  const outcomes = writeOutcomes(history);
+  return first.members
+    .filter(({ member, mounts }) => mounts.length > 0 && !damaged.includes(member))
+    .map((before) => {
+      const claims = before.mounts.map(({ claim }) => claim);
+      const heirs = last.members.filter(({ mounts }) =>
+        mounts.some(({ claim }) => claims.includes(claim)),
+      );
+      const after =
+        heirs.length > 0 ? heirs : last.members.filter(({ member }) => member === before.member);
+      const { name } =
+        history.layout.databases.find(({ groups }) => groups.includes(before.group)) ?? {};
+      const { final } = outcomes.find(({ database }) => database === name) ?? {};
+      return {
+        before,
+        after,
+        stored: placed(storedFiles(before, history.limits.notData), before),
+        present: after.flatMap((member) => placed(member.files ?? [], member)),
+        wasRead: final !== undefined && final.readable.length > 0,
+        isVerified: final !== undefined && final.readable.length > 0 && final.lost.length === 0,
+      };
+    });
+}
+
+/**
+ * The data files of a member: the one that has grown most, and then the others by size. Those that
+ * the workload has written to come first.
+ */
+export function filesToDamage(earlier: MemberFiles | undefined, now: MemberFiles): StoredFile[] {
+  const known = new Map(earlier?.files?.map((file) => [file.path, file]));
+  const growth = ({ path, size }: WrittenFile) => size - (known.get(path)?.size ?? 0);
+  const isWritten = ({ path, modifiedMs }: WrittenFile) =>
+    Number(modifiedMs !== known.get(path)?.modifiedMs);
+  const bySize = placed(storedFiles(now), now).sort(
+    (left, right) => isWritten(right) - isWritten(left) || right.size - left.size,
+  );
+  const [growing] = bySize.filter(isWritten).sort((left, right) => growth(right) - growth(left));
+  return growing ? [growing, ...bySize.filter((file) => file !== growing)] : bySize;
+}

@@ -1,0 +1,106 @@
+// The shape of a running application, as far as schedules and rules need it. Unlike a Subject, it
+// has no manifests and no Secrets, so it can be saved with a history.
+import type { Pod } from '../../../core/api/generated/types.ts';
+import { databaseOf } from '../../catalog/plan/catalog.ts';
+import { mainContainerOf } from './application-state.ts';
+import { isSet, type PodGroup, type Subject } from './subject.ts';
+import type { Database } from './workloads/find-databases.ts';
+
+export interface GroupLayout {
+  readonly object: string;
+  readonly isStore: boolean;
+  /** It has no PVC, but an emptyDir that is named as a volume for data. */
+  readonly hasDataOnEmptyDir?: boolean;
+  /** Faults are aimed at it. The other groups are stateless, and are only restarted. */
+  readonly isTarget: boolean;
+  readonly members: readonly { readonly name: string; readonly node: string }[];
+  readonly images: readonly string[];
+  /** Those that mount a PVC. */
+  readonly initContainers: readonly string[];
+  readonly hasReadinessProbe: boolean;
+}
+
+export interface DatabaseLayout extends Database {
+  /** The members that answered a read before the first fault. */
+  readonly members: readonly string[];
+  /** The address to which its clients write. */
+  readonly endpoint: string;
+  readonly hasUnreplicatedShard?: boolean;
+}
+
+export interface Layout {
+  readonly groups: readonly GroupLayout[];
+  readonly databases: readonly DatabaseLayout[];
+  /** The databases that were detected, but whose workload could not run. */
+  readonly refused: readonly { readonly database: Database; readonly cause: string }[];
+}
+
+export const isReplicated = ({ members }: DatabaseLayout): boolean => members.length > 1;
+
+export const imagesOf = ({ podSpec }: PodGroup): string[] => [
+  ...new Set(podSpec.containers.map(({ image = '' }) => image)),
+];
+
+/** Stores, sets and databases. An application that has none of them is a target as a whole. */
+export function targetsOf({ groups }: Subject, databases: readonly Database[] = []): PodGroup[] {
+  const running = groups.filter(({ replicas }) => replicas > 0);
+  const served = new Set(databases.flatMap((database) => database.groups));
+  const stateful = running.filter((one) => one.isStore || isSet(one) || served.has(one.object));
+  return stateful.length > 0 ? stateful : running;
+}
+
+const DATA_VOLUME = /(data(dir)?|storage|persistence)(-(volume|vol|dir))?$/;
+const OTHER_VOLUME = /(^|-)(te?mp|cache|logs?|conf\w*|shared|run|scratch)(-|$)|metadata/;
+
+/** That is what charts render when their persistence is off. */
+function hasDataOnEmptyDir({ isStore, podSpec }: PodGroup): boolean {
+  if (isStore || podSpec.containers.some((one) => databaseOf(one)?.mayBeCache)) return false;
+  return (podSpec.volumes ?? []).some(
+    ({ name, emptyDir }) =>
+      emptyDir &&
+      emptyDir.medium !== 'Memory' &&
+      DATA_VOLUME.test(name) &&
+      !OTHER_VOLUME.test(name),
+  );
+}
+
+export const hasAnyPvc = ({ groups }: Layout): boolean => groups.some(({ isStore }) => isStore);
+
+/** The groups whose data must be verified. If nothing suggests data, these are all targets. */
+export function storesOf({ groups, databases, refused }: Layout): GroupLayout[] {
+  const all = [...databases, ...refused.map(({ database }) => database)];
+  const served = new Set(all.flatMap((database) => database.groups));
+  const stores = groups.filter(
+    (one) => one.isStore || one.hasDataOnEmptyDir || served.has(one.object),
+  );
+  return stores.length > 0 ? stores : groups.filter(({ isTarget }) => isTarget);
+}
+
+export function isProbed(pod: Pick<Pod, 'metadata' | 'spec'>): boolean {
+  const { readinessProbe, startupProbe } = mainContainerOf(pod) ?? {};
+  return (readinessProbe ?? startupProbe) !== undefined;
+}
+
+function initContainersWithClaims({ members }: PodGroup): string[] {
+  const { initContainers = [], volumes = [] } = members[0]?.pod.spec ?? {};
+  const claims = volumes.filter((volume) => volume.persistentVolumeClaim).map(({ name }) => name);
+  return initContainers
+    .filter(({ volumeMounts = [] }) => volumeMounts.some(({ name }) => claims.includes(name)))
+    .map(({ name }) => name);
+}
+
+export function groupLayouts(subject: Subject, databases: readonly Database[]): GroupLayout[] {
+  const targets = targetsOf(subject, databases);
+  return subject.groups
+    .filter(({ replicas }) => replicas > 0)
+    .map((group) => ({
+      object: group.object,
+      isStore: group.isStore,
+      hasDataOnEmptyDir: hasDataOnEmptyDir(group),
+      isTarget: targets.includes(group),
+      members: group.members.map(({ name, pod }) => ({ name, node: pod.spec?.nodeName ?? '' })),
+      images: imagesOf(group),
+      initContainers: initContainersWithClaims(group),
+      hasReadinessProbe: group.members.every(({ pod }) => isProbed(pod)),
+    }));
+}

@@ -1,0 +1,72 @@
+// No pause between acknowledged writes may be longer than `--max-downtime`. Without that limit, a
+// rolling restart that stops a replicated database gets a note.
+import { goDurationText } from '../../../../core/api/meta/go-duration.ts';
+import { eventsOf, faultsOf, type History } from '../history.ts';
+import { isReplicated } from '../layout.ts';
+import { toSeconds, type RunName } from '../report.ts';
+import { longestGap, writeOutcomes, type Gap } from '../write-outcome.ts';
+import {
+  comparedIn,
+  joined,
+  momentOf,
+  NOT_APPLIED,
+  ofDatabase,
+  type Rule,
+  type Verdict,
+} from './rule.ts';
+
+/** An election, or a client that connects again, takes about this long. */
+const FAILOVER_MS = 2000;
+
+/** No application could stay available through these. */
+const OUTAGES: readonly RunName[] = [
+  'stop-all',
+  'disk-full',
+  'restore',
+  'power-loss',
+  'reinstall',
+  'explore',
+];
+
+export const downtime: Rule = (history) => {
+  if (OUTAGES.includes(history.name)) return NOT_APPLIED;
+  // A run that has not reached its reads has failed for a better reason.
+  const outcomes = writeOutcomes(history).filter(({ final }) => final);
+  return joined(outcomes.map((one) => verdictOn(history, one.database, longestGap(history, one))));
+};
+
+function verdictOn(history: History, database: string, gap: Gap): Verdict {
+  const { maxDowntimeMs = Infinity } = history.limits;
+  const compared = comparedIn(history, database, { what: 'write-gaps', count: 1 });
+  const lengthMs = gap.toMs - gap.fromMs;
+  const pause = `No write${ofDatabase(history, database)} succeeded for ${toSeconds(lengthMs)}s`;
+  const readiness = rollingReadiness(history, database, gap);
+  if (lengthMs <= maxDowntimeMs) {
+    const isNoted = readiness !== undefined && lengthMs > FAILOVER_MS;
+    const note = `${pause} while the members restarted one at a time, although the database has replicas: ${readiness}. --max-downtime makes that a failure.`;
+    return { findings: [], compared, notes: isNoted ? [note] : [] };
+  }
+  const message = `${pause}, and --max-downtime allows ${goDurationText(maxDowntimeMs)}.`;
+  const ended = `the downtime ended ${momentOf(history, gap.toMs)}`;
+  const evidence = readiness === undefined ? [ended] : [ended, readiness];
+  return { findings: [{ reason: 'downtime', database, message, evidence }], compared };
+}
+
+/** How many members were ready in the gap, if a rolling restart of replicas has caused it. */
+function rollingReadiness(history: History, database: string, { fromMs, toMs }: Gap) {
+  const layout = history.layout.databases.find(({ name }) => name === database);
+  const { fault = '' } = faultsOf(history).findLast(({ atMs }) => atMs < toMs) ?? {};
+  if (!layout || !isReplicated(layout)) return undefined;
+  if (!['restart', 'rolling-restart', 'upgrade'].includes(fault)) return undefined;
+  const { members } = layout;
+  const changes = eventsOf(history, 'member');
+  const isReady = (member: string, timeMs: number) =>
+    (changes.findLast(({ name, atMs }) => name === member && atMs <= timeMs)?.state ?? 'ready') ===
+    'ready';
+  const times = [
+    fromMs,
+    ...changes.map(({ atMs }) => atMs).filter((ms) => ms > fromMs && ms < toMs),
+  ];
+  const fewest = Math.min(...times.map((ms) => members.filter((one) => isReady(one, ms)).length));
+  return `${fewest < members.length - 1 ? 'at times only' : 'at least'} ${fewest} of its ${members.length} members ${fewest === 1 ? 'was' : 'were'} ready meanwhile`;
+}

@@ -1,0 +1,180 @@
+// Finds the databases of an application, in its manifests or in the objects of a cluster.
+import type { Container } from '../../../../core/api/generated/types.ts';
+import type { WorkloadName } from '../../../catalog/plan/workload-names.ts';
+import type { PodGroup, Subject } from '../subject.ts';
+import { findCredentials } from './credentials.ts';
+import type { HttpEntry } from './http-entries.ts';
+import { areRelated } from './related-groups.ts';
+import { findServer, sentinelPortOf, serverIn, type Server } from './servers.ts';
+import type { GivenCredentials } from './settings.ts';
+
+export { customResourceStores } from './custom-resource-stores.ts';
+
+export interface WorkloadChoice extends GivenCredentials {
+  readonly workload?: WorkloadName | 'files' | 'none' | undefined;
+  readonly commands?: { readonly write: string; readonly read: string } | undefined;
+  readonly http?: readonly HttpEntry[] | undefined;
+  readonly clientImage?: string | undefined;
+}
+
+export interface Database {
+  /** It is unique within the application. */
+  readonly name: string;
+  readonly workload: WorkloadName | 'commands';
+  /** The `object` of each of its groups. */
+  readonly groups: readonly string[];
+  /** Where they come from, in words. It never contains a value. */
+  readonly credentials: string;
+  /** Where the members of a group are independent servers, each is a database of its own. */
+  readonly member?: string;
+  /** A Service that spreads its clients over several of the members, independent or not. */
+  readonly sharedService?: string | undefined;
+}
+
+/** A database, with what its clients need to know. */
+export interface ServedDatabase {
+  readonly database: Database;
+  readonly servers: readonly [Server, ...Server[]];
+  /** The groups whose pods run Redis Sentinel. */
+  readonly sentinels: readonly PodGroup[];
+}
+
+export function findDatabases(subject: Subject, choice: WorkloadChoice): Database[] {
+  if (!choice.commands) return findServedDatabases(subject, choice).map(({ database }) => database);
+  const base = baseOfCommands(subject);
+  if (!base) return [];
+  const groups = base.groups.map(({ object }) => object);
+  const credentials = `the variables and Secrets of ${base.group.object}`;
+  return [{ name: base.group.name, workload: 'commands', groups, credentials }];
+}
+
+/** The container after which the client of `--write` and `--read` is modelled. */
+export function baseOfCommands(subject: Subject) {
+  const group = firstStore(subject);
+  if (!group) return undefined;
+  const served = findServedDatabases(subject, {});
+  const { servers } =
+    served.find(({ database }) => database.groups.includes(group.object)) ?? served[0] ?? {};
+  if (servers) return { ...servers[0], groups: servers.map((server) => server.group) };
+  const container = mainContainerOf(group);
+  return container && { group, container, groups: [group] };
+}
+
+export function findServedDatabases(subject: Subject, choice: WorkloadChoice): ServedDatabase[] {
+  const { workload } = choice;
+  if (workload === 'files' || workload === 'none') return [];
+  const hasStores = subject.groups.some(({ isStore }) => isStore);
+  const known = workload === 'http' ? [] : findServers(subject, workload);
+  const given = (choice.http ?? []).flatMap((entry) => serverFor(subject, entry, known) ?? []);
+  const others = known.filter(({ group }) => !given.some((one) => one.group === group));
+  const parts = [
+    ...given.map((server): [Server] => [server]),
+    ...joinRelated(subject, others).filter(
+      (servers) => workload || !hasStores || servers.some(({ group }) => group.isStore),
+    ),
+  ];
+  const names = parts.map(([{ group }]) => group.name);
+  return parts.map((servers) => {
+    const [{ group, workload: protocol }] = servers;
+    const sentinels = protocol === 'redis' ? sentinelsOf(subject, servers) : [];
+    const isUnique = names.indexOf(group.name) === names.lastIndexOf(group.name);
+    const groups = new Set([...servers.map((server) => server.group), ...sentinels]);
+    const database = {
+      name: isUnique ? group.name : `${group.namespace}/${group.object}`,
+      workload: protocol,
+      groups: [...groups].map(({ object }) => object),
+      credentials: findCredentials(subject, servers, choice).source,
+    };
+    return { database, servers, sentinels };
+  });
+}
+
+const runningGroups = ({ groups }: Subject) => groups.filter(({ replicas }) => replicas > 0);
+
+function firstStore(subject: Subject): PodGroup | undefined {
+  const groups = runningGroups(subject);
+  const isSet = ({ kind }: PodGroup) => kind !== 'Deployment';
+  const stores = groups.filter(({ isStore }) => isStore);
+  return stores.find(isSet) ?? stores[0] ?? groups.find(isSet) ?? groups[0];
+}
+
+function mainContainerOf({ podSpec: { containers, volumes } }: PodGroup) {
+  const isClaim = (name: string) =>
+    volumes?.some((volume) => volume.name === name && volume.persistentVolumeClaim);
+  const mountsClaim = containers.find((one) => one.volumeMounts?.some(({ name }) => isClaim(name)));
+  return mountsClaim ?? containers[0];
+}
+
+function findServers(subject: Subject, workload: WorkloadName | undefined): Server[] {
+  const groups = runningGroups(subject);
+  const detected = groups.flatMap((group) => findServer(subject, group) ?? []);
+  if (!workload) return detected;
+  // A server of another protocol may hide this one in the same pod.
+  const sure = detected.filter((server) => server.workload === workload);
+  if (sure.length > 0) return sure;
+  const likely = groups.flatMap((group) => findServer(subject, group, workload) ?? []);
+  if (likely.length > 0) return likely;
+  const group = firstStore(subject);
+  const container = group && mainContainerOf(group);
+  return container ? [serverIn(subject, group, { container, workload })] : [];
+}
+
+/** The server of an entry of `http`. `known` are those that have a workload already. */
+function serverFor(
+  subject: Subject,
+  entry: HttpEntry,
+  known: readonly Server[],
+): Server | undefined {
+  const groups = runningGroups(subject);
+  const free = groups.filter((group) => !known.some((server) => server.group === group));
+  const hasPort = ({ ports = [] }: Container) =>
+    ports.some((one) => one.containerPort === entry.port);
+  const listening = groups.filter(({ podSpec }) => podSpec.containers.some(hasPort));
+  const group =
+    entry.store === undefined
+      ? [listening, free, groups]
+          .map((some) => firstStore({ ...subject, groups: some }))
+          .find(Boolean)
+      : groups.find(({ object }) => object === entry.store);
+  const container = group && (group.podSpec.containers.find(hasPort) ?? mainContainerOf(group));
+  if (!container) return undefined;
+  const server = serverIn(subject, group, { container, workload: 'http' });
+  return { ...server, port: entry.port ?? server.port, entry };
+}
+
+/** Why an entry of `http` has no server, if that is so. */
+export function httpProblemOf(subject: Subject, { http = [] }: WorkloadChoice): string | undefined {
+  const names = runningGroups(subject).map(({ object }) => object);
+  const { store } = http.find((one) => one.store !== undefined && !names.includes(one.store)) ?? {};
+  return (
+    store && `http.store names ${store}, but the application has ${names.join(', ') || 'no pods'}`
+  );
+}
+
+/** Each list is one database. It begins with a store, and with the primary if a name tells. */
+function joinRelated(subject: Subject, servers: readonly Server[]): [Server, ...Server[]][] {
+  const rank = ({ group }: Server) =>
+    (group.isStore ? 0 : 2) + (/replica|read|secondary|slave|standby/.test(group.name) ? 1 : 0);
+  const left = new Set(servers.toSorted((one, other) => rank(one) - rank(other)));
+  const parts: [Server, ...Server[]][] = [];
+  for (const first of left) {
+    const part: [Server, ...Server[]] = [first];
+    left.delete(first);
+    for (const known of part) {
+      for (const other of left) {
+        if (other.workload !== known.workload || !areRelated(subject, known.group, other.group))
+          continue;
+        part.push(other);
+        left.delete(other);
+      }
+    }
+    parts.push(part);
+  }
+  return parts;
+}
+
+function sentinelsOf(subject: Subject, servers: readonly Server[]): PodGroup[] {
+  return runningGroups(subject)
+    .filter(({ podSpec }) => podSpec.containers.some((one) => sentinelPortOf(one) !== undefined))
+    .filter((one) => servers.some(({ group }) => group === one || areRelated(subject, group, one)));
+}

@@ -1,0 +1,67 @@
+// Decides whether two groups of pods are parts of one database, such as a primary and its replicas.
+import { nameOf } from '../../../../core/api/meta/object.ts';
+import type { PodGroup, Subject } from '../subject.ts';
+import { selects, servicesIn, servicesOf } from './servers.ts';
+import { settingsOf } from './settings.ts';
+
+const ROLE_WORDS =
+  'primary|master|leader|writer?|rw|replicas?|read(er|only)?|ro|secondary|slaves?|standby|' +
+  'follower|sentinel|arbiter|hidden|mongos|configsvr|cfg|shard-?\\d*|rs\\d+|data|hot|warm|cold|' +
+  'ingest|coordinating|client|controllers?|brokers?|nodes?|servers?|pool-\\d+';
+const ROLE_SUFFIX = new RegExp(`(^|-)(${ROLE_WORDS})(-(${ROLE_WORDS}))*$`);
+
+/** The name without the words for roles at its end: `db` for `db-read-replicas`. */
+export const stemOf = (name: string): string => name.replace(ROLE_SUFFIX, '');
+
+/** Operators put the name of the whole database in one of these labels. */
+const CLUSTER_LABELS = [
+  'cnpg.io/cluster',
+  'strimzi.io/cluster',
+  'postgres-operator.crunchydata.com/cluster',
+  'elasticsearch.k8s.elastic.co/cluster-name',
+  'opster.io/opensearch-cluster',
+  'v1.min.io/tenant',
+  'redisfailovers.databases.spotahome.com/name',
+  'cluster-name',
+];
+
+const UPSTREAM =
+  /replicaof|slaveof|master|primary|leader|seed|upstream|basebackup|configdb|quorum|monitor/i;
+
+/**
+ * Whether a line of the configuration of `group` that matches `topic` names a Service of `other`.
+ */
+export function pointsAt(
+  subject: Subject,
+  { group, other }: { group: PodGroup; other: PodGroup },
+  topic = /./,
+): boolean {
+  const own = servicesOf(subject, group);
+  const hosts = servicesOf(subject, other)
+    .filter((service) => !own.includes(service))
+    .map(nameOf);
+  if (hosts.length === 0) return false;
+  const host = new RegExp(`(^|[\\s=@,.:"']|//)(${hosts.join('|')})($|[\\s.,:"'])`);
+  const containers = [...group.podSpec.containers, ...(group.podSpec.initContainers ?? [])];
+  const texts = [
+    ...containers.map(({ command, args }) => [...(command ?? []), ...(args ?? [])].join(' ')),
+    ...settingsOf(subject, group, containers).map(({ name, value }) => `${name}=${value}`),
+  ];
+  const lines = texts.flatMap((text) => text.split('\n'));
+  // The Service's own name, such as `redis-master`, must not be taken for the topic.
+  return lines.some((line) => host.test(line) && topic.test(line.replace(host, ' ')));
+}
+
+export function areRelated(subject: Subject, left: PodGroup, right: PodGroup): boolean {
+  if (left.namespace !== right.namespace) return false;
+  const label = CLUSTER_LABELS.find((key) => left.labels[key] && right.labels[key]);
+  if (label) return left.labels[label] === right.labels[label];
+  return (
+    stemOf(left.name) === stemOf(right.name) ||
+    servicesIn(subject, left.namespace).some(
+      (service) => selects(service, left.labels) && selects(service, right.labels),
+    ) ||
+    pointsAt(subject, { group: left, other: right }, UPSTREAM) ||
+    pointsAt(subject, { group: right, other: left }, UPSTREAM)
+  );
+}

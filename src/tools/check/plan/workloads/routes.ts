@@ -1,0 +1,197 @@
+// Decides through which address a workload writes, and at which addresses it asks the members.
+import type { HostAlias, Service } from '../../../../core/api/generated/types.ts';
+import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import { PROTOCOLS } from '../../../catalog/plan/catalog.ts';
+import type { Member, PodGroup, Subject } from '../subject.ts';
+import type { Address, MemberAddress, Route, ServerRole } from './agent-messages.ts';
+import { pointsAt, stemOf } from './related-groups.ts';
+import {
+  isProxy,
+  selects,
+  sentinelPortOf,
+  servicesIn,
+  servicesOf,
+  targetPortOf,
+} from './servers.ts';
+import type { Site } from './site.ts';
+
+export interface ServicePortName {
+  readonly name: string;
+  readonly port: number;
+}
+
+type Listener = Member & { readonly port: number };
+
+const isHeadless = ({ spec }: Service) => spec?.clusterIP === 'None';
+const domainOf = (name: string, namespace: string) => `${name}.${namespace}.svc.cluster.local`;
+const isSelected = (service: Service, { pod }: Member) => selects(service, pod.metadata.labels);
+const servicesAt = ({ subject, servers }: Site) => servicesIn(subject, servers[0].group.namespace);
+
+export function membersOf({ servers, database }: Site): Listener[] {
+  return servers
+    .flatMap(({ group, port }) => group.members.map((member) => ({ ...member, port })))
+    .filter(({ name }) => database.member === undefined || name === database.member);
+}
+
+/** Members whose pods have no address yet are left out. */
+export function podAddresses(members: readonly Listener[]): MemberAddress[] {
+  return members.flatMap(({ name, pod, port }) =>
+    pod.status?.podIP ? [{ member: name, host: pod.status.podIP, port }] : [],
+  );
+}
+
+/** A member's DNS name outlives its address, and is what applications use. */
+function stableAddresses(site: Site, members: readonly Listener[]): MemberAddress[] {
+  const headless = servicesAt(site).filter(isHeadless);
+  return members.flatMap((member) => {
+    const { hostname, subdomain } = member.pod.spec ?? {};
+    const service = headless.find((one) => nameOf(one) === subdomain && isSelected(one, member));
+    if (!service || !hostname) return podAddresses([member]);
+    const host = domainOf(`${hostname}.${subdomain}`, namespaceOf(service));
+    return [{ member: member.name, host, port: member.port }];
+  });
+}
+
+function sentinelsOf({ sentinels }: Site): Listener[] {
+  return sentinels.flatMap(({ podSpec, members }) => {
+    const [port = 0] = podSpec.containers.flatMap((one) => sentinelPortOf(one) ?? []);
+    return members.map((member) => ({ ...member, port }));
+  });
+}
+
+/** The port of a Service that leads to `port` of a group's pods. */
+function portTo(service: Service, group: PodGroup, port: number): ServicePortName[] {
+  const found = service.spec?.ports?.find((one) => targetPortOf(one, group) === port);
+  return found ? [{ name: nameOf(service), port: isHeadless(service) ? port : found.port }] : [];
+}
+
+/**
+ * The Service through which applications write, if one leads only to members that accept writes.
+ */
+export function chooseService(
+  site: Site,
+  roles: Readonly<Record<string, ServerRole>>,
+): ServicePortName | undefined {
+  const members = membersOf(site);
+  const { forwardsWrites } = PROTOCOLS[site.servers[0].workload];
+  const accepts = ({ name }: Member) =>
+    forwardsWrites || ['leader', 'peer'].includes(roles[name] ?? '');
+  const everyone = site.servers.flatMap(({ group }) => group.members);
+  const direct = servicesAt(site).flatMap((service) => {
+    const selected = everyone.filter((member) => isSelected(service, member));
+    const first = members.find(({ name }) => name === selected[0]?.name);
+    const server = site.servers.find(({ group }) => group.object === first?.group);
+    const isOwn = ({ name }: Member) => members.some((member) => member.name === name);
+    if (!server || !selected.every((member) => isOwn(member) && accepts(member))) return [];
+    // A Service for one pod leads to the leader only by chance, and so does a set's own.
+    const isPinned = Object.keys(service.spec?.selector ?? {}).some((key) =>
+      /pod-(name|index)/.test(key),
+    );
+    if (isPinned && members.length > 1) return [];
+    if (isHeadless(service) && selected.some(({ pod }) => pod.spec?.subdomain === nameOf(service)))
+      return [];
+    if (isHeadless(service) && selected.length === everyone.length) return [];
+    const penalty = Number(isHeadless(service)) * 2 + Number(isForReaders(service));
+    return portTo(service, server.group, server.port).map((port) => ({ port, penalty }));
+  });
+  const [best] = direct.sort((left, right) => left.penalty - right.penalty);
+  if (site.database.member !== undefined) return best?.port;
+  return best?.port ?? managedService(site) ?? proxyService(site);
+}
+
+/** The name of a Service with a cluster IP that leads to several members. */
+export function balancingService(site: Site): string | undefined {
+  const reachedBy = (service: Service) =>
+    site.servers.flatMap(({ group, port }) =>
+      portTo(service, group, port).length > 0
+        ? group.members.filter((member) => isSelected(service, member))
+        : [],
+    );
+  const found = servicesAt(site).find((one) => !isHeadless(one) && reachedBy(one).length > 1);
+  return found && nameOf(found);
+}
+
+const isForReaders = (service: Service) =>
+  /-(r|ro|read\w*|replicas?|any|metrics|headless|hl)$/.test(nameOf(service));
+
+/** Patroni maintains the endpoints of a Service without a selector. */
+function managedService(site: Site): ServicePortName | undefined {
+  const [{ group, port }] = site.servers;
+  return servicesAt(site)
+    .filter((one) => Object.keys(one.spec?.selector ?? {}).length === 0 && !one.spec?.externalName)
+    .filter((one) => stemOf(nameOf(one)) === stemOf(group.name) && !isForReaders(one))
+    .flatMap((service) => portTo(service, group, port))[0];
+}
+
+function proxyService({ subject, servers }: Site): ServicePortName | undefined {
+  const [{ group: other, workload }] = servers;
+  const [usualPort] = PROTOCOLS[workload].ports;
+  return subject.groups
+    .filter(
+      ({ namespace, podSpec }) => namespace === other.namespace && podSpec.containers.some(isProxy),
+    )
+    .filter((group) => group !== other && pointsAt(subject, { group, other }))
+    .flatMap((group) => servicesOf(subject, group))
+    .filter((service) => !isHeadless(service) && !isForReaders(service))
+    .filter(({ spec }) => spec?.ports?.some(({ port }) => port === usualPort))
+    .map((service) => ({ name: nameOf(service), port: usualPort }))[0];
+}
+
+export function hasService(site: Site, { name, port }: ServicePortName): boolean {
+  return servicesAt(site).some(
+    (one) =>
+      nameOf(one) === name && (isHeadless(one) || one.spec?.ports?.some((it) => it.port === port)),
+  );
+}
+
+export function routeOf(site: Site, service: ServicePortName | undefined): Route {
+  const [{ group, workload }] = site.servers;
+  const address: Address | undefined = service && {
+    host: domainOf(service.name, group.namespace),
+    port: service.port,
+  };
+  return {
+    service: address,
+    members: stableAddresses(site, membersOf(site)),
+    sentinels: stableAddresses(site, sentinelsOf(site)),
+    forwardsWrites: PROTOCOLS[workload].forwardsWrites ?? false,
+  };
+}
+
+/**
+ * The route of a client that cannot ask the cluster's DNS. With a Service, it reaches the members
+ * that the Service selects now: the view of a node that is cut off is stale, as kube-proxy's is.
+ */
+export function routeByAddress(site: Site, service?: ServicePortName): Route {
+  const found = servicesAt(site).find((one) => nameOf(one) === service?.name);
+  const members = membersOf(site);
+  const selected = members.filter((member) => found && isSelected(found, member));
+  return {
+    ...routeOf(site, undefined),
+    members: podAddresses(selected.length > 0 ? selected : members),
+    sentinels: podAddresses(sentinelsOf(site)),
+  };
+}
+
+/**
+ * The names that a client on `node` still resolves when that node is cut off: those of all members,
+ * and those of Services that had a member on the node.
+ */
+export function staleNames(subject: Subject, node: string): HostAlias[] {
+  return subject.groups.flatMap(({ members, namespace }) =>
+    members.flatMap((member) => {
+      const { subdomain, nodeName } = member.pod.spec ?? {};
+      const services = nodeName === node ? servicesIn(subject, namespace) : [];
+      const selecting = services.filter((service) => isSelected(service, member));
+      const own = subdomain ? [`${nameOf(member.pod)}.${subdomain}`] : [];
+      const hostnames = [...own, ...selecting.map(nameOf)].flatMap((name) => [
+        name,
+        `${name}.${namespace}`,
+        `${name}.${namespace}.svc`,
+        domainOf(name, namespace),
+      ]);
+      const ip = member.pod.status?.podIP;
+      return ip && hostnames.length > 0 ? [{ ip, hostnames }] : [];
+    }),
+  );
+}

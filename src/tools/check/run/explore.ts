@@ -1,0 +1,120 @@
+// Searches for a failure with random schedules, and shrinks the first one that it finds.
+import { steadyMs, systemClock } from '../../../core/base/clock.ts';
+import { seededRandom } from '../../../core/base/random.ts';
+import { eventsOf, type History } from '../plan/history.ts';
+import type { Exploration, FailureReason } from '../plan/report.ts';
+import { findFailures } from '../plan/rules/find-failures.ts';
+import { randomSchedule } from '../plan/schedules/random-schedule.ts';
+import type { Schedule } from '../plan/schedules/schedule.ts';
+import { smallerSchedules } from '../plan/schedules/shrink.ts';
+import type { Runner } from './runner.ts';
+
+export interface Search {
+  readonly durationMs: number;
+  readonly seed: number;
+}
+
+export interface Explored {
+  /** That of the shortest failure, or else that of an error or of the last run. */
+  readonly history: History;
+  readonly exploration: Exploration;
+}
+
+/** Timing is not deterministic, so one pass does not show that a step is needed. */
+const SHRINK_TRIES = 2;
+const REPETITIONS = 4;
+/** After this many runs in a row that could not be made, the next ones will not be either. */
+const SKIPS_MAX = 5;
+
+const failsWith = (history: History, reason: FailureReason) =>
+  findFailures(history).some((finding) => finding.reason === reason);
+
+/** `onFailure` gets each shorter failure at once, so that an interruption does not lose it. */
+export async function explore(
+  runner: Runner,
+  { durationMs, seed }: Search,
+  onFailure: (found: Explored) => void,
+): Promise<Explored> {
+  runner.options.onMilestone?.(`explore: searching with the seed ${seed}`);
+  const endMs = steadyMs(systemClock) + durationMs;
+  const random = seededRandom(seed);
+  const last: Partial<Record<'failed' | 'passed' | 'skipped' | 'error', History>> = {};
+  let [schedules, errors, skipsInRow] = [0, 0, 0];
+  await runner.inLanes(async () => {
+    do {
+      // Each schedule has its own generator, so it does not depend on which cluster draws first.
+      const own = random.integer(2 ** 31);
+      const history = await runner.run({
+        name: 'explore',
+        plan: (layout) => {
+          const dice = seededRandom(own);
+          return randomSchedule(layout, (bound) => dice.integer(bound));
+        },
+      });
+      const [skip] = eventsOf(history, 'skip');
+      const [finding] = findFailures(history);
+      if (finding) last.failed ??= history;
+      else last[skip ? (skip.isError ? 'error' : 'skipped') : 'passed'] = history;
+      if (skip?.isError) errors += 1;
+      else if (!skip) schedules += 1;
+      skipsInRow = skip ? skipsInRow + 1 : 0;
+      const result = finding ? `failed: ${finding.message}` : 'passed';
+      runner.options.onMilestone?.(
+        skip
+          ? `explore: a schedule was skipped: ${skip.cause}`
+          : `explore: schedule ${schedules} ${result}`,
+      );
+    } while (!last.failed && skipsInRow < SKIPS_MAX && steadyMs(systemClock) < endMs);
+  });
+  const exploration = { seed, schedules, errors };
+  const reasons = (last.failed ? findFailures(last.failed) : []).map((one) => one.reason);
+  const reason = reasons.includes('lost-writes') ? 'lost-writes' : reasons[0];
+  const other = last.error ?? last.passed ?? last.skipped;
+  if (!last.failed || !reason) {
+    if (!other) throw new Error('no schedule has run');
+    return { history: other, exploration };
+  }
+  const foundSteps = last.failed.schedule.length;
+  const resultOf = (history: History, repeated: readonly History[] = []): Explored => {
+    const reproduced = repeated.filter((one) => failsWith(one, reason)).length;
+    const counts = { foundSteps, reproduced, repetitions: repeated.length };
+    const failure = { reason, steps: history.schedule, ...counts };
+    return { history, exploration: { ...exploration, failure } };
+  };
+  let shortest = last.failed;
+  for (let next: History | undefined = shortest; next; next = await shrink(runner, next, reason)) {
+    shortest = next;
+    onFailure(resultOf(shortest));
+  }
+  const repetitions = Array.from({ length: REPETITIONS }, () => shortest.schedule);
+  return resultOf(shortest, await runAll(runner, repetitions));
+}
+
+/** Returns a run with fewer steps that fails for the same reason, if it finds one. */
+async function shrink(runner: Runner, { schedule }: History, reason: FailureReason) {
+  if (schedule.length < 2) return undefined;
+  runner.options.onMilestone?.(
+    `explore: shrinking ${schedule.length} steps that fail with ${reason}`,
+  );
+  const candidates = Array.from({ length: SHRINK_TRIES }, () => smallerSchedules(schedule)).flat();
+  const isFailure = (history: History) => failsWith(history, reason);
+  return (await runAll(runner, candidates, isFailure)).find(isFailure);
+}
+
+/** Begins no further schedule once one of them is `isEnough`. */
+async function runAll(
+  runner: Runner,
+  schedules: readonly Schedule[],
+  isEnough?: (history: History) => boolean,
+) {
+  const [queue, histories] = [[...schedules], [] as History[]];
+  await runner.inLanes(async () => {
+    for (let schedule; (schedule = queue.shift());) {
+      const steps = schedule;
+      const history = await runner.run({ name: 'explore', plan: () => steps });
+      histories.push(history);
+      if (isEnough?.(history)) queue.length = 0;
+    }
+  });
+  return histories;
+}

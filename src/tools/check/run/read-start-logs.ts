@@ -1,0 +1,48 @@
+// Records whether the successor of a deleted pod has logged a crash recovery.
+import type { Pod } from '../../../core/api/generated/types.ts';
+import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { crashRecoveryIn } from '../../catalog/plan/log-signs.ts';
+import { faultsOf } from '../plan/history.ts';
+import { wasLeader } from '../plan/run-state.ts';
+import { isSet, type Member } from '../plan/subject.ts';
+import type { Run } from './run.ts';
+
+/** A server recovers before it does anything else. */
+const START_BYTES = 512 * 1024;
+const LOG_MS_MAX = 5000;
+const LINE_LENGTH_MAX = 300;
+
+const createdAt = ({ pod }: Member) => pod.metadata.creationTimestamp ?? '';
+
+export async function readStartLogs(run: Run): Promise<void> {
+  const { fault, members: [name] = [], atMs = 0 } = faultsOf(run).at(-1) ?? {};
+  if (fault !== 'restart' || name === undefined) return;
+  const { groups } = await run.application.read();
+  const group = groups.find(({ members }) => members.some((one) => one.name === name));
+  if (!group?.isStore) return;
+  // The pods of a Deployment may have exchanged their numbers.
+  const [successor] = group.members
+    .filter((one) => one.name === name || !isSet(group))
+    .sort((left, right) => createdAt(right).localeCompare(createdAt(left)));
+  const logs = successor ? await firstLogsOf(run, successor.pod) : [];
+  if (logs.length === 0) return;
+  run.record({
+    kind: 'started',
+    member: name,
+    group: group.object,
+    wasLeader: wasLeader(run, name, atMs),
+    lines: logs.flatMap((log) => crashRecoveryIn(log)?.slice(0, LINE_LENGTH_MAX) ?? []),
+  });
+}
+
+/** A container that has crashed since the pod started rightly recovers, so it is left out. */
+async function firstLogsOf({ client }: Run, pod: Pod): Promise<string[]> {
+  const path = `/api/v1/namespaces/${namespaceOf(pod)}/pods/${nameOf(pod)}/log`;
+  const statuses = (pod.status?.containerStatuses ?? []).filter((one) => one.restartCount === 0);
+  const reads = statuses.map(({ name: container }) => {
+    const query = { container, limitBytes: String(START_BYTES) };
+    const signal = AbortSignal.timeout(LOG_MS_MAX);
+    return client.transport.request({ method: 'GET', path, query, signal }).catch(() => {});
+  });
+  return (await Promise.all(reads)).filter((log) => typeof log === 'string');
+}

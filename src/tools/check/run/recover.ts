@@ -1,0 +1,81 @@
+// Waits after a fault until the application is ready and accepts writes.
+import { steadyMs, systemClock } from '../../../core/base/clock.ts';
+import { silentMembers } from '../observe/ports.ts';
+import { untilReady, usualWaits, type ReadyWait } from '../observe/until-ready.ts';
+import { allMembers, isServing, type ApplicationState } from '../plan/application-state.ts';
+import { excusedIn } from '../plan/history.ts';
+import { areWritesStopped, damagedMemberOf, lastFaultOf } from '../plan/run-state.ts';
+import { Stopped, type Run } from './run.ts';
+
+const STEP_SETTLE_MS = 400;
+/** A client whose writes fail for this long after a recovery starts again. */
+const RECONNECT_MS = 3000;
+/** A member that rejoins after a damaged file has usually done so by then. */
+const DAMAGED_MS_MAX = 20_000;
+
+/** Ends the faults of a run, whose data is then compared. */
+export class FaultsEnded extends Error {}
+
+/** A member that has refused to start does not have to be ready, and neither has its owner. */
+function waitsOf(run: Run, state: ApplicationState): string[] {
+  const excused = excusedIn(run);
+  if (excused.length === 0) return usualWaits(state);
+  return allMembers(state)
+    .filter(({ name, pod }) => !excused.includes(name) && !isServing(pod))
+    .map(({ name }) => `${name} is not ready`);
+}
+
+/** Ends the run unless the application becomes ready. */
+export async function untilRecovered(run: Run, settleMs = STEP_SETTLE_MS): Promise<void> {
+  const { application } = run;
+  const { options, timeoutMs, name: scenario } = run.setting;
+  const startMs = steadyMs(systemClock);
+  const wait: ReadyWait = {
+    timeoutMs,
+    settleMs,
+    scenario,
+    waitsOf: (state) => waitsOf(run, state),
+  };
+  const damaged = damagedMemberOf(run);
+  if (damaged !== undefined) {
+    // It may run for a moment before it reads the file.
+    const brief = { ...wait, timeoutMs: Math.min(timeoutMs, DAMAGED_MS_MAX), settleMs: 3000 };
+    const isUp = (await untilReady(application, brief, options)).length === 0;
+    if (!isUp) run.record({ kind: 'excused', member: damaged });
+  }
+  const waits = await untilReady(application, wait, options);
+  run.record({
+    kind: 'recovery',
+    after: lastFaultOf(run),
+    waitedMs: steadyMs(systemClock) - startMs,
+    waits,
+  });
+  if (waits.length > 0) throw new Stopped();
+  const isListening = async () =>
+    (await silentMembers(application)).every((name) => excusedIn(run).includes(name));
+  if (await run.until(isListening, timeoutMs, () => 'a member has not opened its ports again'))
+    return;
+  const silent = (await silentMembers(application)).join(', ');
+  // The remaining faults cannot be injected, so the run must not pass.
+  throw new Error(`${silent} did not open all its ports again after ${lastFaultOf(run)}`);
+}
+
+/** Also waits for writes, so that the next fault never overlaps with this one. */
+export async function recover(run: Run): Promise<void> {
+  await untilRecovered(run);
+  if (excusedIn(run).length > 0) throw new FaultsEnded();
+  if (areWritesStopped(run)) return;
+  const { workloads, timeoutMs } = run.setting;
+  const written = await Promise.all(
+    workloads.map(async (workload) => {
+      const fromMs = systemClock.now();
+      if (await run.untilWritten(workload, fromMs, Math.min(RECONNECT_MS, timeoutMs))) return true;
+      // The Service or the password may have changed, and an application would be restarted then.
+      await workload.reconnect();
+      if (await run.untilWritten(workload, fromMs)) return true;
+      run.record({ kind: 'writes-overdue', database: workload.database.name });
+      return false;
+    }),
+  );
+  if (!written.every(Boolean)) throw new FaultsEnded();
+}

@@ -1,0 +1,244 @@
+// Carries out a schedule on a prepared cluster, and returns its history. It judges nothing.
+import { systemClock } from '../../../core/base/clock.ts';
+import { errorMessage } from '../../../core/base/errors.ts';
+import { NotApplicable, type Lasting } from '../faults/fault.ts';
+import { inject } from '../faults/inject.ts';
+import { diagnose } from '../observe/diagnose.ts';
+import { listFilesAtRest, listStoredFiles } from '../observe/member-files.ts';
+import { watchPods } from '../observe/watch-pods.ts';
+import { foldUnchangedFiles } from '../plan/fold-files.ts';
+import {
+  HISTORY_FORMAT,
+  redactHistory,
+  relativeTo,
+  type History,
+  type HistoryEvent,
+} from '../plan/history.ts';
+import { findFailures } from '../plan/rules/find-failures.ts';
+import { areWritesStopped } from '../plan/run-state.ts';
+import { stepText, type Injection, type Step } from '../plan/schedules/schedule.ts';
+import { foreseenGaps, type EvidenceGap } from '../plan/unverified.ts';
+import type { Workload } from '../workload/workload.ts';
+import { compareData } from './compare-data.ts';
+import { followRoles, readRoles } from './follow-roles.ts';
+import { readStartLogs } from './read-start-logs.ts';
+import { FaultsEnded, recover, untilRecovered } from './recover.ts';
+import { hiding, Run, Skipped, Stopped, type RunSetting } from './run.ts';
+
+/** How long the application must stay ready at the end. */
+const SETTLE_MS = 1000;
+/** A member without a readiness probe is ready at once, and may need this long to fail. */
+const UNPROBED_SETTLE_MS = 4000;
+/** How long a member stays away if the others do not take over its writes. */
+const FAILOVER_MS_MAX = 20_000;
+/** A write that was in flight when the member went away says nothing about a failover. */
+const IN_FLIGHT_MS = 1000;
+
+/** `onGaps` gets, before the first fault, the stores of which nothing can be verified. */
+export async function runSchedule(
+  setting: RunSetting,
+  onGaps: (gaps: readonly EvidenceGap[]) => Promise<void>,
+): Promise<History> {
+  const { application, workloads, options } = setting;
+  const run = new Run(setting);
+  const ended = new AbortController();
+  for (const [{ database }, reads] of setting.firstReads) {
+    run.record({ kind: 'reads', database: database.name, ...reads, isFinal: false });
+  }
+  options.onProgress?.(`${setting.name}: list the files`);
+  const files = await listFilesAtRest(application, options.signal);
+  run.record({ kind: 'files', moment: 'before', ...files });
+  await onGaps(foreseenGaps(historyOf(run, systemClock.now())));
+  await Promise.all(workloads.map((workload) => readRoles(run, workload)));
+  const startMs = systemClock.now();
+  const watch = await watchPods(application, (pod, isGone) => run.seePod(pod, isGone));
+  for (const workload of workloads) void followRoles(run, workload, ended.signal);
+  try {
+    await new Execution(run, startMs).carryOut();
+    await finish(run);
+  } catch (error) {
+    options.signal.throwIfAborted();
+    if (!(error instanceof Stopped))
+      run.record({
+        kind: 'skip',
+        cause: errorMessage(error),
+        isError: !(error instanceof Skipped),
+      });
+  } finally {
+    ended.abort();
+    await watch.stop();
+  }
+  for (const { database, writes } of workloads)
+    run.record({ kind: 'writes', database: database.name, runs: [...writes] });
+  const history = foldUnchangedFiles(historyOf(run, startMs));
+  const events = [...history.events, ...(await diagnosisOf(run, history))];
+  return redactHistory({ ...history, events }, hiding(options.secrets));
+}
+
+function historyOf({ setting, events }: Run, startMs: number): History {
+  const { name, schedule, layout, installer, options } = setting;
+  return {
+    format: HISTORY_FORMAT,
+    name,
+    schedule,
+    isFromPrevious: installer === options.previous,
+    comparesFiles: options.workload.workload !== 'none',
+    layout,
+    limits: options.limits,
+    durationMs: systemClock.now() - startMs,
+    events: events.map((event) => relativeTo(startMs, event)),
+  };
+}
+
+/** What explains a failure can only be collected while the cluster runs. */
+async function diagnosisOf({ application }: Run, history: History): Promise<HistoryEvent[]> {
+  const findings = findFailures(history);
+  if (findings.length === 0) return [];
+  const text = findings.flatMap(({ message, evidence }) => [message, ...evidence]).join(' ');
+  const members = history.layout.groups
+    .filter(({ isTarget }) => isTarget)
+    .flatMap((group) => group.members.map(({ name }) => name));
+  const suspects = [...members.filter((name) => text.includes(name)), ...members];
+  const diagnosis = await diagnose(application, suspects);
+  return [{ kind: 'diagnosis', atMs: history.durationMs, ...diagnosis }];
+}
+
+async function finish(run: Run): Promise<void> {
+  const { workloads, layout } = run.setting;
+  if (workloads.length > 0) run.step('check the data');
+  const isProbed = layout.groups.every(
+    ({ isTarget, hasReadinessProbe }) => hasReadinessProbe || !isTarget,
+  );
+  // The comparison takes longer than the time for which the members must stay ready.
+  const settleMs = workloads.length > 0 ? 0 : isProbed ? SETTLE_MS : UNPROBED_SETTLE_MS;
+  const results = await Promise.allSettled(workloads.map((workload) => compareData(run, workload)));
+  for (const result of results) if (result.status === 'rejected') throw result.reason;
+  await untilRecovered(run, settleMs).catch(unlessEnded);
+  run.setting.options.onProgress?.(`${run.setting.name}: list the files again`);
+  run.record({ kind: 'files', moment: 'after', ...(await listStoredFiles(run.application)) });
+}
+
+function unlessEnded(error: unknown): void {
+  if (!(error instanceof FaultsEnded)) throw error;
+}
+
+class Execution {
+  readonly #run: Run;
+  readonly #startMs: number;
+  readonly #lasting = new Map<Lasting, number>();
+  /** The faults that run beside the other steps. They return their errors. */
+  readonly #beside: Promise<{ error: unknown } | undefined>[] = [];
+  readonly #omitted: string[] = [];
+  #isRecovered = true;
+
+  constructor(run: Run, startMs: number) {
+    this.#run = run;
+    this.#startMs = startMs;
+  }
+
+  async carryOut(): Promise<void> {
+    const run = this.#run;
+    try {
+      for (const step of run.setting.schedule) await this.#take(step);
+      for (const failure of await Promise.all(this.#beside)) if (failure) throw failure.error;
+      await this.#heal();
+      await this.#take({ do: 'recover' });
+    } catch (error) {
+      // A cluster that is kept must not stay broken.
+      await Promise.all(this.#beside);
+      if (!run.setting.options.signal.aborted) await this.#heal().catch(() => {});
+      unlessEnded(error);
+    }
+    if (!run.events.some((event) => event.kind === 'step' && event.fault)) {
+      throw new Skipped(this.#omitted.join('; ') || 'the schedule has no fault');
+    }
+    for (const cause of this.#omitted) run.note(`${cause}.`);
+  }
+
+  async #take(step: Step): Promise<void> {
+    const run = this.#run;
+    if (step.do === 'wait') return await run.pause(step.ms);
+    if (step.do === 'react') return await this.#react();
+    if (step.do === 'heal') return await this.#heal();
+    if (step.do === 'recover') {
+      if (!this.#isRecovered) await recover(run);
+      if (!this.#isRecovered && run.setting.name === 'restart') await readStartLogs(run);
+      if (!this.#isRecovered && !areWritesStopped(run))
+        await Promise.all(run.setting.workloads.map((one) => this.#read(one)));
+      this.#isRecovered = true;
+      return;
+    }
+    this.#isRecovered = false;
+    if (step.atMs === undefined) return await this.#inject(step);
+    const timed = async () => {
+      await run.pause(this.#startMs + (step.atMs ?? 0) - systemClock.now());
+      await this.#inject(step);
+    };
+    this.#beside.push(
+      timed().then(
+        () => undefined,
+        (error: unknown) => ({ error }),
+      ),
+    );
+  }
+
+  /** What is read now must not disappear later. The next fault also needs the present roles. */
+  async #read(workload: Workload): Promise<void> {
+    const { name: database, workload: protocol } = workload.database;
+    if (protocol === 'commands') return;
+    const [members] = await Promise.all([workload.read(), readRoles(this.#run, workload)]);
+    this.#run.record({ kind: 'reads', database, members, isFinal: false });
+  }
+
+  async #inject(step: Injection): Promise<void> {
+    const run = this.#run;
+    const lasting = await inject(run, step).catch((error: unknown) => {
+      run.setting.options.signal.throwIfAborted();
+      // Among overlapping faults, one may find its member already down.
+      const isOverlap =
+        step.atMs !== undefined && !(error instanceof Skipped) && !(error instanceof Stopped);
+      if (error instanceof NotApplicable) this.#omitted.push(error.message);
+      else if (isOverlap)
+        this.#omitted.push(`The step "${stepText(step)}" was left out: ${errorMessage(error)}`);
+      else throw error;
+    });
+    if (!lasting) return;
+    this.#lasting.set(lasting, systemClock.now());
+    if (step.forMs === undefined) return;
+    await run.pause(step.forMs);
+    if (this.#lasting.delete(lasting)) await lasting.heal();
+  }
+
+  async #heal(): Promise<void> {
+    for (const lasting of this.#lasting.keys()) {
+      this.#lasting.delete(lasting);
+      await lasting.heal();
+    }
+  }
+
+  async #react(): Promise<void> {
+    const run = this.#run;
+    const { workloads, layout, options } = run.setting;
+    for (const [{ untilNoticed, away }, sinceMs] of this.#lasting) {
+      await untilNoticed?.();
+      const leftOf = (totalMs: number) => Math.max(sinceMs + totalMs - systemClock.now(), 0);
+      if (options.outageMs !== undefined) {
+        await run.pause(leftOf(options.outageMs));
+        continue;
+      }
+      // An outage that is shorter than the allowed downtime could not show that it is exceeded.
+      const limitMs = Math.max(FAILOVER_MS_MAX, (options.limits.maxDowntimeMs ?? 0) + IN_FLIGHT_MS);
+      for (const workload of workloads) {
+        const { groups, member } = workload.database;
+        const members = layout.groups.flatMap((one) =>
+          groups.includes(one.object) ? one.members : [],
+        );
+        if (members.length < 2 || member !== undefined) continue;
+        if (await run.untilWritten(workload, sinceMs + IN_FLIGHT_MS, leftOf(limitMs))) continue;
+        run.note(
+          `No write succeeded while ${away} was away for ${Math.round(limitMs / 1000)}s. If a failover takes longer, test it with --outage.`,
+        );
+      }
+    }
+  }
+}

@@ -1,0 +1,182 @@
+// One run of one schedule: records its history, and has the steps that faults share.
+import type { Pod } from '../../../core/api/generated/types.ts';
+import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import { ignoring, isConflict, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { pods } from '../../../core/api/resources.ts';
+import { sleep, steadyMs, systemClock } from '../../../core/base/clock.ts';
+import { redact, redactNamed } from '../../catalog/plan/hide-secrets.ts';
+import type { Client } from '../../../core/client/client.ts';
+import type { CheckOptions } from '../check-options.ts';
+import type { Prepared } from '../cluster/prepare-cluster.ts';
+import type { Application } from '../observe/application.ts';
+import { pauseAfter } from '../observe/until-ready.ts';
+import { waitReporter } from '../observe/wait-reporter.ts';
+import { isServing } from '../plan/application-state.ts';
+import type { HistoryEvent, NewEvent } from '../plan/history.ts';
+import type { Finding, MemberState, RunName } from '../plan/report.ts';
+import type { Schedule } from '../plan/schedules/schedule.ts';
+import { groupOf, isMember } from '../plan/subject.ts';
+import type { Workload } from '../workload/workload.ts';
+
+/** Ends a run that has recorded something after which it cannot continue. */
+export class Stopped extends Error {}
+/** Ends a run that this machine or this application cannot have. */
+export class Skipped extends Error {}
+
+export interface RunSetting extends Prepared {
+  readonly name: RunName;
+  readonly schedule: Schedule;
+  readonly options: CheckOptions;
+  /** The limit of each recovery. */
+  readonly timeoutMs: number;
+  /** The groups of which no container reacts to SIGTERM. Later runs do not wait for them. */
+  readonly deafGroups: Set<string>;
+}
+
+export const hiding = (secrets: ReadonlySet<string>) => (text: string) =>
+  redactNamed(redact(text, secrets));
+
+export const objectName = (object: Pick<Pod, 'metadata'>) => ({
+  namespace: namespaceOf(object),
+  name: nameOf(object),
+});
+
+export class Run {
+  readonly setting: RunSetting;
+  readonly application: Application;
+  readonly client: Client;
+  /** Their times are those of the clock until the history is made of them. */
+  readonly #events: HistoryEvent[] = [];
+  /** The last version of each member's pod by UID, also after its deletion. */
+  readonly #lastSeen = new Map<string, Pod>();
+  /** The pods that exist, by UID. */
+  readonly #present = new Map<string, Pod>();
+  readonly #states = new Map<string, MemberState>();
+
+  constructor(setting: RunSetting) {
+    this.setting = setting;
+    this.application = setting.application;
+    this.client = setting.application.client;
+  }
+
+  /** `plan/run-state.ts` derives from them what faults need to know of each other. */
+  get events(): readonly HistoryEvent[] {
+    return this.#events;
+  }
+
+  lastSeen(pod: Pod): Pod | undefined {
+    return this.#lastSeen.get(uidOf(pod));
+  }
+
+  record(event: NewEvent): void {
+    this.#events.push({ ...event, atMs: systemClock.now() });
+    // `restart` must see it for itself, and may be running beside this scenario.
+    if (event.kind === 'stopped' && event.isDeaf && this.setting.name === 'restart')
+      this.setting.deafGroups.add(event.group);
+    if (event.kind === 'step')
+      this.setting.options.onProgress?.(`${this.setting.name}: ${event.text}`);
+  }
+
+  step(text: string): void {
+    this.record({ kind: 'step', text });
+  }
+
+  note(text: string): void {
+    this.record({ kind: 'note', text });
+  }
+
+  /** Records what the cluster has refused, and returns the error that ends the run. */
+  refusal(finding: Finding): Stopped {
+    this.record({ kind: 'refusal', ...finding });
+    return new Stopped();
+  }
+
+  seePod(pod: Pod, isGone: boolean): void {
+    const uid = uidOf(pod);
+    if (!this.#lastSeen.has(uid) && !isMember(pod)) return;
+    this.#lastSeen.set(uid, pod);
+    if (isGone) this.#present.delete(uid);
+    else this.#present.set(uid, pod);
+    const peers = [...this.#present.values()].filter((one) => groupOf(one) === groupOf(pod));
+    const name = this.application.nameOf(pod, peers);
+    const state = isGone ? 'absent' : stateOf(pod);
+    // The successor of a Deployment's pod may have its name before it is gone.
+    const isReplaced = peers.some(
+      (one) =>
+        uidOf(one) !== uid &&
+        !one.metadata.deletionTimestamp &&
+        this.application.nameOf(one, peers) === name,
+    );
+    if (state === 'terminating' && this.setting.deafGroups.has(groupOf(pod))) {
+      // If this fails, the run only takes longer.
+      if ((pod.metadata.deletionGracePeriodSeconds ?? 0) > 1)
+        this.deletePod(pod, 1).catch(() => {});
+    }
+    if (isReplaced || this.#states.get(name) === state) return;
+    this.#states.set(name, state);
+    this.record({ kind: 'member', name, state });
+  }
+
+  /** Returns whether the condition became true in time. `obstacle` is shown in a long wait. */
+  async until(
+    look: () => Promise<boolean> | boolean,
+    timeoutMs = this.setting.timeoutMs,
+    obstacle?: () => string,
+  ): Promise<boolean> {
+    const report = waitReporter(this.setting.options, this.setting.name);
+    const startMs = steadyMs(systemClock);
+    while (!(await look())) {
+      const waitedMs = steadyMs(systemClock) - startMs;
+      if (waitedMs > timeoutMs) return false;
+      if (obstacle) report(obstacle);
+      await this.pause(pauseAfter(waitedMs));
+    }
+    return true;
+  }
+
+  /** A fault that has had no effect must not pass for one that was survived. */
+  async confirm(
+    effect: string,
+    look: () => Promise<boolean> | boolean,
+    timeoutMs?: number,
+  ): Promise<void> {
+    if (!(await this.until(look, timeoutMs))) throw new Error(`the fault had no effect: ${effect}`);
+  }
+
+  /** Returns whether a write that began at `fromMs` or later was acknowledged in time. */
+  untilWritten(workload: Workload, fromMs: number, timeoutMs?: number): Promise<boolean> {
+    const isWritten = () => {
+      const last = workload.writes.findLast(
+        (run) => run.outcome === 'acknowledged' && !run.isFromCutNode,
+      );
+      return last !== undefined && last.startMs >= fromMs;
+    };
+    const obstacle = () =>
+      `no write to ${workload.database.name} succeeds (${hiding(this.setting.options.secrets)(workload.writes.at(-1)?.error ?? 'no answer')})`;
+    return this.until(isWritten, timeoutMs, obstacle);
+  }
+
+  async pause(ms: number): Promise<void> {
+    const { signal } = this.setting.options;
+    await sleep(systemClock, ms, signal);
+    signal.throwIfAborted();
+  }
+
+  /** The current version of this very pod, or undefined if it is gone. */
+  async reread(pod: Pod): Promise<Pod | undefined> {
+    const found = await this.client.resource(pods).get(objectName(pod)).catch(ignoring(isNotFound));
+    return found && uidOf(found) === uidOf(pod) ? found : undefined;
+  }
+
+  async deletePod(pod: Pod, gracePeriodSeconds?: number): Promise<void> {
+    await this.client
+      .resource(pods)
+      .delete(objectName(pod), { preconditions: { uid: uidOf(pod) }, gracePeriodSeconds })
+      .catch(ignoring((error) => isNotFound(error) || isConflict(error)));
+  }
+}
+
+function stateOf(pod: Pod): MemberState {
+  if (pod.metadata.deletionTimestamp) return 'terminating';
+  return isServing(pod) ? 'ready' : 'not-ready';
+}

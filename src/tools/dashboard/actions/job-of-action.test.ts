@@ -1,0 +1,79 @@
+import { expect, test } from 'vitest';
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { present } from '../../../core/base/pure/assert.ts';
+import { kubectl } from '../../explain/plan/command.ts';
+import { makeReason } from '../../explain/plan/reason.ts';
+import { commandText } from '../../explain/written.ts';
+import { refOf } from '../cluster/workloads.ts';
+import type { Action } from '../protocol.ts';
+import { yamlOf } from '../views/revision-views.ts';
+import { workloadOf } from '../views/workloads.fixture.ts';
+import { jobOfAction } from './job-of-action.ts';
+
+const retention = { whenScaled: 'Delete', whenDeleted: 'Retain' };
+const workload = workloadOf(
+  { replicas: 2, persistentVolumeClaimRetentionPolicy: retention },
+  { pods: [0, 1], claims: [0, 1] },
+);
+const { set } = workload;
+const [pod, claim] = [present(workload.pods[1], 'a pod'), present(workload.claims[1], 'a claim')];
+const advised = [kubectl('delete', pod), kubectl('delete', claim), kubectl('edit', set)];
+
+function jobOf(object: KubernetesObject, action: Omit<Action, 'target'>) {
+  const reasons = () => [makeReason('Any', { message: '', opens: 'do it:', commands: advised })];
+  const situation = { object, workload, reasons, findClaim: () => undefined, textOf: commandText };
+  const { commands, note } = jobOfAction({ ...action, target: refOf(object) }, situation);
+  return { lines: commands.map(commandText), note };
+}
+
+test('scaling down says when claims go with their members', () => {
+  expect(jobOf(set, { type: 'scale', value: ' 1 ' })).toEqual({
+    lines: ['kubectl scale ordinalset/db -n shop --replicas=1'],
+    note: expect.stringContaining('PVCs are deleted'),
+  });
+});
+
+test('an OrdinalSet is restarted by a patch: kubectl rollout does not know it', () => {
+  expect(jobOf(set, { type: 'restart', value: 'now' }).lines.join()).toMatch(
+    /^kubectl patch ordinalset\/db .*restartedAt":"now"/,
+  );
+});
+
+test('a member gets empty volumes: its claims go before its pod', () => {
+  expect(jobOf(pod, { type: 'renew' }).lines).toEqual([
+    'kubectl delete pvc/data-db-1 -n shop --wait=false',
+    'kubectl delete pod/db-1 -n shop --wait=false',
+  ]);
+});
+
+test('a path stays one word, and no option', () => {
+  expect(jobOf(set, { type: 'backup', value: "-it's here" }).lines).toEqual([
+    `ordinal backup './-it'\\''s here' ordinalset/db -n shop`,
+  ]);
+});
+
+test('only advice that is given now, needs no terminal and loses no data is run', () => {
+  const run = (value: string) => () => jobOf(set, { type: 'advice', value }).lines;
+  const [safe = '', ...others] = advised.map(commandText);
+  expect(run(safe)()).toEqual([safe]);
+  for (const text of [...others, 'kubectl delete pod/db-0 -n shop']) {
+    expect(run(text)).toThrow('no longer recommended');
+  }
+});
+
+const before = yamlOf(set);
+const older = before.replace('generation: 1', 'generation: 0');
+
+test.each<[KubernetesObject, Omit<Action, 'target'>, string]>([
+  [set, { type: 'scale', value: '-1' }, 'whole number'],
+  [set, { type: 'undo' }, 'no earlier revision'],
+  [set, { type: 'restore', value: 'b/', other: 'db' }, 'a different name'],
+  [set, { type: 'edit', value: before, other: before }, 'Nothing has changed'],
+  [set, { type: 'edit', value: `${older}x: 1`, other: older }, 'changed in the meantime'],
+  [claim, { type: 'grow', value: '1000Mi' }, 'cannot shrink'],
+  [claim, { type: 'grow', value: '2 GB' }, 'such as 20Gi'],
+  [pod, { type: 'break', value: 'cut' }, 'cannot be injected into a Pod'],
+  [pod, { type: 'forward', value: '70000' }, '65535'],
+])('what will not do is refused with a sentence: %#', (object, action, sentence) => {
+  expect(() => jobOf(object, action)).toThrow(sentence);
+});

@@ -1,0 +1,299 @@
+// The commands for each button. Pure: nothing is asked or run here.
+import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
+import { jsonText } from '../../../core/api/meta/exact-json.ts';
+import { isJsonObject, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import type { JsonObject, KubernetesObject } from '../../../core/api/meta/object.ts';
+import { parseYaml } from '../../../core/api/meta/parse-yaml.ts';
+import { createMergePatch } from '../../../core/api/meta/patch/merge-patch.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { BREAKAGES, BROKEN_TEXT, breakageNames } from '../../../core/api/ordinal/breakage.ts';
+import type { VolumeSnapshot } from '../../../core/api/snapshot/snapshot-resources.ts';
+import { claimNames } from '../../../statefulset/controller/plan/claims.ts';
+import { ordinalOf } from '../../../statefulset/controller/plan/identity.ts';
+import { kubectl, kubectlWords, wordsFor, type Command } from '../../explain/plan/command.ts';
+import type { Reason } from '../../explain/plan/reason.ts';
+import {
+  previousRevision,
+  restartPatch,
+  undoPatch,
+  type SetPatch,
+} from '../../../statefulset/rollout/plan/rollout-changes.ts';
+import { amountOf } from '../cluster/usage-history.ts';
+import type { Workload } from '../cluster/workloads.ts';
+import type { Action, ActionType } from '../protocol.ts';
+import { canRun } from '../views/diagnosis.ts';
+import { revisionsOf, yamlOf } from '../views/revision-views.ts';
+import { snapshotProblem } from '../views/snapshot-rows.ts';
+import type { Job } from './job.ts';
+
+export interface Situation {
+  readonly object: KubernetesObject;
+  /** The one that the object is, or is a pod of. */
+  readonly workload: Workload | undefined;
+  /** A PVC in the object's namespace. */
+  readonly findClaim: (name: string) => PersistentVolumeClaim | undefined;
+  /** What the object waits for now. */
+  readonly reasons: () => readonly Reason[];
+  readonly textOf: (command: Command) => string;
+}
+
+type Maker = (situation: Situation, value: string, other: string) => Job;
+
+/** Throws with a sentence for the user when what was typed will not do. */
+export function jobOfAction({ type, value = '', other = '' }: Action, situation: Situation): Job {
+  const make = Object.hasOwn(MAKERS, type) ? MAKERS[type] : undefined;
+  if (!make) throw new Error(`${type} is not an action that can be run.`);
+  return make(situation, type === 'edit' ? value : value.trim(), other);
+}
+
+function demand(holds: unknown, sentence: string): asserts holds {
+  if (!holds) throw new Error(sentence);
+}
+
+const NAME = /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/;
+const NAME_RULE = 'A name may contain only lower-case letters, digits and dashes.';
+const ordinal = (...args: string[]): Command => ({ program: 'ordinal', args });
+const patch = (object: KubernetesObject, type: string, body: unknown) =>
+  kubectl('patch', object, `--type=${type}`, '-p', jsonText(body));
+const patchSet = (object: KubernetesObject, { type, body }: SetPatch) => patch(object, type, body);
+
+const scale: Maker = ({ object, workload }, value) => {
+  demand(/^\d{1,9}$/.test(value), 'The number of replicas must be a whole number, 0 or more.');
+  const commands = [kubectl('scale', object, `--replicas=${value}`)];
+  const spec = workload?.set?.spec;
+  if (!spec || Number(value) === spec.replicas) return { commands, note: '' };
+  if (Number(value) > (spec.replicas ?? 1)) {
+    return { commands, note: 'New pods get the next ordinals, and reuse any retained PVCs.' };
+  }
+  const fate =
+    spec.persistentVolumeClaimRetentionPolicy?.whenScaled === 'Delete'
+      ? ' Their PVCs are deleted, with the data.'
+      : ' Their PVCs are retained.';
+  const hasClaims = (spec.volumeClaimTemplates?.length ?? 0) > 0;
+  return {
+    commands,
+    note: `The pods with the highest ordinals are removed.${hasClaims ? fate : ''}`,
+  };
+};
+
+/** `kubectl rollout` knows built-in kinds only. `value` is the time. */
+const restart: Maker = ({ object, workload }, value) => {
+  const isByHand = workload?.set?.spec?.updateStrategy?.type === 'OnDelete';
+  return {
+    commands: [
+      object.kind === 'OrdinalSet'
+        ? patchSet(object, restartPatch(value))
+        : kubectlWords('rollout', 'restart', ...wordsFor(object)),
+    ],
+    note: isByHand
+      ? 'Its strategy is OnDelete: a member restarts only when you delete its pod.'
+      : 'The pods are replaced as in an update. Their volumes are retained.',
+  };
+};
+
+/** `value` is the number of a revision; without it, the one before. */
+const undo: Maker = ({ object, workload }, value) => {
+  const note = 'The pods get the earlier template, as in an update. The data is not rolled back.';
+  const words = ['rollout', 'undo', ...wordsFor(object)];
+  if (!workload?.set) return { commands: [kubectlWords(...words)], note };
+  const revisions = revisionsOf(workload.set, workload.facts);
+  const wanted =
+    value === ''
+      ? previousRevision(workload.set, revisions)
+      : revisions.find(({ revision }) => `${revision}` === value);
+  demand(wanted, 'It has no earlier revision.');
+  const command =
+    object.kind === 'OrdinalSet'
+      ? patchSet(object, undoPatch(workload.set, wanted))
+      : kubectlWords(...words, `--to-revision=${wanted.revision}`);
+  return { commands: [command], note };
+};
+
+const replace: Maker = ({ object, workload }) => ({
+  commands: [kubectl('delete', object, '--wait=false')],
+  note: workload?.set
+    ? 'The pod is recreated with the same name and the same volumes.'
+    : workload?.ref.kind === 'Pod'
+      ? 'No set, Deployment, DaemonSet or Job owns this pod, so it may not be recreated.'
+      : 'Its controller creates a new pod with a different name.',
+});
+
+const renew: Maker = ({ object, workload }) => {
+  const claims = workload?.set ? claimNames(workload.set, ordinalOf(object as Pod)) : [];
+  demand(claims.length > 0, 'It has no volumes of its own.');
+  const words = [...claims.map((name) => `pvc/${name}`), '-n', namespaceOf(object)];
+  return {
+    commands: [
+      kubectlWords('delete', ...words, '--wait=false'),
+      kubectl('delete', object, '--wait=false'),
+    ],
+    note:
+      `The data on ${claims.join(', ')} is permanently lost. ` +
+      'The pod is recreated with empty volumes.',
+  };
+};
+
+const grow: Maker = ({ object }, value) => {
+  demand(/^\d+(\.\d+)?([KMGTP]i|[kMGTP])$/.test(value), 'Enter a size such as 20Gi or 500Mi.');
+  const now = (object as PersistentVolumeClaim).status?.capacity?.['storage'];
+  demand(amountOf(value) > amountOf(now), `The current size is ${now}, and volumes cannot shrink.`);
+  return {
+    commands: [patch(object, 'merge', { spec: { resources: { requests: { storage: value } } } })],
+    note:
+      'The StorageClass must allow volume expansion. Some volumes ' +
+      'are expanded only when their pod restarts.',
+  };
+};
+
+const snapshot: Maker = ({ object }, value) => {
+  demand(NAME.test(value), NAME_RULE);
+  const stdin = yamlOf({
+    apiVersion: 'snapshot.storage.k8s.io/v1',
+    kind: 'VolumeSnapshot',
+    metadata: { name: value, namespace: namespaceOf(object) },
+    spec: { source: { persistentVolumeClaimName: nameOf(object) } },
+  });
+  const note =
+    'The snapshot captures the current contents of the volume, and is stored in the cluster.';
+  return { commands: [{ ...kubectlWords('create', '-f', '-'), stdin }], note };
+};
+
+const restoreSnapshot: Maker = ({ object, findClaim }, value) => {
+  const problem = snapshotProblem(object as VolumeSnapshot);
+  demand(problem === undefined, `The snapshot is ${problem}.`);
+  demand(NAME.test(value), NAME_RULE);
+  demand(!findClaim(value), `The PVC ${value} already exists.`);
+  const { spec, status } = object as VolumeSnapshot;
+  const source = findClaim(spec.source.persistentVolumeClaimName ?? '')?.spec;
+  const storage = status?.restoreSize ?? source?.resources?.requests?.['storage'];
+  demand(storage, 'The snapshot does not report its size.');
+  const stdin = yamlOf({
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name: value, namespace: namespaceOf(object) },
+    spec: {
+      accessModes: source?.accessModes ?? ['ReadWriteOnce'],
+      storageClassName: source?.storageClassName,
+      volumeMode: source?.volumeMode,
+      resources: { requests: { storage } },
+      dataSource: {
+        apiGroup: 'snapshot.storage.k8s.io',
+        kind: 'VolumeSnapshot',
+        name: nameOf(object),
+      },
+    },
+  });
+  const note =
+    'No existing PVC is changed. Keep the snapshot until the new PVC is bound, ' +
+    'which may happen only when a pod uses it.';
+  return { commands: [{ ...kubectlWords('create', '-f', '-'), stdin }], note };
+};
+
+const DISCARD_NOTES: Readonly<Record<string, string>> = {
+  PersistentVolume:
+    'The PersistentVolume is deleted. You may have to remove its underlying storage yourself.',
+  PersistentVolumeClaim:
+    'Unless the reclaim policy of its volume is Retain, the data is permanently lost.',
+  VolumeSnapshot: 'Unless its deletion policy is Retain, the snapshot is permanently lost.',
+};
+
+function placeOf(value: string): string {
+  demand(value !== '', 'Enter a file, a directory, or s3://bucket/prefix.');
+  demand(!value.startsWith('~'), 'Enter the full path, because ~ is not expanded here.');
+  return value.startsWith('-') ? `./${value}` : value;
+}
+
+const backup: Maker = ({ object }, value) => ({
+  commands: [ordinal('backup', placeOf(value), ...wordsFor(object))],
+  note:
+    'The backup contains the set, its related objects and the data of its PVCs. A ' +
+    'relative path starts in the directory where the dashboard was started.',
+});
+
+const restore: Maker = ({ object }, value, other) => {
+  demand(NAME.test(other), NAME_RULE);
+  demand(other !== nameOf(object), 'The copy needs a different name from the set.');
+  return {
+    commands: [ordinal('restore', placeOf(value), ...wordsFor(object), '--new-name', other)],
+    note:
+      'This creates a second set with the data of the latest ' +
+      `backup. ${nameOf(object)} is not changed.`,
+  };
+};
+
+const breakIt: Maker = ({ object }, value) => {
+  const how = breakageNames.find((name) => name === value && BREAKAGES[name] === object.kind);
+  demand(how, `This fault cannot be injected into a ${object.kind}.`);
+  return {
+    commands: [ordinal('break', ...wordsFor(object), `--${how}`)],
+    note:
+      how === 'kill'
+        ? `The containers of ${nameOf(object)} get SIGKILL, and restart in place.`
+        : `${nameOf(object)} ${BROKEN_TEXT[how]} until you heal it.`,
+  };
+};
+
+/** `value` is the edited text, `other` the text before. Only what differs is sent. */
+const edit: Maker = ({ object }, value, other) => ({
+  commands: [patch(object, 'merge', editedFields(object, { before: other, after: value }))],
+  note: 'Only the fields that you have changed are sent.',
+});
+
+export function editedFields(
+  object: KubernetesObject,
+  texts: { readonly before: string; readonly after: string },
+): JsonObject {
+  const [before, after] = [parseYaml(texts.before).value, parseYaml(texts.after).value];
+  demand(isJsonObject(before) && isJsonObject(after), 'The text is not a YAML object.');
+  // Lists are sent whole: they would undo what somebody else has changed in them.
+  const { generation, uid } = (before as unknown as AnySet).metadata;
+  const isSame = generation === object.metadata.generation && uid === object.metadata.uid;
+  demand(isSame, 'The object has changed in the meantime. Reload it.');
+  const { status: _, ...changes } = createMergePatch(before, after);
+  demand(Object.keys(changes).length > 0, 'Nothing has changed.');
+  return changes;
+}
+
+/** `value` is the text of a command that an explanation gives now: no other is run. */
+const advice: Maker = ({ reasons, textOf }, value) => {
+  const steps = reasons().flatMap(({ opens }) => opens);
+  const isMeant = (command: Command) => canRun(command) && textOf(command) === value;
+  const step = steps.find(({ commands }) => commands.some(isMeant));
+  demand(step, 'This command is no longer recommended.');
+  return { commands: step.commands.filter(isMeant), note: step.how.replace(/:$/, '') };
+};
+
+const forward: Maker = ({ object }, value) => {
+  demand(
+    /^[1-9]\d{0,4}$/.test(value) && Number(value) < 65_536,
+    'A port must be between 1 and 65535.',
+  );
+  return {
+    commands: [kubectl('port-forward', object, `:${value}`, '--address=127.0.0.1')],
+    note:
+      'Any program on this machine can reach the port until you ' +
+      'stop the forwarding or the dashboard.',
+  };
+};
+
+const MAKERS: Partial<Record<ActionType, Maker>> = {
+  scale,
+  restart,
+  undo,
+  replace,
+  renew,
+  grow,
+  snapshot,
+  restoreSnapshot,
+  backup,
+  restore,
+  edit,
+  advice,
+  forward,
+  break: breakIt,
+  mend: ({ object }) => ({ commands: [ordinal('heal', ...wordsFor(object))], note: '' }),
+  discard: ({ object }) => ({
+    commands: [kubectl('delete', object, '--wait=false')],
+    note: DISCARD_NOTES[object.kind] ?? '',
+  }),
+};

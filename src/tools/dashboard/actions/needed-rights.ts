@@ -1,0 +1,128 @@
+// The permissions that an action needs. The API server is asked whether the user has them.
+import type { ResourceAttributes } from '../../../core/api/generated/types.ts';
+import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import {
+  persistentVolumeClaims,
+  pods,
+  selfSubjectAccessReviews,
+} from '../../../core/api/resources.ts';
+import { volumeSnapshots } from '../../../core/api/snapshot/snapshot-resources.ts';
+import { steadyMs, type Clock } from '../../../core/base/clock.ts';
+import type { Client } from '../../../core/client/client.ts';
+import { isNamed } from '../../../core/client/object-words.ts';
+import type { Command } from '../../explain/plan/command.ts';
+import type { Action } from '../protocol.ts';
+
+export type Need = ResourceAttributes;
+
+/** `own` is the resource of the action's target. Of manifests the server's dry run tells. */
+export function neededRights(
+  { type, target }: Action,
+  own: ResourceDefinition | undefined,
+): Need[] {
+  const { namespace, name } = target;
+  const on = ({ group, resource }: ResourceDefinition, verb: string, more: Need = {}): Need => ({
+    verb,
+    group,
+    resource,
+    namespace,
+    ...more,
+  });
+  const itself = (verb: string, more: Need = {}) => (own ? [on(own, verb, { name, ...more })] : []);
+  const volumePod = [on(pods, 'create'), on(pods, 'create', { subresource: 'exec' })];
+  switch (type) {
+    case 'scale':
+      return itself('patch', { subresource: 'scale' });
+    case 'replace':
+    case 'discard':
+      return itself('delete');
+    case 'renew':
+      return [...itself('delete'), on(persistentVolumeClaims, 'delete')];
+    case 'snapshot':
+      return [on(volumeSnapshots, 'create')];
+    case 'restoreSnapshot':
+      return [on(persistentVolumeClaims, 'create')];
+    case 'backup':
+      return volumePod;
+    case 'restore':
+      return [...volumePod, ...(own ? [on(own, 'create')] : [])];
+    case 'shell':
+      return itself('create', { subresource: 'exec' });
+    case 'forward':
+      return [on(pods, 'create', { subresource: 'portforward' })];
+    case 'logs':
+      return [on(pods, 'get', { subresource: 'log' })];
+    case 'apply':
+    case 'advice':
+      return [];
+    default:
+      return itself('patch');
+  }
+}
+
+const ADVISED: Readonly<Record<string, Action['type']>> = {
+  delete: 'discard',
+  scale: 'scale',
+  logs: 'logs',
+  patch: 'edit',
+  rollout: 'undo',
+  heal: 'mend',
+};
+
+/** Of a command as explanations write it: `VERB KIND/NAME -n NAMESPACE`. */
+export function rightsForAdvice(
+  { args }: Command,
+  resources: readonly ResourceDefinition[],
+): Need[] {
+  const type = ADVISED[args[0] ?? ''];
+  const [word = '', name = ''] = args.find((one) => one.includes('/'))?.split('/') ?? [];
+  const resource = resources.find((one) => isNamed(one, word));
+  const namespace = args.includes('-n') ? (args[args.indexOf('-n') + 1] ?? '') : '';
+  if (!type || !resource) return [];
+  return neededRights({ type, target: { kind: resource.kind, namespace, name } }, resource);
+}
+
+const REMEMBERED_MS = 30_000;
+
+export class Rights {
+  readonly #answers = new Map<string, Promise<string | undefined>>();
+  readonly #tools: { client: Client; clock: Clock };
+  #sinceMs = 0;
+
+  constructor(tools: { client: Client; clock: Clock }) {
+    this.#tools = tools;
+  }
+
+  /** The first thing that the user may not do, in words. */
+  async refusal(needs: readonly Need[]): Promise<string | undefined> {
+    const nowMs = steadyMs(this.#tools.clock);
+    if (nowMs - this.#sinceMs > REMEMBERED_MS) {
+      this.#answers.clear();
+      this.#sinceMs = nowMs;
+    }
+    const answers = needs.map((need) => {
+      const key = JSON.stringify(need);
+      const answer = this.#answers.get(key) ?? this.#ask(need);
+      this.#answers.set(key, answer);
+      return answer;
+    });
+    return (await Promise.all(answers)).find((answer) => answer !== undefined);
+  }
+
+  async #ask(need: Need): Promise<string | undefined> {
+    const review = await this.#tools.client
+      .resource(selfSubjectAccessReviews)
+      .create({
+        apiVersion: 'authorization.k8s.io/v1',
+        kind: 'SelfSubjectAccessReview',
+        metadata: {},
+        spec: { resourceAttributes: need },
+      })
+      // Where the server does not say beforehand, it will when the command runs.
+      .catch(() => undefined);
+    if (!review || review.status?.allowed) return undefined;
+    const { verb, resource, subresource, namespace } = need;
+    const what = subresource ? `${resource}/${subresource}` : resource;
+    return `You have no permission to ${verb} ${what}${namespace ? ` in ${namespace}` : ''}.`;
+  }
+}

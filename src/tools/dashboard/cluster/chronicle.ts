@@ -1,0 +1,93 @@
+// What has happened to each workload since we look, in the sentences of `ordinal watch`.
+import { namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import type { Happening } from '../../explain/plan/happening.ts';
+import { describeChange } from '../../explain/plan/describe-change.ts';
+import { describeTurns } from '../../explain/plan/describe-waits.ts';
+import type { HappeningView, Ref } from '../protocol.ts';
+import type { ClusterCache } from './cluster-cache.ts';
+import type { Change } from './watched-kind.ts';
+import {
+  asSet,
+  findWorkload,
+  OWNER_KINDS,
+  refKey,
+  setsIn,
+  workloadRefOf,
+  type Circumstances,
+} from './workloads.ts';
+
+const SENTENCES_MAX = 100;
+/** Jobs come and go without end. */
+const WORKLOADS_MAX = 2000;
+/**
+ * The planner is asked at each change which member is next, which takes too long for a larger set.
+ */
+const TURNS_MEMBERS_MAX = 50;
+
+interface Story {
+  readonly sentences: HappeningView[];
+  turns: ReadonlyMap<string, Happening>;
+}
+
+export class Chronicle {
+  readonly #stories = new Map<string, Story>();
+  readonly #cache: ClusterCache;
+  readonly #circumstances: () => Circumstances;
+
+  constructor(cache: ClusterCache, circumstances: () => Circumstances) {
+    this.#cache = cache;
+    this.#circumstances = circumstances;
+    for (const kind of [...OWNER_KINDS, 'Pod', 'PersistentVolumeClaim']) {
+      cache.kindOf(kind)?.listen((change) => {
+        if (!cache.hasSynced) return;
+        try {
+          this.#tell(change);
+        } catch {
+          // An odd object loses its sentence, not the watch its events; its row says what is wrong.
+        }
+      });
+    }
+  }
+
+  /** The oldest first. */
+  of(ref: Ref): readonly HappeningView[] {
+    return this.#stories.get(refKey(ref))?.sentences ?? [];
+  }
+
+  #tell({ object, before, isGone }: Change<KubernetesObject>): void {
+    const cache = this.#cache;
+    const circumstances = this.#circumstances();
+    const namespace = namespaceOf(object);
+    const sets = object.kind === 'PersistentVolumeClaim' ? setsIn(cache, namespace) : [];
+    const facts = { ...circumstances, ...cache.server, pods: [], sets };
+    const told = describeChange(before, isGone ? undefined : object, facts);
+    for (const happening of told) this.#note(happening, circumstances.nowMs);
+    const ref = workloadRefOf(cache, object);
+    const owner = cache.find(ref);
+    const set = owner && asSet(owner);
+    const size = Math.max(set?.spec?.replicas ?? 1, set?.status?.replicas ?? 0);
+    const workload = set && size <= TURNS_MEMBERS_MAX && findWorkload(cache, ref, circumstances);
+    if (!workload) return;
+    const story = this.#story(refKey(ref));
+    const turns = describeTurns(set, workload.facts);
+    for (const [key, turn] of turns)
+      if (!story.turns.has(key)) this.#note(turn, circumstances.nowMs);
+    story.turns = turns;
+  }
+
+  #note({ object, owners, namespace, message, isTrouble }: Happening, atMs: number): void {
+    const [kind = '', name = ''] = (owners[0] ?? object).split('/');
+    const { sentences } = this.#story(refKey({ kind, namespace, name }));
+    if (sentences.push({ atMs, message, isTrouble }) > SENTENCES_MAX) sentences.shift();
+  }
+
+  /** The one that was quiet for the longest time is forgotten first. */
+  #story(key: string): Story {
+    const story = this.#stories.get(key) ?? { sentences: [], turns: new Map() };
+    this.#stories.delete(key);
+    this.#stories.set(key, story);
+    if (this.#stories.size > WORKLOADS_MAX)
+      this.#stories.delete(this.#stories.keys().next().value ?? '');
+    return story;
+  }
+}

@@ -1,0 +1,54 @@
+// The logs of crashed containers, which explanations quote. Each is read once for each crash.
+import type { Pod } from '../../../core/api/generated/types.ts';
+import { keyOf, uidOf } from '../../../core/api/meta/object.ts';
+import type { Client } from '../../../core/client/client.ts';
+import { readCrashLogs } from '../../explain/read-logs.ts';
+
+/** A thousand pods may crash at once. */
+const READS_AT_ONCE_MAX = 4;
+
+export class CrashLogs {
+  /** By `logKey`. */
+  readonly logs = new Map<string, string>();
+  readonly #read = new Map<string, { readonly crash: string; keys: readonly string[] }>();
+  readonly #client: Client;
+  readonly #onRead: (pod: Pod) => void;
+  #reading = 0;
+
+  constructor(client: Client, onRead: (pod: Pod) => void) {
+    this.#client = client;
+    this.#onRead = onRead;
+  }
+
+  /** Reads in the background what is not known of this pod yet. */
+  want(pod: Pod): void {
+    const crash = crashOf(pod);
+    const known = this.#read.get(keyOf(pod));
+    if (crash === undefined || known?.crash === crash) return;
+    if (this.#reading >= READS_AT_ONCE_MAX) return;
+    const entry = { crash, keys: known?.keys ?? [] };
+    this.#read.set(keyOf(pod), entry);
+    this.#reading++;
+    void readCrashLogs(this.#client, [pod]).then((logs) => {
+      this.#reading--;
+      if (this.#read.get(keyOf(pod)) !== entry) return;
+      entry.keys = [...new Set([...entry.keys, ...logs.keys()])];
+      for (const [key, text] of logs) this.logs.set(key, text);
+      this.#onRead(pod);
+    });
+  }
+
+  forget(pod: Pod): void {
+    for (const key of this.#read.get(keyOf(pod))?.keys ?? []) this.logs.delete(key);
+    this.#read.delete(keyOf(pod));
+  }
+}
+
+/** Differs from crash to crash; undefined for a pod in which nothing has ended. */
+function crashOf(pod: Pod): string | undefined {
+  const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
+  const ends = [...initContainerStatuses, ...containerStatuses]
+    .filter(({ state, lastState }) => state?.terminated?.exitCode || lastState?.terminated)
+    .map(({ restartCount, state }) => `${restartCount} ${Object.keys(state ?? {}).join()}`);
+  return ends.length === 0 ? undefined : `${uidOf(pod)} ${ends.join()}`;
+}

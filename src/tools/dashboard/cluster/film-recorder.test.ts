@@ -1,0 +1,17 @@
+import { expect, test } from 'vitest';
+import { present } from '../../../core/base/pure/assert.ts';
+import { workloadOf } from '../views/workloads.fixture.ts';
+import { FilmRecorder } from './film-recorder.ts';
+
+test('changes of one millisecond keep their order, and what changes nothing is no scene', () => {
+  const { ref, pods } = workloadOf({ replicas: 2 }, { pods: [0, 1], claims: [] });
+  const [first, second] = [present(pods[0], 'db-0'), present(pods[1], 'db-1')];
+  const film = new FilmRecorder();
+  film.note(second, { isGone: false, atMs: 1000 });
+  film.note(second, { isGone: false, atMs: 1000 });
+  film.note(first, { isGone: true, atMs: 1000 });
+  expect(Object.fromEntries(film.lanesOf(ref))).toMatchObject({
+    'db-1': [{ atMs: 1000, phase: 'ready' }],
+    'db-0': [{ atMs: 1001, phase: 'absent' }],
+  });
+});

@@ -1,0 +1,69 @@
+// Notes when pods change, to the millisecond: the API has no past, and order is over in a second.
+import type { Pod } from '../../../core/api/generated/types.ts';
+import { findCondition } from '../../../core/api/meta/conditions.ts';
+import { controllerOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { parseTime } from '../../../core/base/pure/time.ts';
+import { revisionOf } from '../../../statefulset/controller/plan/identity.ts';
+import {
+  isRunningReady,
+  isTerminal,
+  isTerminating,
+} from '../../../core/workload/plan/pod-state.ts';
+import type { Phase, Ref, Scene } from '../protocol.ts';
+
+const SCENES_MAX = 200;
+/** The timeline of a deleted set is kept in case it is recreated, but not forever. */
+const SETS_MAX = 20_000;
+
+export class FilmRecorder {
+  readonly #sets = new Map<string, Map<string, Scene[]>>();
+  /** By the lanes of a set. */
+  readonly #lastMs = new WeakMap<object, number>();
+
+  /** By the names of pods. */
+  lanesOf({ namespace, name }: Ref): ReadonlyMap<string, readonly Scene[]> {
+    return this.#sets.get(`${namespace}/${name}`) ?? new Map();
+  }
+
+  /** Without `atMs` the pod was there before we looked: it tells its past itself. */
+  note(pod: Pod, { isGone, atMs }: { isGone: boolean; atMs: number | undefined }): void {
+    const owner = controllerOf(pod);
+    if (owner?.kind !== 'StatefulSet' && owner?.kind !== 'OrdinalSet') return;
+    const key = `${namespaceOf(pod)}/${owner.name}`;
+    const lanes = this.#sets.get(key) ?? new Map<string, Scene[]>();
+    this.#sets.set(key, lanes);
+    if (this.#sets.size > SETS_MAX) this.#sets.delete(this.#sets.keys().next().value ?? '');
+    if (atMs === undefined) {
+      lanes.set(nameOf(pod), isGone ? [] : pastOf(pod));
+      return;
+    }
+    const scenes = lanes.get(nameOf(pod)) ?? [];
+    lanes.set(nameOf(pod), scenes);
+    const last = scenes.at(-1);
+    const phase = isGone ? 'absent' : phaseOf(pod, last?.phase);
+    const revision = revisionOf(pod);
+    if (last?.phase === phase && last.revision === revision) return;
+    // Changes that arrive together keep their order: each has a moment of its own.
+    const ownMs = Math.max(atMs, (this.#lastMs.get(lanes) ?? 0) + 1);
+    this.#lastMs.set(lanes, ownMs);
+    if (scenes.push({ atMs: ownMs, phase, revision }) > SCENES_MAX) scenes.shift();
+  }
+}
+
+function phaseOf(pod: Pod, before: Phase | undefined): Phase {
+  if (isTerminating(pod)) return 'ending';
+  if (isTerminal(pod)) return 'ended';
+  if (isRunningReady(pod)) return 'ready';
+  const hasCrashed = pod.status?.containerStatuses?.some(({ restartCount }) => restartCount > 0);
+  return hasCrashed || before === 'ready' || before === 'not ready' ? 'not ready' : 'starting';
+}
+
+function pastOf(pod: Pod): Scene[] {
+  const revision = revisionOf(pod);
+  const createdMs = parseTime(pod.metadata.creationTimestamp) ?? 0;
+  const born: Scene = { atMs: createdMs, phase: 'starting', revision };
+  const phase = phaseOf(pod, undefined);
+  const changed = findCondition(pod.status?.conditions, 'Ready')?.lastTransitionTime;
+  const atMs = Math.max(parseTime(changed) ?? 0, createdMs);
+  return phase === 'starting' ? [born] : [born, { atMs, phase, revision }];
+}

@@ -1,0 +1,154 @@
+// What pods and volumes have used in the last minutes, asked of the nodes: no Prometheus is needed.
+import { keyOf, nameOf } from '../../../core/api/meta/object.ts';
+import { parseQuantity, quantityToNumber } from '../../../core/api/meta/quantity.ts';
+import { isNotFound } from '../../../core/api/meta/status-error.ts';
+import { podMetrics } from '../../../core/api/metrics/metrics-resources.ts';
+import { sleep, type Clock } from '../../../core/base/clock.ts';
+import { errorMessage } from '../../../core/base/errors.ts';
+import type { Client } from '../../../core/client/client.ts';
+import { readNodeSummary } from '../../../core/client/node-summary.ts';
+import type { VolumeFill } from '../../explain/plan/facts.ts';
+import type { ClusterCache } from './cluster-cache.ts';
+
+const PERIOD_MS = 5000;
+const SAMPLES_MAX = 120;
+/** Of a larger cluster the metrics API is asked, which knows no volumes. */
+const NODES_MAX = 100;
+const NODES_AT_ONCE = 10;
+
+/** `room` is what a volume has left. */
+export type Figure = 'cpu' | 'memory' | 'disk' | 'room';
+type Note = (figure: Figure, key: string, value: number | bigint | undefined) => void;
+
+export interface Usage {
+  readonly timesMs: readonly number[];
+  /** One for each time, NaN where nothing was reported; `key` is `namespace/name`. */
+  values(figure: Figure, key: string): readonly number[];
+}
+
+export class UsageHistory implements Usage {
+  readonly timesMs: number[] = [];
+  /** Of all pods together. */
+  readonly totals = { cpu: [] as number[], memory: [] as number[] };
+  /** As of the last sample, by `namespace/claim`. */
+  fills: ReadonlyMap<string, VolumeFill> = new Map();
+  /** Why nothing is known. */
+  missing: string | undefined;
+  readonly #series = new Map<string, number[]>();
+  readonly #tools: { client: Client; clock: Clock; cache: ClusterCache };
+
+  constructor(tools: { client: Client; clock: Clock; cache: ClusterCache }) {
+    this.#tools = tools;
+  }
+
+  values(figure: Figure, key: string): readonly number[] {
+    return this.#series.get(`${figure} ${key}`) ?? [];
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    const { clock, cache } = this.#tools;
+    await cache.synced(signal);
+    while (!signal.aborted) {
+      const sample = new Map<string, number>();
+      await this.#measure((figure, key, value) => {
+        if (value !== undefined) sample.set(`${figure} ${key}`, Number(value));
+      });
+      this.#add(sample);
+      this.fills = fillsOf(sample);
+      cache.changed();
+      const rounds = Math.ceil(Math.min(cache.kinds.nodes.list().length, NODES_MAX) / 25);
+      await sleep(clock, PERIOD_MS * Math.max(rounds, 1), signal);
+    }
+  }
+
+  async #measure(note: Note): Promise<void> {
+    const names = this.#tools.cache.kinds.nodes.list().map(nameOf);
+    let isTold = false;
+    for (let at = 0; at < names.length && names.length <= NODES_MAX; at += NODES_AT_ONCE) {
+      const asked = names.slice(at, at + NODES_AT_ONCE).map((name) => this.#askNode(name, note));
+      const answers = await Promise.allSettled(asked);
+      isTold ||= answers.some(({ status }) => status === 'fulfilled');
+      if (!isTold) break;
+    }
+    try {
+      if (!isTold) await this.#askMetrics(note);
+      this.missing = undefined;
+    } catch (error) {
+      const why = isNotFound(error) ? 'install metrics-server' : errorMessage(error);
+      this.missing = `Metrics are not available from the nodes or from the metrics API: ${why}`;
+    }
+  }
+
+  async #askNode(name: string, note: Note): Promise<void> {
+    const { pods = [] } = await readNodeSummary(
+      this.#tools.client,
+      name,
+      AbortSignal.timeout(PERIOD_MS),
+    );
+    for (const { podRef, cpu, memory, volume = [] } of pods) {
+      const key = `${podRef.namespace}/${podRef.name}`;
+      const nanoCores = cpu?.usageNanoCores;
+      note('cpu', key, nanoCores === undefined ? undefined : Number(nanoCores) / 1e9);
+      note('memory', key, memory?.workingSetBytes);
+      for (const { pvcRef, usedBytes, availableBytes } of volume) {
+        if (!pvcRef) continue;
+        note('disk', `${pvcRef.namespace}/${pvcRef.name}`, usedBytes);
+        note('room', `${pvcRef.namespace}/${pvcRef.name}`, availableBytes);
+      }
+    }
+  }
+
+  async #askMetrics(note: Note): Promise<void> {
+    const { client, cache } = this.#tools;
+    const { namespace } = cache.kinds.pods;
+    const selection = namespace === undefined ? {} : { namespace };
+    for (const pod of (await client.resource(podMetrics).list(selection)).items) {
+      for (const figure of ['cpu', 'memory'] as const) {
+        const parts = pod.containers.map(({ usage }) => amountOf(usage[figure]));
+        note(figure, keyOf(pod), sum(parts));
+      }
+    }
+  }
+
+  #add(sample: ReadonlyMap<string, number>): void {
+    const append = (values: number[], value: number) => {
+      if (values.push(value) > SAMPLES_MAX) values.shift();
+    };
+    for (const key of sample.keys()) {
+      if (!this.#series.has(key))
+        this.#series.set(
+          key,
+          this.timesMs.map(() => NaN),
+        );
+    }
+    const totals = { cpu: 0, memory: 0 };
+    for (const [key, values] of this.#series) {
+      const value = sample.get(key);
+      append(values, value ?? NaN);
+      if (value === undefined && values.every(Number.isNaN)) this.#series.delete(key);
+      if (key.startsWith('cpu ')) totals.cpu += value ?? 0;
+      if (key.startsWith('memory ')) totals.memory += value ?? 0;
+    }
+    append(this.timesMs, this.#tools.clock.now());
+    if (this.missing !== undefined) return;
+    append(this.totals.cpu, totals.cpu);
+    append(this.totals.memory, totals.memory);
+  }
+}
+
+function fillsOf(sample: ReadonlyMap<string, number>): Map<string, VolumeFill> {
+  const fills = new Map<string, VolumeFill>();
+  for (const [key, availableBytes] of sample) {
+    if (!key.startsWith('room ')) continue;
+    const claim = key.slice('room '.length);
+    const capacityBytes = availableBytes + (sample.get(`disk ${claim}`) ?? 0);
+    fills.set(claim, { capacityBytes, availableBytes });
+  }
+  return fills;
+}
+
+export const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);
+
+/** Of a quantity; 0 for none. */
+export const amountOf = (text: string | number | undefined): number =>
+  quantityToNumber(parseQuantity(text ?? '0'));

@@ -1,0 +1,161 @@
+// The objects of one resource, as far as the user may list them, kept in sync with the server.
+import { keyOf, uidOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { isNotFound, StatusError } from '../../../core/api/meta/status-error.ts';
+import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import type { InformerFactoryOptions } from '../../../core/client/informer-factory.ts';
+import { ObjectCache } from '../../../core/client/object-cache.ts';
+import { Reflector } from '../../../core/client/reflector.ts';
+
+export interface Scope {
+  /** Of the context: what is shown to a user who may not list all namespaces. */
+  readonly namespace: string;
+  /** The user has asked for that namespace alone. */
+  readonly isOneNamespace: boolean;
+}
+
+export type WatchOptions = InformerFactoryOptions & Scope;
+
+type Selection = { readonly namespace?: string };
+
+export interface Change<T> {
+  /** Of one that is gone, its last state. */
+  readonly object: T;
+  readonly isGone: boolean;
+  /** Undefined for one that is new. */
+  readonly before: T | undefined;
+}
+
+type Listener<T> = (change: Change<T>) => void;
+
+/**
+ * An informer that can be started again with the objects that it has: after an outage its back-off
+ * would let the page wait for up to a minute.
+ */
+export class WatchedKind<T extends KubernetesObject> {
+  readonly resource: ResourceDefinition<T>;
+  access: 'unknown' | 'watched' | 'refused' | 'not served' = 'unknown';
+  /** What the server said when it is not watched. */
+  refusal: StatusError | undefined;
+  /** Set when only one namespace is watched. */
+  namespace: string | undefined;
+  readonly #cache = new ObjectCache<T>();
+  readonly lister = this.#cache.lister;
+  readonly #options: WatchOptions;
+  readonly #listeners: Listener<T>[] = [];
+  readonly #byNamespace = new Map<string, readonly T[]>();
+  #reflector: Reflector<T> | undefined;
+  #isStopped = false;
+  #hasSynced = false;
+
+  constructor(resource: ResourceDefinition<T>, options: WatchOptions) {
+    this.resource = resource;
+    this.#options = options;
+  }
+
+  /** True when there is nothing more to wait for. */
+  get isSettled(): boolean {
+    return this.access === 'watched' ? this.#hasSynced : this.access !== 'unknown';
+  }
+
+  addIndex(name: string, values: (object: T) => readonly string[]): void {
+    this.#cache.addIndex(name, values);
+  }
+
+  listen(listener: Listener<T>): void {
+    this.#listeners.push(listener);
+  }
+
+  /** The same list until something in it changes; of all namespaces for ''. */
+  list(namespace = ''): readonly T[] {
+    const list = this.#byNamespace.get(namespace) ?? this.lister.list(namespace);
+    this.#byNamespace.set(namespace, list);
+    return list;
+  }
+
+  /** Undefined where the user may not know: explanations then say less, not something wrong. */
+  known(namespace = ''): readonly T[] | undefined {
+    const isCovered = this.namespace === undefined || this.namespace === namespace;
+    return this.access === 'watched' && isCovered ? this.list(namespace) : undefined;
+  }
+
+  /**
+   * Finds out what may be listed, and watches that; once watched, it begins again. Throws when the
+   * server does not answer.
+   */
+  async connect(scope: Scope, onSynced: () => void): Promise<void> {
+    if (this.access !== 'watched') await this.#findAccess(scope);
+    await this.#reflector?.stop();
+    if (this.#isStopped) return;
+    if (this.access !== 'watched') return onSynced();
+    const selection = this.namespace === undefined ? {} : { namespace: this.namespace };
+    const { client, clock, random, logger } = this.#options;
+    this.#reflector = new Reflector<T>({
+      client,
+      clock,
+      random,
+      logger,
+      selection,
+      resource: this.resource,
+      sink: {
+        replace: (objects) => {
+          this.#replace(objects);
+          this.#hasSynced = true;
+          onSynced();
+        },
+        apply: (type, object) => (type === 'DELETED' ? this.#remove(object) : this.#store(object)),
+        progress: () => {},
+      },
+    });
+    await this.#reflector.start();
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await this.#reflector?.stop();
+  }
+
+  async #findAccess({ namespace, isOneNamespace }: Scope): Promise<void> {
+    const own = this.resource.namespaced ? [{ namespace }] : [];
+    const selections: Selection[] = isOneNamespace && own.length > 0 ? own : [{}, ...own];
+    for (const selection of selections) {
+      try {
+        await this.#options.client.resource(this.resource).list({ ...selection, limit: 1 });
+        this.access = 'watched';
+        this.namespace = selection.namespace;
+        return;
+      } catch (error) {
+        // Also one whose webhook is down: it must not keep the page from showing the others.
+        if (!(error instanceof StatusError) || error.code === 401) throw error;
+        this.refusal = error;
+      }
+    }
+    this.access = isNotFound(this.refusal) ? 'not served' : 'refused';
+  }
+
+  #replace(objects: readonly T[]): void {
+    const keys = new Set(objects.map(keyOf));
+    for (const known of this.lister.list()) if (!keys.has(keyOf(known))) this.#remove(known);
+    for (const object of objects) this.#store(object);
+  }
+
+  #store(whole: T): void {
+    const known = this.#cache.get(keyOf(whole));
+    if (known && uidOf(known) !== uidOf(whole)) this.#remove(known);
+    else if (known?.metadata.resourceVersion === whole.metadata.resourceVersion) return;
+    // They are half of a pod, and no view shows them.
+    const { managedFields: _, ...metadata } = whole.metadata;
+    const object = { ...whole, metadata };
+    this.#tell({ object, isGone: false, before: this.#cache.set(object) });
+  }
+
+  #remove(object: T): void {
+    const known = this.#cache.delete(keyOf(object));
+    if (known) this.#tell({ object: known, isGone: true, before: known });
+  }
+
+  #tell(change: Change<T>): void {
+    this.#byNamespace.delete('');
+    this.#byNamespace.delete(change.object.metadata.namespace ?? '');
+    for (const listener of this.#listeners) listener(change);
+  }
+}

@@ -1,0 +1,79 @@
+// Runs the commands of the page's buttons, against the cluster that the page shows.
+import { spawn } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import type { ClusterOptions } from '../../../core/client/open-cluster.ts';
+import type { Invocation, Programs } from '../actions/job.ts';
+import { stepWriter } from '../../explain/write-step.ts';
+import { PROGRAM } from '../../../core/shell/printed-commands.ts';
+
+export interface ClusterPrograms extends Programs {
+  /** Resolves when none runs any more: a backup that is ended puts away what it has begun. */
+  ended(): Promise<unknown>;
+}
+
+export function clusterPrograms(cluster: ClusterOptions): ClusterPrograms {
+  const write = stepWriter(cluster);
+  const running = new Set<Promise<void>>();
+  return {
+    text({ stdin, ...command }) {
+      const [line = ''] = write({ how: '', commands: [command] }).commands;
+      return stdin === undefined ? line : withInput(line, stdin);
+    },
+    missing: (program) =>
+      program === 'ordinal' || isInPath(program)
+        ? undefined
+        : `${program} was not found in the PATH.`,
+    run(command, options) {
+      const run = runToEnd(argvOf(command, cluster), { ...options, stdin: command.stdin });
+      running.add(run);
+      return run.finally(() => running.delete(run));
+    },
+    ended: () => Promise.allSettled(running),
+  };
+}
+
+export const isInPath = (program: string): boolean =>
+  (process.env['PATH'] ?? '').split(delimiter).some((folder) => existsSync(join(folder, program)));
+
+/** As a here-document, whose end is no line of the text. */
+function withInput(line: string, text: string): string {
+  const lines = text.replace(/\n$/, '').split('\n');
+  let end = 'EOF';
+  while (lines.includes(end)) end += '_';
+  return [`${line} <<'${end}'`, ...lines, end].join('\n');
+}
+
+function argvOf({ program, args }: Invocation, { kubeconfig, context }: ClusterOptions): string[] {
+  const cluster = [
+    ...(kubeconfig === undefined ? [] : ['--kubeconfig', kubeconfig]),
+    ...(context === undefined ? [] : ['--context', context]),
+  ];
+  return program === 'ordinal'
+    ? [process.execPath, PROGRAM, ...args, ...cluster]
+    : [program, ...cluster, ...args];
+}
+
+function runToEnd(
+  [program = '', ...args]: readonly string[],
+  options: Parameters<Programs['run']>[1] & { readonly stdin: string | undefined },
+): Promise<void> {
+  const { onOutput, signal, stdin } = options;
+  return new Promise((resolve, reject) => {
+    signal.throwIfAborted();
+    const child = spawn(program, args);
+    const stop = () => child.kill();
+    signal.addEventListener('abort', stop, { once: true });
+    for (const output of [child.stdout, child.stderr]) {
+      output.setEncoding('utf8').on('data', onOutput);
+    }
+    // One that does not read its input says why.
+    child.stdin.on('error', () => {}).end(stdin);
+    child.on('error', reject);
+    child.on('close', (code, killedBy) => {
+      signal.removeEventListener('abort', stop);
+      if (code === 0) resolve();
+      else reject(new Error(`The command failed with ${killedBy ?? `exit code ${code}`}.`));
+    });
+  });
+}

@@ -1,0 +1,32 @@
+// What the dashboard's server needs to know of this machine.
+import { existsSync, readFileSync } from 'node:fs';
+import { connect } from 'node:net';
+import { dirname, join } from 'node:path';
+import type { HttpConnection } from '../../../core/client/connection/http-transport.ts';
+import { PROGRAM } from '../../../core/shell/printed-commands.ts';
+
+const LISTENING_MS = 1000;
+
+/** A cluster that is down gets its error without a link before it. */
+export function isListening({ server, proxyUrl }: HttpConnection): Promise<boolean> {
+  const { hostname, port, protocol } = new URL(proxyUrl ?? server);
+  const host = hostname.replace(/^\[|\]$/g, '');
+  const usual = protocol === 'https:' ? 443 : 80;
+  const socket = connect({ host, port: Number(port || usual), timeout: LISTENING_MS });
+  return new Promise<boolean>((resolve) => {
+    socket.on('connect', () => resolve(true));
+    socket.on('error', () => resolve(false)).on('timeout', () => resolve(false));
+  }).finally(() => socket.destroy());
+}
+
+export function readPageFile(name: string): Buffer | undefined {
+  const path = join(dirname(PROGRAM), '../dist/ui', `${name}.gz`);
+  return existsSync(path) ? readFileSync(path) : undefined;
+}
+
+export function isInForeground(): boolean {
+  if (!existsSync('/proc/self/stat')) return true;
+  const [, , group, , , foreground] =
+    readFileSync('/proc/self/stat', 'utf8').split(') ').at(-1)?.split(' ') ?? [];
+  return group === foreground;
+}

@@ -1,0 +1,58 @@
+// Admits only the browser that has opened one of our links, and only from our own page.
+import { createHash, timingSafeEqual } from 'node:crypto';
+import type { IncomingHttpHeaders } from 'node:http';
+import type { Random } from '../../../core/base/random.ts';
+
+const COOKIE = 'ordinal-ui';
+
+export class Login {
+  /**
+   * Browsers send a cookie to every port of a host, also to a forwarded one of some pod. So the
+   * page lives below a path that nobody guesses, and the cookie is for that path alone.
+   */
+  readonly path: string;
+  readonly #random: Random;
+  readonly #session: string;
+  #token: string | undefined;
+
+  constructor(random: Random) {
+    this.#random = random;
+    this.path = `/${this.#secret().slice(0, 12)}/`;
+    this.#session = this.#secret();
+  }
+
+  /** A path with a token that opens once; the one before is void. */
+  invite(): string {
+    this.#token = this.#secret();
+    return `${this.path}?token=${this.#token}`;
+  }
+
+  /** The cookie for a token that has not been used. */
+  redeem(token: string): string | undefined {
+    if (this.#token === undefined || !isSame(token, this.#token)) return undefined;
+    this.#token = undefined;
+    // The browser comes from a local file, so it would not send a Strict cookie after the redirect.
+    // Requests for pages change nothing, and the socket checks the origin.
+    return `${COOKIE}=${this.#session}; Path=${this.path}; HttpOnly; SameSite=Lax`;
+  }
+
+  knows({ cookie = '' }: IncomingHttpHeaders): boolean {
+    return cookie.split(/; */).some((pair) => isSame(pair, `${COOKIE}=${this.#session}`));
+  }
+
+  #secret(): string {
+    return this.#random.uuid().replaceAll('-', '');
+  }
+}
+
+const digest = (text: string) => createHash('sha256').update(text).digest();
+const isSame = (left: string, right: string) => timingSafeEqual(digest(left), digest(right));
+
+/**
+ * False for a name that somebody has pointed at loopback, and for what other pages send. The port
+ * may be another one than ours: that of a tunnel.
+ */
+export function isOwnAddress({ host = '', origin }: IncomingHttpHeaders): boolean {
+  const isLoopback = /^(127\.0\.0\.1|localhost)(:\d{1,5})?$/.test(host);
+  return isLoopback && (origin === undefined || origin === `http://${host}`);
+}

@@ -1,0 +1,181 @@
+// The topics that change a cluster, and those that say beforehand what that would come to.
+import type { Service } from '../../../core/api/generated/types.ts';
+import { uidOf, type JsonObject, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { resourcePath } from '../../../core/api/resource-definition.ts';
+import { errorMessage } from '../../../core/base/errors.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { objectsOf } from '../../../core/client/manifest-objects.ts';
+import { forecast, type Forecast } from '../../explain/forecast.ts';
+import { lastApplied } from '../../../core/api/meta/patch/apply-patch.ts';
+import { changedFields } from '../../../core/api/meta/changed-fields.ts';
+import { kubectlWords } from '../../explain/plan/command.ts';
+import { explainObject } from '../../explain/plan/explain-any.ts';
+import { forecastSet } from '../../explain/plan/forecast-set.ts';
+import { writeForecast, type WriteStep } from '../../explain/written.ts';
+import { editedFields, jobOfAction } from '../actions/job-of-action.ts';
+import type { Job, Programs } from '../actions/job.ts';
+import { neededRights, Rights, rightsForAdvice, type Need } from '../actions/needed-rights.ts';
+import { PortForwards } from '../actions/port-forwards.ts';
+import type { ClusterState } from '../cluster/cluster-state.ts';
+import { asSet, factsIn, workloadRefOf } from '../cluster/workloads.ts';
+import type { Action, Ref } from '../protocol.ts';
+import { diagnose } from '../views/diagnosis.ts';
+import { plannedObject } from '../views/planned-object.ts';
+import { yamlOf } from '../views/revision-views.ts';
+import { selectedPods } from '../views/service-rows.ts';
+import { keepFresh, type Handlers } from './topic.ts';
+
+export interface ActionTools {
+  readonly state: ClusterState;
+  readonly cluster: OpenCluster;
+  /** The user has named the namespace: manifests without one go there. */
+  readonly isOneNamespace: boolean;
+  readonly programs: Programs;
+  readonly write: WriteStep;
+  /** Belongs to the process, so a backup continues when its page is closed. */
+  readonly signal: AbortSignal;
+}
+
+type Names = 'yaml' | 'check' | 'refusal' | 'preview' | 'run' | 'forwards';
+
+export function actionTopics(tools: ActionTools): Handlers<Names> {
+  const { state, cluster, programs, signal } = tools;
+  const rights = new Rights({ client: cluster.client, clock: state.clock });
+  const forwards = new PortForwards(programs, { signal, onChange: () => state.cache.changed() });
+  state.cache.kinds.pods.listen(({ object, isGone }) => {
+    if (isGone) forwards.forgetPod(uidOf(object));
+  });
+  const refusalOf = async (action: Action) =>
+    (action.type === 'break' && !state.cache.server.isOrdinal ? NOT_OURS : undefined) ??
+    (BY_OURSELVES.includes(action.type) ? undefined : programs.missing('kubectl')) ??
+    (await rights.refusal(needsOf(action, tools)));
+  return {
+    async yaml({ asManifest, ...ref }, channel) {
+      await state.cache.synced(channel.signal);
+      const object = objectOf(state, ref);
+      await channel.send(yamlOf(asManifest ? manifestOf(object) : object));
+    },
+    async check(action, channel) {
+      const check = action.type === 'edit' ? checkEdit : checkManifests;
+      await channel.send((await check(action, tools)).map(plannedObject));
+    },
+    refusal: async (action, channel) => channel.send((await refusalOf(action)) ?? null),
+    async preview(action, channel) {
+      const { commands, note } = jobOf(action, tools);
+      const texts = commands.map((command) => programs.text(command));
+      await channel.send({ commands: texts, note, refusal: await refusalOf(action) });
+    },
+    async run(action, channel) {
+      const onOutput = (text: string) => void channel.send(text);
+      for (const command of jobOf(action, tools).commands) {
+        if (action.type === 'forward') {
+          const target = { ...action.target, port: Number(action.value) };
+          const { url } = await forwards.open(target, command, podsBehind(state, target));
+          onOutput(url);
+        } else await programs.run(command, { onOutput, signal });
+      }
+    },
+    forwards(_, channel) {
+      channel.onInput(({ stop }) => forwards.stop(stop));
+      return keepFresh(state, channel, () => forwards.list());
+    },
+  };
+}
+
+const NOT_OURS = 'Faults can be injected only into clusters started with ordinal up.';
+
+/** What needs no kubectl. */
+const BY_OURSELVES = ['backup', 'restore', 'break', 'mend', 'shell', 'logs'];
+
+function needsOf(action: Action, tools: ActionTools): Need[] {
+  const { cache } = tools.state;
+  if (action.type !== 'advice')
+    return neededRights(action, cache.kindOf(action.target.kind)?.resource);
+  const resources = cache.all.map(({ resource }) => resource);
+  return jobOf(action, tools).commands.flatMap((command) => rightsForAdvice(command, resources));
+}
+
+function objectOf({ cache }: ClusterState, ref: Ref): KubernetesObject {
+  const object = cache.find(ref);
+  if (!object) throw new Error(`${ref.kind} ${ref.name} no longer exists.`);
+  return object;
+}
+
+/** The UIDs of the pods of which kubectl forwards to one. */
+function podsBehind(state: ClusterState, ref: Ref): string[] {
+  const object = objectOf(state, ref);
+  if (ref.kind !== 'Service') return [uidOf(object)];
+  return selectedPods(object as Service, state.cache.kinds.pods.list(ref.namespace)).map(uidOf);
+}
+
+function jobOf(action: Action, { state, cluster, programs, isOneNamespace }: ActionTools): Job {
+  if (action.type === 'apply') {
+    const place = isOneNamespace ? ['-n', cluster.namespace] : [];
+    const stdin = cleaned(action.value);
+    return { commands: [{ ...kubectlWords('apply', ...place, '-f', '-'), stdin }], note: '' };
+  }
+  const object = objectOf(state, action.target);
+  const ref = action.type === 'advice' ? action.target : workloadRefOf(state.cache, object);
+  const textOf = (command: Job['commands'][number]) => programs.text(command);
+  const workload = state.workload(ref);
+  const reasons = () =>
+    workload
+      ? diagnose(workload).findings.map(({ reason }) => reason)
+      : (explainObject(object, factsIn(state.cache, ref.namespace, state.circumstances()))?.waits ??
+        []);
+  const findClaim = (name: string) =>
+    state.cache.kinds.claims.lister.get({ namespace: action.target.namespace, name });
+  return jobOfAction(action, { object, workload, findClaim, reasons, textOf });
+}
+
+const cleaned = (text = '') => text.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n');
+
+async function checkManifests({ value }: Action, tools: ActionTools): Promise<Forecast[]> {
+  const { cluster, state, write } = tools;
+  const manifests = objectsOf(cleaned(value), 'the manifest');
+  if (manifests.length === 0) throw new Error('There is no object in the manifest.');
+  const options = { clock: state.clock, namespace: cluster.namespace, writeStep: write };
+  return await forecast(cluster.client, manifests, options);
+}
+
+/** The server tries the very patch that would be sent. */
+async function checkEdit(action: Action, tools: ActionTools): Promise<Forecast[]> {
+  const { state, cluster, write } = tools;
+  const { target, value = '', other = '' } = action;
+  const live = objectOf(state, target);
+  const body = editedFields(live, { before: other, after: value });
+  const resource = state.cache.kindOf(target.kind)?.resource;
+  const known = { object: `${target.kind}/${target.name}`, namespace: target.namespace };
+  let wanted: KubernetesObject;
+  try {
+    wanted = (await cluster.client.transport.request({
+      method: 'PATCH',
+      path: resource ? resourcePath(resource, target) : '',
+      query: { dryRun: 'All', fieldValidation: 'Strict' },
+      contentType: 'application/merge-patch+json',
+      body,
+    })) as unknown as KubernetesObject;
+  } catch (error) {
+    return [{ ...known, change: 'refused', fields: [], refusal: errorMessage(error) }];
+  }
+  const [workload, wantedSet] = [state.workload(target), asSet(wanted)];
+  const ofSet =
+    workload?.set && wantedSet
+      ? writeForecast(forecastSet({ live: workload.set, wanted: wantedSet }, workload.facts), write)
+      : {};
+  const fields = changedFields(live, wanted);
+  return [{ ...known, change: fields.length > 0 ? 'update' : 'none', fields, ...ofSet }];
+}
+
+/** The live object without the server's part. The last applied manifest may be out of date. */
+function manifestOf(object: KubernetesObject): object {
+  const { apiVersion, kind, metadata, spec } = object as KubernetesObject & { spec?: JsonObject };
+  const { name, namespace, labels } = metadata;
+  // Applying removes the annotations that the last manifest had and this one lacks.
+  const applied = lastApplied(object) as Partial<KubernetesObject> | undefined;
+  const kept = Object.entries(metadata.annotations ?? {}).filter(([key]) =>
+    Object.hasOwn(applied?.metadata?.annotations ?? {}, key),
+  );
+  const annotations = kept.length > 0 ? Object.fromEntries(kept) : undefined;
+  return { apiVersion, kind, metadata: { name, namespace, labels, annotations }, spec };
+}

@@ -1,0 +1,133 @@
+// The logs of all members of a workload as one stream. It follows pods that come and containers
+// that start again, and resumes where it was when a connection breaks.
+import type { ContainerStatus, Pod } from '../../../core/api/generated/types.ts';
+import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import { sleep } from '../../../core/base/clock.ts';
+import { errorMessage } from '../../../core/base/errors.ts';
+import type { LogReading } from '../../../core/client/pod-streams.ts';
+import type { LogBatch, LogLine } from '../protocol.ts';
+import { podsInOrder } from '../views/workload-view.ts';
+import { repeat, type Changes, type Channel } from './topic.ts';
+
+/** Each has a connection of its own. */
+const CONTAINERS_MAX = 50;
+const TAIL_LINES = '300';
+/** Between two batches; nobody reads more. */
+const LINES_MAX = 2000;
+const BATCH_MS = 100;
+const RETRY_MS = 1000;
+
+export interface LogSources extends Changes {
+  readonly pods: () => readonly Pod[];
+  readonly read: (reading: LogReading) => Promise<void>;
+  /** Of the containers before those that run now. */
+  readonly previous: boolean;
+}
+
+interface Run {
+  readonly key: string;
+  readonly pod: Pod;
+  readonly status: ContainerStatus;
+}
+
+export async function streamLogs(sources: LogSources, channel: Channel<LogBatch>): Promise<void> {
+  const { signal } = channel;
+  const notes = new Map<string, string>();
+  let lines: LogLine[] = [];
+  let current = new Map<string, Run>();
+  const begun = new Set<string>();
+  const onLine = (line: LogLine) => {
+    if (lines.push(line) < 2 * LINES_MAX) return;
+    lines = lines.slice(-LINES_MAX);
+    notes.set('', 'Some lines were dropped, because they arrived faster than they can be shown.');
+  };
+  const following = repeat(sources, signal, async () => {
+    const runs = runsOf(sources.pods(), sources.previous);
+    current = new Map(runs.slice(0, CONTAINERS_MAX).map((run) => [run.key, run]));
+    if (runs.length > current.size) {
+      notes.set('many', `These are the first ${current.size} of ${runs.length} containers.`);
+    }
+    for (const key of begun) if (!current.has(key) && begun.delete(key)) notes.delete(key);
+    for (const run of current.values()) {
+      if (begun.has(run.key)) continue;
+      begun.add(run.key);
+      // A log that could not be read is asked for again, though its container has ended.
+      const goesOn = () =>
+        current.has(run.key) &&
+        (current.get(run.key)?.status.state?.running !== undefined || notes.has(run.key));
+      void follow(run, { sources, signal, onLine, goesOn, notes });
+    }
+    return BATCH_MS;
+  });
+  let said: string | undefined;
+  while (!signal.aborted) {
+    const batch = { isFirst: said === undefined, lines, notes: [...new Set(notes.values())] };
+    lines = [];
+    if (batch.lines.length > 0 || batch.notes.join() !== said) await channel.send(batch);
+    said = batch.notes.join();
+    await sleep(sources.clock, BATCH_MS, signal);
+  }
+  await following;
+}
+
+/** One for each start of a container. */
+function runsOf(pods: readonly Pod[], previous: boolean): Run[] {
+  return podsInOrder(pods).flatMap((pod) => {
+    const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
+    return [...initContainerStatuses, ...containerStatuses].flatMap((status) => {
+      const { state, lastState, name, restartCount } = status;
+      const run = previous ? lastState?.terminated : (state?.running ?? state?.terminated);
+      // One that waits to start again still has the log of its crash.
+      if (!run && !lastState?.terminated) return [];
+      return [{ key: `${uidOf(pod)}/${name}/${restartCount}`, pod, status }];
+    });
+  });
+}
+
+interface Following {
+  readonly sources: LogSources;
+  readonly signal: AbortSignal;
+  readonly onLine: (line: LogLine) => void;
+  readonly goesOn: () => boolean;
+  readonly notes: Map<string, string>;
+}
+
+async function follow({ key, pod, status }: Run, following: Following): Promise<void> {
+  const { sources, signal, onLine, goesOn, notes } = following;
+  const names = { pod: nameOf(pod), container: status.name };
+  let last = '';
+  do {
+    const seen = last;
+    const query = {
+      timestamps: 'true',
+      ...(sources.previous ? { previous: 'true' } : { follow: 'true' }),
+      ...(seen === '' ? { tailLines: TAIL_LINES } : { sinceTime: `${seen.slice(0, 19)}Z` }),
+    };
+    const take = (line: string) => {
+      const { time = last, text } = splitLine(line);
+      notes.delete(key);
+      if (seen !== '' && time <= seen) return;
+      last = time;
+      onLine({ ...names, time, text });
+    };
+    await sources.read({ ...names, namespace: namespaceOf(pod), query, onLine: take, signal }).then(
+      () => notes.delete(key),
+      (error: unknown) => notes.set(key, `${names.pod}: ${errorMessage(error)}`),
+    );
+    await sleep(sources.clock, RETRY_MS, signal);
+  } while (!signal.aborted && !sources.previous && goesOn());
+  if (!sources.previous) notes.delete(key);
+}
+
+/** Colours and moves of the cursor are for terminals. */
+const ESCAPES = new RegExp(`${String.fromCodePoint(27)}\\[[0-9;?]*[ -/]*[@-~]|\r`, 'g');
+
+/** Kubelets write the time in their own zone, and some leave zeros out. */
+function splitLine(line: string): { time?: string; text: string } {
+  const [stamp = '', second, fraction = '', zone] =
+    /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(Z|[+-]\d\d:\d\d) ?/.exec(line) ?? [];
+  const ms = Date.parse(`${second}${zone}`);
+  const text = line.slice(stamp.length).replaceAll(ESCAPES, '');
+  if (Number.isNaN(ms)) return { text };
+  return { time: `${new Date(ms).toISOString().slice(0, 19)}.${fraction.padEnd(9, '0')}Z`, text };
+}

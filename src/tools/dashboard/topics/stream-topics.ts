@@ -1,0 +1,52 @@
+// The topics that are streams from containers: logs, and a shell.
+import type { HttpConnection } from '../../../core/client/connection/http-transport.ts';
+import { openTerminal, readLogLines, type PodTerminal } from '../../../core/client/pod-streams.ts';
+import type { ClusterState } from '../cluster/cluster-state.ts';
+import type { ShellInput } from '../protocol.ts';
+import { streamLogs } from './log-stream.ts';
+import type { Handlers } from './topic.ts';
+
+const SHELL = [
+  'sh',
+  '-c',
+  'export TERM=xterm-256color; command -v bash >/dev/null && exec bash; exec sh',
+];
+
+export function streamTopics(
+  state: ClusterState,
+  connection: HttpConnection,
+): Handlers<'logs' | 'shell'> {
+  return {
+    logs: ({ previous, ...ref }, channel) =>
+      streamLogs(
+        {
+          clock: state.clock,
+          onChange: (listener) => state.onChange(listener),
+          pods: () => state.workload(ref)?.pods ?? [],
+          read: (reading) => readLogLines(connection, reading),
+          previous,
+        },
+        channel,
+      ),
+    async shell({ namespace, name, container }, channel) {
+      const opening = openTerminal(connection, {
+        namespace,
+        pod: name,
+        container,
+        command: SHELL,
+        signal: channel.signal,
+        onOutput: (bytes) => channel.send(bytes.toString('base64')),
+      });
+      // What is typed before the shell is there waits for it, in its order.
+      channel.onInput((input) => void opening.then((one) => pass(input, one)).catch(() => {}));
+      await (
+        await opening
+      ).ended;
+    },
+  };
+}
+
+function pass(input: ShellInput, terminal: PodTerminal): void {
+  if ('keys' in input) terminal.type(input.keys);
+  else terminal.resize(input);
+}

@@ -1,0 +1,69 @@
+// A topic is something that a page opens: a view that is kept fresh, a stream, or one answer.
+import { sleep, steadyMs, type Clock } from '../../../core/base/clock.ts';
+import type { TopicName, Topics } from '../protocol.ts';
+
+export interface Channel<Data, Input = never> {
+  /** Resolves when it is on its way: who waits for that keeps up with a slow page. */
+  send(data: Data): Promise<void>;
+  onInput(listener: (input: Input) => void): void;
+  /** Aborted when the page has closed it, or is gone. */
+  readonly signal: AbortSignal;
+}
+
+/** The topic ends when it resolves; what it throws is shown to the user. */
+export type Handler<Name extends TopicName> = (
+  params: Topics[Name]['params'],
+  channel: Channel<Topics[Name]['data'], Topics[Name]['input']>,
+) => Promise<void>;
+
+export type Handlers<Names extends TopicName = TopicName> = { [Name in Names]: Handler<Name> };
+
+export interface Changes {
+  readonly clock: Clock;
+  onChange(listener: () => void): () => void;
+}
+
+const PAUSE_MS = 40;
+/** Explanations change with time alone, too: a back-off ends, a controller is found silent. */
+const QUIET_MS = 3000;
+/** A view takes at most a fifth of the process, however much happens. */
+const PAUSE_FACTOR = 4;
+
+/** Calls `look` now and after changes, until the signal; `look` returns how long to pause. */
+export async function repeat(
+  changes: Changes,
+  signal: AbortSignal,
+  look: () => Promise<number>,
+): Promise<void> {
+  let changed = new AbortController();
+  const wake = () => changed.abort();
+  const stopListening = changes.onChange(wake);
+  signal.addEventListener('abort', wake, { once: true });
+  try {
+    while (!signal.aborted) {
+      changed = new AbortController();
+      await sleep(changes.clock, await look(), signal);
+      await sleep(changes.clock, QUIET_MS, changed.signal);
+    }
+  } finally {
+    stopListening();
+  }
+}
+
+/** Sends a view whenever it differs from the last; nothing while it is undefined. */
+export function keepFresh<Data>(
+  changes: Changes,
+  channel: Pick<Channel<Data>, 'send' | 'signal'>,
+  view: () => Data | undefined,
+): Promise<void> {
+  let last: string | undefined;
+  return repeat(changes, channel.signal, async () => {
+    const startMs = steadyMs(changes.clock);
+    const data = view();
+    const text = JSON.stringify(data);
+    const tookMs = steadyMs(changes.clock) - startMs;
+    if (data !== undefined && text !== last) await channel.send(data);
+    last = text;
+    return PAUSE_MS + PAUSE_FACTOR * tookMs;
+  });
+}

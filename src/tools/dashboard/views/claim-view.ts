@@ -1,0 +1,54 @@
+// How full a claim's volume is, and when it will be full.
+import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import { keyOf, nameOf } from '../../../core/api/meta/object.ts';
+import { breakagesOf } from '../../../core/api/ordinal/breakage.ts';
+import { amountOf, sum, type Usage } from '../cluster/usage-history.ts';
+import type { ClaimView } from '../protocol.ts';
+
+export function claimView(claim: PersistentVolumeClaim, usage: Usage): ClaimView {
+  const { spec, status } = claim;
+  const requested = spec?.resources?.requests?.['storage'];
+  const capacityBytes = amountOf(status?.capacity?.['storage'] ?? requested);
+  const used = usage.values('disk', keyOf(claim));
+  const usedBytes = lastOf(used);
+  const room = lastOf(usage.values('room', keyOf(claim))) ?? Infinity;
+  // A directory volume reports the capacity of the whole disk, so the size of its PVC is used
+  // instead.
+  const roomBytes = Math.max(Math.min(room, capacityBytes - (usedBytes ?? 0)), 0);
+  const pace = bytesPerMs(usage.timesMs, used);
+  const fullInMs = pace > 0 && roomBytes > capacityBytes / 100 ? roomBytes / pace : Infinity;
+  return {
+    name: nameOf(claim),
+    phase: claim.metadata.deletionTimestamp ? 'Terminating' : (status?.phase ?? 'Pending'),
+    capacityBytes,
+    growsToBytes: amountOf(requested) > capacityBytes ? amountOf(requested) : undefined,
+    usedBytes,
+    full:
+      usedBytes === undefined
+        ? undefined
+        : Math.round((100 * usedBytes) / Math.max(usedBytes + roomBytes, 1)),
+    fullInMs: fullInMs < FORECAST_MS_MAX ? Number(fullInMs.toPrecision(2)) : undefined,
+    isBroken: breakagesOf(claim).length > 0,
+  };
+}
+
+/** A few minutes of metrics cannot predict anything further away. */
+const FORECAST_MS_MAX = 30 * 86_400_000;
+/** One write is no pace. */
+const RISES_MIN = 3;
+
+export const lastOf = (values: readonly number[]): number | undefined =>
+  values.findLast((value) => !Number.isNaN(value));
+
+/** Without the largest step, which may be one import; 0 for what does not grow again and again. */
+function bytesPerMs(timesMs: readonly number[], values: readonly number[]): number {
+  const steps = values
+    .map((bytes, at) => ({
+      bytes: bytes - (values[at - 1] ?? NaN),
+      ms: (timesMs[at] ?? 0) - (timesMs[at - 1] ?? 0),
+    }))
+    .filter(({ bytes }) => !Number.isNaN(bytes));
+  if (steps.filter(({ bytes }) => bytes > 0).length < RISES_MIN) return 0;
+  const usual = steps.toSorted((left, right) => left.bytes - right.bytes).slice(0, -1);
+  return sum(usual.map(({ bytes }) => bytes)) / sum(usual.map(({ ms }) => ms));
+}

@@ -1,0 +1,168 @@
+// What a workload waits for, in the sentences of `ordinal why`, the worst first.
+import type {
+  CronJob,
+  DaemonSet,
+  Deployment,
+  Job,
+  Pod,
+} from '../../../core/api/generated/types.ts';
+import { isConditionTrue } from '../../../core/api/meta/conditions.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { parseTime } from '../../../core/base/pure/time.ts';
+import { placesOf } from '../../../statefulset/controller/plan/places.ts';
+import type { Command } from '../../explain/plan/command.ts';
+import { explainObject } from '../../explain/plan/explain-any.ts';
+import { explainLonePod } from '../../explain/plan/explain-object.ts';
+import { explainSet } from '../../explain/plan/explain-set.ts';
+import type { MemberReport, Reason, Step } from '../../explain/plan/reason.ts';
+import type { WriteStep } from '../../explain/written.ts';
+import { isRunningReady, isTerminating } from '../../../core/workload/plan/pod-state.ts';
+import type { Workload } from '../cluster/workloads.ts';
+import type { Advice, Tone, WaitView } from '../protocol.ts';
+
+export const TONE_OF_SEVERITY = {
+  down: 'bad',
+  degraded: 'bad',
+  waiting: 'wait',
+  well: 'ok',
+} as const;
+
+export interface Finding {
+  /** `web-2`, `web-3…9`; empty for the workload itself. */
+  readonly who: string;
+  readonly reason: Reason;
+}
+
+export interface Diagnosis {
+  readonly tone: Tone;
+  readonly summary: string;
+  readonly ready: number;
+  readonly wanted: number;
+  readonly findings: readonly Finding[];
+  /** Of a set. */
+  readonly reports: readonly MemberReport[];
+}
+
+export function diagnose(workload: Workload): Diagnosis {
+  const { set, pods, facts } = workload;
+  const ready = pods.filter((pod) => isRunningReady(pod) && !isTerminating(pod)).length;
+  if (!set) return diagnoseOther(workload, ready);
+  const { summary, waits, members } = explainSet(set, facts);
+  const findings = worstFirst([
+    ...waits.map((reason) => ({ who: '', reason })),
+    ...members.flatMap((member) =>
+      member.waits.map((reason) => ({ who: whoOf(member), reason: dated(reason, member) })),
+    ),
+  ]);
+  const wanted = placesOf(set).count;
+  const tone = toneOf(findings, { ready, wanted });
+  return { tone, summary, ready, wanted, findings, reports: members };
+}
+
+function diagnoseOther({ object, facts }: Workload, ready: number): Diagnosis {
+  const isDone =
+    object.kind === 'Job'
+      ? isConditionTrue((object as Job).status?.conditions, 'Complete')
+      : object.kind === 'Pod' && (object as Pod).status?.phase === 'Succeeded';
+  if (isDone) return { tone: 'rest', summary: 'done', ready, wanted: 0, findings: [], reports: [] };
+  const { summary = '', waits = [] } =
+    (object.kind === 'Pod' ? explainLonePod(object as Pod, facts) : explainObject(object, facts)) ??
+    {};
+  const findings = worstFirst(waits.map((reason) => ({ who: '', reason })));
+  if (object.kind === 'CronJob') {
+    const isSuspended = (object as CronJob).spec?.suspend === true;
+    const tone = isSuspended ? 'rest' : toneOf(findings, { ready: 1, wanted: 1 });
+    return { tone, summary, ready, wanted: 0, findings, reports: [] };
+  }
+  const wanted = wantedOf(object);
+  return {
+    tone: toneOf(findings, { ready, wanted }),
+    summary,
+    ready,
+    wanted,
+    findings,
+    reports: [],
+  };
+}
+
+function wantedOf(object: Workload['object']): number {
+  if (object.kind === 'Deployment') return (object as Deployment).spec?.replicas ?? 1;
+  if (object.kind === 'DaemonSet') return (object as DaemonSet).status?.desiredNumberScheduled ?? 0;
+  return object.kind === 'Job' ? ((object as Job).status?.active ?? 0) : 1;
+}
+
+/** A reason that tells no time has lasted as long as the state of its member. */
+const dated = (reason: Reason, { since }: MemberReport): Reason =>
+  since === undefined ? reason : { since, ...reason };
+
+function whoOf({ object, ordinals: { first, last } }: MemberReport): string {
+  const name = object.slice(object.indexOf('/') + 1);
+  return last > first ? `${name}…${last}` : name;
+}
+
+/** Who only waits for another one is not the cause. */
+export const needsHand = ({ byItself, waitsFor }: Reason): boolean =>
+  !byItself && waitsFor === undefined;
+
+function worstFirst(findings: readonly Finding[]): Finding[] {
+  const rank = ({ reason }: Finding) => (needsHand(reason) ? 0 : reason.waitsFor ? 2 : 1);
+  return findings.toSorted((left, right) => rank(left) - rank(right));
+}
+
+function toneOf(findings: readonly Finding[], counts: { ready: number; wanted: number }): Tone {
+  if (findings.some(({ reason }) => needsHand(reason))) return 'bad';
+  if (findings.length > 0 || counts.ready < counts.wanted) return 'wait';
+  return counts.wanted === 0 ? 'rest' : 'ok';
+}
+
+export function waitView({ who, reason }: Finding, write: WriteStep): WaitView {
+  const { message, since, opensAt, waitsFor, byItself, opens, lastLines = [] } = reason;
+  return {
+    who,
+    message,
+    sinceMs: parseTime(since),
+    opensAtMs: parseTime(opensAt),
+    waitsFor: waitsFor?.slice(waitsFor.indexOf('/') + 1),
+    byItself,
+    lastLines,
+    advice: opens.map((step) => adviceOf(step, write)),
+  };
+}
+
+function adviceOf(step: Step, write: WriteStep): Advice {
+  const { how, commands } = write(step);
+  const runnable = step.commands.map(canRun);
+  return { how, commands: commands.map((text, at) => ({ text, canRun: runnable[at] === true })) };
+}
+
+const RUNNABLE = [
+  'delete',
+  'patch',
+  'scale',
+  'why',
+  'rollout',
+  'uncordon',
+  'describe',
+  'get',
+  'logs',
+  'heal',
+];
+
+/** Any other word with a dash in front may come from somebody's spec, and could name a server. */
+const OPTION =
+  /^(-[Acnop]|--(all-namespaces|from|namespace|overwrite|previous|replicas|requests|show-labels|to-revision|type|wait)(=.*)?)$/;
+
+/**
+ * It needs no terminal, no file, and nothing to be filled in, which is written in capitals. What
+ * may cost data is left to be typed: deleting anything but a pod, or that by force.
+ */
+export function canRun({ args, ordinals }: Command): boolean {
+  const hasBlank = args.some((word) => /\b[A-Z]{3,}\b/.test(word));
+  const [verb = '', object = ''] = args;
+  if (args.some((word) => word.startsWith('-') && !OPTION.test(word))) return false;
+  if (verb === 'delete' && (!object.startsWith('pod/') || args.includes('--force'))) return false;
+  return ordinals === undefined && !hasBlank && RUNNABLE.includes(verb);
+}
+
+/** The name of the revision that members are to have. */
+export const updateRevisionOf = (set: AnySet): string => set.status?.updateRevision ?? '';

@@ -1,0 +1,57 @@
+// CPU, memory and disk of a workload's members over the last minutes, beside their limits.
+import type { Pod } from '../../../core/api/generated/types.ts';
+import { keyOf, nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { amountOf, sum, type Figure, type Usage } from '../cluster/usage-history.ts';
+import type { Workload } from '../cluster/workloads.ts';
+import type { Chart, FiguresView } from '../protocol.ts';
+import { claimView, lastOf } from './claim-view.ts';
+import { byName } from './workload-view.ts';
+
+/** So many lines can be told apart: those that use most are drawn. */
+const SERIES_MAX = 8;
+
+export function figuresView(
+  { pods, claims }: Workload,
+  usage: Usage & { readonly missing: string | undefined },
+): FiguresView {
+  const chart = <T extends KubernetesObject>(
+    figure: Figure,
+    objects: readonly T[],
+    limitOf: (object: T) => number,
+  ): Pick<Chart, 'series' | 'limit'> => {
+    const valuesOf = (object: T) => usage.values(figure, keyOf(object));
+    const drawn = objects
+      .filter((object) => valuesOf(object).length > 0)
+      .toSorted((a, b) => (lastOf(valuesOf(b)) ?? 0) - (lastOf(valuesOf(a)) ?? 0))
+      .slice(0, SERIES_MAX)
+      .toSorted((a, b) => byName(nameOf(a), nameOf(b)));
+    const limits = drawn.map(limitOf).filter((limit) => limit > 0);
+    return {
+      series: drawn.map((object) => ({
+        name: nameOf(object),
+        values: valuesOf(object).map((value) => (Number.isNaN(value) ? null : value)),
+      })),
+      limit: limits.length === 0 ? undefined : Math.min(...limits),
+    };
+  };
+  const disk = chart('disk', claims, (claim) => claimView(claim, usage).capacityBytes);
+  const charts: Chart[] = [
+    { title: 'CPU', unit: 'cores', ...chart('cpu', pods, (pod) => limitOf(pod, 'cpu')) },
+    { title: 'Memory', unit: 'bytes', ...chart('memory', pods, (pod) => limitOf(pod, 'memory')) },
+    { title: 'Disk', unit: 'bytes', ...disk },
+  ];
+  return {
+    timesMs: usage.timesMs,
+    charts: charts.filter(({ series }) => series.length > 0),
+    missing: usage.missing,
+  };
+}
+
+/** 0: there is none, as one container without a limit may take all. */
+function limitOf({ spec }: Pod, resource: 'cpu' | 'memory'): number {
+  const own = amountOf(spec?.resources?.limits?.[resource]);
+  const parts = (spec?.containers ?? []).map(({ resources }) =>
+    amountOf(resources?.limits?.[resource]),
+  );
+  return own > 0 || parts.includes(0) ? own : sum(parts);
+}

@@ -1,0 +1,86 @@
+// A set as a row of replica cards. The ordinals are fixed, while their pods come and go.
+import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
+import { nameOf } from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { parseRanges } from '../../../core/api/ordinal/ordinal-ranges.ts';
+import { claimNames as claimsOfPod } from '../../../core/api/core/volume/claims-of-pod.ts';
+import { claimNames } from '../../../statefulset/controller/plan/claims.ts';
+import { ordinalOf, parsePodName } from '../../../statefulset/controller/plan/identity.ts';
+import { podNameOf } from '../../../statefulset/controller/plan/identity.ts';
+import { placesOf } from '../../../statefulset/controller/plan/places.ts';
+import { explainPod, stateOf } from '../../explain/plan/explain-pod.ts';
+import type { Reason } from '../../explain/plan/reason.ts';
+import type { Workload } from '../cluster/workloads.ts';
+import type { Tone } from '../protocol.ts';
+import { needsHand, type Diagnosis } from './diagnosis.ts';
+
+export interface Mailbox {
+  readonly name: string;
+  readonly ordinal: number | undefined;
+  readonly pod: Pod | undefined;
+  readonly claims: readonly PersistentVolumeClaim[];
+  readonly reasons: readonly Reason[];
+  readonly tone: Tone;
+  readonly state: string;
+}
+
+/** A range of removed ordinals may have a billion: its first ones show the gap. */
+const GAP_BOXES_MAX = 3;
+
+/** By ordinal: members, terminating members, offline members with their PVCs, and gaps. */
+export function mailboxesOf(set: AnySet, workload: Workload, { reports }: Diagnosis): Mailbox[] {
+  const places = placesOf(set);
+  const pods = new Map(workload.pods.map((pod) => [ordinalOf(pod), pod]));
+  const claims = new Map(workload.claims.map((claim) => [nameOf(claim), claim]));
+  const reasons = new Map<number, readonly Reason[]>();
+  for (const { ordinals, waits } of reports) {
+    for (let at = ordinals.first; at <= ordinals.last; at++) reasons.set(at, waits);
+  }
+  const kept = [...claims.keys()].flatMap((name) => {
+    const { ordinal } = parsePodName(name);
+    return claimNames(set, ordinal).includes(name) ? [ordinal] : [];
+  });
+  const { removed, offline } = set.spec?.ordinals ?? {};
+  const holes = [...parseRanges(removed), ...parseRanges(offline)].flatMap(({ first, last }) =>
+    Array.from({ length: Math.min(last - first + 1, GAP_BOXES_MAX) }, (_, at) => first + at),
+  );
+  const ordinals = new Set([...reasons.keys(), ...pods.keys(), ...kept, ...holes]);
+  return [...ordinals]
+    .toSorted((left, right) => left - right)
+    .map((ordinal) => {
+      const pod = pods.get(ordinal);
+      const names = new Set([...claimNames(set, ordinal), ...(pod ? claimsOfPod(pod) : [])]);
+      const own = [...names].flatMap((name) => claims.get(name) ?? []);
+      const waits = reasons.get(ordinal) ?? [];
+      const box = { name: podNameOf(set, ordinal), ordinal, pod, claims: own, reasons: waits };
+      if (places.indexOf(ordinal) >= 0) return { ...box, ...lookOf(pod, waits) };
+      if (pod) return { ...box, tone: waits.some(needsHand) ? 'bad' : 'wait', state: 'leaving' };
+      if (places.isMember(ordinal)) return { ...box, tone: 'rest', state: 'offline' };
+      return { ...box, tone: 'rest', state: own.length > 0 ? 'scaled down' : 'removed' };
+    });
+}
+
+/** The same of a pod that has no number. */
+export function boxOfPod(pod: Pod, { claims, facts }: Workload): Mailbox {
+  const names = claimsOfPod(pod);
+  const isDone = pod.status?.phase === 'Succeeded';
+  const reasons = isDone ? [] : explainPod(pod, facts);
+  return {
+    name: nameOf(pod),
+    ordinal: undefined,
+    pod,
+    reasons,
+    claims: claims.filter((claim) => names.includes(nameOf(claim))),
+    ...(isDone ? { tone: 'rest', state: 'done' } : lookOf(pod, reasons)),
+  };
+}
+
+const WORDS = { missing: 'waiting' } as const;
+
+function lookOf(pod: Pod | undefined, reasons: readonly Reason[]): Pick<Mailbox, 'tone' | 'state'> {
+  const state = stateOf(pod);
+  // A ready member that waits for its turn in an update is well.
+  if (state === 'ready' && !reasons.some(needsHand)) return { tone: 'ok', state };
+  if (reasons.some(needsHand)) return { tone: 'bad', state };
+  return { tone: 'wait', state: state in WORDS ? WORDS[state as keyof typeof WORDS] : state };
+}

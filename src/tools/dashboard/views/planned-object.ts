@@ -1,0 +1,64 @@
+// A forecast of `ordinal plan` as the page shows it.
+import { jsonText } from '../../../core/api/meta/exact-json.ts';
+import type { Json } from '../../../core/api/meta/object.ts';
+import { durationText } from '../../explain/explanation-text.ts';
+import type { Forecast } from '../../explain/forecast.ts';
+import type { Rollout } from '../../explain/plan/forecast-set.ts';
+import type { PlannedObject } from '../protocol.ts';
+
+const VALUE_LENGTH_MAX = 300;
+
+export function plannedObject(forecast: Forecast): PlannedObject {
+  const { object, namespace, change, refusal, untried, rollout, immutable = [] } = forecast;
+  return {
+    object,
+    namespace,
+    change,
+    refusal,
+    fields: forecast.fields.map(({ field, from, to }) => ({
+      field,
+      from: valueText(from),
+      to: valueText(to),
+      isImmutable: immutable.includes(field),
+    })),
+    steps: rollout?.steps ?? [],
+    notes: [
+      ...(untried === undefined ? [] : [`not validated by the API server: ${untried}`]),
+      ...(rollout ? rolloutNotes(rollout, change === 'create') : []),
+      ...(forecast.notes ?? []),
+    ],
+    advice: [...(forecast.wayAround ?? []), ...(rollout?.stuck ?? [])].map(({ how, commands }) => ({
+      how,
+      commands: commands.map((text) => ({ text, canRun: false })),
+    })),
+  };
+}
+
+function valueText(value: Json | undefined): string {
+  if (value === undefined) return 'none';
+  const text = typeof value === 'string' ? value : jsonText(value);
+  return text.length > VALUE_LENGTH_MAX ? `${text.slice(0, VALUE_LENGTH_MAX)}…` : text;
+}
+
+function rolloutNotes(rollout: Rollout<string>, isNew: boolean): string[] {
+  const { steps, leastAvailable, replicas, takesMs, reachesEnd, isMeasured } = rollout;
+  const listed = (what: string, names: readonly string[]) =>
+    names.length > 0 && `${what}: ${names.join(', ')}`;
+  const moves = steps.length > 0;
+  const stops = steps.some(({ does }) => does === 'restart' || does === 'end');
+  const time = takesMs < 1000 ? 'less than 1s' : `about ${durationText(takesMs)}`;
+  return [
+    !moves && 'no pod is affected',
+    moves && !isNew && `at least ${leastAvailable} of ${replicas} pods stay available`,
+    moves && reachesEnd && isMeasured.start && `done in ${time}`,
+    !reachesEnd && 'the rollout will not complete',
+    moves &&
+      !isMeasured.start &&
+      'the startup time is unknown, because none of its pods has been ready yet',
+    stops && !isMeasured.stop && 'the estimate uses the full grace period for each pod that stops',
+    rollout.runsHooks && 'the estimate excludes the hooks that run before a pod is deleted',
+    listed('new PVCs', rollout.newClaims),
+    listed('PVCs to expand', rollout.grownClaims),
+    listed('PVCs to migrate to another storage class', rollout.migratedClaims),
+  ].filter((note) => note !== false);
+}

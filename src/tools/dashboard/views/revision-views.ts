@@ -1,0 +1,45 @@
+// The revisions of a set, named as people know them.
+import { stringify } from 'yaml';
+import type { ControllerRevision, PodTemplateSpec } from '../../../core/api/generated/types.ts';
+import { nameOf } from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { templateAtRevision } from '../../../statefulset/controller/plan/revisions.ts';
+import type { Facts } from '../../explain/plan/facts.ts';
+import { historyOf } from '../../../statefulset/rollout/plan/rollout-changes.ts';
+import type { RevisionMark, RevisionView } from '../protocol.ts';
+import { updateRevisionOf } from './diagnosis.ts';
+
+/** The oldest first. */
+export function revisionsOf(set: AnySet, { revisions = [] }: Facts): ControllerRevision[] {
+  return historyOf(set, revisions);
+}
+
+/** By their names: the image's tag where that tells them apart, else their number. */
+export function revisionMarks(set: AnySet, facts: Facts): ReadonlyMap<string, RevisionMark> {
+  const revisions = revisionsOf(set, facts);
+  const tags = revisions.map((revision) => tagOf(templateAtRevision(set, revision)));
+  const byTag = !tags.includes('') && new Set(tags).size === tags.length;
+  return new Map(
+    revisions.map((revision, at) => {
+      const label = byTag ? (tags[at] ?? '') : `#${revision.revision}`;
+      return [nameOf(revision), { label, isNew: nameOf(revision) === updateRevisionOf(set) }];
+    }),
+  );
+}
+
+const tagOf = ({ spec }: PodTemplateSpec) =>
+  /:([^:/@]{1,16})$/.exec(spec?.containers[0]?.image ?? '')?.[1] ?? '';
+
+export function revisionViews(set: AnySet, facts: Facts): RevisionView[] {
+  const marks = revisionMarks(set, facts);
+  return revisionsOf(set, facts).map((revision) => ({
+    name: nameOf(revision),
+    number: Number(revision.revision),
+    ...(marks.get(nameOf(revision)) ?? { label: '', isNew: false }),
+    yaml: yamlOf(templateAtRevision(set, revision)),
+  }));
+}
+
+/** YAML 1.1, as kubectl reads it: `yes` and `0777` get their quotes. */
+export const yamlOf = (value: unknown): string =>
+  stringify(value, { version: '1.1', aliasDuplicateObjects: false, lineWidth: 0 });

@@ -1,0 +1,67 @@
+// Services with the pods behind them, and why a connection would be refused.
+import type { Pod, Service } from '../../../core/api/generated/types.ts';
+import { nameOf } from '../../../core/api/meta/object.ts';
+import { explainService } from '../../explain/plan/kinds/explain-service.ts';
+import type { Facts } from '../../explain/plan/facts.ts';
+import type { WriteStep } from '../../explain/written.ts';
+import { isRunningReady, isTerminal } from '../../../core/workload/plan/pod-state.ts';
+import { refOf } from '../cluster/workloads.ts';
+import type { ServiceRow } from '../protocol.ts';
+import { TONE_OF_SEVERITY, waitView } from './diagnosis.ts';
+import { podsInOrder } from './workload-view.ts';
+
+const BEHIND_MAX = 8;
+
+export function serviceRow(service: Service, facts: Facts, write: WriteStep): ServiceRow {
+  const { clusterIP = '', externalName, ports = [] } = service.spec ?? {};
+  const pods = selectedPods(service, facts.pods);
+  // Who is meant by a selector that matches nothing is looked for among all.
+  const {
+    summary,
+    severity,
+    waits,
+    notes = [],
+  } = explainService(service, pods.length > 0 ? { ...facts, pods } : facts);
+  return {
+    ...refOf(service),
+    tone: TONE_OF_SEVERITY[severity],
+    summary,
+    notes,
+    address: externalName ?? (clusterIP === 'None' ? 'headless' : clusterIP),
+    ports: ports.map(({ port, targetPort = port, protocol = 'TCP' }) => ({
+      port,
+      text: `${port}${targetPort === port ? '' : ` → ${targetPort}`}${protocol === 'TCP' ? '' : ` ${protocol}`}`,
+    })),
+    behind: podsInOrder(pods)
+      .slice(0, BEHIND_MAX)
+      .map((pod) => ({ name: nameOf(pod), isReady: isRunningReady(pod) })),
+    more: Math.max(pods.length - BEHIND_MAX, 0),
+    waits: waits.map((reason) => waitView({ who: '', reason }, write)),
+  };
+}
+
+/** Made once for all Services of a namespace: by `label=value`. */
+const indexes = new WeakMap<readonly Pod[], Map<string, Pod[]>>();
+
+function indexOf(pods: readonly Pod[]): Map<string, Pod[]> {
+  const index = new Map<string, Pod[]>();
+  for (const pod of pods.filter((one) => !isTerminal(one))) {
+    for (const label of Object.entries(pod.metadata.labels ?? {})) {
+      const key = label.join('=');
+      if (!index.get(key)?.push(pod)) index.set(key, [pod]);
+    }
+  }
+  return index;
+}
+
+export function selectedPods({ spec }: Service, pods: readonly Pod[]): Pod[] {
+  const index = indexes.get(pods) ?? indexOf(pods);
+  indexes.set(pods, index);
+  const selector = Object.entries(spec?.selector ?? {});
+  const [fewest = []] = selector
+    .map((label) => index.get(label.join('=')) ?? [])
+    .toSorted((left, right) => left.length - right.length);
+  return fewest.filter(({ metadata }) =>
+    selector.every(([key, value]) => metadata.labels?.[key] === value),
+  );
+}

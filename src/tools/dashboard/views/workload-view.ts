@@ -1,0 +1,151 @@
+// The page of one workload: what it waits for, and one page of its members.
+import type { Pod } from '../../../core/api/generated/types.ts';
+import { nameOf } from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { breakagesOf } from '../../../core/api/ordinal/breakage.ts';
+import { formatTime } from '../../../core/base/pure/time.ts';
+import { leads } from '../../../statefulset/controller/plan/hooks.ts';
+import { revisionOf } from '../../../statefulset/controller/plan/identity.ts';
+import { forecastSet, type Rollout } from '../../explain/plan/forecast-set.ts';
+import type { WriteStep } from '../../explain/written.ts';
+import { isRunningReady } from '../../../core/workload/plan/pod-state.ts';
+import { sum, type Usage } from '../cluster/usage-history.ts';
+import { refOf, type Workload } from '../cluster/workloads.ts';
+import type { MemberView, RevisionMark, WorkloadView } from '../protocol.ts';
+import { claimView } from './claim-view.ts';
+import { diagnose, updateRevisionOf, waitView, type Diagnosis } from './diagnosis.ts';
+import { boxOfPod, mailboxesOf, type Mailbox } from './mailboxes.ts';
+import { revisionMarks } from './revision-views.ts';
+
+const PAGE_SIZE = 20;
+const WAITS_MAX = 20;
+
+export interface ViewTools {
+  readonly usage: Usage;
+  readonly write: WriteStep;
+}
+
+/** Without `from`, the page is that of the first member with a problem. */
+export function workloadView(workload: Workload, tools: ViewTools, from?: number): WorkloadView {
+  const { ref, set, facts } = workload;
+  const diagnosis = diagnose(workload);
+  const { tone, summary, wanted, findings } = diagnosis;
+  const { boxes, page } = pageOf(workload, diagnosis, from);
+  const marks = set ? revisionMarks(set, facts) : new Map<string, RevisionMark>();
+  const turnOf = set ? turnsOf(set, workload) : () => undefined;
+  return {
+    ...ref,
+    isSet: set !== undefined,
+    tone,
+    summary,
+    page,
+    wanted: set?.spec?.replicas ?? wanted,
+    waits: findings.slice(0, WAITS_MAX).map((finding) => waitView(finding, tools.write)),
+    members: boxes.map((box) => ({
+      ...memberView(box, workload, tools),
+      revision: box.pod && marks.get(revisionOf(box.pod)),
+      turn: turnOf(box),
+    })),
+  };
+}
+
+function pageOf(workload: Workload, diagnosis: Diagnosis, asked: number | undefined) {
+  const paged = <T>(all: readonly T[], first: number) => {
+    const at = Math.max(Math.min(asked ?? first, all.length - 1), 0);
+    const from = at - (at % PAGE_SIZE);
+    const page = { from, size: PAGE_SIZE, total: all.length };
+    return { boxes: all.slice(from, from + PAGE_SIZE), page };
+  };
+  if (workload.set) {
+    const all = mailboxesOf(workload.set, workload, diagnosis);
+    const at = (wanted: string) => all.findIndex(({ tone }) => tone === wanted);
+    return paged(all, at('bad') >= 0 ? at('bad') : at('wait'));
+  }
+  const pods = podsInOrder(workload.pods);
+  const { boxes, page } = paged(
+    pods,
+    pods.findIndex((pod) => !isRunningReady(pod)),
+  );
+  return { boxes: boxes.map((pod) => boxOfPod(pod, workload)), page };
+}
+
+const collator = new Intl.Collator('en', { numeric: true });
+
+/** `web-2` before `web-10`. */
+export const byName = (left: string, right: string): number => collator.compare(left, right);
+
+export const podsInOrder = (pods: readonly Pod[]): Pod[] =>
+  pods.toSorted((left, right) => byName(nameOf(left), nameOf(right)));
+
+function memberView(box: Mailbox, { set, facts }: Workload, { usage, write }: ViewTools) {
+  const { name, ordinal, tone, state, pod, claims, reasons } = box;
+  const { containers = [], initContainers = [], nodeName } = pod?.spec ?? {};
+  const node = facts.nodes?.find((one) => nameOf(one) === nodeName);
+  const parts = [...(pod ? [pod] : []), ...(node ? [node] : []), ...claims];
+  return {
+    name,
+    ordinal,
+    tone,
+    state,
+    hasPod: pod !== undefined,
+    role: pod && roleOf(pod, set),
+    node: nodeName,
+    address: pod?.status?.podIP,
+    restarts: sum((pod?.status?.containerStatuses ?? []).map(({ restartCount }) => restartCount)),
+    containers: [...containers, ...initContainers].map((container) => container.name),
+    ports: containers
+      .flatMap(({ ports = [] }) => ports)
+      .filter(({ protocol = 'TCP' }) => protocol === 'TCP')
+      .map(({ containerPort }) => containerPort),
+    claims: claims.map((claim) => claimView(claim, usage)),
+    waits: reasons.map((reason) => waitView({ who: name, reason }, write)),
+    broken: parts.filter((part) => breakagesOf(part).length > 0).map(refOf),
+  } satisfies Partial<MemberView>;
+}
+
+/** By the set's own word, or by a label as operators set them: `role`, `cnpg.io/instanceRole`. */
+function roleOf(pod: Pod, set: AnySet | undefined): string | undefined {
+  if (set && leads(set, pod)) return 'leader';
+  const { labels = {} } = pod.metadata;
+  return Object.entries(labels).find(([key]) => /(^|[/-]|instance)role$/i.test(key))?.[1];
+}
+
+/** To foresee a rollout takes a plan for each member. */
+const FORESEEN_MEMBERS_MAX = 100;
+
+/** What the controller is still going to do, once the members that it has updated are ready. */
+export function rolloutAhead(set: AnySet, { pods, facts }: Workload): Rollout | undefined {
+  const isDone = pods.length === set.spec?.replicas && !isUpdating(set, pods);
+  const size = Math.max(pods.length, set.spec?.replicas ?? 1);
+  const isInvalid = set.status?.conditions?.some(({ reason }) => reason === 'InvalidSpec');
+  if (isDone || isInvalid || size > FORESEEN_MEMBERS_MAX) return undefined;
+  const holdsUp = (pod: Pod) =>
+    revisionOf(pod) === updateRevisionOf(set) &&
+    pod.status?.phase === 'Running' &&
+    !isRunningReady(pod);
+  const conditions = [
+    { type: 'Ready', status: 'True', lastTransitionTime: formatTime(facts.nowMs) },
+  ];
+  const hoped = facts.pods.map((pod) =>
+    holdsUp(pod) ? { ...pod, status: { phase: 'Running', conditions } } : pod,
+  );
+  return forecastSet({ live: set, wanted: set }, { ...facts, pods: hoped, fills: undefined })
+    .rollout;
+}
+
+const isUpdating = (set: AnySet, pods: readonly Pod[]) =>
+  updateRevisionOf(set) !== '' && pods.some((pod) => revisionOf(pod) !== updateRevisionOf(set));
+
+function turnsOf(set: AnySet, workload: Workload): (box: Mailbox) => string | undefined {
+  if (!isUpdating(set, workload.pods)) return () => undefined;
+  const steps = rolloutAhead(set, workload)?.steps ?? [];
+  const coming = steps.filter(({ does }) => does === 'restart' || does === 'resize');
+  return ({ name, pod, tone, state }) => {
+    if (tone === 'rest' || state === 'leaving') return 'not part of the rollout';
+    if (!pod || state === 'terminating') return 'now';
+    if (revisionOf(pod) === updateRevisionOf(set)) return tone === 'ok' ? 'done' : 'now';
+    const at = coming.findIndex((step) => step.pod === name);
+    if (at < 0) return 'not yet updated';
+    return at === 0 ? 'next' : `after ${coming[at - 1]?.pod}`;
+  };
+}

@@ -1,0 +1,85 @@
+// Explanations for a terminal: a line for each member that is well, a few for each that waits.
+import { terminalLine } from '../../core/base/terminal-text.ts';
+import { parseTime } from '../../core/base/pure/time.ts';
+import type { Explanation, MemberReport, Reason } from './written.ts';
+
+/** The resources that were not read are named once for all. */
+export function explanationText(explanations: readonly Explanation[], nowMs: number): string {
+  const parts = explanations.map((explanation) => textOf(explanation, nowMs));
+  const unread = new Set(explanations.flatMap((explanation) => explanation.unread));
+  if (unread.size > 0) {
+    parts.push(
+      `You have no permission to read ${[...unread].join(', ')}, ` +
+        'so the explanation may be incomplete.\n',
+    );
+  }
+  return parts.join('\n');
+}
+
+function textOf(explanation: Explanation, nowMs: number): string {
+  const { object, namespace, summary, waits, members } = explanation;
+  const place = namespace === '' ? '' : ` in ${namespace}`;
+  const isQuiet = waits.length === 0 && members.every((member) => member.waits.length === 0);
+  const end = isQuiet ? '; nothing is pending' : '';
+  const lines = [`${object.toLowerCase()}${place}: ${summary}${end}`];
+  lines.push(...waits.flatMap((reason) => reasonLines(reason, nowMs, '  ')));
+  lines.push(...(explanation.notes ?? []).map((note) => `  note: ${note}`));
+  const width = Math.max(...members.map((member) => nameOf(member).length));
+  for (const member of isQuiet ? [] : members) {
+    const how = `${member.state}${ageText(member.since, nowMs)}`;
+    lines.push(`  ${nameOf(member).padEnd(width)}  ${how}`);
+    const indent = ' '.repeat(width + 4);
+    const isRange = member.ordinals.last > member.ordinals.first;
+    for (const reason of member.waits) {
+      const message = isRange ? reason.message.replace(/^it will /, 'they will ') : reason.message;
+      lines.push(...reasonLines({ ...reason, message }, nowMs, indent));
+    }
+  }
+  return `${lines.map(terminalLine).join('\n')}\n`;
+}
+
+/** `web-2`, `web-3…9`. */
+function nameOf({ object, ordinals: { first, last } }: MemberReport): string {
+  const name = object.slice(object.indexOf('/') + 1);
+  return last > first ? `${name}…${last}` : name;
+}
+
+function reasonLines(reason: Reason, nowMs: number, indent: string): string[] {
+  const { message, opens, opensAt, waitsFor, lastLines = [] } = reason;
+  const leftMs = (parseTime(opensAt) ?? 0) - nowMs;
+  const when = leftMs >= 1000 ? `; continues in ${durationText(leftMs)}` : '';
+  // Who is waited for is in the message, and has lines of its own.
+  const steps = waitsFor === undefined ? opens : [];
+  const lines = steps.flatMap(({ how, commands }) => [
+    `→ ${how}`,
+    ...commands.map((command) => `  ${command}`),
+  ]);
+  // A single line may be in the message already.
+  const isTold = lastLines.length === 1 && message.includes(lastLines[0]?.trim() ?? '');
+  const said = isTold ? [] : lastLines.map((line) => `│ ${line}`);
+  return [`${message}${when}`, ...said, ...lines].map((line) => `${indent}${line}`);
+}
+
+function ageText(since: string | undefined, nowMs: number): string {
+  const sinceMs = parseTime(since);
+  return sinceMs === undefined ? '' : ` for ${durationText(Math.max(nowMs - sinceMs, 0))}`;
+}
+
+const UNITS = [
+  ['d', 86_400_000],
+  ['h', 3_600_000],
+  ['m', 60_000],
+  ['s', 1000],
+] as const;
+
+/** `45s`, `2m40s`, `3h5m`, `12d`: two units, one when that is ten or more. */
+export function durationText(ms: number): string {
+  const at = UNITS.findIndex(([, size]) => ms >= size);
+  const [unit, size] = UNITS[at] ?? ['s', 1000];
+  const count = Math.floor(ms / size);
+  const [lesser, lesserSize] = UNITS[at + 1] ?? ['', ms + 1];
+  const rest = Math.floor((ms % size) / lesserSize);
+  return count >= 10 || rest === 0 || at < 0
+    ? `${count}${unit}`
+    : `${count}${unit}${rest}${lesser}`;
+}

@@ -1,0 +1,237 @@
+// What would happen if manifests were applied: nothing is changed for it.
+import { DEFAULT_VERSION } from '../../core/api/emulated-version.ts';
+import type { Deployment, Pod } from '../../core/api/generated/types.ts';
+import {
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+  controllerOf,
+} from '../../core/api/meta/object.ts';
+import { ignoring, isHidden } from '../../core/api/meta/status-error.ts';
+import { isDivided, type AnySet } from '../../core/api/ordinal/any-set.ts';
+import { groupVersion } from '../../core/api/resource-definition.ts';
+import { persistentVolumeClaims } from '../../core/api/resources.ts';
+import type { Clock } from '../../core/base/clock.ts';
+import { showsSecret } from '../catalog/plan/hide-secrets.ts';
+import type { Client } from '../../core/client/client.ts';
+import { ordinalSetKind, STATEFUL_SETS } from '../../statefulset/controller/set-kind.ts';
+import { changedFields, type FieldChange } from '../../core/api/meta/changed-fields.ts';
+import { wordsFor } from './plan/command.ts';
+import { warningsOfRelease } from './plan/deleted-claims.ts';
+import { forecastSet, type SetForecast } from './plan/forecast-set.ts';
+import { notesOnDivided } from './plan/kinds/explain-divided.ts';
+import { KindFinder, type ServedKind } from '../../core/client/kind-finder.ts';
+import { refusalOfUnserved } from './plan/unserved-kind.ts';
+import { readFacts } from './read-facts.ts';
+import { tryApply, tryCreate } from './try-apply.ts';
+import { notesOnRollout } from './unfinished-rollout.ts';
+import { writeForecast, writeStep, type WriteStep } from './written.ts';
+
+export interface Forecast extends Partial<SetForecast<string>> {
+  /** `StatefulSet/web`. */
+  readonly object: string;
+  /** Absent for objects of the cluster. */
+  readonly namespace?: string;
+  readonly change: 'none' | 'create' | 'update' | 'refused';
+  readonly fields: readonly FieldChange[];
+  /** Why the API server or the OrdinalSet controller would reject it. */
+  readonly refusal?: string;
+  /** Why the server could not be asked; defaults are ours then. */
+  readonly untried?: string;
+}
+
+export interface ForecastOptions {
+  readonly clock: Clock;
+  /** Of manifests that name none. */
+  readonly namespace: string;
+  /** Makes text of what is to be done. Absent: for the current context of kubectl. */
+  readonly writeStep?: WriteStep;
+  /** The earlier manifest of an object, for a tool that keeps it elsewhere than kubectl does. */
+  readonly appliedOf?: (manifest: KubernetesObject) => KubernetesObject | undefined;
+  /** What the operator of a custom object makes of it; undefined: that is not known. */
+  readonly foresee?: (
+    wanted: KubernetesObject,
+    live: KubernetesObject | undefined,
+  ) => Foreseen | undefined;
+}
+
+export interface Foreseen {
+  /** As they will be in the end: each is forecast after the object. */
+  readonly sets: readonly KubernetesObject[];
+  readonly notes: readonly string[];
+  /** Why the operator would do nothing. */
+  readonly refusal?: string;
+}
+
+/** In the order of the manifests. Throws StatusError for what can't be read. */
+export async function forecast(
+  client: Client,
+  manifests: readonly KubernetesObject[],
+  options: ForecastOptions,
+): Promise<Forecast[]> {
+  const { clock, namespace, writeStep: write = writeStep, foresee } = options;
+  const kinds = new KindFinder(client);
+  const forecasts: Forecast[] = [];
+  for (const manifest of manifests) {
+    const kind = await kinds.find(manifest);
+    const known = { object: `${manifest.kind}/${nameOf(manifest)}` };
+    if (kind) {
+      const place = kind.namespaced ? { namespace: namespaceOf(manifest) || namespace } : {};
+      const target = {
+        client,
+        kind,
+        ...place,
+        clock,
+        write,
+        foresee,
+        applied: options.appliedOf?.(manifest),
+      };
+      const { sets = [], ...own } = await forecastOne(manifest, target);
+      const ofSets = await forecast(client, sets, { ...options, ...place });
+      forecasts.push(
+        { ...known, ...place, ...own },
+        ...ofSets.filter(({ change }) => change !== 'none'),
+      );
+      continue;
+    }
+    const served = await kinds.kindsIn(manifest.apiVersion);
+    const refusal = refusalOfUnserved(manifest, { served, manifests });
+    const untried = `the API server does not serve ${manifest.kind} in ${manifest.apiVersion} yet`;
+    const verdict = refusal
+      ? ({ change: 'refused', refusal } as const)
+      : ({ change: 'create', untried } as const);
+    forecasts.push({ ...known, ...verdict, fields: [] });
+  }
+  return forecasts;
+}
+
+const SET_KINDS = [
+  STATEFUL_SETS,
+  ordinalSetKind({ featureGates: new Map(), emulatedVersion: DEFAULT_VERSION }),
+];
+
+interface Target {
+  readonly client: Client;
+  readonly kind: ServedKind;
+  /** Absent for objects of the cluster. */
+  readonly namespace?: string;
+  readonly clock: Clock;
+  readonly write: WriteStep;
+  readonly foresee: ForecastOptions['foresee'];
+  readonly applied: KubernetesObject | undefined;
+}
+
+async function forecastOne(
+  manifest: KubernetesObject,
+  { client, kind, namespace, clock, write, foresee, applied }: Target,
+): Promise<Omit<Forecast, 'object' | 'namespace'> & Partial<Pick<Foreseen, 'sets'>>> {
+  const nowMs = clock.now();
+  const place = namespace === undefined ? {} : { namespace };
+  const placed = { ...manifest, metadata: { ...manifest.metadata, ...place } };
+  const scope = namespace === undefined ? '' : `/namespaces/${encodeURIComponent(namespace)}`;
+  const path = `${kind.root}${scope}/${kind.name}`;
+  const { live, wanted, refusal, untried } = await tryApply(placed, {
+    client,
+    path,
+    nowMs,
+    applied,
+  });
+  const changes = live ? changedFields(live, wanted) : [];
+  const known = {
+    change: changeOf({ isRefused: refusal !== undefined, isThere: live !== undefined, changes }),
+    fields: changes.map((one) =>
+      manifest.kind === 'Secret' || showsSecret(one) ? masked(one) : one,
+    ),
+    ...(refusal === undefined ? {} : { refusal }),
+    ...(untried === undefined ? {} : { untried }),
+  };
+  // Only what the server has taken has its defaults.
+  const isTaken = (refusal ?? untried) === undefined && known.change !== 'none';
+  const foreseen = isTaken ? foresee?.(wanted, live) : undefined;
+  if (foreseen) return { ...known, ...foreseen, ...(foreseen.refusal && { change: 'refused' }) };
+  const kindOfSet = SET_KINDS.find(
+    ({ resource }) =>
+      resource.kind === manifest.kind && groupVersion(resource) === manifest.apiVersion,
+  );
+  if (namespace === undefined) return known;
+  if (!kindOfSet) {
+    const notes = live && isTaken ? await notesOnClaims(client, live, changes) : [];
+    return notes.length > 0 ? { ...known, notes } : known;
+  }
+  if (live && known.change === 'none') {
+    const notes = await notesOnRollout(kindOfSet.read(live), { client, clock, write });
+    return notes.length > 0 ? { ...known, notes } : known;
+  }
+  // There is no way around it, and it may not even have the form of a set.
+  if (refusal !== undefined && kindOfSet !== STATEFUL_SETS) return known;
+  const wantedSet = kindOfSet.read(wanted);
+  const faults = refusal === undefined ? kindOfSet.faultsOf(wantedSet) : [];
+  if (faults.length > 0) return { ...known, change: 'refused', refusal: faults.join('; ') };
+  if ([live, wantedSet].some((set) => set && isDivided(set))) {
+    return { ...known, notes: notesOnDivided(live, wantedSet) };
+  }
+  const { facts } = await readFacts({ client, namespace, nowMs, forPodsToCome: true });
+  const taken = live ? undefined : notesOnNamesake(wantedSet, facts.pods, write);
+  if (taken) return { ...known, notes: taken };
+  const foretold = forecastSet({ live: live && kindOfSet.read(live), wanted: wantedSet }, facts);
+  if (refusal === undefined) return { ...known, ...writeForecast(foretold, write) };
+  if (foretold.immutable.length === 0) return known;
+  // The way around deletes the set, so it must be certain that the new one is accepted.
+  const obstacle = await tryCreate(placed, { client, path });
+  if (obstacle === undefined) return { ...known, ...writeForecast(foretold, write) };
+  const note = `do not delete the set, because the new one would be rejected too: ${obstacle}`;
+  return obstacle === refusal ? known : { ...known, notes: [note] };
+}
+
+/** For a Deployment or another workload whose pods the change stops. */
+async function notesOnClaims(
+  client: Client,
+  live: KubernetesObject,
+  changes: readonly FieldChange[],
+): Promise<string[]> {
+  const stopsPods = ({ field, to }: FieldChange) =>
+    field.startsWith('spec.template') || (field === 'spec.replicas' && to === 0);
+  const volumes = (live as Deployment).spec?.template?.spec?.volumes;
+  if (!Array.isArray(volumes) || !changes.some(stopsPods)) return [];
+  const [api, namespace] = [client.resource(persistentVolumeClaims), namespaceOf(live)];
+  const names = volumes.flatMap((one) => one.persistentVolumeClaim?.claimName ?? []);
+  const found = await Promise.all(
+    names.map((name) => api.get({ namespace, name }).catch(ignoring(isHidden))),
+  );
+  return warningsOfRelease(
+    found.filter((one) => one !== undefined),
+    'its pods',
+  );
+}
+
+/** A set of the other kind with the same name has the pods that this one would need. */
+export function notesOnNamesake(
+  set: AnySet,
+  pods: readonly Pod[],
+  write: WriteStep,
+): string[] | undefined {
+  const kind = set.kind === 'OrdinalSet' ? 'StatefulSet' : 'OrdinalSet';
+  const isOfNamesake = (pod: Pod) =>
+    controllerOf(pod)?.kind === kind && controllerOf(pod)?.name === nameOf(set);
+  if (!pods.some(isOfNamesake)) return undefined;
+  const args = ['adopt', ...wordsFor({ ...set, kind })];
+  const [command] = write({ how: '', commands: [{ program: 'ordinal', args }] }).commands;
+  return [
+    `warning: Helm and tools that prune would delete the running ${kind}; check the kind in the manifest`,
+    `the new set will start no pods, because the ${kind} ${nameOf(set)} owns the pods with these names`,
+    `to convert that set without a restart, run \`${command}\` before you apply this`,
+  ];
+}
+
+function changeOf(found: {
+  isRefused: boolean;
+  isThere: boolean;
+  changes: readonly FieldChange[];
+}): Forecast['change'] {
+  if (found.isRefused) return 'refused';
+  if (!found.isThere) return 'create';
+  return found.changes.length > 0 ? 'update' : 'none';
+}
+
+/** Forecasts end up in logs, where no secret belongs. */
+const masked = ({ field }: FieldChange): FieldChange => ({ field, from: '***', to: '***' });

@@ -1,0 +1,208 @@
+// Makes happenings of the changes of a cluster's objects: changes and the order in sets at once,
+// other waiting when it has lasted.
+import type { Pod } from '../../core/api/generated/types.ts';
+import {
+  controllerOf,
+  namespaceOf,
+  uidOf,
+  type KubernetesObject,
+} from '../../core/api/meta/object.ts';
+import { ordinalSets, type AnySet } from '../../core/api/ordinal/any-set.ts';
+import * as others from '../../core/api/other-resources.ts';
+import * as core from '../../core/api/resources.ts';
+import type { Clock } from '../../core/base/clock.ts';
+import type { Random } from '../../core/base/random.ts';
+import type { Client } from '../../core/client/client.ts';
+import { FollowedObjects } from './followed-objects.ts';
+import { logKey, type Facts } from './plan/facts.ts';
+import type { Happening } from './plan/happening.ts';
+import { newCrashes, describeChange } from './plan/describe-change.ts';
+import { describeTurns, describeWaits } from './plan/describe-waits.ts';
+import { readFills } from './read-fills.ts';
+import { withSetDefaults } from './read-for-kind.ts';
+import { readLog } from './read-logs.ts';
+import { explainAll } from './why.ts';
+
+/** By their names in the facts. */
+const FOLLOWED = {
+  pods: core.pods,
+  claims: core.persistentVolumeClaims,
+  revisions: core.controllerRevisions,
+  events: core.events,
+  services: core.services,
+  deployments: core.deployments,
+  nodes: core.nodes,
+  storageClasses: core.storageClasses,
+  budgets: core.podDisruptionBudgets,
+  quotas: others.resourceQuotas,
+  daemonSets: others.daemonSets,
+  jobs: others.jobs,
+  cronJobs: others.cronJobs,
+  ingresses: others.ingresses,
+  ingressClasses: others.ingressClasses,
+  networkPolicies: others.networkPolicies,
+  autoscalers: others.horizontalPodAutoscalers,
+} as const;
+
+/** With more pods than this the order in sets is looked at with the rest, not at each change. */
+const PODS_AT_ONCE_MAX = 500;
+/** The most logs that are read at a time. Further crashes are reported without their last lines. */
+const LOGS_MAX = 10;
+/** Kinds are learnt of one after the other: what is wrong for one look only was never so. */
+const LOOKS_TO_TELL = 2;
+/** What comes back sooner has not been over. */
+const LOOKS_TO_FORGET = 3;
+/** Nodes are asked how full volumes are at every so many looks. */
+const LOOKS_TO_MEASURE = 15;
+
+interface NarratorOptions {
+  readonly client: Client;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly namespace?: string;
+  readonly server: Pick<Facts, 'options'>;
+  readonly tell: (happening: Happening, atMs: number) => void;
+}
+
+export class Narrator {
+  readonly #options: NarratorOptions;
+  readonly #objects: FollowedObjects;
+  /** Keeps the order while logs are read. */
+  #telling = Promise.resolve();
+  #logsAsked = 0;
+  #isStarted = false;
+  #looks = 0;
+  #fills: Facts['fills'];
+  /** By the uid of the set. */
+  readonly #turns = new Map<string, ReadonlyMap<string, Happening>>();
+  readonly #waits = new Map<string, { seen: number; lastLook: number }>();
+
+  constructor(options: NarratorOptions) {
+    const { client, clock, random, namespace } = options;
+    this.#options = options;
+    const changed = this.#changed.bind(this);
+    this.#objects = new FollowedObjects({ client, clock, random, namespace, changed });
+  }
+
+  /** Resolves with the resources that the reader may not see. */
+  async start(): Promise<string[]> {
+    const unread = await this.#objects.start([
+      ...Object.values(FOLLOWED),
+      core.statefulSets,
+      ordinalSets,
+    ]);
+    this.#isStarted = true;
+    // Most clusters have none, and then no right to them either.
+    return unread.filter((name) => name !== ordinalSets.resource);
+  }
+
+  reconnect(): Promise<void> {
+    return this.#objects.reconnect();
+  }
+
+  async stop(): Promise<void> {
+    await this.#objects.stop();
+    await this.#telling;
+  }
+
+  say(...happenings: readonly Happening[]): void {
+    if (happenings.length > 0) this.#sayLater(Promise.resolve(happenings));
+  }
+
+  /** Tells what has begun to wait since the last looks. */
+  look(): void {
+    const facts = this.#facts();
+    if (this.#looks++ % LOOKS_TO_MEASURE === 0) {
+      void readFills(this.#options.client, facts.pods).then((fills) => (this.#fills = fills));
+    }
+    this.#reportTurns(facts.sets ?? []);
+    for (const [key, happening] of explainAll(facts).flatMap((one) => [...describeWaits(one)])) {
+      // At the first look all kinds are known equally well.
+      const unseen = { seen: this.#looks === 1 ? LOOKS_TO_TELL - 1 : 0, lastLook: 0 };
+      const { seen, lastLook } = this.#waits.get(key) ?? unseen;
+      const counts = seen >= LOOKS_TO_TELL || lastLook === this.#looks - 1;
+      const now = counts ? seen + 1 : 1;
+      this.#waits.set(key, { seen: now, lastLook: this.#looks });
+      if (now === LOOKS_TO_TELL) this.say(happening);
+    }
+    for (const [key, { lastLook }] of this.#waits) {
+      if (this.#looks - lastLook >= LOOKS_TO_FORGET) this.#waits.delete(key);
+    }
+  }
+
+  #changed(before: KubernetesObject | undefined, after: KubernetesObject | undefined): void {
+    const object = after ?? before;
+    if (!this.#isStarted || !object || object.kind === 'Event') return;
+    const crashes =
+      after?.kind === 'Pod' ? newCrashes(before as Pod | undefined, after as Pod) : [];
+    if (crashes.length === 0 || this.#logsAsked >= LOGS_MAX) {
+      this.say(...describeChange(before, after, this.#ownerFacts()));
+    } else {
+      this.#sayLater(this.#tellCrash(before as Pod | undefined, after as Pod));
+    }
+    if (!after) this.#turns.delete(uidOf(object));
+    const uid = controllerOf(object)?.uid;
+    const sets = this.#sets().filter((set) => [uid, uidOf(object)].includes(uidOf(set)));
+    if (this.#objects.count(core.pods) <= PODS_AT_ONCE_MAX) this.#reportTurns(sets);
+  }
+
+  async #tellCrash(before: Pod | undefined, pod: Pod): Promise<Happening[]> {
+    this.#logsAsked++;
+    const logs = newCrashes(before, pod).map(async ({ name: container, state }) => {
+      const read = (previous: boolean) =>
+        readLog(this.#options.client, { pod, container, previous });
+      // It may have been started again since the node said this.
+      const text = (await read(state?.terminated === undefined)) || (await read(true));
+      return [logKey(pod, container), text] as const;
+    });
+    const read = new Map(await Promise.all(logs));
+    this.#logsAsked--;
+    const events = this.#objects.list(core.events);
+    return describeChange(before, pod, { ...this.#ownerFacts(), events, logs: read });
+  }
+
+  #reportTurns(sets: readonly AnySet[]): void {
+    if (sets.length === 0) return;
+    const all = this.#objects.list(core.pods) ?? [];
+    const facts = {
+      ...this.#ownerFacts(),
+      revisions: this.#objects.list(core.controllerRevisions),
+    };
+    for (const set of sets) {
+      const isNear = (object: KubernetesObject) => namespaceOf(object) === namespaceOf(set);
+      const near = { pods: all.filter(isNear), revisions: facts.revisions?.filter(isNear) };
+      const turns = describeTurns(set, { ...facts, ...near });
+      const known = this.#turns.get(uidOf(set));
+      this.#turns.set(uidOf(set), turns);
+      this.say(...[...turns].filter(([key]) => !known?.has(key)).map(([, turn]) => turn));
+    }
+  }
+
+  #sayLater(happenings: Promise<readonly Happening[]>): void {
+    const { clock, tell } = this.#options;
+    const atMs = clock.now();
+    this.#telling = this.#telling.then(async () => {
+      for (const happening of await happenings) tell(happening, atMs);
+    });
+  }
+
+  #sets(): AnySet[] {
+    const ordinal = this.#objects.list(ordinalSets)?.map(withSetDefaults) ?? [];
+    return [...(this.#objects.list(core.statefulSets) ?? []), ...ordinal];
+  }
+
+  /** Enough to tell whose an object is; it costs little, however many pods there are. */
+  #ownerFacts(): Facts {
+    const { clock, server } = this.#options;
+    const jobs = this.#objects.list(others.jobs);
+    return { ...server, nowMs: clock.now(), pods: [], sets: this.#sets(), jobs };
+  }
+
+  #facts(): Facts {
+    const lists = Object.entries(FOLLOWED).map(([name, resource]) => [
+      name,
+      this.#objects.list<KubernetesObject>(resource),
+    ]);
+    return { ...this.#ownerFacts(), ...Object.fromEntries(lists), fills: this.#fills };
+  }
+}

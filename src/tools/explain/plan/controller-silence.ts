@@ -1,0 +1,40 @@
+// Tells a controller that needs a moment from one that does not run.
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { formatTime, parseTime } from '../../../core/base/pure/time.ts';
+import type { Snapshot } from '../../../statefulset/controller/plan/snapshot.ts';
+import { kubectlWords } from './command.ts';
+import { makeReason, type Reason } from './reason.ts';
+
+/** A controller takes a moment, not longer. */
+export const PATIENCE_MS = 15_000;
+
+/** Set when the controller should have done something for longer than it takes. */
+export function explainSilence(snapshot: Snapshot): Reason | undefined {
+  const changedMs = lastChangeMs(snapshot);
+  if (snapshot.nowMs - changedMs <= PATIENCE_MS) return undefined;
+  const controller = `${snapshot.set.kind} controller`;
+  return makeReason('ControllerSilent', {
+    message: isObserved(snapshot.set)
+      ? `the ${controller} has pending work for this set but is not acting on it`
+      : `no ${controller} has observed the latest spec`,
+    since: formatTime(changedMs),
+    opens: 'check that the controller is running; its Lease shows when it was last active:',
+    commands: [kubectlWords('get', 'leases', '--all-namespaces')],
+  });
+}
+
+/** True when the controller has seen the newest spec. */
+export function isObserved({ metadata, status }: AnySet): boolean {
+  return (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0);
+}
+
+/** When something last happened that the controller answers to. */
+function lastChangeMs({ set, pods }: Snapshot): number {
+  const { creationTimestamp, managedFields = [] } = set.metadata;
+  const ofPods = pods.flatMap(({ metadata, status }) => [
+    metadata.creationTimestamp,
+    ...(status?.conditions ?? []).map(({ lastTransitionTime }) => lastTransitionTime),
+  ]);
+  const times = [creationTimestamp, ...managedFields.map(({ time }) => time), ...ofPods];
+  return Math.max(0, ...times.map(parseTime).filter((time) => time !== undefined));
+}

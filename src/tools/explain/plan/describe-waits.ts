@@ -1,0 +1,96 @@
+// Waits as events: which member of a set waits for which, and what any other object waits for. Each
+// wait has a key that is stable while it lasts, so that it is reported once.
+import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { type AnySet, isDivided } from '../../../core/api/ordinal/any-set.ts';
+import { faultsOf } from '../../../core/api/ordinal/ordinalset-validation.ts';
+import type { GateName } from '../../../statefulset/controller/plan/gates.ts';
+import {
+  ordinalOf,
+  parsePodName,
+  podNameOf,
+} from '../../../statefulset/controller/plan/identity.ts';
+import { plan } from '../../../statefulset/controller/plan/plan.ts';
+import { isTerminating } from '../../../core/workload/plan/pod-state.ts';
+import { snapshotOf } from './engine-view.ts';
+import type { Facts } from './facts.ts';
+import { subjectOf, type Happening } from './happening.ts';
+import type { Explained, Reason } from './reason.ts';
+
+/** Of the gates that make the order: which end of a range is next, and what is awaited. */
+const TURNS: Partial<Record<GateName, { next: 'first' | 'last'; what: string; until: string }>> = {
+  EarlierSlot: { next: 'first', what: 'will not be created', until: 'is ready' },
+  SlotsFirst: { next: 'last', what: 'will not be removed', until: 'is ready' },
+  HigherCondemned: { next: 'last', what: 'will not be removed', until: 'is gone' },
+  UpdateOrder: { next: 'last', what: 'will not be updated', until: 'is updated and ready' },
+  UpdateBudget: { next: 'last', what: 'will not be updated', until: 'is ready' },
+  RecreateOldPods: { next: 'first', what: 'will not be created', until: 'is gone' },
+};
+
+/** Who is next in a set, and for whom it waits. It needs only the set's pods and revisions. */
+export function describeTurns(set: AnySet, facts: Facts): Map<string, Happening> {
+  const told = new Map<string, Happening>();
+  const isInvalid = faultsOf(set).length > 0;
+  // The pods of other clusters would look as if they were missing.
+  if (isInvalid || isDivided(set) || set.metadata.deletionTimestamp !== undefined) return told;
+  const snapshot = snapshotOf(set, facts);
+  const going = new Set(snapshot.pods.filter(isTerminating).map(ordinalOf));
+  for (const { gate, object, ordinals, waitsFor } of plan(snapshot).waits) {
+    const turn = TURNS[gate];
+    if (!turn || !waitsFor.object.startsWith('Pod/')) continue;
+    const ordinal = ordinals?.[turn.next] ?? parsePodName(subjectOf(object)).ordinal;
+    const [name, other] = [podNameOf(set, ordinal), subjectOf(waitsFor.object)];
+    const key = `${turn.what} ${other}`;
+    if (name === other || going.has(ordinal) || told.has(key)) continue;
+    told.set(key, {
+      object: `Pod/${name}`,
+      namespace: namespaceOf(set),
+      owners: [`${set.kind}/${nameOf(set)}`],
+      reason: gate,
+      message: `${name} ${turn.what} until ${other} ${turn.until}`,
+      isTrouble: false,
+    });
+  }
+  return told;
+}
+
+/** Reported when they happen (describe-change.ts), or the usual course of things. */
+const UNTOLD = new Set(
+  (
+    'ContainerCrashes ContainerRestarts PodEnded PodEvicted JobFailed Cordoned PodStops JobRuns ' +
+    'ContainerStarting PodStarting AboutToBeCreated RollingOut BeingDeleted Scaling NotSeenYet'
+  ).split(' '),
+);
+
+function isWorthTelling({ reason, waitsFor, byItself }: Reason): boolean {
+  // A probe that has not failed yet is a program that starts.
+  return !UNTOLD.has(reason) && waitsFor === undefined && !(reason === 'ProbeFails' && byItself);
+}
+
+/** All else that the object and its members wait for. */
+export function describeWaits({
+  object,
+  namespace,
+  waits,
+  members,
+}: Explained): Map<string, Happening> {
+  const told = new Map<string, Happening>();
+  const parts = [{ object, waits }, ...members];
+  for (const part of parts) {
+    for (const wait of part.waits.filter(isWorthTelling)) {
+      const { reason, message, byItself, about } = wait;
+      if (reason === 'NodeLost' && object.startsWith('Node/')) continue;
+      // Numbers in it count on, and of several pods any may stand for the others.
+      const cause = about === undefined ? message : message.slice(message.indexOf(': ') + 2);
+      const gist = cause.split(/[:,]/, 1)[0]?.replace(/\b[0-9]+\b/g, '');
+      told.set(`${namespace} ${part.object} ${reason} ${byItself} ${gist}`, {
+        object: part.object,
+        namespace,
+        owners: part.object === object ? [] : [object],
+        reason,
+        message: `${subjectOf(part.object)}: ${message}`,
+        isTrouble: !byItself,
+      });
+    }
+  }
+  return told;
+}

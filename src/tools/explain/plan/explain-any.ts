@@ -1,0 +1,135 @@
+// Explains any object of a kind that is known here, and all that is wrong in a namespace.
+import type { Pod } from '../../../core/api/generated/types.ts';
+import {
+  controllerOf,
+  nameOf,
+  uidOf,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
+import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
+import { ordinalSets, type AnySet } from '../../../core/api/ordinal/any-set.ts';
+import * as others from '../../../core/api/other-resources.ts';
+import * as resources from '../../../core/api/resources.ts';
+import { explainAutoscaler } from './kinds/explain-autoscaler.ts';
+import { explainCronJob } from './kinds/explain-cronjob.ts';
+import { explainDaemonSet } from './kinds/explain-daemonset.ts';
+import { explainDefinition } from './kinds/explain-definition.ts';
+import { explainDeployment } from './kinds/explain-deployment.ts';
+import { explainIngress } from './kinds/explain-ingress.ts';
+import { explainJob } from './kinds/explain-job.ts';
+import { explainNodeObject } from './kinds/explain-node-object.ts';
+import { explainClaimObject, explainLonePod, explainMemberOf, setOfPod } from './explain-object.ts';
+import { explainOthers } from './explain-others.ts';
+import { explainService } from './kinds/explain-service.ts';
+import { explainSet } from './explain-set.ts';
+import type { Facts } from './facts.ts';
+import { withHelmRemedies } from './helm-remedies.ts';
+import { SEVERITIES, type Explained } from './reason.ts';
+
+/**
+ * Causes come before their effects. Objects with equally bad problems are reported in this order.
+ */
+export const EXPLAINED_KINDS = {
+  Node: resources.nodes,
+  CustomResourceDefinition: others.customResourceDefinitions,
+  StatefulSet: resources.statefulSets,
+  OrdinalSet: ordinalSets,
+  Deployment: resources.deployments,
+  DaemonSet: others.daemonSets,
+  CronJob: others.cronJobs,
+  Job: others.jobs,
+  Pod: resources.pods,
+  PersistentVolumeClaim: resources.persistentVolumeClaims,
+  Service: resources.services,
+  Ingress: others.ingresses,
+  HorizontalPodAutoscaler: others.horizontalPodAutoscalers,
+} as const;
+
+export type ExplainedKind = keyof typeof EXPLAINED_KINDS;
+
+interface KindRow {
+  objects(facts: Facts): readonly KubernetesObject[] | undefined;
+  explain(object: KubernetesObject, facts: Facts): Explained;
+}
+
+const row = <T extends KubernetesObject>(
+  objects: (facts: Facts) => readonly T[] | undefined,
+  explain: (object: T, facts: Facts) => Explained,
+): KindRow => ({
+  objects,
+  explain: (object: T, facts) => withHelmRemedies(object, explain(object, facts)),
+});
+
+const setRow = (kind: AnySet['kind']) =>
+  row(({ sets }) => sets?.filter((set) => set.kind === kind), explainSet);
+
+const ROWS: Readonly<Record<ExplainedKind, KindRow>> = {
+  Node: row(({ nodes }) => nodes, explainNodeObject),
+  CustomResourceDefinition: row(({ definitions }) => definitions, explainDefinition),
+  StatefulSet: setRow('StatefulSet'),
+  OrdinalSet: setRow('OrdinalSet'),
+  Deployment: row(({ deployments }) => deployments, explainDeployment),
+  DaemonSet: row(({ daemonSets }) => daemonSets, explainDaemonSet),
+  CronJob: row(({ cronJobs }) => cronJobs, explainCronJob),
+  Job: row(({ jobs }) => jobs, explainJob),
+  Pod: row(({ pods }) => pods, explainAnyPod),
+  PersistentVolumeClaim: row(({ claims }) => claims, explainClaimObject),
+  Service: row(({ services }) => services, explainService),
+  Ingress: row(({ ingresses }) => ingresses, explainIngress),
+  HorizontalPodAutoscaler: row(({ autoscalers }) => autoscalers, explainAutoscaler),
+};
+
+function explainAnyPod(pod: Pod, facts: Facts): Explained {
+  const set = setOfPod(nameOf(pod), { sets: facts.sets ?? [], pod });
+  return set ? explainMemberOf(set, nameOf(pod), facts) : explainLonePod(pod, facts);
+}
+
+export function objectsOfKind(kind: ExplainedKind, facts: Facts): readonly KubernetesObject[] {
+  return ROWS[kind].objects(facts) ?? [];
+}
+
+/** `facts` are those of the object's namespace. Undefined: nothing is known of its kind. */
+export function explainObject(object: KubernetesObject, facts: Facts): Explained | undefined {
+  if (!Object.hasOwn(ROWS, object.kind)) return undefined;
+  return ROWS[object.kind as ExplainedKind].explain(object, facts);
+}
+
+/** All sets of a namespace, and whatever else is not well there; each cause once. */
+export function explainNamespace(facts: Facts): Explained[] {
+  const all = (kind: ExplainedKind, isOwn = (_object: KubernetesObject) => true) =>
+    objectsOfKind(kind, facts)
+      .filter(isOwn)
+      .map((object) => ROWS[kind].explain(object, facts));
+  const cronJobs = new Set(facts.cronJobs?.map(uidOf));
+  const used = new Set(facts.pods.flatMap((pod) => claimNames(pod)));
+  // The reasons of their pods are reported with the workloads.
+  const ways = [...all('Service'), ...all('Ingress')].map((one) => ({
+    ...one,
+    waits: one.waits.filter(({ about }) => !about?.startsWith('Pod/')),
+  }));
+  const rest = [
+    ...all('Deployment'),
+    ...all('DaemonSet'),
+    ...all('CronJob'),
+    ...all('Job', (job) => !cronJobs.has(controllerOf(job)?.uid ?? '')),
+    ...explainOthers(facts),
+    ...all('PersistentVolumeClaim', (claim) => !used.has(nameOf(claim))),
+    ...ways,
+    ...all('HorizontalPodAutoscaler'),
+  ];
+  return [...all('StatefulSet'), ...all('OrdinalSet'), ...rest.filter(isUnwell)];
+}
+
+export const isUnwell = ({ severity }: Explained): boolean => severity !== 'well';
+
+const KIND_ORDER = Object.keys(EXPLAINED_KINDS);
+
+/** Those that are equally bad by kind, and otherwise as they are given. */
+export function worstFirst<T extends Pick<Explained, 'object' | 'severity'>>(
+  all: readonly T[],
+): T[] {
+  const rank = ({ severity, object }: T) =>
+    SEVERITIES.indexOf(severity) * KIND_ORDER.length +
+    KIND_ORDER.indexOf(object.split('/')[0] ?? '');
+  return all.toSorted((left, right) => rank(left) - rank(right));
+}

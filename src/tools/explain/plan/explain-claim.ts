@@ -1,0 +1,231 @@
+// Why a claim has no volume, or does not go.
+import type {
+  PersistentVolumeClaim,
+  PersistentVolumeClaimCondition,
+  Pod,
+  StorageClass,
+} from '../../../core/api/generated/types.ts';
+import { isTerminating, nameOf } from '../../../core/api/meta/object.ts';
+import { classOf, waitsForConsumer } from '../../../core/api/storage/match-volume.ts';
+import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
+import { defaultClassOf } from '../../../cluster/controllers/persistentvolume/plan/plan-claim.ts';
+import { SELECTED_NODE } from '../../../cluster/controllers/scheduler/plan/pod-volumes.ts';
+import { newestWarning, type Facts } from './facts.ts';
+import {
+  type Command,
+  kubectl,
+  kubectlWords,
+  patchCommand,
+  unfinalizeCommand,
+  nameWord,
+} from './command.ts';
+import { pendingResize } from './pending-resize.ts';
+import { makeReason, type Reason } from './reason.ts';
+
+/** What the claim itself waits for; nothing when it is bound, or waits for its pod only. */
+export function explainClaim(claim: PersistentVolumeClaim, facts: Facts): Reason | undefined {
+  if (isTerminating(claim)) return explainDeletion(claim, facts);
+  const phase = claim.status?.phase;
+  if (phase === 'Bound') return explainGrowth(claim, facts);
+  const since = claim.metadata.creationTimestamp;
+  const volume = claim.spec?.volumeName ?? '';
+  if (phase === 'Lost') {
+    return makeReason('VolumeLost', {
+      message: `the volume ${volume} of PVC ${nameOf(claim)} no longer exists, and its data is lost`,
+      since,
+      opens: 'delete this PVC and its pod to get an empty PVC, or restore one from a backup:',
+      commands: [kubectl('delete', claim, '--wait=false')],
+    });
+  }
+  return explainUnbound(claim, facts);
+}
+
+function explainUnbound(claim: PersistentVolumeClaim, facts: Facts): Reason | undefined {
+  const since = claim.metadata.creationTimestamp;
+  const warning = newestWarning(facts, claim);
+  const said = warning?.message ? `: ${warning.message.split('\n', 1)[0]}` : '';
+  const volume = claim.spec?.volumeName ?? '';
+  if (volume !== '') {
+    return makeReason('VolumeNotBound', {
+      message: `PVC ${nameOf(claim)} refers to the volume ${volume}, which is not bound to it${said}`,
+      since,
+      opens: 'check that this volume exists, is available and matches the PVC:',
+      commands: [kubectlWords('describe', 'pv', nameWord(volume))],
+    });
+  }
+  const className = classOf(claim);
+  if (className === '') return explainNoClass(claim, facts);
+  const storageClass = facts.storageClasses?.find((item) => nameOf(item) === className);
+  if (facts.storageClasses && !storageClass) return explainUnknownClass(claim, facts);
+  const selected = claim.metadata.annotations?.[SELECTED_NODE] ?? '';
+  if (waitsForConsumer(storageClass) && selected === '') return undefined;
+  const provisioner = storageClass?.provisioner ?? 'its provisioner';
+  if (provisioner === 'kubernetes.io/no-provisioner') return explainByHand(claim, className);
+  return makeReason('VolumeNotProvisioned', {
+    message: `PVC ${nameOf(claim)} is waiting for a volume from ${provisioner}${said}`,
+    since,
+    opens:
+      said === ''
+        ? `wait for ${provisioner}, and check that it is running:`
+        : `${provisioner} will retry; see the events of the PVC:`,
+    byItself: warning === undefined,
+    commands: [kubectl('describe', claim)],
+  });
+}
+
+/** A class that waits for a consumer binds when the pod has a node; so does one without volumes. */
+function explainByHand(claim: PersistentVolumeClaim, className: string): Reason {
+  return makeReason('NoVolume', {
+    message:
+      `no volume of class ${className} matches PVC ` +
+      `${nameOf(claim)}, and the class has no provisioner`,
+    since: claim.metadata.creationTimestamp,
+    opens: `create a PersistentVolume of class ${className} that is at least as large as the PVC`,
+    commands: [kubectlWords('get', 'pv')],
+  });
+}
+
+function explainNoClass(claim: PersistentVolumeClaim, facts: Facts): Reason {
+  const since = claim.metadata.creationTimestamp;
+  const classes = facts.storageClasses ?? [];
+  if (claim.spec?.storageClassName === '') return explainByHand(claim, '""');
+  const usual = defaultClassOf(classes);
+  const [first] = classes;
+  if (usual || !first) {
+    return makeReason(usual ? 'ClassComing' : 'NoDefaultClass', {
+      message: usual
+        ? `PVC ${nameOf(claim)} is about to get the default StorageClass ${nameOf(usual)}`
+        : `PVC ${nameOf(claim)} specifies no StorageClass, and the cluster has none`,
+      since,
+      opens: usual
+        ? 'wait for the volume controller'
+        : 'install a volume provisioner and its StorageClass',
+      byItself: usual !== undefined,
+    });
+  }
+  return makeReason('NoDefaultClass', {
+    message: `PVC ${nameOf(claim)} specifies no StorageClass, and none is the default`,
+    since,
+    opens: `mark one as the default (there ${namesOf(classes)}); the PVC then uses it automatically:`,
+    commands: [
+      patchCommand(first, {
+        metadata: { annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
+      }),
+    ],
+  });
+}
+
+const namesOf = (classes: readonly StorageClass[]) =>
+  classes.length === 1
+    ? `is ${classes.map(nameOf).join()}`
+    : `are ${classes.map(nameOf).join(', ')}`;
+
+function explainUnknownClass(claim: PersistentVolumeClaim, facts: Facts): Reason {
+  const classes = facts.storageClasses ?? [];
+  const known = classes.length === 0 ? 'there is none' : `there ${namesOf(classes)}`;
+  return makeReason('NoSuchClass', {
+    message: `PVC ${nameOf(claim)} requests the StorageClass ${classOf(claim)}, which does not exist`,
+    since: claim.metadata.creationTimestamp,
+    opens:
+      'create this StorageClass, or specify another one in the manifest ' +
+      `(${known}) and recreate the set and its PVC, which keeps the pods:`,
+    commands: [
+      ...(ownerSet(claim, facts) ?? []),
+      kubectl('delete', claim, '--wait=false'),
+      kubectlWords('apply', '-f', 'MANIFEST'),
+    ],
+  });
+}
+
+/** The deletion of the set that the claim was made for, which leaves its pods. */
+function ownerSet(claim: PersistentVolumeClaim, { pods }: Facts): Command[] | undefined {
+  const user = pods.find((pod) => claimNames(pod).includes(nameOf(claim)));
+  const owner = user?.metadata.ownerReferences?.find(({ kind }) => kind === 'StatefulSet');
+  if (!owner) return undefined;
+  const metadata = { name: owner.name, namespace: claim.metadata.namespace };
+  const set = { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata };
+  return [kubectl('delete', set, '--cascade=orphan')];
+}
+
+function explainDeletion(claim: PersistentVolumeClaim, { pods }: Facts): Reason {
+  const since = claim.metadata.deletionTimestamp;
+  const users = pods.filter((pod) => claimNames(pod).includes(nameOf(claim)));
+  const [finalizer = ''] = claim.metadata.finalizers ?? [];
+  if (users.length > 0) return explainUse(claim, users);
+  return makeReason('Finalizer', {
+    message:
+      `PVC ${nameOf(claim)} is being ` +
+      `deleted${finalizer && `; the finalizer ${finalizer} blocks the deletion`}`,
+    since,
+    opens: finalizer
+      ? `wait for the controller that added ${finalizer}. Remove the ` +
+        'finalizer only if that controller is permanently gone:'
+      : 'wait for the garbage collector',
+    byItself: finalizer === '' || finalizer.startsWith('kubernetes.io/'),
+    commands:
+      finalizer && !finalizer.startsWith('kubernetes.io/') ? [unfinalizeCommand(claim)] : [],
+  });
+}
+
+/** The last moment to keep the data: with the pod goes the claim, and with that the volume. */
+function explainUse(claim: PersistentVolumeClaim, users: readonly Pod[]): Reason {
+  const name = claim.spec?.volumeName ?? '';
+  const volume = { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name } };
+  return makeReason('ClaimInUse', {
+    message:
+      `PVC ${nameOf(claim)} is being deleted, but is still in ` +
+      `use by ${users.map(nameOf).join(', ')}`,
+    since: claim.metadata.deletionTimestamp,
+    opens: 'its data is deleted with it, unless you retain the volume:',
+    commands:
+      name === ''
+        ? []
+        : [patchCommand(volume, { spec: { persistentVolumeReclaimPolicy: 'Retain' } })],
+  });
+}
+
+/** A bound claim whose volume is to grow. */
+function explainGrowth(claim: PersistentVolumeClaim, facts: Facts): Reason | undefined {
+  const wanted = claim.spec?.resources?.requests?.['storage'];
+  const condition = claim.status?.conditions?.find(({ type }) =>
+    ['FileSystemResizePending', 'Resizing', 'ControllerResizeError', 'NodeResizeError'].includes(
+      type,
+    ),
+  );
+  if (!condition || condition.status !== 'True') return undefined;
+  if (claim.status?.allocatedResourceStatuses?.['storage']?.endsWith('Infeasible')) {
+    return explainRefusedGrowth(claim, condition);
+  }
+  const needsPod = condition.type === 'FileSystemResizePending';
+  const warning = newestWarning(facts, claim);
+  const resize = pendingResize(claim, facts);
+  const said = warning?.message ?? (needsPod ? undefined : condition.message);
+  return makeReason('VolumeGrows', {
+    message:
+      `the volume of PVC ${nameOf(claim)} is being expanded ` +
+      `to ${wanted}${said ? `: ${said}` : ''}`,
+    since: condition.lastTransitionTime,
+    opens: resize
+      ? 'restart the pod, unless the storage driver can expand a mounted volume:'
+      : `wait for the ${needsPod ? 'node to resize the file system' : 'provisioner'}`,
+    commands: resize?.restarts ?? [],
+    byItself: warning === undefined && !resize?.isOverdue,
+  });
+}
+
+/** Nothing has grown yet, so the claim may ask for what it has. */
+function explainRefusedGrowth(
+  claim: PersistentVolumeClaim,
+  { message, lastTransitionTime }: PersistentVolumeClaimCondition,
+): Reason {
+  const wanted = claim.spec?.resources?.requests?.['storage'];
+  const storage = claim.status?.capacity?.['storage'] ?? '';
+  return makeReason('VolumeCannotGrow', {
+    message:
+      `the volume of PVC ${nameOf(claim)} cannot be expanded ` +
+      `from ${storage} to ${wanted}: ${message}`,
+    since: lastTransitionTime,
+    opens: 'request a smaller size, such as the current one:',
+    commands: [patchCommand(claim, { spec: { resources: { requests: { storage } } } })],
+  });
+}

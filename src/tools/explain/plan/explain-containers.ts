@@ -1,0 +1,204 @@
+// Why a pod that has a node is not ready: its containers, in the order in which they start.
+import type { ContainerStatus, Pod } from '../../../core/api/generated/types.ts';
+import { findCondition } from '../../../core/api/meta/conditions.ts';
+import { explainCrash, LOOP, shortened, wasLostWithNode } from './explain-crash.ts';
+import { newestEvent, newestWarning, type Facts } from './facts.ts';
+import { kubectl, kubectlWords, logsCommand, nameWord } from './command.ts';
+import { suspectMachine } from './plain-process.ts';
+import { containerOf, otherPort, probeCause, probeFailure, probeTarget } from './failed-probe.ts';
+import { makeReason, type Reason } from './reason.ts';
+
+/** One reason for each failing container, or the pod's own reason if none is failing. */
+export function explainContainers(pod: Pod, facts: Facts): Reason[] {
+  const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
+  const sidecars = sidecarsOf(pod);
+  const first = initContainerStatuses.find((status) => !isInitDone(status, sidecars));
+  if (first) return [suspectMachine(explainInit(pod, first, facts), pod, facts)];
+  const staying = initContainerStatuses.filter(({ name }) => sidecars.has(name));
+  const unready = [...staying, ...containerStatuses].filter(({ ready }) => !ready);
+  const reasons = unready.map((status) =>
+    suspectMachine(explainContainer(pod, status, facts), pod, facts),
+  );
+  return reasons.length > 0 ? reasons : [explainConditions(pod, facts)];
+}
+
+/** Init containers that stay: the others start when they have started, not when they have ended. */
+function sidecarsOf({ spec }: Pod): ReadonlySet<string> {
+  const staying = spec?.initContainers?.filter(({ restartPolicy }) => restartPolicy === 'Always');
+  return new Set(staying?.map(({ name }) => name));
+}
+
+/** Any that runs counts as started: those that have to end are done with exit code 0 only. */
+function isInitDone(
+  { name, state, started }: ContainerStatus,
+  sidecars: ReadonlySet<string>,
+): boolean {
+  if (sidecars.has(name)) return state?.running !== undefined && started === true;
+  return state?.terminated?.exitCode === 0;
+}
+
+function explainInit(pod: Pod, status: ContainerStatus, facts: Facts): Reason {
+  if (!status.state?.running) return explainContainer(pod, status, facts);
+  // An init container that fails slowly is running most of the time, even in a crash loop.
+  const ended = status.lastState?.terminated;
+  const hasFailed = ended !== undefined && ended.exitCode !== 0 && !wasLostWithNode(ended);
+  if (hasFailed && status.restartCount >= LOOP.restartsMin) return explainCrash(pod, status, facts);
+  return makeReason('InitContainerRuns', {
+    message: `init container ${status.name} has not finished; the other containers start after it`,
+    since: status.state.running.startedAt,
+    opens: 'wait for it to finish, or see its logs:',
+    byItself: true,
+    commands: [logsCommand(pod, status.name)],
+  });
+}
+
+function explainContainer(pod: Pod, status: ContainerStatus, facts: Facts): Reason {
+  const { waiting, terminated } = status.state ?? {};
+  if (waiting) return explainWaiting(pod, status, facts);
+  if (terminated) return explainCrash(pod, status, facts);
+  return explainProbe(pod, status, facts);
+}
+
+const IMAGE_FAULTS = [
+  'ErrImagePull',
+  'ImagePullBackOff',
+  'InvalidImageName',
+  'ErrImageNeverPull',
+  'ImageInspectError',
+  'RegistryUnavailable',
+];
+
+function explainWaiting(pod: Pod, status: ContainerStatus, facts: Facts): Reason {
+  const { reason = '', message = '' } = status.state?.waiting ?? {};
+  if (IMAGE_FAULTS.includes(reason)) return explainImage(pod, status, facts);
+  if (status.lastState?.terminated) return explainCrash(pod, status, facts);
+  if (reason === 'ContainerCreating' || reason === 'PodInitializing' || reason === '') {
+    return explainPreparation(pod, status, facts);
+  }
+  const missing = /(configmap|secret) "([a-z0-9.-]+)" not found/i.exec(message);
+  if (missing) return missingConfig(pod, { kind: missing[1] ?? '', name: missing[2] ?? '' });
+  return makeReason('ContainerRefused', {
+    message: `container ${status.name} cannot be created: ${message || reason}`,
+    opens: 'fix the cause named in the message; the events have more details:',
+    commands: [kubectl('describe', pod)],
+    ofTemplate: true,
+  });
+}
+
+/** The pod continues by itself once the object is there. */
+function missingConfig(pod: Pod, { kind, name }: { kind: string; name: string }): Reason {
+  const type = kind.toLowerCase();
+  const namespace = pod.metadata.namespace ?? '';
+  const how = type === 'secret' ? ['secret', 'generic'] : [type];
+  return makeReason('ConfigMissing', {
+    message: `the ${type} ${name} does not exist`,
+    opens: 'create it; the pod then starts automatically:',
+    commands: [
+      kubectlWords('create', ...how, nameWord(name), '-n', namespace, '--from-literal=KEY=VALUE'),
+    ],
+  });
+}
+
+function explainImage(pod: Pod, { name, image, state }: ContainerStatus, facts: Facts): Reason {
+  const wanted = pod.spec?.containers.find((container) => container.name === name)?.image ?? image;
+  const isTold = ({ message = '', reason }: { message?: string | undefined; reason?: unknown }) =>
+    reason === 'Failed' && message.includes(wanted);
+  // The back-off says less than the failure before it.
+  const said = state?.waiting?.message ?? '';
+  const told = /^Back-off pulling image "[^"]*"$/.test(said) || said === '';
+  const cause = told ? newestEvent(facts, pod, isTold)?.message : said;
+  return makeReason('ImageNotPulled', {
+    message: `image ${wanted} cannot be pulled${cause ? `: ${shortened(cause)}` : ''}`,
+    opens: 'correct the image name, or add imagePullSecrets for its registry',
+    ofTemplate: true,
+  });
+}
+
+/** Volumes, network and image come before the container. */
+function explainPreparation(pod: Pod, { name }: ContainerStatus, facts: Facts): Reason {
+  const warning = newestWarning(facts, pod, PREPARATION_FAULTS);
+  if (warning) {
+    return makeReason('PreparationFails', {
+      message: `container ${name} cannot start: ${shortened(warning.message ?? '')}`,
+      since: warning.firstTimestamp,
+      ...(warning.message?.startsWith('Multi-Attach error')
+        ? { opens: ATTACHED_ELSEWHERE, commands: [kubectlWords('get', 'volumeattachments')] }
+        : {
+            opens: 'the node keeps retrying; see the events of the pod:',
+            commands: [kubectl('describe', pod)],
+          }),
+    });
+  }
+  const pulls = newestEvent(
+    facts,
+    pod,
+    ({ reason }) => reason === 'Pulling' || reason === 'Pulled',
+  );
+  const isPulling = pulls?.reason === 'Pulling';
+  return makeReason(isPulling ? 'ImagePulling' : 'ContainerStarting', {
+    message: isPulling
+      ? `the image of container ${name} is being pulled`
+      : `container ${name} is starting`,
+    since: isPulling ? pulls.lastTimestamp : undefined,
+    opens: 'no action is needed',
+    byItself: true,
+  });
+}
+
+const ATTACHED_ELSEWHERE =
+  'another node must release the volume first; if that node is down for certain, give it the ' +
+  'taint node.kubernetes.io/out-of-service; find the node with:';
+
+const PREPARATION_FAULTS = [
+  'FailedMount',
+  'FailedAttachVolume',
+  'FailedMapVolume',
+  'FailedCreatePodSandBox',
+  'NetworkNotReady',
+  'FailedCreatePodContainer',
+];
+
+function explainProbe(pod: Pod, { name, state, started }: ContainerStatus, facts: Facts): Reason {
+  const isStarting = started === false;
+  const probe = isStarting ? 'startup' : 'readiness';
+  const said = probeFailure(pod, probe, facts);
+  const port = said === undefined ? undefined : otherPort(pod, name, { probe, said });
+  // A command that fails without output leaves no message, so name the command instead.
+  const command = containerOf(pod, name)?.[`${probe}Probe`]?.exec?.command?.join(' ');
+  const cause =
+    probeCause(shortened(said ?? ''), port) || (command ? `it runs ${shortened(command)}` : '');
+  return makeReason('ProbeFails', {
+    message: `the ${probe} probe of container ${name} has not succeeded${probeTarget(pod, name, probe)}${cause && `: ${cause}`}`,
+    since: state?.running?.startedAt,
+    opens:
+      `${port ? `${port.remedy}, or ` : ''}check why the ` +
+      'probe fails, and whether it is correct; see the logs:',
+    // Without a failure so far it may only need some time.
+    byItself: said === undefined,
+    commands: [logsCommand(pod, name)],
+    ofTemplate: true,
+  });
+}
+
+/** All containers are ready, the pod is not; or nothing is known of any container yet. */
+function explainConditions(pod: Pod, facts: Facts): Reason {
+  const conditions = pod.status?.conditions;
+  const gate = pod.spec?.readinessGates?.find(
+    ({ conditionType }) => findCondition(conditions, conditionType)?.status !== 'True',
+  );
+  if (gate) {
+    return makeReason('ReadinessGate', {
+      message: `its readiness gate ${gate.conditionType} is not True`,
+      opens: `wait for the controller that sets the pod condition ${gate.conditionType}`,
+    });
+  }
+  const warning = newestWarning(facts, pod);
+  const node = pod.spec?.nodeName ?? '';
+  const said = warning?.message ? `: ${shortened(warning.message)}` : '';
+  return makeReason(warning ? 'NodeRefuses' : 'PodStarting', {
+    message: `node ${node} has not started the pod${said}`,
+    opens: 'wait for the node',
+    byItself: warning === undefined,
+    commands: warning ? [kubectl('describe', pod)] : [],
+  });
+}

@@ -1,0 +1,194 @@
+// Why a container ended: what its node wrote down, and what the program itself said last.
+import type {
+  ContainerStateTerminated,
+  ContainerStatus,
+  Pod,
+} from '../../../core/api/generated/types.ts';
+import { goDurationMs } from '../../../core/api/meta/go-duration.ts';
+import { formatTime, parseTime } from '../../../core/base/pure/time.ts';
+import { LOGGED_CAUSES } from '../../catalog/plan/log-signs.ts';
+import { suspectedClaims } from './explain-full-volume.ts';
+import { containerOf, deadlyProbe, otherPort, probeCause, probeTarget } from './failed-probe.ts';
+import { logKey, type Facts } from './facts.ts';
+import { kubectl, logsCommand } from './command.ts';
+import { makeReason, type Reason } from './reason.ts';
+
+/** Some more than two lines of a terminal. */
+const MESSAGE_MAX = 200;
+
+/** What a kubelet says where the program never ran. */
+const NEVER_RAN = ['StartError', 'ContainerCannotRun'];
+
+export function explainCrash(pod: Pod, status: ContainerStatus, facts: Facts): Reason {
+  const { name, state, lastState, restartCount } = status;
+  const ended = state?.terminated ?? lastState?.terminated;
+  const often = restartCount === 1 ? 'once' : `${restartCount} times`;
+  const times = restartCount > 0 ? `, restarted ${often}` : '';
+  const isNeverRan = NEVER_RAN.includes(ended?.reason ?? '');
+  const logs = [logsCommand(pod, name, state?.terminated === undefined)];
+  return makeReason(isNeverRan ? 'ContainerRefused' : 'ContainerCrashes', {
+    message: `container ${name} ${howItEnded(pod, status, facts)}${times}`,
+    ...remedyOf(pod, status, facts),
+    ...lastLinesOf(pod, status, facts),
+    opensAt: nextStart(status),
+    commands: isNeverRan ? [kubectl('describe', pod)] : logs,
+    ofTemplate: true,
+  });
+}
+
+/** Such a container has an exit code, but did not fail by itself. */
+export const wasLostWithNode = ({ reason = '' }: ContainerStateTerminated) =>
+  reason.endsWith('Unknown');
+
+/** Between two crashes a container runs, and without a probe it is ready, too. */
+export const LOOP = { restartsMin: 2, runsMs: 30_000 };
+
+export function explainCrashLoops(pod: Pod, facts: Facts): Reason[] {
+  return (pod.status?.containerStatuses ?? []).flatMap((status) => {
+    const { name, state, lastState, restartCount } = status;
+    const startedMs = parseTime(state?.running?.startedAt) ?? -Infinity;
+    const isFresh = facts.nowMs - startedMs < LOOP.runsMs && restartCount >= LOOP.restartsMin;
+    const ended = lastState?.terminated;
+    if (!isFresh || !ended || wasLostWithNode(ended)) return [];
+    if (ended.exitCode === 0 && !deadlyProbe(pod, status, facts)) return [];
+    return makeReason('ContainerRestarts', {
+      message:
+        `container ${name} ${howItEnded(pod, status, facts)}; it is ` +
+        `running again after ${restartCount} restarts`,
+      since: ended.finishedAt,
+      ...remedyOf(pod, status, facts),
+      ...lastLinesOf(pod, status, facts),
+      commands: [logsCommand(pod, name, true)],
+    });
+  });
+}
+
+/** `ended with exit code 7: no such table`. */
+export function howItEnded(pod: Pod, status: ContainerStatus, facts: Facts): string {
+  const ended = status.state?.terminated ?? status.lastState?.terminated;
+  const { reason = '', exitCode, message = '' } = ended ?? {};
+  if (NEVER_RAN.includes(reason)) return `cannot be started: ${shortened(message)}`;
+  if (reason === 'OOMKilled') {
+    const limit = containerOf(pod, status.name)?.resources?.limits?.['memory'];
+    return `was killed because it used more memory than its limit${limit ? ` of ${limit}` : ''}`;
+  }
+  const deadly = deadlyProbe(pod, status, facts);
+  if (deadly) {
+    const cause = probeCause(shortened(deadly.said), otherPort(pod, status.name, deadly));
+    return `was killed because its ${deadly.probe} probe failed${probeTarget(pod, status.name, deadly.probe)}${cause && `: ${cause}`}`;
+  }
+  const lastLine = lastLinesOf(pod, status, facts).lastLines?.at(-1) ?? '';
+  // A termination message that is the end of the log is shown line by line below.
+  const isLogged = lastLine !== '' && message.trimEnd().endsWith(`\n${lastLine}`);
+  const said = isLogged ? lastLine : message.trim() || lastLine;
+  return `exited with code ${exitCode ?? '?'}${said && `: ${shortened(said)}`}`;
+}
+
+/** The cause mostly stands a few lines above the end. */
+const LAST_LINES = 8;
+
+/**
+ * To be spread into a reason: the end of the log, or else a termination message of several lines.
+ */
+export function lastLinesOf(
+  pod: Pod,
+  { name, state, lastState }: ContainerStatus,
+  { logs }: Facts,
+): Pick<Reason, 'lastLines'> {
+  const message = (state?.terminated ?? lastState?.terminated)?.message?.trim() ?? '';
+  const longMessage = message.includes('\n') ? message : '';
+  const lines = (logs?.get(logKey(pod, name)) ?? longMessage).split('\n');
+  const last = lines.filter((line) => line.trim() !== '').slice(-LAST_LINES);
+  return last.length > 0 ? { lastLines: last.map((line) => cut(line.trimEnd())) } : {};
+}
+
+/** Removes the middle of a long line, because an error has its cause at the end. */
+function cut(line: string): string {
+  if (line.length <= MESSAGE_MAX) return line;
+  return `${line.slice(0, MESSAGE_MAX / 2)} … ${line.slice(-MESSAGE_MAX / 2)}`;
+}
+
+/** What programs say whose fault lies outside of them, and what helps. */
+const OUTSIDE: readonly [RegExp, (suspects: () => string[]) => string][] = [
+  [
+    // Few say what they wanted to open; pods may have a million files, but few watchers of files.
+    /inotify|too many open files|EMFILE|file watchers reached/i,
+    () =>
+      'the inotify limits of its node are too low: run `sudo sysctl ' +
+      'fs.inotify.max_user_instances=8192 fs.inotify.max_user_watches=524288` on the ' +
+      'node; see the logs:',
+  ],
+  [
+    /no space left on device|ENOSPC|disk full|disk is full/i,
+    (suspects) => {
+      const claims = suspects();
+      const where = claims.length > 0 ? `the volume of its PVC ${claims.join(' or ')}` : 'its disk';
+      return `${where} is full: free up space, or expand it (\`kubectl edit pvc\`); see the logs:`;
+    },
+  ],
+];
+
+/** The exit code after SIGKILL. */
+const KILLED = 137;
+
+function remedyOf(pod: Pod, status: ContainerStatus, facts: Facts): { opens: string } {
+  const ended = status.state?.terminated ?? status.lastState?.terminated;
+  if (NEVER_RAN.includes(ended?.reason ?? ''))
+    return { opens: 'specify a command that exists in the image; see the events of the pod:' };
+  if (ended?.reason === 'OOMKilled') {
+    const how = 'raise resources.limits.memory, or reduce the memory that the application uses';
+    return { opens: `${how}; see the logs:` };
+  }
+  const said = `${facts.logs?.get(logKey(pod, status.name)) ?? ''}\n${ended?.message ?? ''}`;
+  const outside = OUTSIDE.find(([pattern]) => pattern.test(said));
+  if (outside) return { opens: outside[1](() => suspectedClaims(pod, said, facts)) };
+  const logged = LOGGED_CAUSES.find(({ sign }) => sign.test(said));
+  if (logged) return { opens: `${logged.advice} See the logs:` };
+  const deadly = deadlyProbe(pod, status, facts);
+  if (deadly) {
+    const remedy = otherPort(pod, status.name, deadly)?.remedy ?? 'give the probe more time';
+    return { opens: `${remedy}, or check why the application does not respond; see the logs:` };
+  }
+  if (ended?.exitCode === 0) {
+    return { opens: 'the main process of the container must keep running; see the logs:' };
+  }
+  if (ended?.exitCode === KILLED) {
+    return { opens: 'it was killed, or its node went down; if that repeats, see the logs:' };
+  }
+  return { opens: 'fix the error that makes the application exit; see the logs:' };
+}
+
+/** When the back-off is over. */
+function nextStart({ state, lastState }: ContainerStatus): string | undefined {
+  const delay = /back-off ([0-9hms]+) restarting/.exec(state?.waiting?.message ?? '')?.[1];
+  const finishedMs = parseTime((state?.terminated ?? lastState?.terminated)?.finishedAt);
+  return delay && finishedMs ? formatTime(finishedMs + (goDurationMs(delay) ?? 0)) : undefined;
+}
+
+/** Without what is said twice or for machines. */
+export function shortened(message: string): string {
+  const cause = message
+    .replace(/^Back-off pulling image "[^"]*": /, '')
+    .replace(/^(ErrImagePull|Failed to pull image "[^"]*"): /, '')
+    .replace(/^(rpc error: code = \w+ desc = |Error: )/, '')
+    .replace(/^failed to create (?:containerd task|shim task): .*?(?=exec: )/s, '');
+  return cut(cause.trim().split('\n', 1)[0] ?? '');
+}
+
+function failedContainer({ status }: Pod): ContainerStatus | undefined {
+  const { initContainerStatuses = [], containerStatuses = [] } = status ?? {};
+  return [...initContainerStatuses, ...containerStatuses].find(
+    ({ state }) => (state?.terminated?.exitCode ?? 0) !== 0,
+  );
+}
+
+/** The container of an ended pod that has failed. */
+export function explainEndOf(pod: Pod, facts: Facts): string | undefined {
+  const failed = failedContainer(pod);
+  return failed && `container ${failed.name} ${howItEnded(pod, failed, facts)}`;
+}
+
+export function lastLinesOfEnd(pod: Pod, facts: Facts): Pick<Reason, 'lastLines'> {
+  const failed = failedContainer(pod);
+  return failed ? lastLinesOf(pod, failed, facts) : {};
+}

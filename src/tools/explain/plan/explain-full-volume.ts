@@ -1,0 +1,82 @@
+// Volumes without room, by the names of their claims.
+import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
+import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
+import { keyOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { parseQuantity, quantityToNumber } from '../../../core/api/meta/quantity.ts';
+import { patchCommand, kubectl } from './command.ts';
+import { explainBreakage } from './explain-breakage.ts';
+import type { Facts, VolumeFill } from './facts.ts';
+import { pendingResize } from './pending-resize.ts';
+import { makeReason, type Reason } from './reason.ts';
+
+const MIB = 2 ** 20;
+/** A file system refuses before its last block is used; of a large one, a share is still much. */
+const FULL = { share: 0.02, bytes: 16 * MIB, inodes: 16 };
+
+const bytesOf = (quantity: string) => quantityToNumber(parseQuantity(quantity));
+
+function lacksBytes(fill: VolumeFill | undefined): boolean {
+  if (!fill || fill.capacityBytes === 0) return false;
+  return fill.availableBytes <= Math.min(fill.capacityBytes * FULL.share, FULL.bytes);
+}
+
+const lacksInodes = (fill: VolumeFill | undefined) =>
+  !!fill?.inodes &&
+  (fill.inodesFree ?? Infinity) <= Math.min(fill.inodes * FULL.share, FULL.inodes);
+
+const isFull = (fill: VolumeFill | undefined) => lacksBytes(fill) || lacksInodes(fill);
+
+/** `what`: `its volume`. */
+export function explainFullClaim(
+  claim: PersistentVolumeClaim,
+  what: string,
+  facts: Facts,
+): Reason[] {
+  const broken = explainBreakage(claim, what);
+  const fill = facts.fills?.get(keyOf(claim));
+  if (broken.length > 0 || !isFull(fill)) return broken;
+  const size = claim.status?.capacity?.['storage'] ?? '0';
+  const message = lacksBytes(fill)
+    ? `${what} is full: all of its ${size} are used`
+    : `${what} can take no more files: all of its ${fill?.inodes} inodes are used`;
+  const requested = claim.spec?.resources?.requests?.['storage'] ?? size;
+  if (bytesOf(requested) > bytesOf(size)) {
+    const resize = pendingResize(claim, facts);
+    const opens = resize
+      ? `restart the pod, so that the file system is expanded to ${requested}:`
+      : `an expansion to ${requested} has been requested; see its progress:`;
+    const commands = resize?.restarts ?? [kubectl('describe', claim)];
+    return [makeReason('VolumeFull', { message, opens, commands })];
+  }
+  const twiceMib = Math.ceil((2 * bytesOf(size)) / MIB);
+  const storage = twiceMib % 1024 === 0 ? `${twiceMib / 1024}Gi` : `${twiceMib}Mi`;
+  return [
+    makeReason('VolumeFull', {
+      message,
+      opens: `${lacksBytes(fill) ? 'free up space' : 'delete files'}, or expand the volume:`,
+      commands: [patchCommand(claim, { spec: { resources: { requests: { storage } } } })],
+    }),
+  ];
+}
+
+export function explainFullClaims(pod: Pod, facts: Facts): Reason[] {
+  const names = claimNames(pod);
+  return (names.length === 0 ? [] : (facts.claims ?? []))
+    .filter((claim) => names.includes(nameOf(claim)))
+    .flatMap((claim) => explainFullClaim(claim, `the volume of its PVC ${nameOf(claim)}`, facts));
+}
+
+/** Of a program that `said` it has no room: the claims that are full, or whose paths it names. */
+export function suspectedClaims(pod: Pod, said: string, { fills }: Facts): string[] {
+  const all = claimNames(pod);
+  const full = all.filter((name) => isFull(fills?.get(`${namespaceOf(pod)}/${name}`)));
+  if (full.length > 0) return full;
+  const { containers = [], initContainers = [], volumes = [] } = pod.spec ?? {};
+  const mounts = [...containers, ...initContainers].flatMap(
+    ({ volumeMounts = [] }) => volumeMounts,
+  );
+  const named = volumes
+    .filter(({ name }) => mounts.some((one) => one.name === name && said.includes(one.mountPath)))
+    .flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []);
+  return named.length > 0 ? named : all;
+}

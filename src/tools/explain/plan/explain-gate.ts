@@ -1,0 +1,295 @@
+// Turns the planner's gates into reasons: what the members of a set wait for because of each other
+// or of the set's own fields.
+import { setObject } from '../../../statefulset/controller/plan/waits.ts';
+import { formatTime } from '../../../core/base/pure/time.ts';
+import { findCondition } from '../../../core/api/meta/conditions.ts';
+import { nameOf } from '../../../core/api/meta/object.ts';
+import { GATES, type GateName } from '../../../statefulset/controller/plan/gates.ts';
+import { leads } from '../../../statefulset/controller/plan/hooks.ts';
+import { parsePodName, podNameOf } from '../../../statefulset/controller/plan/identity.ts';
+import { neededByAll } from '../../../statefulset/controller/plan/quorum.ts';
+import type { Snapshot, Wait } from '../../../statefulset/controller/plan/snapshot.ts';
+import { failureIn } from '../../../statefulset/controller/plan/verify.ts';
+import { type Command, kubectl, patchCommand } from './command.ts';
+import { makeReason, type Reason } from './reason.ts';
+import { placesOf } from '../../../statefulset/controller/plan/places.ts';
+
+/** The pod's own state, which explain-pod.ts looks into, and its claims. */
+const OWN: readonly GateName[] = [
+  'PodTerminal',
+  'PodTerminating',
+  'PodNotRunning',
+  'PodNotReady',
+  'ClaimUnbound',
+  'VolumeGrows',
+];
+
+/** True for gates that a pod keeps closed for itself alone. */
+export const isOfOne = (gate: GateName) => OF_ONE.has(gate);
+
+const OF_ONE: ReadonlySet<GateName> = new Set([
+  'PodNotAvailable',
+  'NotFirstUnavailable',
+  'MemberJoins',
+  'MemberLeaves',
+  'MemberReplaced',
+  'ReplacementHeld',
+  'MemberResizes',
+  'MemberVerifies',
+  'LeaderHandsOver',
+  'LeaderCordoned',
+  'HookRefused',
+  'QuorumOfAll',
+]);
+
+/** Nothing for gates that are explained elsewhere. */
+export function explainGate(snapshot: Snapshot, wait: Wait): Reason | undefined {
+  const { gate, waitsFor, object, sinceMs, opensAtMs } = wait;
+  if (OWN.includes(gate) || object === setObject(snapshot)) return undefined;
+  const [, name = ''] = waitsFor.object.split('/');
+  const time = (ms: number | undefined) => (ms === undefined ? undefined : formatTime(ms));
+  return makeReason(gate, {
+    byItself: true,
+    ...(isOfOne(gate) || !waitsFor.object.startsWith('Pod/') ? {} : { waitsFor: waitsFor.object }),
+    ...tell(snapshot, wait, name),
+    since: time(sinceMs),
+    opensAt: time(opensAtMs),
+  });
+}
+
+interface Explanation {
+  readonly message: string;
+  readonly opens: string;
+  readonly byItself?: boolean;
+  readonly commands?: readonly Command[];
+}
+
+function tell(snapshot: Snapshot, wait: Wait, name: string): Explanation {
+  const { set } = snapshot;
+  switch (wait.gate) {
+    case 'EarlierSlot':
+      return {
+        message: `${name} must be ready first: the set starts its pods in order`,
+        opens: `wait for ${name}`,
+      };
+    case 'PodNotAvailable':
+      return {
+        message: `it must stay ready for ${set.spec?.minReadySeconds} s (minReadySeconds)`,
+        opens: 'no action is needed',
+      };
+    case 'ClaimStale':
+    case 'ClaimTerminating':
+      return {
+        message: `its PVC ${name} is being deleted, and must be gone before a new one is created`,
+        opens: `run \`ordinal why pvc/${name}\` for details`,
+      };
+    case 'SlotsFirst':
+    case 'HigherCondemned':
+      return {
+        message:
+          `it will be removed after ${name}, because the set ` +
+          `has ${placesOf(set).count} replicas`,
+        opens: `wait for ${name}`,
+      };
+    case 'NotFirstUnavailable':
+      return {
+        message:
+          'it will be removed, but because it is not ready, all ' +
+          'lower ordinals must be ready first',
+        opens: 'wait for the pods with lower ordinals',
+      };
+    default:
+      return tellUpdate(snapshot, wait, name);
+  }
+}
+
+function tellUpdate(snapshot: Snapshot, wait: Wait, name: string): Explanation {
+  const { set } = snapshot;
+  const { gate, object, ordinals } = wait;
+  switch (gate) {
+    case 'ScalingFirst':
+    case 'UpdateOrder':
+    case 'UpdateBudget':
+      return {
+        message: `it will be updated after ${name}, ${turnOf(wait)}`,
+        opens: `wait for ${name}`,
+      };
+    case 'Partition':
+      return {
+        message: `partition ${partitionOf(set)} keeps it on the old template`,
+        opens: 'lower the partition:',
+        byItself: false,
+        commands: [
+          patchCommand(set, { spec: { updateStrategy: { rollingUpdate: { partition: 0 } } } }),
+        ],
+      };
+    case 'Paused':
+      return {
+        message: 'the set is paused, so the pod keeps the old template',
+        opens: 'resume the rollout:',
+        byItself: false,
+        commands: [patchCommand(set, { spec: { paused: false } })],
+      };
+    case 'OnDelete': {
+      const { first, last } = ordinals ?? { first: 0, last: 0 };
+      const metadata = { ...set.metadata, name: podNameOf(set, last) };
+      return {
+        message: 'it keeps the old template until you delete it (update strategy OnDelete)',
+        opens: last > first ? 'delete the pods one at a time, for example:' : 'delete it:',
+        byItself: false,
+        commands: [kubectl('delete', { apiVersion: 'v1', kind: 'Pod', metadata })],
+      };
+    }
+    case 'RecreateOldPods':
+      return {
+        message: `it will be created after the old pods, such as ${name}, are gone`,
+        opens: `wait for ${name}`,
+      };
+    default:
+      return (
+        tellHook(snapshot, gate, name) ??
+        tellOrdinal(snapshot, gate, name) ?? {
+          message: GATES[gate].why,
+          opens: `wait for ${object}`,
+        }
+      );
+  }
+}
+
+function turnOf({ waitsFor: { field } }: Wait): string {
+  if (field === GATES.MemberVerifies.field) return 'in which hooks.verify must succeed';
+  if (field === GATES.MemberResizes.field) return 'which is being resized in place';
+  return 'which must be ready';
+}
+
+/** Members of an OrdinalSet that wait for a hook. */
+function tellHook({ set, pods }: Snapshot, gate: GateName, name: string): Explanation | undefined {
+  const pod = pods.find((one) => nameOf(one) === name);
+  const hookEvents = {
+    opens: 'wait for the hook to succeed; the events show its progress:',
+    commands: [kubectl('describe', set)],
+  };
+  switch (gate) {
+    case 'MemberJoins':
+      return { message: "it is joining the application's cluster (hooks.join)", ...hookEvents };
+    case 'MemberReplaced':
+      return {
+        message: 'it is being replaced with a member that has empty volumes',
+        opens: 'wait until its pod and PVCs are deleted; if its node is gone, delete the Node',
+      };
+    case 'ReplacementHeld':
+      return {
+        message: 'it is to be replaced, but the other members have no quorum, or one is starting',
+        opens: 'make the other members ready, or restore a backup with `ordinal restore`',
+      };
+    case 'MemberLeaves': {
+      const isWanted = placesOf(set).indexOf(parsePodName(name).ordinal) >= 0;
+      const then = isWanted ? 'is recreated as a new member' : 'is deleted';
+      return {
+        message: `it is leaving the application's cluster (hooks.leave), and then ${then}`,
+        ...hookEvents,
+      };
+    }
+    case 'LeaderHandsOver':
+      return {
+        message: 'it is handing over leadership, and then its pod is deleted',
+        ...hookEvents,
+      };
+    case 'LeaderCordoned':
+      return {
+        message: 'its node is cordoned, so it hands over leadership before it can be evicted',
+        ...hookEvents,
+      };
+    case 'MemberVerifies': {
+      const failure = pod && failureIn(pod);
+      if (!failure)
+        return { message: 'hooks.verify checks it before the update continues', ...hookEvents };
+      const opens =
+        'fix the template so that the check passes; the hook is also retried every 10 s:';
+      return { message: failure, opens, byItself: false, commands: [kubectl('edit', set)] };
+    }
+    case 'HookRefused':
+      return {
+        message:
+          'a hook must run in this pod, but the pod was not created from a revision of the set',
+        opens: 'perform the work of the hook manually, then delete the pod:',
+        byItself: false,
+        commands: pod ? [kubectl('delete', pod)] : [],
+      };
+    default:
+      return undefined;
+  }
+}
+
+/** What else only members of an OrdinalSet wait for. */
+function tellOrdinal(
+  { set, pods }: Snapshot,
+  gate: GateName,
+  name: string,
+): Explanation | undefined {
+  switch (gate) {
+    case 'HeirMissing':
+      return {
+        message: `it is the leader, and will be deleted when ${name} is ready to take over`,
+        opens: `wait for ${name}`,
+      };
+    case 'LeaderBroken':
+      if (!pods.some((pod) => leads(set, pod))) {
+        return {
+          message:
+            `the set has had no leader since ${name}, and this ` +
+            'member may be needed for the election',
+          opens: 'wait until another member is the leader, or for 30 s',
+        };
+      }
+      return {
+        message: `the leader ${name} is unhealthy, and may be the only member with all the data`,
+        opens: `wait until another member is the leader, or ${name} recovers`,
+      };
+    case 'MemberResizes': {
+      const conditions = pods.find((pod) => nameOf(pod) === name)?.status?.conditions;
+      const pending = findCondition(conditions, 'PodResizePending');
+      return pending
+        ? {
+            message: `it keeps running with its current resources: ${pending.message}`,
+            opens: 'free up resources on its node',
+          }
+        : { message: 'its CPU and memory are being resized in place', opens: 'wait for its node' };
+    }
+    case 'QuorumNeeded':
+      return {
+        message: 'deleting it would leave fewer than minAvailable members ready',
+        opens: 'wait for another member to become ready',
+      };
+    case 'QuorumOfAll': {
+      const wake = { ordinals: { ...set.spec?.ordinals, offline: null } };
+      const rests = (set.spec?.ordinals?.offline ?? []).length > 0;
+      return {
+        message: neededByAll(set) ?? GATES[gate].why,
+        opens: rests
+          ? 'bring the offline members back, or lower minAvailable:'
+          : 'lower minAvailable:',
+        byItself: false,
+        commands: [patchCommand(set, { spec: rests ? wake : { minAvailable: 1 } })],
+      };
+    }
+    case 'GroupTurn':
+      return {
+        message: `it will be updated after the set ${name} of its rollout group`,
+        opens: `run \`ordinal why oset/${name}\` for details`,
+      };
+    case 'VolumeMigrates': {
+      const copier = { apiVersion: 'v1', kind: 'Pod', metadata: { ...set.metadata, name } };
+      return {
+        message: `the pod ${name} checks its volume and copies it to another storage class`,
+        opens: 'wait for that pod to finish; see its logs and the events of the set:',
+        commands: [kubectl('logs', copier), kubectl('describe', set)],
+      };
+    }
+    default:
+      return undefined;
+  }
+}
+
+const partitionOf = ({ spec }: Snapshot['set']) =>
+  spec?.updateStrategy?.rollingUpdate?.partition ?? 0;

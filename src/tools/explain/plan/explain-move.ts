@@ -1,0 +1,64 @@
+// A set that `ordinal move` is moving, or has left behind. Its spec alone would look complete.
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import {
+  annotationOf,
+  askedOf,
+  membersAt,
+  MOVE,
+  MOVER,
+} from '../../../core/api/ordinal/move-record.ts';
+import {
+  podNameOf,
+  recordOf,
+  STANDS_FOR,
+  type MoveRecord,
+} from '../../../core/api/ordinal/move-record.ts';
+import { kubectl, wordsFor, type Command } from './command.ts';
+import { listed, makeReason, type Reason } from './reason.ts';
+
+export function explainMove(set: AnySet): Reason | undefined {
+  const record = recordOf(set);
+  if (record === 'unreadable') {
+    return makeReason('MoveDamaged', {
+      message: `a move was begun, but its annotation ${MOVE} cannot be read`,
+      opens: 'repair the annotation as docs/guides/move.md describes:',
+      commands: [kubectl('get', set, '-o', 'yaml')],
+    });
+  }
+  if (record) return explainSource(set, record);
+  if (annotationOf(set, STANDS_FOR) === undefined) return undefined;
+  if (annotationOf(set, MOVER) !== undefined) {
+    return makeReason('MoveUnderWay', {
+      message: 'a move to this cluster is under way; the other members are in the source cluster',
+      opens: 'if `ordinal move` is no longer running, run it again in the source cluster',
+    });
+  }
+  const isApplied = askedOf(set).length > 0;
+  return makeReason('Moved', {
+    message:
+      'a move has taken its members to another cluster, and its PVCs here have old data' +
+      (isApplied ? '; it was applied or scaled since then, but its pods must not start' : ''),
+    opens:
+      'use the other cluster, return with `ordinal move --back`, or delete the set and its PVCs',
+  });
+}
+
+function explainSource(set: AnySet, record: MoveRecord): Reason {
+  const pods = (ordinals: readonly number[]) => listed(ordinals.map((one) => podNameOf(set, one)));
+  const moved = membersAt(record, 'away');
+  const facts = [
+    `a move to ${record.to} is under way`,
+    moved.length > 0 && `moved so far: ${pods(moved)}`,
+    record.stopped && `stopped, and down in both clusters: ${pods(record.stopped.ordinals)}`,
+  ];
+  // With `=`, whatever somebody has written into the annotation cannot become an option.
+  const resume: Command = {
+    program: 'ordinal',
+    args: ['move', ...wordsFor(set), `--to=${record.to}`],
+  };
+  return makeReason('MoveUnderWay', {
+    message: facts.filter(Boolean).join('; '),
+    opens: 'if the command is no longer running, resume the move, or reverse it by adding --back:',
+    commands: [resume],
+  });
+}

@@ -1,0 +1,101 @@
+// What a node does to its pods: a silent one keeps them, a cordoned one is to lose them.
+import type { Node, Pod } from '../../../core/api/generated/types.ts';
+import { findCondition } from '../../../core/api/meta/conditions.ts';
+import { matches, selectorFromObject } from '../../../core/api/meta/labels.ts';
+import { controllerOf, nameOf } from '../../../core/api/meta/object.ts';
+import { POD_NAME_LABEL } from '../../../statefulset/controller/plan/identity.ts';
+import { fencedSecondsOf } from '../../../statefulset/controller/plan/guard-container.ts';
+import type { Facts } from './facts.ts';
+import { kubectl, kubectlWords, nameWord } from './command.ts';
+import { counted, makeReason, type Reason } from './reason.ts';
+
+/** The node that the pod is on, if it is known. */
+function nodeOf(pod: Pod, { nodes = [] }: Facts): Node | undefined {
+  return nodes.find((node) => nameOf(node) === pod.spec?.nodeName);
+}
+
+/** Set when nobody can say whether the pod still runs. */
+export function explainLostNode(pod: Pod, facts: Facts): Reason | undefined {
+  const name = pod.spec?.nodeName ?? '';
+  if (name === '' || !facts.nodes) return undefined;
+  const node = nodeOf(pod, facts);
+  if (!node) {
+    return makeReason('NodeGone', {
+      message: `its node ${name} is no longer in the cluster`,
+      opens: 'the pod garbage collector removes the pod within a minute',
+      byItself: true,
+    });
+  }
+  const ready = findCondition(node.status?.conditions, 'Ready');
+  if (ready?.status === 'True') return undefined;
+  const isSilent = ready?.status === 'Unknown';
+  const leaseSeconds = isSilent ? fencedSecondsOf(pod) : undefined;
+  if (leaseSeconds !== undefined) {
+    return makeReason('NodeLost', {
+      message: `its node ${name} is unreachable; the member is fenced, so the set will replace it`,
+      since: ready?.lastTransitionTime,
+      opens: `wait until the pod is evicted and its Lease of ${leaseSeconds} s expires`,
+      byItself: true,
+    });
+  }
+  return makeReason('NodeLost', {
+    message: isSilent
+      ? `its node ${name} is unreachable; ${noSecond(pod)}`
+      : `its node ${name} is not ready${ready?.message ? `: ${ready.message}` : ''}`,
+    since: ready?.lastTransitionTime,
+    opens: isSilent
+      ? 'wait for the node to return. Only if its machine is ' +
+        'permanently off, release the pod and its volumes:'
+      : 'find out why the node is not ready:',
+    commands: isSilent
+      ? [kubectlWords('taint', 'node', nameWord(name), OUT_OF_SERVICE)]
+      : [kubectl('describe', node)],
+  });
+}
+
+/** Tells the controllers that nothing runs there any more. */
+export const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service=nodeshutdown:NoExecute';
+
+/** A member of a set has a name and volumes that no two may have at once. */
+function noSecond(pod: Pod): string {
+  const isMember = ['StatefulSet', 'OrdinalSet'].includes(controllerOf(pod)?.kind ?? '');
+  const name = nameOf(pod);
+  if (!isMember) return 'the pod may still be running there';
+  return `no second ${name} is started while this one may still be running there`;
+}
+
+/** The same where the node is broken on purpose: nobody needs to take it for dead. */
+export function explainSilentNode(pod: Pod, facts: Facts): Reason | undefined {
+  const lost = explainLostNode(pod, facts);
+  if (lost?.reason !== 'NodeLost') return undefined;
+  return { ...lost, opens: [{ how: 'wait for the node to return', commands: [] }], byItself: true };
+}
+
+/** A drain waits here: the node is cordoned, and a budget keeps the pod. */
+export function explainEviction(pod: Pod, facts: Facts): Reason | undefined {
+  if (nodeOf(pod, facts)?.spec?.unschedulable !== true) return undefined;
+  const budget = facts.budgets?.find(
+    ({ spec, status }) =>
+      (status?.disruptionsAllowed ?? 0) === 0 &&
+      matches(selectorFromObject(spec?.selector), pod.metadata.labels),
+  );
+  if (!budget) return undefined;
+  const isOfSet = controllerOf(budget)?.kind === 'OrdinalSet';
+  // The hand-over that it waits for is explained with the set.
+  if (isOfSet && budget.spec?.selector?.matchLabels?.[POD_NAME_LABEL] !== undefined)
+    return undefined;
+  const { currentHealthy = 0, desiredHealthy = 0 } = budget.status ?? {};
+  const counts = `${counted(currentHealthy, 'pod')} healthy, ${desiredHealthy} needed`;
+  return makeReason('BudgetSpent', {
+    message:
+      `its node ${pod.spec?.nodeName} is cordoned, but the ` +
+      `PodDisruptionBudget ${nameOf(budget)} blocks the eviction: ${counts}`,
+    // Deleting a member of such a set would take its quorum.
+    ...(isOfSet
+      ? { opens: 'wait for another member to become ready' }
+      : {
+          opens: 'make more pods healthy, or relax the PDB. Deleting the pod bypasses the PDB:',
+          commands: [kubectl('delete', pod)],
+        }),
+  });
+}

@@ -1,0 +1,74 @@
+// Why one pod or one claim waits, with those of its set that it waits for.
+import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
+import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import { parsePodName } from '../../../statefulset/controller/plan/identity.ts';
+import { notesOnReleased } from './deleted-claims.ts';
+import { explainClaim } from './explain-claim.ts';
+import { explainFullClaim } from './explain-full-volume.ts';
+import { explainPod, stateOf } from './explain-pod.ts';
+import { explainSet } from './explain-set.ts';
+import type { Facts } from './facts.ts';
+import { explained, type Explained, type MemberReport } from './reason.ts';
+
+/** A pod of no set, alone. */
+export function explainLonePod(pod: Pod, facts: Facts): Explained {
+  const summary = stateOf(pod);
+  return explained(pod, { summary, waits: explainPod(pod, facts), works: summary === 'ready' });
+}
+
+/** The member of the name, also one that is missing, and whom it waits for, directly or not. */
+export function explainMemberOf(set: AnySet, podName: string, facts: Facts): Explained {
+  const whole = explainSet(set, facts);
+  const chain: MemberReport[] = [];
+  const names = [podName];
+  for (const name of names) {
+    const { ordinal } = parsePodName(name);
+    const member = whole.members.find(
+      ({ ordinals }) => ordinals.first <= ordinal && ordinal <= ordinals.last,
+    );
+    if (!member || chain.some(({ ordinals }) => ordinals.first === ordinal)) continue;
+    chain.push({ ...member, object: `Pod/${name}`, ordinals: { first: ordinal, last: ordinal } });
+    for (const { waitsFor } of member.waits)
+      if (waitsFor) names.push(waitsFor.slice('Pod/'.length));
+  }
+  return { ...whole, members: chain };
+}
+
+export function explainClaimObject(claim: PersistentVolumeClaim, facts: Facts): Explained {
+  const own = explainClaim(claim, facts);
+  const phase = claim.status?.phase ?? 'Pending';
+  const isBound = phase === 'Bound';
+  const users = facts.pods.filter((pod) => claimNames(pod).includes(nameOf(claim)));
+  // A claim that waits for its consumer waits for what that waits for.
+  const ofUsers = own || isBound ? [] : users.flatMap((pod) => explainPod(pod, facts));
+  const nobody = 'not bound; its StorageClass binds it when the first pod uses it';
+  return explained(claim, {
+    summary: isBound
+      ? `bound to ${claim.spec?.volumeName}, ${claim.status?.capacity?.['storage'] ?? ''}`
+      : own || users.length > 0
+        ? `${phase.toLowerCase()}${own ? '' : `; it gets a volume when ${users.map(nameOf).join(', ')} is scheduled`}`
+        : nobody,
+    waits: [
+      ...explainFullClaim(
+        claim,
+        'its volume',
+        users.length > 0 ? facts : { ...facts, fills: new Map() },
+      ),
+      ...(own ? [own] : ofUsers),
+    ],
+    works: isBound,
+    notes: notesOnReleased(namespaceOf(claim), (name) => name === nameOf(claim), facts),
+  });
+}
+
+/** The set that a pod belongs to, or would belong to if it were there. */
+export function setOfPod(
+  podName: string,
+  { sets, pod }: { sets: readonly AnySet[]; pod: Pod | undefined },
+): AnySet | undefined {
+  const owner = pod?.metadata.ownerReferences?.find(({ controller }) => controller === true);
+  if (owner) return sets.find((set) => uidOf(set) === owner.uid);
+  return pod ? undefined : sets.find((set) => nameOf(set) === parsePodName(podName).parent);
+}

@@ -1,0 +1,231 @@
+// Why a pod has no node: asked of the scheduler's own rules, node by node.
+import type { Node, Pod } from '../../../core/api/generated/types.ts';
+import { findCondition } from '../../../core/api/meta/conditions.ts';
+import { keyOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
+import { isOnNoNode } from '../../../core/api/storage/lost-volume.ts';
+import { classOf } from '../../../core/api/storage/match-volume.ts';
+import {
+  chooseNode,
+  type ClusterView,
+  type UnfitNode,
+} from '../../../cluster/controllers/scheduler/plan/choose-node.ts';
+import {
+  ClusterState,
+  SCHEDULER_NAME,
+} from '../../../cluster/controllers/scheduler/plan/cluster-state.ts';
+import type { NodeFacts } from '../../../cluster/controllers/scheduler/plan/node-facts.ts';
+import { podFacts, type PodFacts } from '../../../cluster/controllers/scheduler/plan/pod-facts.ts';
+import { hasMovedGate } from '../../../core/api/ordinal/move-record.ts';
+import { blockerSelects, isBlocker } from '../../../core/api/ordinal/restore-blocker.ts';
+import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
+import { explainClaim } from './explain-claim.ts';
+import type { Facts } from './facts.ts';
+import { kubectl, kubectlWords } from './command.ts';
+import { recoveriesOf } from './lost-volume.ts';
+import { counted, makeReason, type Reason } from './reason.ts';
+import { explainUnfit } from './unfit-nodes.ts';
+import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+
+/** What keeps the pod from getting a node. */
+export function explainPlacement(pod: Pod, facts: Facts): Reason[] {
+  const gates = pod.spec?.schedulingGates ?? [];
+  if (gates.length > 0) {
+    const names = gates.map(({ name }) => name).join(', ');
+    return [
+      makeReason('SchedulingGated', {
+        message: `the pod cannot be scheduled until its scheduling gates are removed: ${names}`,
+        since: pod.metadata.creationTimestamp,
+        opens: hasMovedGate(pod.spec)
+          ? 'do not remove the gate: the set has moved to another cluster'
+          : 'the controller or user that set the gates has to remove them',
+      }),
+    ];
+  }
+  const blocker = explainBlocker(pod, facts);
+  if (blocker) return [blocker];
+  const claims = explainClaims(pod, facts);
+  return claims.length > 0 ? claims : [explainLostVolume(pod, facts) ?? explainNodes(pod, facts)];
+}
+
+function explainBlocker(pod: Pod, { pods }: Facts): Reason | undefined {
+  const blocker = pods.find(
+    (one) => isBlocker(one) && !isTerminal(one) && blockerSelects(one, pod),
+  );
+  if (!blocker) return undefined;
+  return makeReason('RestoreBlocker', {
+    message: `\`ordinal restore\` keeps it from starting until its data is complete, with pod ${nameOf(blocker)}`,
+    since: pod.metadata.creationTimestamp,
+    opens:
+      'if that command was interrupted, run it again. Delete that pod only if this one may start ' +
+      'without its data',
+  });
+}
+
+function explainLostVolume(pod: Pod, { claims = [], volumes = [], nodes = [] }: Facts) {
+  const isLost = ({ spec }: PersistentVolumeClaim) =>
+    volumes.some((volume) => nameOf(volume) === spec?.volumeName && isOnNoNode(volume, nodes));
+  const claim = claims.find((one) => claimNames(pod).includes(nameOf(one)) && isLost(one));
+  const recoveries = claim && recoveriesOf(pod, claim);
+  if (!claim || !recoveries) return undefined;
+  return makeReason('VolumeLost', {
+    message: `the volume of PVC ${nameOf(claim)} is on a node that no longer exists`,
+    since: pod.metadata.creationTimestamp,
+    ...recoveries,
+  });
+}
+
+/** Claims that must have a volume, or be there at all, before the pod is placed. */
+function explainClaims(pod: Pod, facts: Facts): Reason[] {
+  if (!facts.claims) return [];
+  return claimNames(pod).flatMap((name) => {
+    const claim = facts.claims?.find((candidate) => nameOf(candidate) === name);
+    if (claim) {
+      const reason = claim.status?.phase === 'Bound' ? undefined : explainClaim(claim, facts);
+      const isLost = claim.status?.phase === 'Lost' && !claim.metadata.deletionTimestamp;
+      const recoveries = reason && isLost && recoveriesOf(pod, claim);
+      if (!recoveries) return reason ?? [];
+      return makeReason('VolumeLost', {
+        message: reason.message,
+        since: claim.metadata.creationTimestamp,
+        ...recoveries,
+      });
+    }
+    return makeReason('ClaimMissing', {
+      message: `PVC ${name} does not exist`,
+      since: pod.metadata.creationTimestamp,
+      opens: 'create the PVC; a set creates only the PVCs of its volumeClaimTemplates',
+    });
+  });
+}
+
+function explainNodes(pod: Pod, facts: Facts): Reason {
+  const condition = findCondition(pod.status?.conditions, 'PodScheduled');
+  const since = condition?.lastTransitionTime ?? pod.metadata.creationTimestamp;
+  const view = viewOf(pod, facts);
+  const decision = view && chooseNode(podFacts(pod), view);
+  const said = condition?.status === 'False' ? (condition.message ?? '') : '';
+  if (decision && !decision.node) {
+    const own = podFacts(pod);
+    if (decision.unfit.length > 0) return explainRefusal(own, decision.unfit, since);
+    return makeReason('NoNodeFits', {
+      message: decision.message.replace(/\.$/, ''),
+      since,
+      opens: 'make sure that at least one node is ready:',
+      commands: [kubectlWords('get', 'nodes')],
+    });
+  }
+  const scheduler = pod.spec?.schedulerName ?? SCHEDULER_NAME;
+  return makeReason(said ? 'Unschedulable' : 'NotScheduled', {
+    message: said
+      ? `the scheduler reports that no node fits: ${said}`
+      : `${scheduler} has not scheduled the pod`,
+    since,
+    opens: said
+      ? 'fix the cause named in the message; the events have more details:'
+      : `wait for ${scheduler}, and check that it is running`,
+    byItself: said === '',
+    commands: said ? [kubectl('describe', pod)] : [],
+  });
+}
+
+function explainRefusal(
+  facts: PodFacts,
+  unfit: readonly UnfitNode[],
+  since: string | undefined,
+): Reason {
+  const parts = explainUnfit(facts, unfit);
+  return makeReason('NoNodeFits', {
+    message: `none of ${counted(unfit.length, 'node')} fits: ${parts.map(({ text }) => text).join('; ')}`,
+    since,
+    opens: [...new Set(parts.map(({ remedy }) => remedy))].join('; or '),
+    commands: parts.flatMap(({ command }) => command ?? []),
+    ofTemplate: true,
+  });
+}
+
+/** The scheduler's picture; undefined where a part of it that matters was not read. */
+function viewOf(pod: Pod, facts: Facts, given?: ClusterState): ClusterView | undefined {
+  const { nodes, allPods, claims = [], volumes, storageClasses } = facts;
+  const isOurs = (pod.spec?.schedulerName ?? SCHEDULER_NAME) === SCHEDULER_NAME;
+  const needsVolumes = claimNames(pod).length > 0;
+  if (!nodes || !allPods || !isOurs) return undefined;
+  if (needsVolumes && (!volumes || !storageClasses || !facts.claims)) return undefined;
+  const state = given ?? stateOf(facts, nodes, allPods);
+  const claimByKey = new Map(claims.map((claim) => [keyOf(claim), claim]));
+  return {
+    nodes: state.nodes(),
+    avoiding: state.avoiding(),
+    // Selectors of namespaces are rare; without labels they match none but their own.
+    namespaceLabels: (name) =>
+      name === namespaceOf(pod) ? { 'kubernetes.io/metadata.name': name } : undefined,
+    volumes: {
+      claim: (key) => claimByKey.get(key),
+      volume: (name) => volumes?.find((volume) => nameOf(volume) === name),
+      volumesOf: (name) => (volumes ?? []).filter((volume) => classOf(volume) === name),
+      storageClass: (name) => storageClasses?.find((item) => nameOf(item) === name),
+      reservation: () => undefined,
+      drivers: () => new Map(),
+      isUsedByOther: (claimKey, podKey) => state.isUsedByOther(claimKey, podKey),
+    },
+  };
+}
+
+/** By facts: many pods may wait for a node. */
+const states = new WeakMap<Facts, ClusterState>();
+
+function stateOf(facts: Facts, nodes: readonly Node[], pods: readonly Pod[]): ClusterState {
+  const state = states.get(facts) ?? buildState(nodes, pods);
+  states.set(facts, state);
+  return state;
+}
+
+function buildState(nodes: readonly Node[], pods: readonly Pod[]): ClusterState {
+  const state = new ClusterState();
+  for (const node of nodes) state.setNode(node);
+  for (const pod of pods) state.setPod(pod);
+  return state;
+}
+
+/** Places pods that are yet to come, each beside those before it. */
+export interface Placement {
+  /** Why no node fits; undefined too when that can't be known. */
+  place(pod: Pod): Reason | undefined;
+  /**
+   * Why the node of a running pod has no room for what it asks for now; `isForGood`: it would not
+   * have it without any other pod.
+   */
+  resize(pod: Pod): { readonly reason: Reason; readonly isForGood: boolean } | undefined;
+  remove(pod: Pod): void;
+}
+
+export function createPlacement(facts: Facts): Placement {
+  const state = buildState(facts.nodes ?? [], facts.allPods ?? []);
+  const isThere = (name: string) => facts.claims?.some((claim) => nameOf(claim) === name) === true;
+  const place = (pod: Pod, nodeName?: string, on = state): Reason | undefined => {
+    const whole = viewOf(pod, facts, on);
+    if (!whole) return undefined;
+    const isOpen = ({ name }: NodeFacts) => nodeName === undefined || name === nodeName;
+    const view = { ...whole, nodes: whole.nodes.filter(isOpen) };
+    const own = podFacts(pod);
+    // Claims that are made with the pod get their volumes where it goes.
+    const decision = chooseNode({ ...own, claims: own.claims.filter(isThere) }, view);
+    if (!decision.node) {
+      return decision.unfit.length > 0 ? explainRefusal(own, decision.unfit, undefined) : undefined;
+    }
+    const spec = { containers: [], ...pod.spec, nodeName: decision.node.name };
+    on.setPod({ ...pod, spec });
+    return undefined;
+  };
+  return {
+    place: (pod) => place(pod),
+    resize(pod) {
+      state.deletePod(keyOf(pod));
+      const { nodeName } = pod.spec ?? {};
+      const reason = place(pod, nodeName);
+      const alone = buildState(facts.nodes ?? [], []);
+      return reason && { reason, isForGood: place(pod, nodeName, alone) !== undefined };
+    },
+    remove: (pod) => state.deletePod(keyOf(pod)),
+  };
+}

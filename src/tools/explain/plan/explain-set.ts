@@ -1,0 +1,208 @@
+// Explains why a StatefulSet has not converged. The planner reports what waits for what. For
+// members that wait for no other member, the reason is sought outside the set.
+import type { Pod } from '../../../core/api/generated/types.ts';
+import { type AnySet, isDivided } from '../../../core/api/ordinal/any-set.ts';
+import { findCondition } from '../../../core/api/meta/conditions.ts';
+import { helmReleaseOf, helmRollbackText } from '../../../core/api/meta/helm-release.ts';
+import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { faultsOf } from '../../../core/api/ordinal/ordinalset-validation.ts';
+import {
+  ordinalOf,
+  parsePodName,
+  podNameOf,
+  revisionOf,
+} from '../../../statefulset/controller/plan/identity.ts';
+import { plan } from '../../../statefulset/controller/plan/plan.ts';
+import { rivalsOf, sharedClaims } from '../../../statefulset/controller/plan/same-claims.ts';
+import type { Plan, Snapshot, Wait } from '../../../statefulset/controller/plan/snapshot.ts';
+import { podObject } from '../../../statefulset/controller/plan/waits.ts';
+import { isClaimOfSet, notesOnReleased } from './deleted-claims.ts';
+import { membersOf, snapshotOf } from './engine-view.ts';
+import { explainCreation } from './explain-creation.ts';
+import { explainGate, isOfOne } from './explain-gate.ts';
+import { explainMove } from './explain-move.ts';
+import { explainPod, stateOf, stateSince } from './explain-pod.ts';
+import { explainSetService } from './explain-set-service.ts';
+import { explainWhole } from './explain-whole.ts';
+import type { Facts } from './facts.ts';
+import { withHelmRemedies } from './helm-remedies.ts';
+import { explainDivided } from './kinds/explain-divided.ts';
+import { mergeMembers } from './merge-members.ts';
+import { explainReplacement, isStuck } from './replacement.ts';
+import {
+  makeReason,
+  severityOf,
+  type Explained,
+  type MemberReport,
+  type Reason,
+} from './reason.ts';
+import { kubectl } from './command.ts';
+import { placesOf } from '../../../statefulset/controller/plan/places.ts';
+
+/** All members with what they wait for; pure. */
+export function explainSet(set: AnySet, facts: Facts): ExplainedSet {
+  return withHelmRemedies(set, explainMembers(set, facts));
+}
+
+type ExplainedSet = Explained & { readonly isSettled: boolean };
+
+function explainMembers(set: AnySet, facts: Facts): ExplainedSet {
+  const faults = [...faultsOf(set), ...(set.kind === 'OrdinalSet' ? claimFaults(set, facts) : [])];
+  if (faults.length > 0) return explainInvalid(set, faults, facts);
+  if (isDivided(set)) return explainDivided(set, facts);
+  const snapshot = snapshotOf(set, facts);
+  const decided = plan(snapshot);
+  const pods = new Map(snapshot.pods.map((pod) => [ordinalOf(pod), pod]));
+  const gates = gatesByOrdinal(snapshot, decided, facts);
+  const creations = creationsOf(snapshot, decided, facts);
+  const reports = ordinalsOf(set, pods).map((ordinal): MemberReport => {
+    const pod = pods.get(ordinal);
+    const own = pod ? explainMember(pod, snapshot, facts) : (creations.get(ordinal) ?? []);
+    const state = stateOf(pod);
+    const since = pod && state !== 'ready' ? stateSince(pod) : undefined;
+    return {
+      object: podObject(podNameOf(set, ordinal)),
+      ordinals: { first: ordinal, last: ordinal },
+      state,
+      ...(since === undefined ? {} : { since }),
+      // A pod that keeps itself waiting waits for nobody else.
+      waits: own.some(isStuck) ? own : [...own, ...(gates.get(ordinal) ?? [])],
+    };
+  });
+  const members = mergeMembers(reports);
+  const whole = explainWhole(snapshot, decided);
+  const isQuiet = whole.length === 0 && members.every((member) => member.waits.length === 0);
+  const service = explainSetService(set, facts, isQuiet);
+  const move = explainMove(set);
+  const released = notesOnReleased(namespaceOf(set), (name) => isClaimOfSet(set, name), facts);
+  const notes = [...notesOnFailure(set), ...released];
+  const waits = [...(move ? [move] : []), ...whole, ...(service ? [service] : [])];
+  return {
+    object: `${set.kind}/${nameOf(set)}`,
+    namespace: namespaceOf(set),
+    severity: severityOfSet(waits, members),
+    summary: summaryOf(snapshot, reports),
+    waits,
+    members,
+    ...(notes.length > 0 && { notes }),
+    isSettled: waits.length === 0 && members.every((member) => member.waits.length === 0),
+  };
+}
+
+/** The members have the cause, so the failure of the rollout as a whole is only a note. */
+function notesOnFailure(set: AnySet): string[] {
+  const progress = findCondition(set.status?.conditions, 'Progressing');
+  if (progress?.reason !== 'ProgressDeadlineExceeded') return [];
+  const release = helmReleaseOf(set);
+  const rollback = release ? helmRollbackText(set, release) : '`ordinal rollout undo`';
+  const remedy = `fix the cause, or roll back with ${rollback}`;
+  return [`the rollout has failed, because ${progress.message}; ${remedy}`];
+}
+
+function severityOfSet(waits: readonly Reason[], members: readonly MemberReport[]) {
+  const all = [...waits, ...members.flatMap((member) => member.waits)];
+  return severityOf(all, members.length === 0 || members.some(({ state }) => state === 'ready'));
+}
+
+/** OS-409: two sets whose claims have the same names would share volumes. */
+function claimFaults(set: AnySet, { sets = [] }: Facts): string[] {
+  return rivalsOf(set).flatMap((rival) =>
+    sets
+      .filter((other) => nameOf(other) === rival.set)
+      .flatMap((other) => sharedClaims(set, rival, other) ?? []),
+  );
+}
+
+/** Its pods stay as they are, and nothing else is done for it (OS-101). */
+function explainInvalid(set: AnySet, faults: readonly string[], facts: Facts) {
+  const reports = membersOf(set, facts.pods).map((pod): MemberReport => {
+    const ordinal = ordinalOf(pod);
+    const ordinals = { first: ordinal, last: ordinal };
+    const waits = explainPod(pod, facts);
+    return { object: podObject(nameOf(pod)), ordinals, state: stateOf(pod), waits };
+  });
+  const ready = reports.filter(({ state }) => state === 'ready').length;
+  const reason = makeReason('InvalidSpec', {
+    message: `its spec is invalid, so the controller does not reconcile it: ${faults.join('; ')}`,
+    opens: 'correct the spec:',
+    commands: [kubectl('edit', set)],
+  });
+  return {
+    object: `${set.kind}/${nameOf(set)}`,
+    namespace: namespaceOf(set),
+    severity: severityOfSet([reason], reports),
+    summary: `${ready} of ${placesOf(set).count} ready`,
+    waits: [reason],
+    members: mergeMembers(reports.toSorted((a, b) => a.ordinals.first - b.ordinals.first)),
+    isSettled: false,
+  };
+}
+
+/** Those that there are and those that there should be, ascending. */
+function ordinalsOf(set: AnySet, pods: ReadonlyMap<number, Pod>): number[] {
+  const { count, ordinalAt } = placesOf(set);
+  const wanted = Array.from({ length: count }, (_, index) => ordinalAt(index));
+  return [...new Set([...wanted, ...pods.keys()])].toSorted((left, right) => left - right);
+}
+
+function explainMember(pod: Pod, snapshot: Snapshot, facts: Facts): Reason[] {
+  return explainReplacement(pod, explainPod(pod, facts), snapshot);
+}
+
+/** What the controller makes pods wait for, besides their own state. */
+function gatesByOrdinal(snapshot: Snapshot, { waits }: Plan, facts: Facts): Map<number, Reason[]> {
+  const found = new Map<number, Reason[]>();
+  for (const wait of waits) {
+    const reason = troubleOfHelper(wait, facts) ?? explainGate(snapshot, wait);
+    if (!reason) continue;
+    const { first, last } = rangeOf(wait);
+    for (let ordinal = first; ordinal <= last; ordinal++) {
+      // A set that waits for itself is explained in replacement.ts.
+      const isItself = wait.waitsFor.object === podObject(podNameOf(snapshot.set, ordinal));
+      if (isItself && !isOfOne(wait.gate)) continue;
+      found.set(ordinal, [...(found.get(ordinal) ?? []), reason]);
+    }
+  }
+  return found;
+}
+
+/** OS-404: why the helper pod of a migration cannot continue by itself, if that is so. */
+function troubleOfHelper({ gate, waitsFor }: Wait, facts: Facts): Reason | undefined {
+  if (gate !== 'VolumeMigrates') return undefined;
+  const pod = facts.pods.find((one) => podObject(nameOf(one)) === waitsFor.object);
+  const trouble = pod && explainPod(pod, facts).find(({ byItself }) => !byItself);
+  if (!trouble) return undefined;
+  const helper = `the pod ${nameOf(pod)}, which copies its volume to another storage class`;
+  return { ...trouble, message: `it is waiting for ${helper}: ${trouble.message}` };
+}
+
+function rangeOf({ object, ordinals }: Wait): { first: number; last: number } {
+  if (ordinals) return ordinals;
+  const { ordinal } = parsePodName(object.slice(object.indexOf('/') + 1));
+  return { first: ordinal, last: ordinal };
+}
+
+/** Missing pods that wait for nobody: by ordinal why they are not there. */
+function creationsOf(snapshot: Snapshot, { stages }: Plan, facts: Facts): Map<number, Reason[]> {
+  const found = new Map<number, Reason[]>();
+  for (const { ordinal, actions } of stages.flatMap(({ tasks }) => tasks)) {
+    for (const action of actions) {
+      if (action.type !== 'create-pod' || action.claims.terminating.length > 0) continue;
+      const creation = { pod: action.pod, claims: action.claims.create };
+      found.set(ordinal, [explainCreation(snapshot, creation, facts)]);
+    }
+  }
+  return found;
+}
+
+/** `1 of 3 ready, 2 of 3 updated`. */
+function summaryOf({ set, revisions, pods }: Snapshot, reports: readonly MemberReport[]): string {
+  const { count: wanted, indexOf } = placesOf(set);
+  const isWanted = ({ ordinals }: MemberReport) => indexOf(ordinals.first) >= 0;
+  const ready = reports.filter((report) => report.state === 'ready' && isWanted(report)).length;
+  const update = nameOf(revisions.update);
+  const members = pods.filter((pod) => indexOf(ordinalOf(pod)) >= 0);
+  const updated = members.filter((pod) => revisionOf(pod) === update).length;
+  const isUpdating = pods.some((pod) => revisionOf(pod) !== update);
+  return `${ready} of ${wanted} ready${isUpdating ? `, ${updated} of ${wanted} updated` : ''}`;
+}

@@ -1,0 +1,114 @@
+// What is known of a cluster when something is explained: objects, as a reader got them.
+import type {
+  ControllerRevision,
+  CronJob,
+  CustomResourceDefinition,
+  DaemonSet,
+  Deployment,
+  Event,
+  HorizontalPodAutoscaler,
+  Ingress,
+  IngressClass,
+  Job,
+  NetworkPolicy,
+  Node,
+  PersistentVolume,
+  PersistentVolumeClaim,
+  Pod,
+  PodDisruptionBudget,
+  ResourceQuota,
+  Service,
+  StorageClass,
+} from '../../../core/api/generated/types.ts';
+import { keyOf, nameOf, uidOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import type { UnfitSecret } from '../../../core/api/networking/tls-secret.ts';
+import type { EngineOptions } from '../../../statefulset/controller/plan/snapshot.ts';
+
+/** A list that is undefined was not read: it may be forbidden, or nothing asked for it. */
+export interface Facts {
+  readonly nowMs: number;
+  /** How the StatefulSet controller there decides. */
+  readonly options: EngineOptions;
+  /** Of the namespace, as all up to the autoscalers. */
+  readonly pods: readonly Pod[];
+  readonly claims?: readonly PersistentVolumeClaim[] | undefined;
+  readonly sets?: readonly AnySet[] | undefined;
+  readonly revisions?: readonly ControllerRevision[] | undefined;
+  readonly events?: readonly Event[] | undefined;
+  readonly quotas?: readonly ResourceQuota[] | undefined;
+  readonly budgets?: readonly PodDisruptionBudget[] | undefined;
+  readonly deployments?: readonly Deployment[] | undefined;
+  readonly daemonSets?: readonly DaemonSet[] | undefined;
+  readonly jobs?: readonly Job[] | undefined;
+  readonly cronJobs?: readonly CronJob[] | undefined;
+  readonly ingresses?: readonly Ingress[] | undefined;
+  readonly networkPolicies?: readonly NetworkPolicy[] | undefined;
+  readonly autoscalers?: readonly HorizontalPodAutoscaler[] | undefined;
+  /** All if a pod waits for one or there are DaemonSets, else at least those that pods are on. */
+  readonly nodes?: readonly Node[] | undefined;
+  /** Pods of all namespaces, for what is free on the nodes. */
+  readonly allPods?: readonly Pod[] | undefined;
+  readonly volumes?: readonly PersistentVolume[] | undefined;
+  /** The retained volumes whose PVCs were deleted. */
+  readonly releasedVolumes?: readonly PersistentVolume[] | undefined;
+  readonly storageClasses?: readonly StorageClass[] | undefined;
+  readonly services?: readonly Service[] | undefined;
+  readonly ingressClasses?: readonly IngressClass[] | undefined;
+  /** Secrets that Ingresses name for TLS and that are of no use, by `namespace/name`. */
+  readonly unfitSecrets?: ReadonlyMap<string, UnfitSecret> | undefined;
+  readonly definitions?: readonly CustomResourceDefinition[] | undefined;
+  /** How full the volumes of claims are, by `namespace/claim`. */
+  readonly fills?: ReadonlyMap<string, VolumeFill> | undefined;
+  /** The end of what containers said that have crashed, by `logKey`. */
+  readonly logs?: ReadonlyMap<string, string> | undefined;
+}
+
+export interface VolumeFill {
+  readonly capacityBytes: number;
+  readonly availableBytes: number;
+  /** Absent for a file system that has no fixed number of them. */
+  readonly inodes?: number;
+  readonly inodesFree?: number;
+}
+
+/** `shop/web-0/main`. */
+export const logKey = (pod: KubernetesObject, container: string): string =>
+  `${keyOf(pod)}/${container}`;
+
+/** The time of an event, whichever of its fields has it. */
+export function eventTime(event: Event): string {
+  const { series, lastTimestamp, eventTime: first, metadata } = event;
+  return series?.lastObservedTime ?? lastTimestamp ?? first ?? metadata.creationTimestamp ?? '';
+}
+
+/** The newest event about an object for which `wanted` is true. */
+export function newestEvent(
+  { events = [] }: Facts,
+  object: KubernetesObject,
+  wanted: (event: Event) => boolean,
+): Event | undefined {
+  return events
+    .filter(({ involvedObject }) => involvedObject.kind === object.kind)
+    .filter(({ involvedObject: { uid, name } }) =>
+      uid === undefined ? name === nameOf(object) : uid === uidOf(object),
+    )
+    .filter(wanted)
+    .reduce<Event | undefined>(
+      (newest, event) => (newest && eventTime(newest) >= eventTime(event) ? newest : event),
+      undefined,
+    );
+}
+
+/** The newest warning about an object. */
+export function newestWarning(
+  facts: Facts,
+  object: KubernetesObject,
+  reasons?: readonly string[],
+): Event | undefined {
+  return newestEvent(
+    facts,
+    object,
+    ({ type, reason = '' }) => type === 'Warning' && (reasons?.includes(reason) ?? true),
+  );
+}

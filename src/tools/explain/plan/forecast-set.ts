@@ -1,0 +1,305 @@
+// What a manifest would do to a set: which fields and pods, in which order, at what price.
+import { nameLengthFault, SET_NAME_LENGTH_MAX } from '../../../core/api/apps/set-name-length.ts';
+import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
+import type { Pod } from '../../../core/api/generated/types.ts';
+import { isTerminating, nameOf } from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { unknownOverrideFields } from '../../../core/api/ordinal/overrides.ts';
+import { limitFaults } from '../../../core/api/ordinal/set-limits.ts';
+import { mountedClaim } from '../../../statefulset/controller/plan/claims.ts';
+import {
+  parsePodName,
+  podNameOf,
+  revisionOf,
+} from '../../../statefulset/controller/plan/identity.ts';
+import { retentionPolicy } from '../../../statefulset/controller/plan/retention.ts';
+import { explainGate } from './explain-gate.ts';
+import { rivalsOf, type Rival } from '../../../statefulset/controller/plan/same-claims.ts';
+import type { Snapshot, Wait } from '../../../statefulset/controller/plan/snapshot.ts';
+import { changedFields, type FieldChange } from '../../../core/api/meta/changed-fields.ts';
+import { warningsOfRelease } from './deleted-claims.ts';
+import { membersOf, snapshotOf } from './engine-view.ts';
+import { createPlacement } from './explain-placement.ts';
+import { explainPod } from './explain-pod.ts';
+import type { Facts } from './facts.ts';
+import { foresee, type ForecastStep } from './foresee.ts';
+import { type Command, kubectl } from './command.ts';
+import { timingsOf } from './pod-timings.ts';
+import type { Reason, Step } from './reason.ts';
+import {
+  canGrow,
+  growthObstacle,
+  immutableChanges,
+  losesPods,
+  workaroundFor,
+} from './workarounds.ts';
+import { placesOf } from '../../../statefulset/controller/plan/places.ts';
+
+/** What would become of the pods. */
+export interface Rollout<C = Command> {
+  readonly steps: readonly ForecastStep[];
+  /** Members that are available at the worst moment, of those that the set shall have. */
+  readonly leastAvailable: number;
+  readonly replicas: number;
+  readonly takesMs: number;
+  /** False: no pod was ever ready, or none was seen to stop and the longest time is taken. */
+  readonly isMeasured: { readonly start: boolean; readonly stop: boolean };
+  readonly newClaims: readonly string[];
+  /** Those that get more room: of an OrdinalSet. */
+  readonly grownClaims: readonly string[];
+  /** Claims that get another class, with their data. */
+  readonly migratedClaims: readonly string[];
+  /** True when commands of the set run in pods before they end; their time is not counted. */
+  readonly runsHooks: boolean;
+  /** False when it stops at a pod that does not get ready. */
+  readonly reachesEnd: boolean;
+  /** Pods that it doesn't reach, as somebody has to help. */
+  readonly stuck: readonly Step<C>[];
+}
+
+export interface SetForecast<C = Command> {
+  readonly fields: readonly FieldChange[];
+  /** Those of `fields` that the API server refuses to change. */
+  readonly immutable: readonly string[];
+  /** What it takes to change them all the same. */
+  // Programs read this key in the output of `ordinal plan`.
+  readonly wayAround: readonly Step<C>[];
+  readonly rollout: Rollout<C>;
+  readonly notes: readonly string[];
+}
+
+/** `live`: the set as it is, if it is there; `wanted`: as it would be, with all defaults. */
+export function forecastSet(
+  { live, wanted }: { live: AnySet | undefined; wanted: AnySet },
+  facts: Facts,
+): SetForecast {
+  const fields = live ? changedFields(live, wanted) : [];
+  const immutable = wanted.kind === 'OrdinalSet' ? [] : immutableChanges(fields);
+  const isCreated = live === undefined || immutable.length > 0;
+  const next = isCreated ? bornAgain(wanted) : withGeneration(wanted, live);
+  const known = isCreated ? withOrphans(live, facts, losesPods(immutable)) : facts;
+  const steps =
+    live && immutable.length > 0 ? workaroundFor(live, { changes: immutable, facts }) : [];
+  // Pods that go with their set have shown how long they take, too.
+  const rollout =
+    unforeseen(next) ??
+    rolloutOf(snapshotOf(next, known), membersOf(live ?? next, facts.pods), known);
+  return {
+    fields,
+    immutable: immutable.map(({ field }) => field),
+    wayAround: steps,
+    rollout,
+    notes: [...releasedBy(rollout, facts), ...notesOn({ live, wanted, fields, facts })],
+  };
+}
+
+function releasedBy({ steps }: Rollout, { pods, claims = [], volumes }: Facts): string[] {
+  const stopped = new Set(steps.filter(({ does }) => does !== 'resize').map(({ pod }) => pod));
+  const deleted = claims.filter(isTerminating);
+  return pods
+    .filter((pod) => stopped.has(nameOf(pod)))
+    .flatMap((pod) => {
+      const held = deleted.filter((claim) => claimNames(pod).includes(nameOf(claim)));
+      return warningsOfRelease(held, nameOf(pod), volumes);
+    });
+}
+
+/** The forecast plans once for every change of every pod, which takes minutes beyond this. */
+const FORESEEN_MEMBERS_MAX = 5000;
+
+function obstacleOf(set: AnySet): string | undefined {
+  const faults = limitFaults(set);
+  if (faults.length > 0)
+    return `Ordinal's controller will not reconcile this set: ${faults.join('; ')}`;
+  const tooLong = nameLengthFault(set);
+  if (tooLong !== undefined) {
+    return `the API server will reject its pods, because ${tooLong}. Use at most ${SET_NAME_LENGTH_MAX} characters`;
+  }
+  if (placesOf(set).count <= FORESEEN_MEMBERS_MAX) return undefined;
+  return `there is no forecast for a set of more than ${FORESEEN_MEMBERS_MAX} members`;
+}
+
+/** The rollout of a set that is refused for its size (OS-107) or its name, or is too large. */
+function unforeseen(set: AnySet): Rollout | undefined {
+  const how = obstacleOf(set);
+  if (how === undefined) return undefined;
+  return {
+    steps: [],
+    leastAvailable: 0,
+    replicas: placesOf(set).count,
+    takesMs: 0,
+    isMeasured: { start: false, stop: false },
+    newClaims: [],
+    grownClaims: [],
+    migratedClaims: [],
+    runsHooks: false,
+    reachesEnd: false,
+    stuck: [{ how, commands: [] }],
+  };
+}
+
+/** The controller has to look at it once more, as it does after a change of the spec. */
+function withGeneration(wanted: AnySet, live: AnySet): AnySet {
+  const generation = (live.metadata.generation ?? 0) + 1;
+  const { uid } = live.metadata;
+  const metadata = { ...wanted.metadata, generation, ...(uid === undefined ? {} : { uid }) };
+  return { ...wanted, metadata, ...(live.status ? { status: live.status } : {}) };
+}
+
+function bornAgain({ status: _status, ...set }: AnySet): AnySet {
+  return { ...set, metadata: { ...set.metadata, uid: 'new', generation: 1 } };
+}
+
+/** What a set leaves when it is deleted with `--cascade=orphan`, or with its pods. */
+function withOrphans(live: AnySet | undefined, facts: Facts, withoutPods: boolean): Facts {
+  const isOwned = (object: { metadata: AnySet['metadata'] }) =>
+    object.metadata.ownerReferences?.some(({ uid }) => uid === live?.metadata.uid) === true;
+  const orphaned = <T extends { metadata: AnySet['metadata'] }>(object: T): T =>
+    isOwned(object) ? { ...object, metadata: { ...object.metadata, ownerReferences: [] } } : object;
+  return {
+    ...facts,
+    pods: withoutPods ? facts.pods.filter((pod) => !isOwned(pod)) : facts.pods.map(orphaned),
+    allPods: withoutPods ? facts.allPods?.filter((pod) => !isOwned(pod)) : facts.allPods,
+    revisions: facts.revisions?.map(orphaned),
+  };
+}
+
+function rolloutOf(snapshot: Snapshot, known: readonly Pod[], facts: Facts): Rollout {
+  const { set, pods, revisions } = snapshot;
+  const grace = set.spec?.template.spec?.terminationGracePeriodSeconds ?? 30;
+  const timings = timingsOf(known, grace, facts);
+  const broken = new Map(
+    pods
+      .filter((pod) =>
+        explainPod(pod, facts).some(({ ofTemplate, byItself }) => ofTemplate && !byItself),
+      )
+      .map((pod) => [nameOf(pod), pod]),
+  );
+  const seen = foresee(snapshot, {
+    timings,
+    broken: new Set(broken.keys()),
+    placement: createPlacement(facts),
+    canGrow: (claim) => canGrow(claim, facts),
+  });
+  const touched = new Set(seen.steps.map(({ pod }) => pod));
+  const update = nameOf(revisions.update);
+  const left = [...broken.values()].filter(
+    (pod) => !touched.has(nameOf(pod)) && revisionOf(pod) !== update,
+  );
+  return {
+    steps: seen.steps,
+    leastAvailable: seen.leastAvailable,
+    replicas: placesOf(set).count,
+    takesMs: seen.takesMs,
+    isMeasured: { start: timings.startMs !== undefined, stop: timings.hasStopped },
+    newClaims: seen.newClaims,
+    grownClaims: seen.grownClaims,
+    migratedClaims: seen.migratedClaims,
+    runsHooks: seen.runsHooks,
+    reachesEnd: left.length === 0 && seen.unplaced.size === 0,
+    stuck: [
+      ...left.map(deletionOf),
+      ...[...seen.unplaced].map(homeless),
+      ...seen.waits.flatMap((wait) => heldBack(snapshot, wait)),
+    ],
+  };
+}
+
+function deletionOf(pod: Pod): Step {
+  const how = `${nameOf(pod)} is not ready, and the set waits for it instead of replacing it. Delete it:`;
+  return { how, commands: [kubectl('delete', pod)] };
+}
+
+function homeless([podName, { message, opens }]: [string, Reason]): Step {
+  const remedies = opens.map(({ how }) => how).join('; ');
+  const commands = opens.flatMap((step) => step.commands);
+  return { how: `${podName} cannot be scheduled: ${message}. To fix this: ${remedies}`, commands };
+}
+
+const HOLDS: readonly Wait['gate'][] = ['OnDelete', 'Partition', 'QuorumOfAll', 'HookRefused'];
+
+/** Members that the set's own fields keep at the old template. */
+function heldBack(snapshot: Snapshot, wait: Wait): Step[] {
+  if (!wait.ordinals || !HOLDS.includes(wait.gate)) return [];
+  const { first, last } = wait.ordinals;
+  const reason = explainGate(snapshot, wait);
+  const who = `${podNameOf(snapshot.set, first)}${last > first ? `…${last}` : ''}`;
+  const commands = (reason?.opens ?? []).flatMap((step) => step.commands);
+  return [{ how: `${who}: ${reason?.message}`, commands }];
+}
+
+interface Change {
+  readonly live: AnySet | undefined;
+  readonly wanted: AnySet;
+  readonly fields: readonly FieldChange[];
+  readonly facts: Facts;
+}
+
+const mountsOurs = ({ set, template }: Rival, pod: Pod) =>
+  parsePodName(nameOf(pod)).parent === set &&
+  mountedClaim(pod, template) === `${template}-${nameOf(pod)}`;
+
+const STORAGE_CLASS = /^spec\.volumeClaimTemplates\[([^\]]+)\]\.spec\.storageClassName$/;
+
+function storageClassNote({ field }: FieldChange, { kind }: AnySet): string | undefined {
+  const template = STORAGE_CLASS.exec(field)?.[1];
+  if (template === undefined) return undefined;
+  const remedy =
+    kind === 'OrdinalSet'
+      ? 'Set spec.volumeMigration to migrate them.'
+      : 'An OrdinalSet with spec.volumeMigration can migrate them.';
+  return (
+    `The existing PVCs of ${template} keep their storage class and their data stays where it is; ` +
+    `only new PVCs get the new class. ${remedy}`
+  );
+}
+
+/** What users are surprised by. */
+function notesOn({ live, wanted, fields, facts }: Change): string[] {
+  const ofTemplate = fields.filter(({ field }) => field.startsWith('spec.template'));
+  const isMetadata = ({ field }: FieldChange) => field.startsWith('spec.template.metadata');
+  const notes: string[] = [];
+  if (ofTemplate.length > 0 && ofTemplate.every(isMetadata) && !losesPods(fields)) {
+    notes.push(
+      'The pods restart only because their labels or annotations ' +
+        'change; their containers stay the same.',
+    );
+  }
+  if (live && wanted.spec?.hooks?.verify && ofTemplate.length > 0) {
+    notes.push(
+      'The update continues only after hooks.verify has succeeded in each updated member.',
+    );
+  }
+  notes.push(...unknownOverrideFields(wanted));
+  const group = wanted.spec?.updateStrategy?.rollingUpdate?.group?.name;
+  if (live && group !== undefined && ofTemplate.length > 0) {
+    notes.push(`The update waits for its turn in the rollout group ${group}.`);
+  }
+  if (fields.some(({ field }) => field === 'spec.serviceName')) {
+    notes.push('Running pods keep their old DNS names until they restart.');
+  }
+  if (live?.kind === 'OrdinalSet') {
+    notes.push(...fields.flatMap((change) => growthObstacle(live, change, facts) ?? []));
+  }
+  if (live && !wanted.spec?.volumeMigration) {
+    notes.push(...fields.flatMap((change) => storageClassNote(change, live) ?? []));
+  }
+  const rival = rivalsOf(wanted).find((one) => facts.pods.some((pod) => mountsOurs(one, pod)));
+  if (rival) {
+    const { set, ofOurs } = rival;
+    notes.push(
+      `The pods of ${set} use PVCs with the same names, so both sets would write ` +
+        `to one volume. Rename the volume claim template ${ofOurs}.`,
+    );
+  }
+  const hasClaims = (wanted.spec?.volumeClaimTemplates ?? []).length > 0;
+  if (live && hasClaims && placesOf(wanted).count < placesOf(live).count) {
+    const isKept = retentionPolicy(wanted).whenScaled === 'Retain';
+    notes.push(
+      isKept
+        ? 'The PVCs of the removed pods are retained, with their data.'
+        : 'The PVCs of the removed pods are deleted, with their data (whenScaled: Delete).',
+    );
+  }
+  return notes;
+}

@@ -1,0 +1,396 @@
+// Runs the controller's planner forward on a copy of the cluster, in which pods start and stop as
+// they have so far. The forecast is therefore what the controller would do.
+import type {
+  PersistentVolumeClaim,
+  Pod,
+  PodDisruptionBudget,
+} from '../../../core/api/generated/types.ts';
+import { nameOf } from '../../../core/api/meta/object.ts';
+import { formatTime } from '../../../core/base/pure/time.ts';
+import { REVISION_LABEL } from '../../../statefulset/controller/plan/identity.ts';
+import { HOOK_DONE } from '../../../statefulset/controller/plan/hooks.ts';
+import { membersOf } from '../../../statefulset/controller/plan/member.ts';
+import { asChecked, nextClaim, nextName } from '../../../statefulset/controller/plan/migration.ts';
+import { plan } from '../../../statefulset/controller/plan/plan.ts';
+import { isExtra } from '../../../statefulset/controller/plan/surge.ts';
+import type {
+  Action,
+  ClaimChanges,
+  ClaimMigration,
+  HookCall,
+  Plan,
+  Snapshot,
+  Wait,
+} from '../../../statefulset/controller/plan/snapshot.ts';
+import { finishStatus } from '../../../statefulset/controller/plan/status.ts';
+import {
+  isAvailableSince,
+  isRunningReady,
+  isTerminating,
+} from '../../../core/workload/plan/pod-state.ts';
+import type { Placement } from './explain-placement.ts';
+import type { PodTimings } from './pod-timings.ts';
+import type { Reason } from './reason.ts';
+import { placesOf } from '../../../statefulset/controller/plan/places.ts';
+
+/** One pod that comes, goes, or does both. */
+export interface ForecastStep {
+  readonly pod: string;
+  readonly does: 'start' | 'restart' | 'resize' | 'end';
+  /** Counted from now. */
+  readonly atMs: number;
+  /** Until it is ready again; of one that ends until it is gone. Absent: longer than is known. */
+  readonly takesMs?: number;
+}
+
+export interface Foresight {
+  readonly steps: readonly ForecastStep[];
+  /** The fewest members that are available at once, from now on. */
+  readonly leastAvailable: number;
+  readonly takesMs: number;
+  /** Claims that are made. */
+  readonly newClaims: readonly string[];
+  /** Claims that get more room. */
+  readonly grownClaims: readonly string[];
+  /** Claims that get another class, with their data. */
+  readonly migratedClaims: readonly string[];
+  /** True when commands of the set run in pods before they end: who knows how long. */
+  readonly runsHooks: boolean;
+  /** Pods for which no node will do, with the reason. */
+  readonly unplaced: ReadonlyMap<string, Reason>;
+  /** What it ends with, when it doesn't reach the end. */
+  readonly waits: readonly Wait[];
+}
+
+/** A pod comes to an end or to readiness at a time. */
+interface Change {
+  readonly atMs: number;
+  readonly becomes: 'ready' | 'gone';
+}
+
+interface Step {
+  readonly pod: string;
+  does: ForecastStep['does'];
+  readonly atMs: number;
+  takesMs?: number;
+}
+
+export interface Surroundings {
+  readonly timings: PodTimings;
+  /** Names of pods that will not get ready as they are. */
+  readonly broken: ReadonlySet<string>;
+  readonly placement: Placement;
+  /** What the class of a claim says. */
+  readonly canGrow: (claim: PersistentVolumeClaim) => boolean;
+}
+
+export function foresee(snapshot: Snapshot, surroundings: Surroundings): Foresight {
+  const { broken } = surroundings;
+  const world = new World(snapshot, surroundings);
+  for (const pod of snapshot.pods) if (!broken.has(nameOf(pod))) world.expect(pod);
+  // Each round is a sync or a change of a pod, and a pod changes a few times.
+  const roundsMax =
+    ROUNDS_MIN + ROUNDS_PER_POD * (placesOf(snapshot.set).count + snapshot.pods.length);
+  for (let round = 0; round < roundsMax; round++) {
+    const decided = plan(world.snapshot());
+    const hasActed = world.carryOut(decided);
+    if (!hasActed && !world.advance(decided)) return world.result(decided.waits);
+  }
+  return world.result(plan(world.snapshot()).waits);
+}
+
+const ROUNDS_MIN = 100;
+const ROUNDS_PER_POD = 10;
+
+const PENDING = { type: 'PodResizePending', status: 'True' };
+
+class World {
+  readonly #start: Snapshot;
+  readonly #timings: PodTimings;
+  readonly #pods: Map<string, Pod>;
+  #podList: readonly Pod[] | undefined;
+  readonly #claims = new Map<string, ClaimChanges['create'][number] | undefined>();
+  readonly #changes = new Map<string, Change>();
+  readonly #steps: Step[] = [];
+  readonly #newClaims: string[] = [];
+  readonly #grownClaims = new Set<string>();
+  readonly #migratedClaims = new Set<string>();
+  #runsHooks = false;
+  #minAvailable: number | undefined;
+  readonly #placement: Placement;
+  readonly #canGrow: Surroundings['canGrow'];
+  readonly #unplaced = new Map<string, Reason>();
+  #set: Snapshot['set'];
+  #nowMs: number;
+  #leastAvailable: number;
+
+  constructor(snapshot: Snapshot, { timings, placement, canGrow }: Surroundings) {
+    this.#canGrow = canGrow;
+    this.#start = snapshot;
+    this.#placement = placement;
+    this.#timings = timings;
+    this.#pods = new Map(snapshot.pods.map((pod) => [nameOf(pod), pod]));
+    this.#set = snapshot.set;
+    this.#nowMs = snapshot.nowMs;
+    this.#leastAvailable = this.#available();
+  }
+
+  snapshot(): Snapshot {
+    const { revisions, claim } = this.#start;
+    const { current, update } = revisions;
+    const isDone = this.#set.status?.currentRevision === nameOf(update);
+    return {
+      ...this.#start,
+      set: this.#set,
+      pods: this.#list(),
+      revisions: { ...revisions, current: isDone ? update : current },
+      claim: (name) => (this.#claims.has(name) ? this.#claims.get(name) : claim(name)),
+      nowMs: this.#nowMs,
+      budget: this.#budget(),
+      // An election ends by itself.
+      leader: undefined,
+      lostLeader: undefined,
+    };
+  }
+
+  /** The set's own, as the server keeps it. */
+  #budget(): PodDisruptionBudget {
+    const isWell = (pod: Pod) => isRunningReady(pod) && !isTerminating(pod);
+    return {
+      apiVersion: 'policy/v1',
+      kind: 'PodDisruptionBudget',
+      metadata: { generation: 1 },
+      spec: { minAvailable: this.#minAvailable },
+      status: {
+        observedGeneration: 1,
+        currentHealthy: this.#list().filter(isWell).length,
+        desiredHealthy: this.#minAvailable ?? 0,
+        disruptionsAllowed: 0,
+        expectedPods: this.#pods.size,
+      },
+    };
+  }
+
+  /** Notes when a pod changes by itself, if it does. */
+  expect(pod: Pod): void {
+    const name = nameOf(pod);
+    if (isTerminating(pod)) {
+      this.#changes.set(name, { atMs: this.#nowMs + this.#timings.stopMs, becomes: 'gone' });
+    } else if (!isRunningReady(pod)) {
+      const atMs = this.#nowMs + (this.#timings.startMs ?? 0);
+      this.#changes.set(name, { atMs, becomes: 'ready' });
+    }
+  }
+
+  /** True when something has changed by it. */
+  carryOut({ stages, status, minAvailable, extra = 0 }: Plan): boolean {
+    // The set's budget is written first, and may let a pod go that had to wait.
+    let hasActed = minAvailable !== this.#minAvailable;
+    this.#minAvailable = minAvailable;
+    let updateDeletions = 0;
+    for (const { step, tasks } of stages) {
+      for (const action of tasks.flatMap(({ actions }) => actions)) {
+        if (!this.#act(action)) continue;
+        hasActed = true;
+        if (step === 'update' && action.type === 'delete-pod') updateDeletions++;
+      }
+    }
+    const { options } = this.#start;
+    this.#set = {
+      ...this.#set,
+      status: finishStatus(this.#set, status, { updateDeletions, options, extra }),
+    };
+    this.#leastAvailable = Math.min(this.#leastAvailable, this.#available());
+    return hasActed;
+  }
+
+  /** Advances to the next moment at which something changes. Returns false if there is none. */
+  advance({ waits }: Plan): boolean {
+    const opens = waits.flatMap(({ opensAtMs = 0 }) => (opensAtMs > this.#nowMs ? opensAtMs : []));
+    const next = [...[...this.#changes.values()].map(({ atMs }) => atMs), ...opens];
+    if (next.length === 0) return false;
+    this.#nowMs = Math.max(this.#nowMs, Math.min(...next));
+    for (const [name, { atMs, becomes }] of this.#changes) {
+      if (atMs > this.#nowMs) continue;
+      this.#changes.delete(name);
+      this.#become(name, becomes);
+    }
+    return true;
+  }
+
+  result(waits: readonly Wait[]): Foresight {
+    return {
+      steps: this.#steps.map((step) => ({ ...step })),
+      leastAvailable: this.#leastAvailable,
+      takesMs: this.#nowMs - this.#start.nowMs,
+      newClaims: this.#newClaims,
+      grownClaims: [...this.#grownClaims],
+      migratedClaims: [...this.#migratedClaims],
+      runsHooks: this.#runsHooks,
+      unplaced: this.#unplaced,
+      waits,
+    };
+  }
+
+  #act(action: Action): boolean {
+    switch (action.type) {
+      case 'delete-pod':
+        return this.#delete(action.name, action.why);
+      case 'create-pod':
+        if (action.claims.terminating.length > 0) return false;
+        this.#keep(action.claims);
+        return this.#create(action.pod);
+      case 'update-pod':
+        this.#put(nameOf(action.pod), action.pod);
+        return this.#keep(action.claims) || true;
+      case 'resize-pod':
+        return this.#resize(action.pod, action.revision);
+      case 'finish-resize':
+      case 'release-pod':
+        return false;
+      case 'run-hook':
+        return this.#succeed(action.pod, action.call);
+      case 'repair-claims':
+      case 'update-claims':
+        return this.#keep(action.claims);
+      case 'grow-claims':
+        return this.#grow(action.claims);
+      case 'delete-claim':
+        this.#claims.set(nameOf(action.claim), undefined);
+        return true;
+      case 'migrate-claim':
+        return this.#migrate(action.migration);
+    }
+  }
+
+  #put(name: string, pod: Pod | undefined): void {
+    if (pod) this.#pods.set(name, pod);
+    else this.#pods.delete(name);
+    this.#podList = undefined;
+  }
+
+  /** The same list until a pod changes: the planner knows it again. */
+  #list(): readonly Pod[] {
+    this.#podList ??= [...this.#pods.values()];
+    return this.#podList;
+  }
+
+  #keep({ create, update }: ClaimChanges): boolean {
+    for (const claim of create) this.#newClaims.push(nameOf(claim));
+    for (const claim of [...create, ...update]) this.#claims.set(nameOf(claim), claim);
+    return create.length + update.length > 0;
+  }
+
+  #grow({ update }: ClaimChanges): boolean {
+    const growing = update.filter(this.#canGrow);
+    for (const claim of growing) {
+      this.#grownClaims.add(nameOf(claim));
+      const capacity = { ...claim.status?.capacity, ...claim.spec?.resources?.requests };
+      this.#claims.set(nameOf(claim), { ...claim, status: { ...claim.status, capacity } });
+    }
+    return growing.length > 0;
+  }
+
+  /** Nobody knows how long it takes to copy the data: no time is counted. */
+  #migrate({ claim, step }: ClaimMigration): boolean {
+    const next = nextName(nameOf(claim));
+    if (step === 'reserve' || step === 'check') {
+      this.#claims.set(next, asChecked(nextClaim(this.#set, claim)));
+    } else {
+      this.#migratedClaims.add(nameOf(claim));
+      this.#claims.set(nameOf(claim), { ...claim, status: { phase: 'Bound' } });
+      this.#claims.set(next, undefined);
+    }
+    return true;
+  }
+
+  #succeed(pod: Pod, { mark, done = { [HOOK_DONE]: mark }, refusal }: HookCall): boolean {
+    if (refusal !== undefined) return false;
+    const annotations = { ...pod.metadata.annotations, ...done };
+    this.#put(nameOf(pod), { ...pod, metadata: { ...pod.metadata, annotations } });
+    this.#runsHooks = true;
+    return true;
+  }
+
+  /** At once: a running pod gets them within moments, if its node has room. */
+  #resize(pod: Pod, revision: string): boolean {
+    const name = nameOf(pod);
+    const refusal = this.#placement.resize(pod);
+    if (refusal) {
+      const { reason, isForGood } = refusal;
+      // What its node can never give is tried by a restart.
+      if (!isForGood) this.#unplaced.set(name, reason);
+      const pending = { ...PENDING, reason: isForGood ? 'Infeasible' : 'Deferred' };
+      const conditions = [...(pod.status?.conditions ?? []), pending];
+      this.#put(name, { ...pod, status: { ...pod.status, conditions } });
+      return true;
+    }
+    this.#steps.push({ pod: name, does: 'resize', atMs: this.#nowMs - this.#start.nowMs });
+    const labels = { ...pod.metadata.labels, [REVISION_LABEL]: revision };
+    this.#put(name, { ...pod, metadata: { ...pod.metadata, labels } });
+    return true;
+  }
+
+  #delete(name: string, why: 'terminal' | 'condemned' | 'update'): boolean {
+    const pod = this.#pods.get(name);
+    if (!pod || isTerminating(pod)) return false;
+    const atMs = this.#nowMs - this.#start.nowMs;
+    this.#steps.push({ pod: name, does: why === 'condemned' ? 'end' : 'restart', atMs });
+    const deletionTimestamp = formatTime(this.#nowMs + this.#timings.stopMs);
+    const going = { ...pod, metadata: { ...pod.metadata, deletionTimestamp } };
+    this.#put(name, going);
+    this.expect(going);
+    return true;
+  }
+
+  #create(pod: Pod): boolean {
+    const name = nameOf(pod);
+    if (this.#pods.has(name)) return false;
+    const atMs = this.#nowMs - this.#start.nowMs;
+    if (this.#openStep(name)?.does !== 'restart')
+      this.#steps.push({ pod: name, does: 'start', atMs });
+    const created = { ...pod, status: { phase: 'Pending' } };
+    this.#put(name, created);
+    const reason = this.#placement.place(created);
+    if (reason) this.#unplaced.set(name, reason);
+    else this.expect(created);
+    return true;
+  }
+
+  #become(name: string, becomes: Change['becomes']): void {
+    const pod = this.#pods.get(name);
+    if (!pod) return;
+    const step = this.#openStep(name);
+    const takesMs = this.#nowMs - this.#start.nowMs - (step?.atMs ?? 0);
+    if (becomes === 'gone') {
+      this.#put(name, undefined);
+      this.#placement.remove(pod);
+      if (step?.does === 'end') step.takesMs = takesMs;
+      return;
+    }
+    const lastTransitionTime = formatTime(this.#nowMs);
+    const conditions = [{ type: 'Ready', status: 'True', lastTransitionTime }];
+    this.#put(name, { ...pod, status: { phase: 'Running', conditions } });
+    if (step && this.#timings.startMs !== undefined) step.takesMs = takesMs;
+  }
+
+  /** The last one of the pod, while it is in progress. */
+  #openStep(name: string): Step | undefined {
+    const step = this.#steps.findLast(({ pod }) => pod === name);
+    return step?.takesMs === undefined ? step : undefined;
+  }
+
+  #available(): number {
+    const availability = {
+      minReadySeconds: this.#set.spec?.minReadySeconds ?? 0,
+      nowMs: this.#nowMs,
+    };
+    const { indexOf } = placesOf(this.#set);
+    let count = 0;
+    for (const member of membersOf(this.#list())) {
+      const isInRange = indexOf(member.ordinal) >= 0 || isExtra(member.pod);
+      if (isInRange && !member.isTerminating && isAvailableSince(member, availability)) count++;
+    }
+    return count;
+  }
+}

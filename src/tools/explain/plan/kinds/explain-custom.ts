@@ -1,0 +1,76 @@
+// What an object of a custom kind waits for, in the words of its operator: those of its conditions.
+import type { Condition } from '../../../../core/api/generated/types.ts';
+import { isControlledBy, uidOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { kubectl } from '../command.ts';
+import type { Facts } from '../facts.ts';
+import { explained, makeReason, type Explained, type Reason } from '../reason.ts';
+import { explainDeletion } from './explain-controller.ts';
+
+interface Status {
+  readonly observedGeneration?: number;
+  readonly conditions?: readonly Partial<Condition>[];
+}
+
+/** Conditions that are good when they are false. */
+const BAD_NEWS = /Degraded|Stalled|Reconciling|Progressing|Fail|Error/;
+
+export function explainCustom(object: KubernetesObject, facts: Facts): Explained {
+  const { status } = object as { status?: Status };
+  const conditions = Array.isArray(status?.conditions) ? status.conditions : [];
+  const main = ['Ready', 'Available'].flatMap((name) =>
+    conditions.filter(({ type }) => type === name),
+  )[0];
+  const seen = main?.observedGeneration ?? status?.observedGeneration;
+  const isUnseen = seen !== undefined && seen !== object.metadata.generation;
+  const sets = facts.sets?.filter((set) => isControlledBy(set, object)) ?? [];
+  const isReady = main?.status === 'True';
+  return explained(object, {
+    summary: !main
+      ? 'its status has no Ready condition'
+      : isReady
+        ? main.message || 'ready'
+        : 'not ready',
+    waits: [
+      ...explainDeletion(object),
+      ...(isUnseen || (!status && sets.length === 0) ? [unseen(object)] : []),
+      ...(main && !isReady ? [notReady(object, main, facts)] : []),
+    ],
+    works: isReady || sets.some((set) => (set.status?.readyReplicas ?? 0) > 0),
+    notes: conditions
+      .filter((one) => one !== main && one.status === 'False' && !BAD_NEWS.test(one.type ?? ''))
+      .map(({ type, reason, message }) => `not ${type}: ${message || reason}`),
+  });
+}
+
+function unseen(object: KubernetesObject): Reason {
+  return makeReason('NotObserved', {
+    message: 'no operator has observed the latest spec',
+    opens: 'check that its operator is running; see the events:',
+    commands: [kubectl('describe', object)],
+  });
+}
+
+/** An operator that warns of it needs somebody. */
+function notReady(object: KubernetesObject, condition: Partial<Condition>, facts: Facts): Reason {
+  const { reason = 'NotReady', message, lastTransitionTime: since } = condition;
+  const isWarnedOf = facts.events?.some(
+    (event) =>
+      event.involvedObject.uid === uidOf(object) &&
+      event.type === 'Warning' &&
+      event.reason === reason,
+  );
+  const { conditions = [] } = (object as { status?: Status }).status ?? {};
+  const isStalled = conditions.some(({ type, status }) => type === 'Stalled' && status === 'True');
+  const byItself = !isStalled && !isWarnedOf && !/Invalid|Fail|Error/.test(reason);
+  // The message has the operator's own remedy, which is rarely an edit of this object.
+  const isInvalid = reason.includes('Invalid');
+  return makeReason(reason, {
+    message: message || reason,
+    since,
+    byItself,
+    opens: byItself
+      ? 'wait for its operator, which continues automatically'
+      : `resolve what the operator reports; ${isInvalid ? 'edit the spec' : 'the status and events have more details'}:`,
+    commands: byItself ? [] : [kubectl(isInvalid ? 'edit' : 'describe', object)],
+  });
+}

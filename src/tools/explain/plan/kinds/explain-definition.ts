@@ -1,0 +1,109 @@
+// Why the kind of a CustomResourceDefinition is not served, or the definition does not go.
+import type { CustomResourceDefinition } from '../../../../core/api/generated/types.ts';
+import { findCondition, isConditionTrue } from '../../../../core/api/meta/conditions.ts';
+import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import { kubectl, kubectlWords } from '../command.ts';
+import { explainDeletion } from './explain-controller.ts';
+import { explainService } from './explain-service.ts';
+import type { Facts } from '../facts.ts';
+import {
+  explained,
+  listed,
+  makeReason,
+  reasonAbout,
+  type Explained,
+  type Reason,
+} from '../reason.ts';
+
+/** The facts have Services and pods of the namespace of its conversion webhook, or no Services. */
+export function explainDefinition(definition: CustomResourceDefinition, facts: Facts): Explained {
+  const { spec, status } = definition;
+  const served = spec.versions.filter((version) => version.served).map(({ name }) => name);
+  const isServed = isConditionTrue(status?.conditions, 'Established') && served.length > 0;
+  const storage = spec.versions.find((version) => version.storage)?.name;
+  const older = (status?.storedVersions ?? []).filter((name) => name !== storage);
+  return explained(definition, {
+    summary: isServed
+      ? `${spec.names.kind} is served as ${listed(served)}`
+      : `${spec.names.kind} is not served`,
+    waits: [
+      ...explainEnd(definition),
+      ...explainServing(definition, served),
+      ...explainWebhook(definition, facts),
+    ],
+    works: isServed,
+    notes: older.map(
+      (name) => `objects may still be stored as ${name}, so do not remove that version`,
+    ),
+  });
+}
+
+function explainEnd(definition: CustomResourceDefinition): Reason[] {
+  const [deletion] = explainDeletion(definition);
+  if (!deletion?.byItself) return deletion ? [deletion] : [];
+  const columns =
+    'NAMESPACE:.metadata.namespace,NAME:.metadata.name,FINALIZERS:.metadata.finalizers';
+  return [
+    makeReason('ObjectsRemain', {
+      message: 'it is being deleted, but custom resources of its kind still exist',
+      since: deletion.since,
+      opens: 'wait for the controllers that added their finalizers; list the remaining objects:',
+      commands: [kubectlWords('get', nameOf(definition), '-A', '-o', `custom-columns=${columns}`)],
+    }),
+  ];
+}
+
+function explainServing(definition: CustomResourceDefinition, served: readonly string[]): Reason[] {
+  const conditions = definition.status?.conditions;
+  const commands = [kubectl('edit', definition)];
+  const names = findCondition(conditions, 'NamesAccepted');
+  if (names?.status === 'False') {
+    const message =
+      `another CRD of the group ${definition.spec.group} ` +
+      `uses one of its names: ${names.message}`;
+    const opens = 'choose other names, or delete the other CRD:';
+    return [makeReason('NameTaken', { message, since: names.lastTransitionTime, opens, commands })];
+  }
+  if (served.length === 0) {
+    const message = 'none of its versions has served: true';
+    return [
+      makeReason('NoVersionServed', { message, opens: 'set served: true on a version:', commands }),
+    ];
+  }
+  const schema = findCondition(conditions, 'NonStructuralSchema');
+  if (schema?.status === 'True') {
+    const message = `its schema is not structural: ${schema.message}`;
+    return [
+      makeReason('NonStructuralSchema', {
+        message,
+        opens: 'specify a type for each field:',
+        commands,
+      }),
+    ];
+  }
+  if (isConditionTrue(conditions, 'Established')) return [];
+  const message = 'the API server is about to serve it';
+  return [makeReason('NotEstablished', { message, opens: 'no action is needed', byItself: true })];
+}
+
+function explainWebhook(definition: CustomResourceDefinition, facts: Facts): Reason[] {
+  const wanted = definition.spec.conversion?.webhook?.clientConfig?.service;
+  if (!wanted || !facts.services) return [];
+  const name = `${wanted.namespace}/${wanted.name}`;
+  const service = facts.services.find(
+    (one) => nameOf(one) === wanted.name && namespaceOf(one) === wanted.namespace,
+  );
+  if (service) {
+    const { waits } = explainService(service, facts);
+    return waits.map((reason) => reasonAbout(service, `its conversion webhook ${name}`, reason));
+  }
+  return [
+    makeReason('WebhookFails', {
+      message:
+        `the Service ${name} of its conversion webhook does not exist, so ` +
+        'objects can be read only in their storage version',
+      opens: 'install the operator that it belongs to, or correct spec.conversion:',
+      commands: [kubectl('edit', definition)],
+    }),
+  ];
+}

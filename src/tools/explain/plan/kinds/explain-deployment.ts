@@ -1,0 +1,82 @@
+// Why a Deployment does not have all its pods ready and of its newest template.
+import type { Deployment } from '../../../../core/api/generated/types.ts';
+import { findCondition } from '../../../../core/api/meta/conditions.ts';
+import {
+  isRunningReady,
+  isTerminal,
+  isTerminating,
+} from '../../../../core/workload/plan/pod-state.ts';
+import { kubectlWords, wordsFor } from '../command.ts';
+import { explainDeletion, explainUnseen, podsToCome } from './explain-controller.ts';
+import { explainRefusal } from '../explain-creation.ts';
+import type { Facts } from '../facts.ts';
+import { explainPods, podsOf } from '../owned-pods.ts';
+import { counted, explained, makeReason, type Explained, type Reason } from '../reason.ts';
+
+export function explainDeployment(deployment: Deployment, facts: Facts): Explained {
+  const { metadata, spec, status = {} } = deployment;
+  const wanted = spec?.replicas ?? 1;
+  // Pods that were evicted stay to be looked at, and have successors.
+  const pods = podsOf(deployment, facts).filter((pod) => !isTerminal(pod) || isTerminating(pod));
+  const staying = pods.filter((pod) => !isTerminating(pod));
+  const ready = staying.filter(isRunningReady).length;
+  const { updatedReplicas: updated = 0, replicas = 0, observedGeneration = 0 } = status;
+  const isSeen = observedGeneration >= (metadata.generation ?? 0);
+  const causes = [
+    ...explainDeletion(deployment),
+    ...(isSeen ? [] : [explainUnseen(deployment, facts)]),
+    ...explainReplicaFailure(deployment),
+    ...explainPods(pods, facts),
+  ];
+  const waits = [...causes, ...explainRollout(deployment, causes)];
+  if (waits.length === 0 && staying.length < wanted) {
+    waits.push(podsToCome(deployment, wanted - staying.length));
+  }
+  return explained(deployment, {
+    summary: `${ready} of ${wanted} ready${updated < replicas ? `, ${updated} of ${wanted} updated` : ''}`,
+    waits,
+    works: ready > 0 || wanted === 0,
+  });
+}
+
+function explainReplicaFailure(deployment: Deployment): Reason[] {
+  const failure = findCondition(deployment.status?.conditions, 'ReplicaFailure');
+  if (failure?.status !== 'True') return [];
+  return [explainRefusal(deployment, failure.message ?? '', failure.lastTransitionTime)];
+}
+
+function explainRollout(deployment: Deployment, causes: readonly Reason[]): Reason[] {
+  const { spec, status = {} } = deployment;
+  const { updatedReplicas = 0, replicas = 0, conditions } = status;
+  const old = replicas - updatedReplicas;
+  const rollout = (verb: string) => [kubectlWords('rollout', verb, ...wordsFor(deployment))];
+  if (spec?.paused === true && (old > 0 || replicas < (spec.replicas ?? 1))) {
+    const message = 'the rollout is paused, so no pod gets the new template';
+    return [
+      makeReason('Paused', { message, opens: 'resume the rollout:', commands: rollout('resume') }),
+    ];
+  }
+  if (old <= 0) return [];
+  const progress = findCondition(conditions, 'Progressing');
+  const isOverdue = progress?.reason === 'ProgressDeadlineExceeded';
+  const left = `${counted(old, 'pod')} of an old template ${old === 1 ? 'stays' : 'stay'}`;
+  if (!isOverdue && causes.every(({ byItself }) => byItself)) {
+    const message = `${left} until new ones are ready`;
+    return [
+      makeReason('RollingOut', {
+        message,
+        opens: 'wait for the rollout to continue',
+        byItself: true,
+      }),
+    ];
+  }
+  const overdue = isOverdue ? ` for more than ${spec?.progressDeadlineSeconds} s` : '';
+  return [
+    makeReason('RolloutStuck', {
+      message: `the rollout has made no progress${overdue}: ${left} until new ones are ready`,
+      since: progress?.lastUpdateTime,
+      opens: 'fix the template, or roll back:',
+      commands: rollout('undo'),
+    }),
+  ];
+}

@@ -1,0 +1,63 @@
+// How long the pods of a set take to start and to stop, from how long they have taken so far.
+import type { Pod } from '../../../core/api/generated/types.ts';
+import { secondsToMs } from '../../../core/api/meta/duration.ts';
+import { findCondition } from '../../../core/api/meta/conditions.ts';
+import { nameOf } from '../../../core/api/meta/object.ts';
+import { parseTime } from '../../../core/base/pure/time.ts';
+import { readySinceMs } from '../../../core/workload/plan/pod-state.ts';
+import { eventTime, type Facts } from './facts.ts';
+
+export interface PodTimings {
+  /** Undefined: none of them was ever ready. */
+  readonly startMs: number | undefined;
+  readonly stopMs: number;
+  /** False: nobody saw one stop, and `stopMs` is the longest that it may take. */
+  readonly hasStopped: boolean;
+}
+
+/** Of a pod that was not ready for a while since, its readiness says nothing about its start. */
+export function timingsOf(pods: readonly Pod[], graceSeconds: number, facts: Facts): PodTimings {
+  const starts = pods.filter(isSinceItsStart(facts)).flatMap((pod) => {
+    const [createdMs, readyMs] = [parseTime(pod.metadata.creationTimestamp), readySinceMs(pod)];
+    return createdMs === undefined || readyMs === undefined ? [] : [readyMs - createdMs];
+  });
+  const stops = pods.flatMap((pod) => stopBefore(pod, facts) ?? []);
+  return {
+    startMs: median(starts),
+    stopMs: median(stops) ?? secondsToMs(graceSeconds),
+    hasStopped: stops.length > 0,
+  };
+}
+
+/**
+ * False if a container has restarted or the node was down. Other pods may still have been unready
+ * for a while.
+ */
+const isSinceItsStart =
+  ({ nodes = [] }: Facts) =>
+  ({ metadata, spec, status }: Pod) => {
+    const node = nodes.find((one) => nameOf(one) === spec?.nodeName);
+    const backMs = parseTime(findCondition(node?.status?.conditions, 'Ready')?.lastTransitionTime);
+    const hasRestarted = status?.containerStatuses?.some(({ restartCount }) => restartCount > 0);
+    return !hasRestarted && (backMs ?? 0) <= (parseTime(metadata.creationTimestamp) ?? 0);
+  };
+
+/** From the order to stop the pod of this name before it to its own creation. */
+function stopBefore(pod: Pod, { events = [] }: Facts): number | undefined {
+  const createdMs = parseTime(pod.metadata.creationTimestamp);
+  const killed = events
+    .filter(({ reason, involvedObject: { kind, name, uid } }) => {
+      return (
+        reason === 'Killing' && kind === 'Pod' && name === nameOf(pod) && uid !== pod.metadata.uid
+      );
+    })
+    .map((event) => parseTime(eventTime(event)))
+    .filter((ms) => ms !== undefined && createdMs !== undefined && ms <= createdMs);
+  const lastMs = killed.reduce<number>((last, ms) => Math.max(last, ms ?? 0), 0);
+  return createdMs === undefined || lastMs === 0 ? undefined : createdMs - lastMs;
+}
+
+/** Of two the smaller one: what takes unusually long has other reasons. */
+function median(values: readonly number[]): number | undefined {
+  return values.toSorted((left, right) => left - right)[Math.floor((values.length - 1) / 2)];
+}

@@ -1,0 +1,107 @@
+// A well-known problem of StatefulSets: an unready pod is not replaced when its template is
+// corrected, because the set waits for that very pod. The planner is asked whether this is the
+// case.
+import type { Pod } from '../../../core/api/generated/types.ts';
+import { controllerOf, nameOf } from '../../../core/api/meta/object.ts';
+import { revisionForNewPod } from '../../../statefulset/controller/plan/new-pod.ts';
+import { ordinalOf, revisionOf } from '../../../statefulset/controller/plan/identity.ts';
+import { plan } from '../../../statefulset/controller/plan/plan.ts';
+import type { Snapshot, Wait } from '../../../statefulset/controller/plan/snapshot.ts';
+import { podObject } from '../../../statefulset/controller/plan/waits.ts';
+import { kubectl, wordsFor } from './command.ts';
+import { makeReason, type Reason, type Step } from './reason.ts';
+
+const STUCK = 'StuckRollout';
+
+/** The reasons, and what a hand has to do besides when the template is the remedy. */
+export function explainReplacement(
+  pod: Pod,
+  reasons: readonly Reason[],
+  snapshot: Snapshot,
+): Reason[] {
+  const broken = reasons.find(({ ofTemplate, byItself }) => ofTemplate === true && !byItself);
+  if (!broken) return [...reasons];
+  if (hasNewTemplate(pod, snapshot)) {
+    if (!holdsItself(pod, snapshot)) return [...reasons];
+    const stuck = makeReason(STUCK, {
+      message:
+        'it has an old template, and the set waits for it to become ready before updating it',
+      opens: 'delete the pod; it is recreated with the new template:',
+      commands: [kubectl('delete', pod)],
+    });
+    const opens = [{ how: 'the new template may already fix this', commands: [] }];
+    return [stuck, ...reasons.map((reason) => (reason === broken ? { ...reason, opens } : reason))];
+  }
+  const steps = stepsAfter(pod, snapshot);
+  return reasons.map((reason) =>
+    reason === broken ? { ...reason, opens: [...reason.opens, ...steps] } : reason,
+  );
+}
+
+export const isStuck = ({ reason }: Reason) => reason === STUCK;
+
+/** The template before, if there is one, and the deletion that a correction needs. */
+function stepsAfter(pod: Pod, snapshot: Snapshot): Step[] {
+  const { set, revisions } = snapshot;
+  const { current, update } = revisions;
+  const isRolling = nameOf(current) !== nameOf(update) && revisionOf(pod) === nameOf(update);
+  // kubectl cannot undo the rollout of a custom kind.
+  const program = set.kind === 'StatefulSet' ? 'kubectl' : 'ordinal';
+  const undo: Step = {
+    how: 'or roll back to the previous template:',
+    commands: [{ program, args: ['rollout', 'undo', ...wordsFor(set)] }],
+  };
+  const deletion = {
+    how:
+      'after you fix the template, delete this pod, because the set ' +
+      'does not replace a pod that is not ready:',
+    commands: [kubectl('delete', pod)],
+  };
+  const needsHand = holdsItself(pod, withNextTemplate(snapshot));
+  // An operator would restore its template.
+  const canUndo = isRolling && !controllerOf(set);
+  return [...(canUndo ? [undo] : []), ...(needsHand ? [deletion] : [])];
+}
+
+/** True when the pod would come back from another template than it has. */
+function hasNewTemplate(pod: Pod, { set, revisions }: Snapshot): boolean {
+  return revisionOf(pod) !== nameOf(revisionForNewPod(set, ordinalOf(pod), revisions));
+}
+
+/** Updates that wait, by snapshot: a set may have a thousand broken pods. */
+const heldUpdates = new WeakMap<Snapshot, readonly Wait[]>();
+const nextSnapshots = new WeakMap<Snapshot, Snapshot>();
+
+/** True when the update of the pod, which is broken, waits for the pod to be ready: for ever. */
+function holdsItself(pod: Pod, snapshot: Snapshot): boolean {
+  // An OrdinalSet replaces it (OS-302).
+  if (snapshot.set.kind === 'OrdinalSet') return false;
+  const object = podObject(nameOf(pod));
+  const ordinal = ordinalOf(pod);
+  const held =
+    heldUpdates.get(snapshot) ??
+    plan(snapshot).waits.filter(({ gate }) => gate === 'ScalingFirst' || isUpdateGate(gate));
+  heldUpdates.set(snapshot, held);
+  return held.some(
+    ({ gate, waitsFor, ordinals }) =>
+      // The first waits for all members; the others for one of them.
+      (gate === 'ScalingFirst' || waitsFor.object === object) &&
+      ordinals !== undefined &&
+      ordinals.first <= ordinal &&
+      ordinal <= ordinals.last,
+  );
+}
+
+const isUpdateGate = (gate: string) => gate === 'UpdateOrder' || gate === 'UpdateBudget';
+
+/** The set after its template was changed once more. */
+function withNextTemplate(snapshot: Snapshot): Snapshot {
+  const known = nextSnapshots.get(snapshot);
+  if (known) return known;
+  const { revisions } = snapshot;
+  const metadata = { ...revisions.update.metadata, name: `${nameOf(revisions.update)}-next` };
+  const update = { ...revisions.update, metadata };
+  const next = { ...snapshot, revisions: { ...revisions, update } };
+  nextSnapshots.set(snapshot, next);
+  return next;
+}

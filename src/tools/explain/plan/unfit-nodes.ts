@@ -1,0 +1,198 @@
+// Adds numbers and names to upstream's messages about nodes that do not fit a pod.
+import { formatQuantity, milliQuantity, wholeQuantity } from '../../../core/api/meta/quantity.ts';
+import type { UnfitNode } from '../../../cluster/controllers/scheduler/plan/choose-node.ts';
+import type { NodeFacts } from '../../../cluster/controllers/scheduler/plan/node-facts.ts';
+import type { PodFacts } from '../../../cluster/controllers/scheduler/plan/pod-facts.ts';
+import {
+  AFFINITY_MISMATCH,
+  ANTI_AFFINITY_MISMATCH,
+  EXISTING_ANTI_AFFINITY,
+} from '../../../cluster/controllers/scheduler/plan/pod-affinity.ts';
+import { UNREACHABLE } from '../../../cluster/controllers/scheduler/plan/pod-volumes.ts';
+import { forbiddingTaint } from '../../../core/workload/plan/taints.ts';
+import { type Command, kubectlWords } from './command.ts';
+
+export interface UnfitPart {
+  /** `2 lack cpu (4 wanted, at most 1500m free)`. */
+  readonly text: string;
+  readonly remedy: string;
+  readonly command?: Command;
+}
+
+/** One part for each reason, the most frequent first. */
+export function explainUnfit(pod: PodFacts, unfit: readonly UnfitNode[]): UnfitPart[] {
+  const groups = new Map<string, NodeFacts[]>();
+  for (const { node, reasons } of unfit) {
+    for (const reason of reasons) groups.set(reason, [...(groups.get(reason) ?? []), node]);
+  }
+  return [...groups]
+    .toSorted(([, left], [, right]) => right.length - left.length)
+    .map(([reason, nodes]) => explainGroup(pod, reason, nodes));
+}
+
+function explainGroup(pod: PodFacts, reason: string, nodes: readonly NodeFacts[]): UnfitPart {
+  const count = nodes.length;
+  const names = namesOf(nodes);
+  const resource = /^Insufficient (.+)$/.exec(reason)?.[1];
+  if (resource !== undefined) return explainShortage(pod, resource, nodes);
+  const isOne = count === 1;
+  switch (reason) {
+    case 'node(s) were unschedulable':
+      return {
+        text: `${names} ${isOne ? 'is' : 'are'} cordoned`,
+        remedy: 'uncordon the node',
+        command: kubectlWords('uncordon', nodes[0]?.name ?? ''),
+      };
+    case 'node(s) had untolerated taint(s)':
+      return explainTaint(pod, nodes);
+    case "node(s) didn't match Pod's node affinity/selector":
+      return {
+        text:
+          `${names} ${isOne ? 'lacks' : 'lack'} the labels that ` +
+          `the pod requires${wishesOf(pod, nodes)}`,
+        remedy: 'label a node, or relax the node selector or affinity',
+        ...labelCommand(pod, nodes),
+      };
+    case ANTI_AFFINITY_MISMATCH:
+    case EXISTING_ANTI_AFFINITY:
+      return {
+        text: `a pod on ${names} conflicts with the pod anti-affinity`,
+        remedy:
+          `add a node${optionFor(nodes)}, or use a preferred ` +
+          'anti-affinity instead of a required one',
+      };
+    case AFFINITY_MISMATCH:
+      return {
+        text: `no pod on ${names} satisfies the pod affinity`,
+        remedy: 'start the pods that the affinity requires first',
+      };
+    case UNREACHABLE:
+      return {
+        text: `${names} cannot access its volume, which is on another node`,
+        remedy:
+          'make the node that has the volume available; if that ' +
+          'node is permanently gone, delete the Node, and then restore or replace the member',
+      };
+    default:
+      return { text: `${names}: ${reason}`, remedy: 'provide a node without this restriction' };
+  }
+}
+
+/** Our own nodes come by an option of ours. */
+function optionFor([first]: readonly NodeFacts[]): string {
+  const isOurs = first?.node.status?.nodeInfo?.kubeletVersion.includes('+ordinal') === true;
+  return isOurs ? ' (ordinal up --nodes N)' : '';
+}
+
+/** Labels that the selector asks for and the node has not, or with another value. */
+function missingLabels({ pod }: PodFacts, { node }: NodeFacts): [string, string][] {
+  const has = node.metadata.labels ?? {};
+  return Object.entries(pod.spec?.nodeSelector ?? {}).filter(([key, value]) => has[key] !== value);
+}
+
+/** For selectors, and affinities that one label fulfils. */
+function labelCommand(pod: PodFacts, [first]: readonly NodeFacts[]): { command?: Command } {
+  if (!first) return {};
+  const missing = missingLabels(pod, first);
+  const labels = missing.length > 0 ? missing : affinityLabels(pod, first);
+  if (labels.length === 0) return {};
+  const has = first.node.metadata.labels ?? {};
+  const words = labels.map(([key, value]) => `${key}=${value}`);
+  const flag = labels.some(([key]) => key in has) ? ['--overwrite'] : [];
+  return { command: kubectlWords('label', 'node', ...flag, first.name, ...words) };
+}
+
+const termsOf = ({ pod }: PodFacts) =>
+  pod.spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution
+    ?.nodeSelectorTerms ?? [];
+
+/** What makes the node fit the first term, if labels can: one value of each that it wants. */
+function affinityLabels(pod: PodFacts, { node }: NodeFacts): [string, string][] {
+  const has = node.metadata.labels ?? {};
+  const [first] = termsOf(pod);
+  const wishes = first?.matchExpressions ?? [];
+  const isSimple = wishes.every(({ operator }) => operator === 'In' || operator === 'Exists');
+  if (!isSimple || first?.matchFields) return [];
+  return wishes.flatMap(({ key, operator, values = [] }): [string, string][] => {
+    const isThere = operator === 'Exists' ? key in has : values.includes(has[key] ?? '');
+    return isThere ? [] : [[key, values[0] ?? 'true']];
+  });
+}
+
+const NAMES_MAX = 3;
+
+/** Names while they are few. */
+function namesOf(nodes: readonly NodeFacts[]): string {
+  if (nodes.length > NAMES_MAX) return `${nodes.length} nodes`;
+  return nodes.map(({ name }) => name).join(', ');
+}
+
+function explainShortage(
+  { requests }: PodFacts,
+  resource: string,
+  nodes: readonly NodeFacts[],
+): UnfitPart {
+  const free = nodes.map(
+    ({ allocatable, requested }) =>
+      (allocatable.get(resource) ?? 0) - (requested.get(resource) ?? 0),
+  );
+  const most = Math.max(...free, 0);
+  const wanted = amountText(resource, requests.get(resource) ?? 0);
+  return {
+    text:
+      `${namesOf(nodes)} ${nodes.length === 1 ? 'lacks' : 'lack'} ` +
+      `${resource} (${wanted} requested, ${amountText(resource, most)} ` +
+      `free${nodes.length === 1 ? '' : ' at most'})`,
+    remedy: `lower the requests for ${resource}, or add a larger node`,
+  };
+}
+
+const BYTES_PER_MI = 2 ** 20;
+
+/** As manifests write amounts. */
+function amountText(resource: string, amount: number): string {
+  if (/^(memory|ephemeral-storage|hugepages-)/.test(resource)) {
+    return `${Math.floor(amount / BYTES_PER_MI)}Mi`;
+  }
+  return formatQuantity(
+    Number.isInteger(amount)
+      ? wholeQuantity(BigInt(amount))
+      : milliQuantity(Math.floor(amount * 1000)),
+  );
+}
+
+function explainTaint({ pod }: PodFacts, nodes: readonly NodeFacts[]): UnfitPart {
+  const taints = nodes.flatMap(({ node }) => forbiddingTaint(pod, node) ?? []);
+  const texts = taints.map(
+    ({ key, value, effect }) => `${key}${value ? `=${value}` : ''}:${effect}`,
+  );
+  const [first] = taints;
+  const names = namesOf(nodes);
+  const text = `${names} ${nodes.length === 1 ? 'has' : 'have'} the taint ${[...new Set(texts)].join(', ')}`;
+  // Those of Kubernetes say how the node is, and go with that.
+  if (!first || first.key.startsWith('node.kubernetes.io/')) {
+    return {
+      text,
+      remedy: 'fix the condition that causes the taint',
+      command: kubectlWords('describe', 'node', nodes[0]?.name ?? ''),
+    };
+  }
+  return {
+    text,
+    remedy: 'add a toleration to the template, or remove the taint',
+    command: kubectlWords('taint', 'node', nodes[0]?.name ?? '', `${first.key}:${first.effect}-`),
+  };
+}
+
+/** `: disk=ssd`: what is missing on any of the nodes. */
+function wishesOf(pod: PodFacts, nodes: readonly NodeFacts[]): string {
+  const missing = nodes.flatMap((node) => missingLabels(pod, node));
+  const ofSelector = missing.map(([key, value]) => `${key}=${value}`);
+  const ofAffinity = termsOf(pod).map(({ matchExpressions = [] }) =>
+    matchExpressions
+      .map(({ key, operator, values = [] }) => `${key} ${operator} ${values.join(',')}`.trim())
+      .join(' and '),
+  );
+  const texts = [...new Set(ofSelector.length > 0 ? ofSelector : ofAffinity)];
+  return texts.length === 0 ? '' : `: ${texts.join(ofSelector.length > 0 ? ', ' : ' or ')}`;
+}

@@ -1,0 +1,26 @@
+import { expect, test } from 'vitest';
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { refusalOfUnserved } from './unserved-kind.ts';
+
+const refusal = (apiVersion: string, kind: string, served: string[], manifests: object[] = []) =>
+  refusalOfUnserved(
+    { apiVersion, kind, metadata: {} },
+    { served, manifests: manifests as KubernetesObject[] },
+  );
+
+test.each([
+  ['apps/v1', 'Statefulset', ['StatefulSet'], 'did you mean StatefulSet in apps/v1?'],
+  ['apps/v1', 'OrdinalSet', ['StatefulSet'], 'OrdinalSet in apps.ordinal.dev/v1alpha1?'],
+  ['policy/v1beta1', 'PodDisruptionBudget', [], 'PodDisruptionBudget in policy/v1?'],
+  ['example.com/v1', 'Widgte', ['Widget'], 'no kind Widgte in example.com/v1'],
+])('%s %s is a mistake', (apiVersion, kind, served, message) => {
+  expect(refusal(apiVersion, kind, served)).toContain(message);
+});
+
+test('a kind whose operator is not installed yet, or whose CRD is among the manifests, is none', () => {
+  expect(refusal('example.com/v1', 'Widget', [])).toBeUndefined();
+  expect(refusal('apps.ordinal.dev/v1alpha1', 'OrdinalSet', [])).toBeUndefined();
+  const spec = { group: 'example.com', names: { kind: 'Gadget' } };
+  const definition = { kind: 'CustomResourceDefinition', spec };
+  expect(refusal('example.com/v1', 'Gadget', ['Widget'], [definition])).toBeUndefined();
+});

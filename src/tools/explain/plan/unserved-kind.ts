@@ -1,0 +1,42 @@
+// Tells a misspelt kind or apiVersion from a custom resource whose definition is still to come.
+import type { CustomResourceDefinition } from '../../../core/api/generated/types.ts';
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { ordinalSets } from '../../../core/api/ordinal/any-set.ts';
+import { groupVersion } from '../../../core/api/resource-definition.ts';
+import { builtinResources } from '../../../core/api/resources.ts';
+
+interface Surroundings {
+  /** The kinds that the server has in the manifest's apiVersion. */
+  readonly served: readonly string[];
+  /** All manifests that are applied together. */
+  readonly manifests: readonly KubernetesObject[];
+}
+
+const groupOf = (apiVersion: string) => (apiVersion.includes('/') ? apiVersion.split('/')[0]! : '');
+
+/** Why a kind that the server does not have is a mistake. Undefined: it may be installed later. */
+export function refusalOfUnserved(
+  { apiVersion, kind }: KubernetesObject,
+  { served, manifests }: Surroundings,
+): string | undefined {
+  const group = groupOf(apiVersion);
+  const isDefinedHere = manifests.some((one) => {
+    const { spec } = one as Partial<CustomResourceDefinition>;
+    return (
+      one.kind === 'CustomResourceDefinition' && spec?.group === group && spec.names?.kind === kind
+    );
+  });
+  const isBuiltIn = !group.includes('.') || builtinResources.some((one) => one.group === group);
+  if (isDefinedHere || (!isBuiltIn && served.length === 0)) return undefined;
+  const candidates = [
+    ...served.map((one) => ({ kind: one, apiVersion })),
+    ...[...builtinResources, ordinalSets].map((one) => ({
+      kind: one.kind,
+      apiVersion: groupVersion(one),
+    })),
+  ];
+  const meant = candidates.find((one) => one.kind.toLowerCase() === kind.toLowerCase());
+  if (meant?.kind === kind && meant.apiVersion === apiVersion) return undefined;
+  const hint = meant ? `; did you mean ${meant.kind} in ${meant.apiVersion}?` : '';
+  return `the API server has no kind ${kind} in ${apiVersion}${hint}`;
+}

@@ -1,0 +1,117 @@
+// Changes that a StatefulSet rejects, and the commands that make them anyway.
+import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { compareQuantities, parseQuantity } from '../../../core/api/meta/quantity.ts';
+import { classOf } from '../../../core/api/storage/match-volume.ts';
+import { claimName } from '../../../statefulset/controller/plan/claims.ts';
+import type { FieldChange } from '../../../core/api/meta/changed-fields.ts';
+import type { Facts } from './facts.ts';
+import { kubectl, kubectlWords } from './command.ts';
+import type { Step } from './reason.ts';
+import { ordinalStart, placesOf } from '../../../statefulset/controller/plan/places.ts';
+import { parsePodName } from '../../../statefulset/controller/plan/identity.ts';
+
+const IMMUTABLE = /^spec\.(selector|serviceName|podManagementPolicy|volumeClaimTemplates)\b/;
+
+/** The changes that require the set to be recreated. */
+export function immutableChanges(changes: readonly FieldChange[]): FieldChange[] {
+  return changes.filter(({ field }) => IMMUTABLE.test(field));
+}
+
+/** True when the running pods can't stay: a new set would not know them as its own. */
+export function losesPods(changes: readonly FieldChange[]): boolean {
+  return changes.some(({ field }) => field.startsWith('spec.selector'));
+}
+
+/** What to do in this order, with its price. */
+export function workaroundFor(
+  live: AnySet,
+  { changes, facts }: { changes: readonly FieldChange[]; facts: Facts },
+): Step[] {
+  const growth = changes.flatMap((change) => growthSteps(live, change, facts));
+  const isLost = losesPods(changes);
+  const recreation: Step = {
+    how: isLost
+      ? 'the selector does not match the running pods, so recreate ' +
+        'the set and its pods; the PVCs are retained:'
+      : 'recreate the set; its pods keep running, but a pod that ' +
+        'fails in the meantime is not replaced:',
+    commands: [
+      ...(isLost ? deletionWithPods(live) : [kubectl('delete', live, '--cascade=orphan')]),
+      kubectlWords('apply', '-f', 'MANIFEST'),
+    ],
+  };
+  return [...growth, recreation];
+}
+
+/** With `whenDeleted: Delete` the set owns its PVCs, so they must be orphaned with the pods. */
+function deletionWithPods(live: AnySet): Step['commands'] {
+  const policy = live.spec?.persistentVolumeClaimRetentionPolicy;
+  if (policy?.whenDeleted !== 'Delete') return [kubectl('delete', live)];
+  const first = ordinalStart(live);
+  const pod = ['pod', `${nameOf(live)}-$i`, '-n', namespaceOf(live), '--ignore-not-found'];
+  const ordinals = { first, last: first + placesOf(live).count - 1 };
+  return [
+    kubectl('delete', live, '--cascade=orphan'),
+    { ...kubectlWords('delete', ...pod), ordinals },
+  ];
+}
+
+const STORAGE = /^spec\.volumeClaimTemplates\[([^\]]+)\]\.spec\.resources\.requests\.storage$/;
+
+/** The template is for claims to come: those that are there grow one by one. */
+function growthSteps(live: AnySet, { field, from, to }: FieldChange, facts: Facts): Step[] {
+  const template = STORAGE.exec(field)?.[1];
+  if (template === undefined || typeof from !== 'string' || typeof to !== 'string') return [];
+  const obstacle = growthObstacle(live, { field, from, to }, facts);
+  if (obstacle !== undefined) return [{ how: obstacle, commands: [] }];
+  const first = ordinalStart(live);
+  const change = JSON.stringify({ spec: { resources: { requests: { storage: to } } } });
+  const name = claimName(template, live, first).replace(/\d+$/, '$i');
+  const last = first + placesOf(live).count - 1;
+  const claim = ['pvc', name, '-n', namespaceOf(live)];
+  return [
+    {
+      how:
+        `expand the PVCs of ${template} from ${from} to ${to}; ` +
+        'most provisioners need no restart for this:',
+      commands: [
+        {
+          ...kubectlWords('patch', ...claim, '--type=merge', '-p', change),
+          ordinals: { first, last },
+        },
+      ],
+    },
+  ];
+}
+
+/** Why the volumes that are there do not get the new size of their template; undefined: they do. */
+export function growthObstacle(
+  live: AnySet,
+  { field, from, to }: FieldChange,
+  facts: Facts,
+): string | undefined {
+  const template = STORAGE.exec(field)?.[1];
+  if (template === undefined || typeof from !== 'string' || typeof to !== 'string')
+    return undefined;
+  if (compareQuantities(parseQuantity(to), parseQuantity(from)) <= 0) {
+    return `volumes cannot shrink: the existing PVCs of ${template} stay at ${from}`;
+  }
+  const { indexOf } = placesOf(live);
+  const claim = facts.claims?.find((candidate) => {
+    const { ordinal } = parsePodName(nameOf(candidate));
+    return indexOf(ordinal) >= 0 && claimName(template, live, ordinal) === nameOf(candidate);
+  });
+  if (!claim || canGrow(claim, facts)) return undefined;
+  return (
+    `the StorageClass ${classOf(claim)} does not allow volume ` +
+    `expansion: ${template} stays at ${from}`
+  );
+}
+
+/** True as well where nothing is known of the class. */
+export function canGrow(claim: PersistentVolumeClaim, { storageClasses }: Facts): boolean {
+  const storageClass = storageClasses?.find((item) => nameOf(item) === classOf(claim));
+  return storageClass === undefined || storageClass.allowVolumeExpansion === true;
+}

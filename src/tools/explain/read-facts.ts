@@ -1,0 +1,181 @@
+// Reads only what explanations need. It works on any cluster with read-only permissions.
+import type { Node, Pod } from '../../core/api/generated/types.ts';
+import {
+  isJsonObject,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../core/api/meta/object.ts';
+import { isForbidden, isNotFound } from '../../core/api/meta/status-error.ts';
+import { resourceQuotas } from '../../core/api/other-resources.ts';
+import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
+import {
+  controllerRevisions,
+  events,
+  nodes,
+  persistentVolumeClaims,
+  persistentVolumes,
+  podDisruptionBudgets,
+  pods,
+  services,
+  storageClasses,
+} from '../../core/api/resources.ts';
+import type { Client } from '../../core/client/client.ts';
+import { listAll } from '../../core/client/list-all.ts';
+import { engineOptions } from '../../statefulset/controller/engine-options.ts';
+import type { Facts } from './plan/facts.ts';
+import { readCrashLogs } from './read-logs.ts';
+
+export interface ReadContext {
+  readonly client: Client;
+  /** Undefined: all. */
+  readonly namespace: string | undefined;
+  readonly nowMs: number;
+  /** All about nodes and volumes, though no pod waits for them yet. */
+  readonly forPodsToCome?: boolean;
+  /** The pods that are asked about: their logs are read first. */
+  readonly isWanted?: (pod: Pod) => boolean;
+}
+
+/** Facts, and the resources that the reader may not see. Throws StatusError if pods are such. */
+export async function readFacts(
+  context: ReadContext,
+): Promise<{ facts: Facts; unread: readonly string[] }> {
+  const { client, namespace, nowMs, forPodsToCome } = context;
+  const unread: string[] = [];
+  const selection = namespace === undefined ? {} : { namespace };
+  const read = <T extends KubernetesObject>(resource: ResourceDefinition<T>, all = false) =>
+    unlessForbidden(unread, resource, async () => {
+      return (await listAll(client.resource(resource), all ? {} : selection)).items;
+    });
+  const [server, podList, claims, revisions, eventList, quotas, budgets, serviceList] =
+    await Promise.all([
+      readServer(client, unread),
+      listAll(client.resource(pods), selection),
+      read(persistentVolumeClaims),
+      read(controllerRevisions),
+      read(events),
+      read(resourceQuotas),
+      read(podDisruptionBudgets),
+      read(services),
+    ]);
+  const unplaced =
+    forPodsToCome === true || podList.items.some(({ spec }) => (spec?.nodeName ?? '') === '');
+  const unbound = claims?.some(({ status }) => status?.phase !== 'Bound') === true;
+  const [nodeList, allPods, volumes, classes, logs] = await Promise.all([
+    unplaced ? read(nodes) : readNodes(client, { unread, pods: podList.items }),
+    unplaced && namespace !== undefined ? read(pods, true) : podList.items,
+    unplaced ? read(persistentVolumes) : undefined,
+    unplaced || unbound ? read(storageClasses) : undefined,
+    readCrashLogs(client, podList.items, context.isWanted),
+  ]);
+  const ofNamespace = {
+    claims,
+    revisions,
+    events: eventList,
+    quotas,
+    budgets,
+    services: serviceList,
+    logs,
+  };
+  const ofCluster = { nodes: nodeList, allPods, volumes, storageClasses: classes };
+  const facts = { nowMs, ...server, pods: podList.items, ...ofNamespace, ...ofCluster };
+  return { facts, unread };
+}
+
+/** The result, or undefined and a note when it is forbidden. */
+export async function unlessForbidden<T>(
+  unread: string[],
+  { resource }: Pick<ResourceDefinition, 'resource'>,
+  read: () => Promise<T>,
+): Promise<T | undefined> {
+  try {
+    return await read();
+  } catch (error) {
+    if (!isForbidden(error)) throw error;
+    if (!unread.includes(resource)) unread.push(resource);
+    return undefined;
+  }
+}
+
+/** More nodes than this are read as a list. */
+const SINGLE_READS_MAX = 10;
+
+/** Those that the pods are on: a cluster may have thousands. */
+async function readNodes(
+  client: Client,
+  { unread, pods: placed }: { unread: string[]; pods: readonly Pod[] },
+): Promise<readonly Node[] | undefined> {
+  const names = [...new Set(placed.map(({ spec }) => spec?.nodeName ?? ''))];
+  return unlessForbidden(unread, nodes, async () => {
+    const resource = client.resource(nodes);
+    if (names.length > SINGLE_READS_MAX) return (await listAll(resource, {})).items;
+    const found = await Promise.all(
+      names.map(async (name) => {
+        try {
+          return [await resource.get({ name })];
+        } catch (error) {
+          if (isNotFound(error)) return [];
+          throw error;
+        }
+      }),
+    );
+    return found.flat();
+  });
+}
+
+/** The newest minor version whose decisions differ here. */
+const NEWEST_MINOR = 37;
+
+export interface ServerFacts extends Pick<Facts, 'options'> {
+  /** The cluster is one of `ordinal up`. */
+  readonly isOrdinal?: boolean;
+}
+
+/** How the controller of this cluster decides, by its version, and whether it is ours. */
+export async function readServer(client: Client, unread: string[] = []): Promise<ServerFacts> {
+  const version = await unlessForbidden(unread, { resource: 'version' }, () =>
+    client.transport.request({ method: 'GET', path: '/version' }),
+  );
+  // Some providers write `36+`.
+  const text = isJsonObject(version) ? version['minor'] : undefined;
+  const minor = typeof text === 'string' ? Number.parseInt(text, 10) : 0;
+  const emulatedVersion = minor >= NEWEST_MINOR ? '1.37' : '1.36';
+  const name = isJsonObject(version) ? version['gitVersion'] : undefined;
+  return {
+    options: engineOptions({ featureGates: new Map(), emulatedVersion }),
+    isOrdinal: typeof name === 'string' && name.endsWith('+ordinal'),
+  };
+}
+
+/** The part of facts about all namespaces that one of them sees. */
+export function factsOf(namespace: string, facts: Facts): Facts {
+  const own = <T extends KubernetesObject>(list: readonly T[] | undefined) =>
+    list?.filter((object) => namespaceOf(object) === namespace);
+  return {
+    ...facts,
+    pods: facts.pods.filter((pod) => namespaceOf(pod) === namespace),
+    claims: own(facts.claims),
+    sets: own(facts.sets),
+    revisions: own(facts.revisions),
+    events: own(facts.events),
+    quotas: own(facts.quotas),
+    budgets: own(facts.budgets),
+    services: own(facts.services),
+    deployments: own(facts.deployments),
+    daemonSets: own(facts.daemonSets),
+    jobs: own(facts.jobs),
+    cronJobs: own(facts.cronJobs),
+    ingresses: own(facts.ingresses),
+    networkPolicies: own(facts.networkPolicies),
+    autoscalers: own(facts.autoscalers),
+  };
+}
+
+/** By name. */
+export function findNamed<T extends KubernetesObject>(
+  list: readonly T[] | undefined,
+  name: string,
+): T | undefined {
+  return list?.find((object) => nameOf(object) === name);
+}

@@ -1,0 +1,193 @@
+// Reads what it takes to explain objects of one kind, or of all.
+import { DEFAULT_VERSION } from '../../core/api/emulated-version.ts';
+import type { Pod } from '../../core/api/generated/types.ts';
+import { nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
+import { ignoring, isHidden, isNotFound } from '../../core/api/meta/status-error.ts';
+import { ordinalSets, type AnySet } from '../../core/api/ordinal/any-set.ts';
+import { withDefaults } from '../../core/api/ordinal/ordinalset-defaults.ts';
+import * as others from '../../core/api/other-resources.ts';
+import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
+import {
+  deployments,
+  nodes,
+  persistentVolumes,
+  podDisruptionBudgets,
+  pods,
+  secrets,
+  statefulSets,
+} from '../../core/api/resources.ts';
+import type { Client, ListSelection } from '../../core/client/client.ts';
+import { listAll } from '../../core/client/list-all.ts';
+import type { ExplainedKind } from './plan/explain-any.ts';
+import type { Facts } from './plan/facts.ts';
+import { readFacts, readServer, unlessForbidden } from './read-facts.ts';
+import { readFills } from './read-fills.ts';
+import { readUnfitSecrets } from './read-secrets.ts';
+
+export interface Question {
+  readonly client: Client;
+  readonly nowMs: number;
+  /** Undefined: all. */
+  readonly namespace: string | undefined;
+  /** Undefined: all that a namespace has. */
+  readonly kind: ExplainedKind | undefined;
+  readonly name: string | undefined;
+}
+
+export interface Read {
+  readonly facts: Facts;
+  /** Resources that the reader may not see. */
+  readonly unread: readonly string[];
+}
+
+/** Throws StatusError where the reader may not see pods, or the kind that is asked for. */
+export async function readForKind(question: Question): Promise<Read> {
+  const { client, namespace, nowMs, kind, name } = question;
+  if (kind === 'Node') return readForNodes(question);
+  if (kind === 'CustomResourceDefinition') return readForDefinitions(question);
+  const unread: string[] = [];
+  const selection = namespace === undefined ? {} : { namespace };
+  /** `needers`: the other kinds whose explanations look at it. */
+  const read = async <T extends KubernetesObject>(
+    resource: ResourceDefinition<T>,
+    ...needers: ExplainedKind[]
+  ) => {
+    const list = () => listOf(client, resource, resource.namespaced ? selection : {});
+    if (kind === resource.kind) return list();
+    if (kind !== undefined && !needers.includes(kind)) return undefined;
+    return unlessForbidden(unread, resource, () => unlessUnserved(list()));
+  };
+  const isWanted = (pod: Pod) => name !== undefined && nameOf(pod).startsWith(name);
+  const [base, plain, ordinal, lists] = await Promise.all([
+    readFacts({ client, namespace, nowMs, isWanted }),
+    read(statefulSets, 'OrdinalSet', 'Pod', 'Service', 'Ingress'),
+    listOrdinalSets(client, selection),
+    allOf({
+      deployments: read(deployments, 'Service', 'Ingress'),
+      daemonSets: read(others.daemonSets, 'Service', 'Ingress'),
+      jobs: read(others.jobs, 'CronJob'),
+      cronJobs: read(others.cronJobs),
+      ingresses: read(others.ingresses),
+      networkPolicies: read(others.networkPolicies, 'Service', 'Ingress'),
+      autoscalers: read(others.horizontalPodAutoscalers),
+    }),
+  ]);
+  const { daemonSets = [], ingresses = [] } = lists;
+  const asked = base.facts.pods.filter(isWanted);
+  const more = await allOf({
+    fills: readFills(client, asked.length > 0 ? asked : base.facts.pods),
+    releasedVolumes: readReleased(question, base.facts),
+    nodes:
+      daemonSets.length > 0
+        ? read(nodes, 'DaemonSet').then((all) => all ?? base.facts.nodes)
+        : base.facts.nodes,
+    ingressClasses: ingresses.length > 0 ? read(others.ingressClasses, 'Ingress') : undefined,
+    unfitSecrets: unlessForbidden(unread, secrets, () => readUnfitSecrets(client, ingresses)),
+    definitions: namespace === undefined ? read(others.customResourceDefinitions) : undefined,
+  });
+  return {
+    facts: { ...base.facts, ...lists, ...more, sets: [...(plain ?? []), ...ordinal] },
+    unread: [...new Set([...base.unread, ...unread])].toSorted(),
+  };
+}
+
+const WITH_CLAIMS: readonly (ExplainedKind | undefined)[] = [
+  undefined,
+  'StatefulSet',
+  'OrdinalSet',
+  'Pod',
+  'PersistentVolumeClaim',
+];
+
+/** They only add notes, and few may list them, so a refusal is not reported. */
+async function readReleased({ client, kind }: Question, { claims, volumes }: Facts) {
+  if (!claims?.length || !WITH_CLAIMS.includes(kind)) return undefined;
+  const all = volumes ?? (await listOf(client, persistentVolumes, {}).catch(ignoring(isHidden)));
+  return all?.filter(
+    ({ spec, status }) =>
+      status?.phase === 'Released' && spec?.persistentVolumeReclaimPolicy === 'Retain',
+  );
+}
+
+async function allOf<T extends object>(parts: T): Promise<{ [K in keyof T]: Awaited<T[K]> }> {
+  const entries = Object.entries(parts).map(async ([key, part]) => [key, await part]);
+  return Object.fromEntries(await Promise.all(entries));
+}
+
+async function listOf<T extends KubernetesObject>(
+  client: Client,
+  resource: ResourceDefinition<T>,
+  selection: ListSelection,
+): Promise<T[]> {
+  return (await listAll(client.resource(resource), selection)).items;
+}
+
+/** A cluster may have a group switched off. */
+async function unlessUnserved<T>(list: Promise<T[]>): Promise<T[]> {
+  try {
+    return await list;
+  } catch (error) {
+    if (isNotFound(error)) return [];
+    throw error;
+  }
+}
+
+/** As its controller sees an OrdinalSet. */
+export const withSetDefaults = withDefaults({
+  featureGates: new Map(),
+  emulatedVersion: DEFAULT_VERSION,
+});
+
+/** Most clusters have no OrdinalSets, and then no right to them either. */
+async function listOrdinalSets(client: Client, selection: ListSelection): Promise<AnySet[]> {
+  try {
+    return (await listOf(client, ordinalSets, selection)).map(withSetDefaults);
+  } catch (error) {
+    if (isHidden(error)) return [];
+    throw error;
+  }
+}
+
+async function oneOrAll<T extends KubernetesObject>(
+  { client, name }: Question,
+  resource: ResourceDefinition<T>,
+): Promise<T[]> {
+  return name === undefined
+    ? listOf(client, resource, {})
+    : [await client.resource(resource).get({ name })];
+}
+
+async function readForNodes(question: Question): Promise<Read> {
+  const { client, nowMs, name } = question;
+  const unread: string[] = [];
+  const onIt = name === undefined ? {} : { fieldSelector: `spec.nodeName=${name}` };
+  // First: a name that no node has may be no field selector either.
+  const nodeList = await oneOrAll(question, nodes);
+  const [server, podList = [], budgets] = await Promise.all([
+    readServer(client, unread),
+    unlessForbidden(unread, pods, () => listOf(client, pods, onIt)),
+    unlessForbidden(unread, podDisruptionBudgets, () => listOf(client, podDisruptionBudgets, {})),
+  ]);
+  return { facts: { nowMs, ...server, nodes: nodeList, pods: podList, budgets }, unread };
+}
+
+/** Of one definition its conversion webhook is looked at, too. */
+async function readForDefinitions(question: Question): Promise<Read> {
+  const { client, nowMs, name } = question;
+  const definitions = await oneOrAll(question, others.customResourceDefinitions);
+  const webhook = definitions[0]?.spec.conversion?.webhook?.clientConfig?.service;
+  const unread: string[] = [];
+  const around =
+    name !== undefined && webhook
+      ? await unlessForbidden(unread, pods, () =>
+          readForKind({
+            ...question,
+            kind: 'Service',
+            namespace: webhook.namespace,
+            name: webhook.name,
+          }),
+        )
+      : undefined;
+  const facts = around?.facts ?? { nowMs, ...(await readServer(client, unread)), pods: [] };
+  return { facts: { ...facts, definitions }, unread: [...unread, ...(around?.unread ?? [])] };
+}

@@ -1,0 +1,84 @@
+// Reads the end of the logs of crashed containers, which usually has the cause.
+import type { ContainerStatus, Pod } from '../../core/api/generated/types.ts';
+import { controllerOf, nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
+import { redact, redactNamed, secretsInContainer } from '../catalog/plan/hide-secrets.ts';
+import type { Client } from '../../core/client/client.ts';
+import { isRunningReady } from '../../core/workload/plan/pod-state.ts';
+import { LOOP } from './plan/explain-crash.ts';
+import { logKey } from './plan/facts.ts';
+import { withoutGoStackTraces } from './plan/go-stack-trace.ts';
+
+/** When many containers crash, most of their logs are alike. */
+const LOGS_MAX = 20;
+/** A node that is lost does not answer. */
+const TIMEOUT_MS = 5000;
+const LINES = 20;
+/** These are read in addition, because stack traces are removed. */
+const TRACE_LINES = 200;
+
+interface Crash {
+  readonly pod: Pod;
+  readonly container: string;
+  /** It has started again, or will. */
+  readonly previous: boolean;
+}
+
+/**
+ * Returns the logs by `logKey`. A log that is forbidden or gone is empty. If there are too many,
+ * those of `isWanted` pods are read first, and then one for each owner.
+ */
+export async function readCrashLogs(
+  client: Client,
+  pods: readonly Pod[],
+  isWanted: (pod: Pod) => boolean = () => false,
+): Promise<ReadonlyMap<string, string>> {
+  const seen = new Map<string, number>();
+  const ranked = pods.flatMap(crashesOf).map((crash) => {
+    const owner = controllerOf(crash.pod)?.uid ?? uidOf(crash.pod);
+    const earlier = seen.get(owner) ?? 0;
+    seen.set(owner, earlier + 1);
+    const rank = earlier + (isWanted(crash.pod) ? 0 : LOGS_MAX) + Number(isRunningReady(crash.pod));
+    return { ...crash, rank };
+  });
+  const crashes = ranked.toSorted((left, right) => left.rank - right.rank).slice(0, LOGS_MAX);
+  const texts = await Promise.all(crashes.map((crash) => readLog(client, crash)));
+  return new Map(
+    crashes.map(({ pod, container }, index) => [logKey(pod, container), texts[index] ?? '']),
+  );
+}
+
+function crashesOf(pod: Pod): Crash[] {
+  const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
+  return [...initContainerStatuses, ...containerStatuses].filter(isCrashed).map((status) => {
+    return { pod, container: status.name, previous: status.state?.terminated === undefined };
+  });
+}
+
+function isCrashed({ state, lastState, restartCount }: ContainerStatus): boolean {
+  if (state?.running)
+    return restartCount >= LOOP.restartsMin && lastState?.terminated !== undefined;
+  // One that waits for its next start should not have ended, whatever its exit code.
+  if (state?.waiting) return lastState?.terminated !== undefined;
+  return (state?.terminated?.exitCode ?? 0) !== 0;
+}
+
+/** Without the passwords that the log or the pod names. Empty where it can't be read. */
+export async function readLog(
+  client: Client,
+  { pod, container, previous }: Crash,
+  lines = LINES,
+): Promise<string> {
+  const path = `/api/v1/namespaces/${namespaceOf(pod)}/pods/${nameOf(pod)}/log`;
+  const tailLines = String(lines + TRACE_LINES);
+  const query = { container, tailLines, ...(previous ? { previous: 'true' } : {}) };
+  try {
+    const signal = AbortSignal.timeout(TIMEOUT_MS);
+    const text = await client.transport.request({ method: 'GET', path, query, signal });
+    if (typeof text !== 'string') return '';
+    const end = withoutGoStackTraces(text.trimEnd().split('\n')).slice(-lines).join('\n');
+    const secrets = (pod.spec?.containers ?? []).flatMap(secretsInContainer);
+    return redactNamed(redact(end, secrets));
+  } catch {
+    return '';
+  }
+}

@@ -1,0 +1,166 @@
+// Asks the API server what an object would be after `kubectl apply`, and changes nothing.
+import { DEFAULT_VERSION } from '../../core/api/emulated-version.ts';
+import {
+  isJsonObject,
+  nameOf,
+  type JsonObject,
+  type KubernetesObject,
+} from '../../core/api/meta/object.ts';
+import { applyMergePatch } from '../../core/api/meta/patch/merge-patch.ts';
+import { applyStrategicMerge } from '../../core/api/meta/patch/strategic-merge.ts';
+import {
+  isForbidden,
+  isInvalid,
+  isNotFound,
+  StatusError,
+  isAlreadyExists,
+} from '../../core/api/meta/status-error.ts';
+import { builtinTypes } from '../../core/api/meta/type-model.ts';
+import { statefulSetDefaults } from '../../core/api/apps/statefulset-defaults.ts';
+import type { StatefulSet } from '../../core/api/generated/types.ts';
+import { formatTime } from '../../core/base/pure/time.ts';
+import { errorMessage } from '../../core/base/errors.ts';
+import type { Client } from '../../core/client/client.ts';
+import { applyPatch, lastApplied, withAnnotations } from '../../core/api/meta/patch/apply-patch.ts';
+
+export interface Attempt {
+  /** Undefined: it is not there yet. */
+  readonly live: KubernetesObject | undefined;
+  /** With the defaults of the server, or with ours where that refuses the change. */
+  readonly wanted: KubernetesObject;
+  /** What the server says against it. */
+  readonly refusal: string | undefined;
+  /** Why the server could not be asked. */
+  readonly untried: string | undefined;
+}
+
+interface Target {
+  readonly client: Client;
+  /** Of its collection; undefined for a kind that the server does not have. */
+  readonly path: string;
+  readonly nowMs: number;
+  /** The manifest that was applied before. Default: the one that kubectl has recorded. */
+  readonly applied?: KubernetesObject | undefined;
+}
+
+const DRY_RUN = {
+  dryRun: 'All',
+  fieldValidation: 'Strict',
+  fieldManager: 'kubectl-client-side-apply',
+};
+
+/** Throws StatusError for all that is no answer to the change itself. */
+export async function tryApply(manifest: KubernetesObject, target: Target): Promise<Attempt> {
+  const { client, path } = target;
+  const { transport } = client;
+  const object = `${path}/${encodeURIComponent(nameOf(manifest))}`;
+  const live = await orNothing(transport.request({ method: 'GET', path: object }));
+  const type = builtinTypes.type(manifest.kind) && isBuiltin(manifest) ? manifest.kind : undefined;
+  const schema = {
+    model: builtinTypes,
+    type: type ? ({ form: 'object', name: type } as const) : undefined,
+  };
+  const applied = target.applied as JsonObject | undefined;
+  const body = live
+    ? applyPatch(applied ?? lastApplied(live), withAnnotations(manifest), schema)
+    : manifest;
+  const contentType = `application/${type ? 'strategic-merge-patch' : 'merge-patch'}+json`;
+  try {
+    const answer = live
+      ? await transport.request({
+          method: 'PATCH',
+          path: object,
+          query: DRY_RUN,
+          body,
+          contentType,
+        })
+      : await transport.request({ method: 'POST', path, query: DRY_RUN, body });
+    return {
+      live,
+      wanted: answer as unknown as KubernetesObject,
+      refusal: undefined,
+      untried: undefined,
+    };
+  } catch (error) {
+    const merged = live
+      ? merge(live, body as JsonObject, type)
+      : (manifest as unknown as JsonObject);
+    const wanted = withDefaults(merged, target.nowMs);
+    const untried = reasonNotToTry(error);
+    if (untried !== undefined) return { live, wanted, refusal: undefined, untried };
+    if (!REFUSALS.some((isRefusal) => isRefusal(error))) throw error;
+    const message = errorMessage(error);
+    // For a patch that it cannot decode, the server quotes the whole object and may name no field.
+    const clearer = message.includes('patch: Invalid value:')
+      ? await tryCreate(manifest, target)
+      : undefined;
+    return { live, wanted, refusal: clearer ?? message, untried: undefined };
+  }
+}
+
+/** Returns why the server would reject the object even after the one with its name was deleted. */
+export async function tryCreate(
+  manifest: KubernetesObject,
+  { client, path }: Pick<Target, 'client' | 'path'>,
+): Promise<string | undefined> {
+  // kubectl drops the version too.
+  const body = { ...manifest, metadata: { ...manifest.metadata, resourceVersion: undefined } };
+  try {
+    await client.transport.request({ method: 'POST', path, query: DRY_RUN, body });
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof StatusError)) throw error;
+    const message = errorMessage(error);
+    // The existing object is in the way only until it is deleted.
+    return isAlreadyExists(error) || message.includes('exceeded quota') ? undefined : message;
+  }
+}
+
+/** Of validation, of admission, and of bodies that can't be read. */
+const REFUSALS = [isInvalid, isForbidden, (error: unknown) => hasCode(error, 400)];
+
+const hasCode = (error: unknown, code: number) =>
+  error instanceof StatusError && error.status.code === code;
+
+/** When the server has said nothing about the change, our own rules answer. */
+function reasonNotToTry(error: unknown): string | undefined {
+  const message = errorMessage(error);
+  if (isNotFound(error)) return 'its namespace does not exist yet';
+  if (isForbidden(error) && / cannot (create|patch) resource /.test(message)) {
+    return 'you have no permission to change it';
+  }
+  return message.includes('does not support dry run') ? message : undefined;
+}
+
+function merge(live: KubernetesObject, patch: JsonObject, type: string | undefined): JsonObject {
+  const object = live as unknown as JsonObject;
+  if (type !== undefined) return applyStrategicMerge(object, patch, { type, model: builtinTypes });
+  return applyMergePatch(object, patch) as JsonObject;
+}
+
+/** Custom resources may have names of built-in kinds. */
+const isBuiltin = ({ apiVersion }: KubernetesObject) =>
+  !apiVersion.includes('.') || /^[a-z.]*k8s\.io\//.test(apiVersion);
+
+async function orNothing(request: Promise<unknown>): Promise<KubernetesObject | undefined> {
+  try {
+    const answer = await request;
+    return isJsonObject(answer) ? (answer as unknown as KubernetesObject) : undefined;
+  } catch (error) {
+    if (isNotFound(error)) return undefined;
+    throw error;
+  }
+}
+
+function withDefaults(object: JsonObject, nowMs: number): KubernetesObject {
+  const copy = structuredClone(object) as unknown as KubernetesObject;
+  if (copy.kind === 'StatefulSet' && copy.apiVersion === 'apps/v1') {
+    const context = {
+      featureGates: new Map(),
+      emulatedVersion: DEFAULT_VERSION,
+      now: formatTime(nowMs),
+    } as const;
+    statefulSetDefaults(copy as StatefulSet, context);
+  }
+  return copy;
+}

@@ -1,0 +1,57 @@
+// What `ordinal plan` reports about an object that its manifest does not change: applying it again
+// does not help a rollout that has failed or is stuck.
+import { findCondition } from '../../core/api/meta/conditions.ts';
+import { isStalled } from '../../core/api/meta/kstatus.ts';
+import { nameOf, namespaceOf } from '../../core/api/meta/object.ts';
+import { ignoring, isHidden } from '../../core/api/meta/status-error.ts';
+import type { AnySet } from '../../core/api/ordinal/any-set.ts';
+import type { Clock } from '../../core/base/clock.ts';
+import type { Client } from '../../core/client/client.ts';
+import { placesOf } from '../../statefulset/controller/plan/places.ts';
+import { whyCommand } from './plan/command.ts';
+import { why } from './why.ts';
+import type { WriteStep } from './written.ts';
+
+interface Context {
+  readonly client: Client;
+  readonly clock: Clock;
+  readonly write: WriteStep;
+}
+
+/** The spec asks for these waits. */
+const INTENDED = new Set(['Paused', 'Partition', 'OnDelete']);
+
+/** Empty if the rollout is complete, is making progress, or is held as the spec asks. */
+export async function notesOnRollout(set: AnySet, context: Context): Promise<string[]> {
+  const problem = failureOf(set) ?? (await obstacleOf(set, context));
+  if (problem === undefined) return [];
+  const [command] = context.write({ how: '', commands: [whyCommand(set)] }).commands;
+  return [problem, `applying the manifest again does not fix this; see \`${command}\``];
+}
+
+function failureOf(set: AnySet): string | undefined {
+  const stalled = isStalled(set) ? findCondition(set.status?.conditions, 'Stalled') : undefined;
+  return stalled && `its rollout has failed (${stalled.reason}): ${stalled.message}`;
+}
+
+async function obstacleOf(set: AnySet, { client, clock }: Context): Promise<string | undefined> {
+  const { count } = placesOf(set);
+  const { replicas = 0, updatedReplicas = 0, availableReplicas = 0 } = set.status ?? {};
+  const counts = [replicas, updatedReplicas, availableReplicas];
+  // A plan of many healthy sets should not list the pods for each of them.
+  if (counts.every((one) => one === count)) return undefined;
+  const kind = set.kind === 'OrdinalSet' ? 'OrdinalSet' : 'StatefulSet';
+  const object = { kind, name: nameOf(set) } as const;
+  const [explained] =
+    (await why(client, { clock, namespace: namespaceOf(set), object }).catch(ignoring(isHidden))) ??
+    [];
+  const [first] = (explained?.members ?? []).flatMap(({ object: pod, waits }) =>
+    waits
+      .filter(({ byItself, waitsFor, reason }) => {
+        const isBehindAnother = waitsFor?.startsWith('Pod/') === true && waitsFor !== pod;
+        return !byItself && !isBehindAnother && !INTENDED.has(reason);
+      })
+      .map(({ message }) => `its rollout is stuck at ${pod.toLowerCase()}: ${message}`),
+  );
+  return first;
+}

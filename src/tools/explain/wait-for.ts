@@ -1,0 +1,82 @@
+// Waits in a test until an object is as it should be, and says why when it is not.
+import { isControlledBy, keyOf, type KubernetesObject } from '../../core/api/meta/object.ts';
+import type { Condition } from '../../core/api/generated/types.ts';
+import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
+import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
+import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
+import { events, statefulSets } from '../../core/api/resources.ts';
+import { systemClock } from '../../core/base/clock.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
+import type { Client } from '../../core/client/client.ts';
+import { poll } from '../../core/client/until-seen.ts';
+import { why, type WhyOptions } from './why.ts';
+import { explanationText } from './explanation-text.ts';
+
+export interface Awaited<T extends KubernetesObject> {
+  readonly resource: ResourceDefinition<T>;
+  readonly name: string;
+  /** Default: `default`, where there are namespaces. */
+  readonly namespace?: string;
+  /** Asked again whenever it may have changed; undefined: there is no such object. */
+  readonly until: (object: T | undefined) => boolean;
+  /** Default: 30 s. */
+  readonly timeoutMs?: number;
+}
+
+const POLL_MS = 50;
+const TIMEOUT_MS = 30_000;
+const EVENTS_MAX = 5;
+
+/** The object, once it is so. Throws OrdinalError `ORD_TIMEOUT`, which says how it is instead. */
+export async function waitForObject<T extends KubernetesObject>(
+  client: Client,
+  { resource, name, until, timeoutMs = TIMEOUT_MS, ...rest }: Awaited<T>,
+  complaints: () => readonly string[] = () => [],
+): Promise<T | undefined> {
+  const place = resource.namespaced ? { namespace: rest.namespace ?? 'default' } : {};
+  const api = client.resource(resource);
+  const look = () => api.get({ ...place, name }).catch(ignoring(isNotFound));
+  const { last, timedOut } = await poll(look, until, { timeoutMs, intervalMs: POLL_MS });
+  if (!timedOut) return last;
+  const what = `${resource.kind} ${keyOf({ metadata: { ...place, name } })}`;
+  const how = last ? await describe(client, last, resource) : 'it does not exist';
+  const message = `${what} has not reached the expected state after ${timeoutMs / 1000} s: ${how}`;
+  throw new OrdinalError('ORD_TIMEOUT', [message, ...complaints()].join('\n  '));
+}
+
+const EXPLAINED = new Set(['StatefulSet', 'OrdinalSet', 'Pod', 'PersistentVolumeClaim']);
+
+async function describe(
+  client: Client,
+  object: KubernetesObject,
+  { kind }: ResourceDefinition,
+): Promise<string> {
+  const { name = '', namespace = '' } = object.metadata;
+  if (EXPLAINED.has(kind)) {
+    const named = { kind, name } as NonNullable<WhyOptions['object']>;
+    const explained = await why(client, { clock: systemClock, namespace, object: named });
+    return explanationText(explained, systemClock.now()).trimEnd();
+  }
+  const { status } = object as { status?: { conditions?: Condition[] } };
+  const conditions = (status?.conditions ?? []).map(
+    ({ type, status: state, reason, message }) => `${type}=${state} (${reason}: ${message})`,
+  );
+  const { items } = await client
+    .resource(events)
+    .list({ fieldSelector: `involvedObject.uid=${object.metadata.uid},type=Warning` });
+  const warnings = items.slice(-EVENTS_MAX).map(({ reason, message }) => `${reason}: ${message}`);
+  const lines = [...conditions, ...warnings, ...(await describeOwnedSets(client, object))];
+  return lines.length > 0 ? lines.join('\n  ') : 'no condition or event explains why';
+}
+
+/** What an operator's object waits for is mostly what its sets wait for. */
+async function describeOwnedSets(client: Client, owner: KubernetesObject): Promise<string[]> {
+  const { namespace = '' } = owner.metadata;
+  const texts: string[] = [];
+  for (const resource of [statefulSets, ordinalSets] as ResourceDefinition[]) {
+    const list = await client.resource(resource).list({ namespace }).catch(ignoring(isNotFound));
+    const owned = (list?.items ?? []).filter((set) => isControlledBy(set, owner));
+    for (const set of owned) texts.push(await describe(client, set, resource));
+  }
+  return texts;
+}

@@ -1,0 +1,86 @@
+// Tells what happens in a cluster while it happens.
+import { StatusError } from '../../core/api/meta/status-error.ts';
+import { sleep, steadyMs, type Clock } from '../../core/base/clock.ts';
+import { errorMessage } from '../../core/base/errors.ts';
+import type { Random } from '../../core/base/random.ts';
+import { unlessAborted } from '../../core/client/abort.ts';
+import type { Client } from '../../core/client/client.ts';
+import { Narrator } from './narrator.ts';
+import type { Happening } from './plan/happening.ts';
+import { readServer } from './read-facts.ts';
+
+export interface WatchOptions {
+  readonly clock: Clock;
+  readonly random: Random;
+  /** Absent: all. */
+  readonly namespace?: string;
+  /** Ends it. */
+  readonly signal: AbortSignal;
+  /** From now on nothing is missed. `unread`: resources that the reader may not see. */
+  readonly begun?: (unread: readonly string[]) => void;
+  /** In the order in which it is learnt. */
+  readonly tell: (happening: Happening, atMs: number) => void;
+}
+
+/** Between two looks at what waits, and at whether the cluster answers. */
+const PERIOD_MS = 1000;
+/** Of the time, looking takes at most this share: a look at ten thousand pods takes a while. */
+const SHARE = 0.1;
+const ANSWER_MS = 10_000;
+
+/**
+ * Resolves after `signal`, when everything is reported. Throws where it can't begin: StatusError if
+ * pods may not be read, and what the transport throws. Later a lost connection is reported and
+ * retried.
+ */
+export async function watch(client: Client, options: WatchOptions): Promise<void> {
+  const { clock, signal } = options;
+  const server = await readServer(client);
+  const narrator = new Narrator({ ...options, client, server });
+  try {
+    const unread = await unlessAborted(narrator.start(), signal);
+    options.begun?.(unread ?? []);
+    let isLost = false;
+    while (!signal.aborted) {
+      const startMs = steadyMs(clock);
+      if (!isLost) narrator.look();
+      await sleep(clock, Math.max(PERIOD_MS, (steadyMs(clock) - startMs) / SHARE), signal);
+      const fault = await faultOf(client, signal);
+      if (signal.aborted || isLost === (fault !== undefined)) continue;
+      isLost = !isLost;
+      narrator.say(connectionNews(fault));
+      if (!isLost) await narrator.reconnect();
+    }
+  } catch (error) {
+    if (!signal.aborted) throw error;
+  } finally {
+    await narrator.stop();
+  }
+}
+
+/** Why the cluster does not answer; undefined: it does. */
+async function faultOf(client: Client, signal: AbortSignal): Promise<string | undefined> {
+  try {
+    const request = { method: 'GET', path: '/version' } as const;
+    const answer = client.transport.request({ ...request, signal: AbortSignal.timeout(ANSWER_MS) });
+    await unlessAborted(answer, signal);
+    return undefined;
+  } catch (error) {
+    const isAnswer = error instanceof StatusError && error.code < 500 && error.code !== 401;
+    return isAnswer ? undefined : errorMessage(error);
+  }
+}
+
+function connectionNews(fault: string | undefined): Happening {
+  return {
+    object: '',
+    namespace: '',
+    owners: [],
+    reason: fault === undefined ? 'ConnectionBack' : 'ConnectionLost',
+    message:
+      fault === undefined
+        ? 'the cluster is reachable again; the changes since the connection was lost follow'
+        : `the connection to the cluster was lost, retrying: ${fault}`,
+    isTrouble: fault !== undefined,
+  };
+}

@@ -1,0 +1,120 @@
+// What objects wait for: reads a cluster and explains it.
+import { isControlledBy, namespaceOf } from '../../core/api/meta/object.ts';
+import { notFound } from '../../core/api/meta/status-error.ts';
+import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
+import type { Clock } from '../../core/base/clock.ts';
+import type { Client } from '../../core/client/client.ts';
+import { listAll } from '../../core/client/list-all.ts';
+import {
+  EXPLAINED_KINDS,
+  explainNamespace,
+  explainObject,
+  isUnwell,
+  objectsOfKind,
+  worstFirst,
+  type ExplainedKind,
+} from './plan/explain-any.ts';
+import { explainMemberOf, setOfPod } from './plan/explain-object.ts';
+import type { Facts } from './plan/facts.ts';
+import { explainCustom } from './plan/kinds/explain-custom.ts';
+import type { Explained } from './plan/reason.ts';
+import { factsOf, findNamed } from './read-facts.ts';
+import { readForKind } from './read-for-kind.ts';
+import { readOwners } from './read-owners.ts';
+import { writeExplanation, writeStep, type Explanation, type WriteStep } from './written.ts';
+
+export interface WhyOptions {
+  readonly clock: Clock;
+  /** Absent: all. */
+  readonly namespace?: string;
+  /** Without an object: besides the sets all else that is not well, the worst first. */
+  readonly withOthers?: boolean;
+  /** Makes text of what is to be done. Absent: for the current context of kubectl. */
+  readonly writeStep?: WriteStep;
+  /** Absent: all sets. Without a name: all of the kind. With one it needs a namespace. */
+  readonly object?: { readonly kind: ExplainedKind; readonly name?: string };
+  /** Instead of `object`: of a custom kind, each with the sets that it controls. */
+  readonly custom?: { readonly resource: ResourceDefinition; readonly name?: string };
+}
+
+/** Explains with the permissions of `client`. Throws StatusError, mostly for a missing object. */
+export async function why(client: Client, options: WhyOptions): Promise<Explanation[]> {
+  const { clock, namespace, object, custom, withOthers = false } = options;
+  const kind = object?.kind ?? (withOthers && !custom ? undefined : 'StatefulSet');
+  const question = { client, namespace, nowMs: clock.now(), kind, name: (object ?? custom)?.name };
+  const { facts, unread } = await readForKind(question);
+  const write = options.writeStep ?? writeStep;
+  const owners = kind ? [] : await readOwners(client, facts.sets ?? []);
+  const ofOwners = owners.map((one) => explainCustom(one, facts)).filter(isUnwell);
+  const asked = custom
+    ? await explainCustoms(client, { ...custom, namespace }, facts)
+    : explainAsked(options, facts);
+  return [...ofOwners, ...asked].map((one) => {
+    const { object: name, namespace: place, severity, summary, waits, members, notes } = one;
+    const told = { object: name, namespace: place, severity, summary, waits, members, unread };
+    return writeExplanation(notes ? { ...told, notes } : told, write);
+  });
+}
+
+async function explainCustoms(
+  client: Client,
+  {
+    resource,
+    name,
+    namespace,
+  }: NonNullable<WhyOptions['custom']> & { namespace: string | undefined },
+  facts: Facts,
+): Promise<Explained[]> {
+  const [api, place] = [client.resource(resource), namespace === undefined ? {} : { namespace }];
+  const objects =
+    name === undefined ? (await listAll(api, place)).items : [await api.get({ ...place, name })];
+  return objects.flatMap((object) => {
+    const own = factsOf(namespaceOf(object), facts);
+    const sets = own.sets?.filter((set) => isControlledBy(set, object)) ?? [];
+    return [explainCustom(object, own), ...sets.flatMap((set) => explainObject(set, own) ?? [])];
+  });
+}
+
+function explainAsked({ object, withOthers }: WhyOptions, facts: Facts): Explained[] {
+  if (object?.name !== undefined) return [explainNamed(object.kind, object.name, facts)];
+  if (object) return worstFirst(explainKinds([object.kind], facts));
+  return withOthers ? explainAll(facts) : explainKinds(['StatefulSet', 'OrdinalSet'], facts);
+}
+
+/** All sets, and all else that is not well, the worst first; of any number of namespaces. */
+export function explainAll(facts: Facts): Explained[] {
+  const kinds = Object.keys(EXPLAINED_KINDS) as ExplainedKind[];
+  const namespaced = kinds.filter((kind) => EXPLAINED_KINDS[kind].namespaced);
+  const names = new Set(namespaced.flatMap((kind) => objectsOfKind(kind, facts)).map(namespaceOf));
+  // Webhooks are looked at only when their definition is asked for.
+  const ofCluster = explainKinds(['Node', 'CustomResourceDefinition'], {
+    ...facts,
+    services: undefined,
+  });
+  return worstFirst([
+    ...ofCluster.filter(isUnwell),
+    ...[...names].toSorted().flatMap((name) => explainNamespace(factsOf(name, facts))),
+  ]);
+}
+
+function explainKinds(kinds: readonly ExplainedKind[], facts: Facts): Explained[] {
+  const byNamespace = new Map([['', facts]]);
+  return kinds
+    .flatMap((kind) => objectsOfKind(kind, facts))
+    .flatMap((object) => {
+      const namespace = namespaceOf(object);
+      const own = byNamespace.get(namespace) ?? factsOf(namespace, facts);
+      byNamespace.set(namespace, own);
+      // A member is explained with its set; of all pods that would be the set again and again.
+      return explainObject(object, object.kind === 'Pod' ? { ...own, sets: [] } : own) ?? [];
+    });
+}
+
+function explainNamed(kind: ExplainedKind, name: string, facts: Facts): Explained {
+  const object = findNamed(objectsOfKind(kind, facts), name);
+  const explained = object && explainObject(object, facts);
+  if (explained) return explained;
+  const set = kind === 'Pod' && setOfPod(name, { sets: facts.sets ?? [], pod: undefined });
+  if (!set) throw notFound(EXPLAINED_KINDS[kind], name);
+  return explainMemberOf(set, name, facts);
+}

@@ -1,0 +1,20 @@
+import { expect, it } from 'vitest';
+import { kubectlWords } from './plan/command.ts';
+import { stepWriter } from './write-step.ts';
+
+it('commands are for the cluster that was asked for, whatever the program and the names', () => {
+  const write = stepWriter({ kubeconfig: '/my clusters/a', context: 'b' });
+  const step = {
+    how: 'so:',
+    commands: [
+      kubectlWords('get', 'pv'),
+      { ...kubectlWords('get', 'pod', 'web-$i'), ordinals: { first: 0, last: 1 } },
+      { program: 'ordinal', args: ['mend', 'node/a'] } as const,
+    ],
+  };
+  const cluster = "--kubeconfig '/my clusters/a' --context b";
+  const [pv, loop, mend] = write(step).commands;
+  expect(pv).toBe(`kubectl ${cluster} get pv`);
+  expect(loop).toBe(`for i in $(seq 0 1); do kubectl ${cluster} get pod "web-$i"; done`);
+  expect(mend).toMatch(new RegExp(` mend node/a ${cluster}$`));
+});

@@ -1,0 +1,50 @@
+// Explanations as people and programs outside get them: with commands to paste into a shell.
+import { shellWord } from '../../core/base/pure/shell-words.ts';
+import type { Command } from './plan/command.ts';
+import type { SetForecast } from './plan/forecast-set.ts';
+import type * as planned from './plan/reason.ts';
+
+export type { MemberState } from './plan/reason.ts';
+export type Step = planned.Step<string>;
+export type Reason = planned.Reason<string>;
+export type MemberReport = planned.MemberReport<string>;
+export type Explanation = planned.Explanation<string>;
+
+export type WriteStep = (step: planned.Step) => Step;
+
+/** A line for a shell. */
+export function commandText({ program, args, ordinals }: Command): string {
+  if (!ordinals) return [program, ...args].map(shellWord).join(' ');
+  const words = args.map((word) => (word.includes('$i') ? `"${word}"` : shellWord(word)));
+  const { first, last } = ordinals;
+  return `for i in $(seq ${first} ${last}); do ${[program, ...words].join(' ')}; done`;
+}
+
+export const writeStep: WriteStep = ({ how, commands }) => ({
+  how,
+  commands: commands.map(commandText),
+});
+
+export function writeExplanation(
+  { waits, members, ...rest }: planned.Explanation,
+  write: WriteStep,
+): Explanation {
+  return {
+    ...rest,
+    waits: writeReasons(waits, write),
+    members: members.map((member) => ({ ...member, waits: writeReasons(member.waits, write) })),
+  };
+}
+
+export function writeReasons(reasons: readonly planned.Reason[], write: WriteStep): Reason[] {
+  return reasons.map((reason) => ({ ...reason, opens: reason.opens.map(write) }));
+}
+
+export function writeForecast(forecast: SetForecast, write: WriteStep): SetForecast<string> {
+  const { wayAround, rollout } = forecast;
+  return {
+    ...forecast,
+    wayAround: wayAround.map(write),
+    rollout: { ...rollout, stuck: rollout.stuck.map(write) },
+  };
+}

@@ -1,0 +1,52 @@
+// What has happened in the lesson's cluster, as `ordinal watch` tells it.
+import type { Pod } from '../../core/api/generated/types.ts';
+import { isTerminating, uidOf } from '../../core/api/meta/object.ts';
+import type { Happening } from '../explain/plan/happening.ts';
+import { isReady } from '../../core/workload/plan/pod-state.ts';
+
+/** They teach nothing here. */
+const UNTOLD = ['Placed', 'Settled', 'Bound'];
+
+export class Journal {
+  /** Of the experiment that runs. */
+  #told: Happening[] = [];
+  #listener: ((happening: Happening) => void) | undefined;
+  /** The last reported state of each existing pod, by UID. */
+  readonly #pods = new Map<string, string>();
+
+  note(happening: Happening): void {
+    const { object, reason, uid = '' } = happening;
+    if (object.startsWith('Pod/')) {
+      if (reason === 'Gone') this.#pods.delete(uid);
+      else if (['Made', 'Ready', 'Stopping'].includes(reason)) this.#pods.set(uid, reason);
+    }
+    if (!this.#listener || UNTOLD.includes(reason)) return;
+    this.#told.push(happening);
+    this.#listener(happening);
+  }
+
+  /** Begins a new page; without a listener nothing is kept. */
+  listen(listener: ((happening: Happening) => void) | undefined): void {
+    this.#told = [];
+    this.#listener = listener;
+  }
+
+  /**
+   * Changes are reported a moment after the objects. True when all about these pods is reported.
+   */
+  hasCaughtUp(pods: readonly Pod[]): boolean {
+    const isTold = (pod: Pod) => {
+      const last = this.#pods.get(uidOf(pod));
+      if (isTerminating(pod)) return last === 'Stopping';
+      return isReady(pod) ? last === 'Ready' : last !== undefined;
+    };
+    return pods.length === this.#pods.size && pods.every(isTold);
+  }
+
+  /** `db-2 Stopping`, `db-2 Gone`, …: what happened to pods, as far as it has one of `reasons`. */
+  sequence(reasons: readonly string[]): string[] {
+    return this.#told
+      .filter(({ object, reason }) => object.startsWith('Pod/') && reasons.includes(reason))
+      .map(({ object, reason }) => `${object.slice('Pod/'.length)} ${reason}`);
+  }
+}

@@ -1,0 +1,51 @@
+// The lesson with a cluster of its own, which ends with this process however that ends.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { systemClock } from '../../core/base/clock.ts';
+import { silentLogger } from '../../core/base/logger.ts';
+import { systemRandom } from '../../core/base/random.ts';
+import { loadKubeconfig } from '../../core/client/connection/kubeconfig.ts';
+import { breakTargets, healTarget, targetsOf } from '../../cluster/faults/inject-faults.ts';
+import { startTiedCluster } from '../../cluster/host/lifecycle/tied-cluster.ts';
+import { startLesson, type Lesson } from './lesson.ts';
+import { MANIFESTS } from './manifests.ts';
+import type { LessonCluster } from './stage.ts';
+
+interface RunningLesson {
+  readonly lesson: Lesson;
+  /** With the manifests: where the commands of the lesson work. */
+  readonly folder: string;
+  readonly kubeconfigPath: string;
+  /** Nothing is left afterwards. */
+  stop(): Promise<void>;
+}
+
+/** `runtime` as that of `ordinal up`. Throws OrdinalError as that does. */
+export async function startLessonCluster(runtime: string): Promise<RunningLesson> {
+  const options = ['--port=0', '--durability=memory', '--images=host', `--runtime=${runtime}`];
+  const tied = await startTiedCluster(options, silentLogger);
+  try {
+    const { client, folder } = tied;
+    const kubeconfigPath = join(folder, 'kubeconfig');
+    writeFileSync(kubeconfigPath, tied.kubeconfig, { mode: 0o600 });
+    for (const [name, text] of Object.entries(MANIFESTS)) writeFileSync(join(folder, name), text);
+    const targets = (node: string) => targetsOf([`node/${node}`], '');
+    const cluster: LessonCluster = {
+      client,
+      connection: loadKubeconfig({ path: kubeconfigPath }),
+      turnOff: (node) => breakTargets(client, targets(node), ['stop']),
+      async heal(node) {
+        for (const target of targets(node)) await healTarget(client, target);
+      },
+    };
+    const lesson = await startLesson(cluster, { clock: systemClock, random: systemRandom });
+    const stop = async () => {
+      await lesson.stop();
+      await tied.stop();
+    };
+    return { lesson, folder, kubeconfigPath, stop };
+  } catch (error) {
+    await tied.stop();
+    throw error;
+  }
+}

@@ -1,0 +1,84 @@
+// Runs the experiments of the lesson on a cluster, and reports what happens there.
+import type { Clock } from '../../core/base/clock.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
+import type { Random } from '../../core/base/random.ts';
+import { watch } from '../explain/watch.ts';
+import { Bench, type LessonEvent } from './bench.ts';
+import { Journal } from './journal.ts';
+import { PERFORMANCES, type Performance } from './performances.ts';
+import { NAMESPACE, Stage, type LessonCluster } from './stage.ts';
+import { STEPS } from './steps.ts';
+
+export interface Finding {
+  readonly claim: string;
+  readonly holds: boolean;
+}
+
+/**
+ * Experiments run in any order, and again; one at a time, others wait. Both throw OrdinalError:
+ * `ORD_LESSON_WHAT` for an id of no experiment, `ORD_LESSON_STUCK`, `ORD_INTERRUPTED` after `stop`.
+ */
+export interface Lesson {
+  /** Makes the cluster as the experiment needs it at its beginning. `run` does it, too. */
+  prepare(id: string): Promise<void>;
+  /** A finding for each of its claims. */
+  run(id: string, report: (event: LessonEvent) => void): Promise<Finding[]>;
+  /** Leaves the cluster as it is. */
+  stop(): Promise<void>;
+}
+
+/** The cluster has a node, and no pods yet. */
+export async function startLesson(
+  cluster: LessonCluster,
+  { clock, random }: { clock: Clock; random: Random },
+): Promise<Lesson> {
+  const stopping = new AbortController();
+  const { signal } = stopping;
+  const [stage, journal] = [new Stage(cluster, clock, signal), new Journal()];
+  let watching = Promise.resolve();
+  await new Promise((begun, failed) => {
+    const tell = journal.note.bind(journal);
+    watching = watch(cluster.client, {
+      clock,
+      random,
+      signal,
+      namespace: NAMESPACE,
+      begun,
+      tell,
+    }).catch(failed);
+  });
+  let last: Promise<unknown> = Promise.resolve();
+  const inTurn = <T>(work: () => Promise<T>): Promise<T> => {
+    const done = last.then(work);
+    last = done.catch(() => {});
+    return done;
+  };
+  return {
+    prepare: (id) => inTurn(() => stage.reset(experimentOf(id).needs)),
+    run: (id, report) =>
+      inTurn(async () => {
+        const experiment = experimentOf(id);
+        const bench = new Bench(stage, journal, report);
+        await stage.reset(experiment.needs);
+        await bench.catchUp();
+        journal.listen((happening) => report({ type: 'happening', happening }));
+        const verdicts = await experiment.perform(bench).finally(() => journal.listen(undefined));
+        return Object.entries(experiment.claims).map(([name, claim]) => ({
+          claim,
+          holds: verdicts[name] === true,
+        }));
+      }),
+    async stop() {
+      stopping.abort(new OrdinalError('ORD_INTERRUPTED', 'the lesson has ended'));
+      await watching;
+    },
+  };
+}
+
+function experimentOf(id: string) {
+  const experiment = STEPS.flatMap(({ experiments }) => experiments).find((one) => one.id === id);
+  const performances: Readonly<Record<string, Performance>> = PERFORMANCES;
+  const performance = experiment && performances[id];
+  if (performance) return { ...experiment, ...performance };
+  throw new OrdinalError('ORD_LESSON_WHAT', `the lesson has no experiment ${JSON.stringify(id)}`);
+}

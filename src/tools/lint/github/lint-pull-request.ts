@@ -1,0 +1,97 @@
+// Lints the checkout of a GitHub workflow, and reports in annotations, a summary and one comment.
+import { spawnSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { appendFileSync, readFileSync } from 'node:fs';
+import type { RuleName } from '../plan/finding.ts';
+import { failureMarkdown, lintMarkdown } from '../report/markdown.ts';
+import type { LintReport } from '../report/report.ts';
+import { lintText } from '../report/text.ts';
+import { baseRevision, type WorkflowEvent } from './base-revision.ts';
+import { GitHubError, updateComment } from './pull-request-comment.ts';
+import { annotationsOf, asPlainText, workflowCommand } from './workflow-commands.ts';
+
+interface Step {
+  readonly environment: NodeJS.ProcessEnv;
+  /** The file of the command. */
+  readonly ordinal: string;
+  readonly print: (text: string) => void;
+}
+
+/** Most new applications get one of these warnings, and adding an application is harmless. */
+const LASTING = new Set<RuleName>([
+  'pvc-deleted-on-uninstall',
+  'secret-needs-lookup',
+  'rolling-update-on-rwo',
+  'eviction-blocked',
+  'no-readiness-probe',
+  'version-in-immutable-field',
+]);
+const VIEW = { folds: true };
+const REPORT_BYTES_MAX = 256 * 1024 * 1024;
+
+/** Returns the exit code of `ordinal lint`. */
+export async function lintPullRequest(step: Step): Promise<number> {
+  const { environment, print } = step;
+  const { GITHUB_EVENT_PATH: eventFile, GITHUB_STEP_SUMMARY: summaryFile } = environment;
+  const event: WorkflowEvent = eventFile ? JSON.parse(readFileSync(eventFile, 'utf8')) : {};
+  const { code, report, messages } = runLint(step, event);
+  print(asPlainText(`${messages}${report ? lintText(report, VIEW) : ''}`));
+  const news = report && {
+    ...report,
+    findings: report.findings.filter(
+      ({ severity, rule, unchanged }) => severity === 'error' || !(unchanged || LASTING.has(rule)),
+    ),
+  };
+  print(news ? annotationsOf(news) : workflowCommand('error', messages.trim()));
+  const text = report ? lintMarkdown(report, VIEW) : failureMarkdown(messages);
+  if (summaryFile) appendFileSync(summaryFile, text);
+  const creates = code !== 0 || (news?.findings.length ?? 0) > 0;
+  if (event.pull_request && environment['INPUT_COMMENT'] !== 'false') {
+    await comment(step, event.pull_request.number, { text, creates });
+  }
+  return code;
+}
+
+function runLint({ environment, ordinal }: Step, event: WorkflowEvent) {
+  // The templates of a pull request must not see the token.
+  const { INPUT_TOKEN: _token, ...env } = environment;
+  const options = env['INPUT_OPTIONS']?.match(/\S+/g) ?? [];
+  const namesInput = options.some((one) =>
+    /^(--(since|chart|filename|kustomize)(=|$)|-[fk])/.test(one),
+  );
+  const base = namesInput ? undefined : baseRevision(event);
+  const args = ['lint', ...(base ? ['--since', base] : []), '--output', 'json', ...options];
+  const { status, stdout, stderr, error } = spawnSync(process.execPath, [ordinal, ...args], {
+    env,
+    encoding: 'utf8',
+    maxBuffer: REPORT_BYTES_MAX,
+  });
+  const messages = `${stderr}${error ? `${error.message}\n` : ''}`;
+  try {
+    return { code: status ?? 2, report: JSON.parse(stdout) as LintReport, messages };
+  } catch {
+    return { code: 2, messages: messages || 'ordinal lint printed no report.\n' };
+  }
+}
+
+/** A comment that cannot be written does not change the result. */
+async function comment(
+  { environment, print }: Step,
+  number: number,
+  content: Parameters<typeof updateComment>[1],
+): Promise<void> {
+  const { GITHUB_API_URL: api, GITHUB_REPOSITORY: repository, INPUT_TOKEN: token } = environment;
+  if (!api || !repository || !token) return;
+  const names = ['GITHUB_WORKFLOW', 'GITHUB_JOB', 'INPUT_OPTIONS'].map((name) => environment[name]);
+  const key = createHash('sha256').update(JSON.stringify(names)).digest('hex').slice(0, 12);
+  try {
+    await updateComment({ api, repository, number, token, key }, content);
+  } catch (error) {
+    const isRefused = error instanceof GitHubError && [403, 404].includes(error.status);
+    const why = isRefused
+      ? 'The token needs the permission pull-requests: write, which a pull request from a fork does not get.'
+      : `${error instanceof Error ? error.message : String(error)}.`;
+    const message = `The comment was not written. ${why} The report is in the summary of the job.`;
+    print(content.creates ? workflowCommand('notice', message) : `${message}\n`);
+  }
+}

@@ -1,0 +1,48 @@
+// Judges rendered objects, with the validation of the embedded API server.
+import type { KubernetesObject } from '../../core/api/meta/object.ts';
+import { groupVersion } from '../../core/api/resource-definition.ts';
+import { servedKinds } from '../../cluster/apiserver/served-kinds.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
+import { applicationOf } from './plan/application.ts';
+import { changeOf, type Change } from './plan/change.ts';
+import { deployerOf, installedObjects } from './plan/effect/effect.ts';
+import { storedObject } from './plan/effect/merged-update.ts';
+import { examinedOf, type Examined } from './plan/examined.ts';
+import { findProblems } from './plan/find-problems.ts';
+import type { Acceptance, Finding } from './plan/finding.ts';
+import { labelOf } from './plan/object-names.ts';
+import type { Renders, RulesOf } from './plan/renders.ts';
+
+export interface Judgement {
+  readonly findings: Finding[];
+  readonly examined: Examined;
+  readonly change: Change;
+}
+
+/** Throws OrdinalError `ORD_MANIFEST` for an object that cannot be decoded. */
+export function lintObjects(renders: Renders, accepted: readonly Acceptance[] = []): Judgement {
+  const change = changeOf(renders, builtInRules);
+  for (const [object, problem] of [...change.after.malformed, ...change.applied.malformed]) {
+    throw new OrdinalError('ORD_MANIFEST', `${labelOf(object)} is not valid: ${problem}`);
+  }
+  return { findings: findProblems(change, accepted), examined: examinedOf(change), change };
+}
+
+/** What `lookup` finds after the installation of `current`, before the server's defaults. */
+export function objectsAfterInstallation(renders: Renders): KubernetesObject[] {
+  const version = { application: applicationOf(renders.current), crds: renders.crds ?? [] };
+  return installedObjects(deployerOf(renders), version);
+}
+
+/** With the defaults and the fields that a cluster adds. */
+export function asStored(object: KubernetesObject): KubernetesObject {
+  const rules = object.kind === 'CustomResourceDefinition' ? undefined : builtInRules(object);
+  return rules ? storedObject(object, rules) : object;
+}
+
+const RULES_BY_TYPE = new Map(
+  servedKinds.map(({ resource, rules }) => [`${groupVersion(resource)} ${resource.kind}`, rules]),
+);
+
+export const builtInRules: RulesOf = ({ apiVersion, kind }) =>
+  RULES_BY_TYPE.get(`${apiVersion} ${kind}`);

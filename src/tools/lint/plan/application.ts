@@ -1,0 +1,107 @@
+// One version of an application, decoded and indexed, so that the rules take linear time.
+import { hookEventsOf } from '../../../core/api/helm-hooks.ts';
+import { DecodeError } from '../../../core/api/meta/decode-context.ts';
+import { decodeObject } from '../../../core/api/meta/decode.ts';
+import type { Json, KubernetesObject } from '../../../core/api/meta/object.ts';
+import { builtinTypes } from '../../../core/api/meta/type-model.ts';
+import { identityOf, isBuiltIn } from './object-names.ts';
+import { workloadOf, type Workload } from './workload.ts';
+
+export interface Application {
+  /** By `identityOf`, with hooks. */
+  readonly objects: ReadonlyMap<string, KubernetesObject>;
+  /** The same as they were written, with their nulls. */
+  readonly manifests: ReadonlyMap<string, KubernetesObject>;
+  /** By the `identityOf` of their objects. */
+  readonly workloads: ReadonlyMap<string, Workload>;
+  /** The workloads that mount a PVC, by its `NAMESPACE/NAME`. */
+  readonly users: ReadonlyMap<string, readonly Workload[]>;
+  /** Objects with a field of the wrong type, which the API server would reject, and why. */
+  readonly malformed: ReadonlyMap<KubernetesObject, string>;
+}
+
+/** Several steps need the same render, and decoding it takes longer than most rules do. */
+const DECODED = new WeakMap<readonly KubernetesObject[], Application>();
+
+export function applicationOf(rendered: readonly KubernetesObject[]): Application {
+  const application = DECODED.get(rendered) ?? indexed(rendered);
+  DECODED.set(rendered, application);
+  return application;
+}
+
+function indexed(rendered: readonly KubernetesObject[]): Application {
+  const objects = new Map<string, KubernetesObject>();
+  const workloads = new Map<string, Workload>();
+  const users = new Map<string, Workload[]>();
+  const malformed = new Map<KubernetesObject, string>();
+  for (const object of rendered) {
+    try {
+      objects.set(identityOf(object), decoded(object));
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      // A hook may never run.
+      if (!isHook(object)) malformed.set(object, error.message);
+    }
+  }
+  for (const [identity, object] of objects) {
+    const workload = isHook(object) ? undefined : workloadOf(object);
+    if (!workload) continue;
+    workloads.set(identity, workload);
+    for (const name of workload.disks.flatMap(({ claims }) => claims)) {
+      append(users, `${workload.namespace}/${name}`, workload);
+    }
+  }
+  const manifests = new Map(rendered.map((object) => [identityOf(object), object]));
+  return { objects, manifests, workloads, users, malformed };
+}
+
+export function append<T>(lists: Map<string, T[]>, key: string, item: T): void {
+  const list = lists.get(key);
+  if (list) list.push(item);
+  else lists.set(key, [item]);
+}
+
+/** An object of a repository is a part of its application, and of its cluster. */
+const DECODED_OBJECTS = new WeakMap<KubernetesObject, KubernetesObject>();
+
+/** As the API server reads it: without nulls and unknown fields, and with checked types. */
+function decoded(object: KubernetesObject): KubernetesObject {
+  const result = DECODED_OBJECTS.get(object) ?? decode(object);
+  DECODED_OBJECTS.set(object, result);
+  return result;
+}
+
+function decode(object: KubernetesObject): KubernetesObject {
+  const isSet = object.kind === 'OrdinalSet';
+  // The schemas in CRDs are large, and the rules read none of them.
+  const isKnown = isBuiltIn(object) && object.kind !== 'CustomResourceDefinition';
+  const type = isSet ? 'StatefulSet' : object.kind;
+  if (!(isSet || isKnown) || !builtinTypes.type(type)) {
+    const metadata = decodeObject(object.metadata as Json, { type: 'ObjectMeta' }).object;
+    return { ...object, metadata };
+  }
+  const { object: fields } = decodeObject(object as unknown as Json, { type });
+  return { ...(fields as unknown as KubernetesObject), apiVersion: object.apiVersion };
+}
+
+/** A hook is recreated when it is needed, and is not deleted when it leaves the chart. */
+export function isHook(object: KubernetesObject): boolean {
+  const ofArgo = object.metadata.annotations?.['argocd.argoproj.io/hook'];
+  return hookEventsOf(object).length > 0 || ofArgo !== undefined;
+}
+
+export function objectsOfKind<T extends KubernetesObject>(
+  { objects }: Application,
+  kind: string,
+): T[] {
+  return [...objects.values()].filter((one) => one.kind === kind && isBuiltIn(one)) as T[];
+}
+
+/** An object of a built-in kind in the namespace of a workload. */
+export function objectNear<T extends KubernetesObject>(
+  { objects }: Application,
+  { namespace }: Workload,
+  [kind, name]: readonly [kind: string, name: string | undefined],
+): T | undefined {
+  return objects.get(`${kind}/${namespace}/${name}`) as T | undefined;
+}

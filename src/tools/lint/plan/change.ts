@@ -1,0 +1,94 @@
+// The input of a rule: two versions of an application, and the effect of the upgrade.
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { applicationOf, type Application } from './application.ts';
+import type { Deployer } from './effect/deployer.ts';
+import {
+  deployerOf,
+  effectsOf,
+  installedObjects,
+  liveObjects,
+  type Effect,
+  type Transition,
+} from './effect/effect.ts';
+import type { Problem } from './finding.ts';
+import { identityOf } from './object-names.ts';
+import type { Renders, RulesOf } from './renders.ts';
+
+export interface Change {
+  /** Empty if nothing is upgraded. Objects that a cluster has are as it has them. */
+  readonly before: Application;
+  /** The manifests from which `before` came. */
+  readonly applied: Application;
+  readonly after: Application;
+  readonly deployer: Deployer;
+  /** What the deployer does to each object, once the user has got past its refusals. */
+  readonly effect: Effect;
+  /** The same for a rollback after that. */
+  readonly rollback: () => Effect;
+  /** From which the effect was computed. */
+  readonly transition: Transition;
+  /** By `identityOf`. Empty without a cluster. */
+  readonly live: ReadonlyMap<string, KubernetesObject>;
+  readonly renders: Renders;
+  readonly rulesOf: RulesOf;
+}
+
+export type Rule = (change: Change) => Problem[];
+
+function transitionOf(renders: Renders, rulesOf: RulesOf, deployer: Deployer): Transition {
+  const { previous = [], current, upgraded, previousCrds = [], crds = [] } = renders;
+  const from = { application: applicationOf(previous), crds: previousCrds };
+  const to = {
+    application: applicationOf(renders.previous ? (upgraded ?? current) : current),
+    crds,
+  };
+  const expected = installedObjects(deployer, from);
+  const installed = renders.live ? liveObjects(expected, renders) : expected;
+  return { deployer, installed, from, to, rulesOf };
+}
+
+export function changeOf(
+  renders: Renders,
+  rulesOf: RulesOf,
+  deployer = deployerOf(renders),
+): Change {
+  const transition = transitionOf(renders, rulesOf, deployer);
+  const { from, to } = transition;
+  const [applied, after] = [from.application, to.application];
+  const live = new Map(renders.live?.map((object) => [identityOf(object), object]));
+  const present = () => (renders.previous ?? []).map((one) => live.get(identityOf(one)) ?? one);
+  const before = live.size === 0 ? applied : applicationOf(present());
+  const { upgrade, rollback } = renders.previous
+    ? effectsOf(transition, { passesRefusals: true })
+    : NO_EFFECTS;
+  return {
+    before,
+    applied,
+    after,
+    deployer,
+    effect: upgrade,
+    rollback,
+    transition,
+    live,
+    renders,
+    rulesOf,
+  };
+}
+
+const NO_EFFECT: Effect = { outcomes: new Map(), refusals: [], outcomeOf: () => undefined };
+const NO_EFFECTS = { upgrade: NO_EFFECT, rollback: () => NO_EFFECT };
+
+/** The previous version as if it were linted alone. */
+export const withoutUpgrade = (change: Change): Change => ({
+  ...change,
+  before: applicationOf([]),
+  applied: applicationOf([]),
+  after: change.applied,
+  effect: NO_EFFECT,
+  rollback: NO_EFFECTS.rollback,
+  renders: { current: change.renders.previous ?? [], release: change.renders.release },
+});
+
+/** Whether the upgrade deletes an object of the previous version, and does not create it again. */
+export const isDeleted = (old: KubernetesObject, { effect }: Change) =>
+  effect.outcomeOf(old)?.action === 'delete';

@@ -1,0 +1,67 @@
+// The commands that several rules print. They can be run more than once.
+import { namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import type { Change } from './change.ts';
+import type { Command } from './finding.ts';
+import { identityOf, isBuiltIn, labelOf } from './object-names.ts';
+import type { Workload } from './workload.ts';
+
+/** Runs in the namespace of the object. */
+export function kubectlNear(object: KubernetesObject, ...args: string[]): Command {
+  const namespace = namespaceOf(object);
+  return { program: 'kubectl', args: [...args, ...(namespace === '' ? [] : ['-n', namespace])] };
+}
+
+export const deleteCommand = (object: KubernetesObject, ...flags: string[]) =>
+  kubectlNear(object, 'delete', labelOf(object), ...flags, '--ignore-not-found');
+
+/** `others` are further annotations to set. */
+export function keepCommands(
+  object: KubernetesObject,
+  { deployer, applied }: Change,
+  others: Readonly<Record<string, string>> = {},
+): Command[] {
+  const { annotations = {} } = applied.objects.get(identityOf(object))?.metadata ?? {};
+  // An annotation of the old manifest belongs to the deployer, whose server-side apply of the new
+  // one removes it. Setting the same value again would not change its owner.
+  const owned = Object.keys(deployer.keepingAnnotations).filter((key) => key in annotations);
+  const removals = owned.map((key) =>
+    kubectlNear(object, 'annotate', fullLabelOf(object), `${key}-`),
+  );
+  return [
+    ...removals,
+    markCommand('annotate', object, { ...deployer.keepingAnnotations, ...others }),
+  ];
+}
+
+/** Several operators have a kind of the same name, such as Cluster. */
+function fullLabelOf(object: KubernetesObject): string {
+  const group = isBuiltIn(object) ? '' : `.${object.apiVersion.split('/')[0]}`;
+  return labelOf(object).replace('/', `${group}/`);
+}
+
+export function markCommand(
+  verb: 'annotate' | 'label',
+  object: KubernetesObject,
+  marks: Readonly<Record<string, string>>,
+): Command {
+  const entries = Object.entries(marks).map((entry) => entry.join('='));
+  return kubectlNear(object, verb, fullLabelOf(object), ...entries, '--overwrite');
+}
+
+/** Deletes a workload and its pods, but never its PVCs. */
+export function stopCommands({ object, members, deletesClaims }: Workload): Command[] {
+  if (!deletesClaims) return [deleteCommand(object, '--cascade=foreground')];
+  // The set owns its PVCs, so they must be orphaned, and with them the pods.
+  return [
+    deleteCommand(object, '--cascade=orphan'),
+    kubectlNear(object, 'delete', 'pod', ...members, '--ignore-not-found'),
+  ];
+}
+
+/** Stops two versions of a workload when it is not known which of them runs. */
+export function stopEither(old: Workload, next: Workload | undefined): Command[] {
+  if (!next) return stopCommands(old);
+  const members = [...new Set([...old.members, ...next.members])];
+  // Pods that were orphaned for the upgrade do not go with their set.
+  return stopCommands({ ...next, members, deletesClaims: members.length > 0 });
+}

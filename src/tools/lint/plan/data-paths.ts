@@ -1,0 +1,141 @@
+// Finds the settings that tell a container where its data is, and the volume that has such a path.
+import type { ConfigMap, Container } from '../../../core/api/generated/types.ts';
+import { databaseOf } from '../../catalog/plan/catalog.ts';
+import { directoryOf, familyOf } from '../../catalog/plan/families.ts';
+import { objectNear, type Application } from './application.ts';
+import type { Workload } from './workload.ts';
+
+export interface Place {
+  readonly volume: string;
+  /** From the root of the volume, such as `/pgdata`. */
+  readonly path: string;
+}
+
+const ABOUT_DATA = /data|storage|store|db/i;
+const ABOUT_FILES = /dir|path|home|root|folder/i;
+const ABOUT_OTHER_FILES =
+  /log(?!in)|te?mp|cache|conf|cert|tls|ssl|plugin|sock|pid|backup|script|provision|init|_file$|^path$/i;
+/** `--dir=/data`, `--dir /data`, `dir: "/data"` and `dir = /data`. */
+const SETTING = /(?<![\w.-])-{0,2}([a-z][\w.-]{0,80})["']?[ \t]*[=: \t][ \t]*["']?(\/[\w./-]+)/gi;
+
+export const isAboutData = (setting: string) => ABOUT_DATA.test(setting) || setting === 'dir';
+
+const segmentsOf = (path: string) => path.split('/').filter((part) => part !== '' && part !== '.');
+
+/** Undefined for a path in the container's own file system. */
+export function placeOf({ volumeMounts = [] }: Container, path: string): Place | undefined {
+  const wanted = segmentsOf(path);
+  const [innermost] = volumeMounts
+    .map((mount) => ({ mount, at: segmentsOf(mount.mountPath) }))
+    .filter(({ at }) => at.every((segment, index) => wanted[index] === segment))
+    .toSorted((left, right) => right.at.length - left.at.length);
+  if (!innermost) return undefined;
+  const { name, subPath, subPathExpr } = innermost.mount;
+  const inner = [...segmentsOf(subPath || subPathExpr || ''), ...wanted.slice(innermost.at.length)];
+  return { volume: name, path: `/${inner.join('/')}` };
+}
+
+/** By the name of the variable, the flag, or the key in a configuration file. */
+export function dataPathsOf(container: Container, workload: Workload, application: Application) {
+  const inTexts = textsOf(container, workload, application).flatMap((text) =>
+    Array.from(text.matchAll(SETTING), ([, name = '', path = '']) => [name, path] as const),
+  );
+  const paths = new Map(
+    [...inTexts, ...variablesOf(container, workload, application)].filter(
+      ([name, path]) =>
+        path.startsWith('/') &&
+        (ABOUT_DATA.test(name) || ABOUT_FILES.test(name)) &&
+        !/^(mk|rm)dir$/.test(name) &&
+        !ABOUT_OTHER_FILES.test(name),
+    ),
+  );
+  const database = databaseOf(container);
+  // The charts of other families move the directory with variables of their own.
+  const isOfficial = database && familyOf(container.image, database) === 'official';
+  const directory = isOfficial && directoryOf(container.image, database);
+  const variable = database?.files?.variable;
+  const isMoved = variable ? paths.has(variable) : [...paths.keys()].some(isAboutData);
+  if (directory && !isMoved) paths.set(variable ?? DATA_DIRECTORY, directory);
+  return paths;
+}
+
+export const DATA_DIRECTORY = 'the data directory';
+
+/**
+ * As `dataPathsOf`, but the directory of a database has the same name whether an option, a variable
+ * or the image's default gives it. So two versions can be compared.
+ */
+export function comparablePathsOf(
+  container: Container,
+  workload: Workload,
+  application: Application,
+) {
+  const paths = dataPathsOf(container, workload, application);
+  const { option, variable } = databaseOf(container)?.files ?? {};
+  if (!option) return paths;
+  const ofOption = valueOfOption(option, textsOf(container, workload, application));
+  const directory = ofOption ?? (variable && paths.get(variable));
+  if (ofOption && variable) paths.delete(variable);
+  if (directory) paths.set(DATA_DIRECTORY, directory);
+  return paths;
+}
+
+/** The command line, which is the last text, overrides the files. These must agree. */
+export function valueOfOption(option: RegExp, texts: readonly string[]): string | undefined {
+  const pattern = new RegExp(
+    String.raw`(?<![\w.-])(?:--)?(?:${option.source})["']?[ \t]*[=: \t][ \t]*["']?(/[\w./-]*)(?![\w./$-])`,
+    'g',
+  );
+  const valuesIn = (text: string) => Array.from(text.matchAll(pattern), ([, path]) => path);
+  const ofCommand = valuesIn(texts.at(-1) ?? '');
+  const [value, ...others] = new Set(ofCommand.length > 0 ? ofCommand : texts.flatMap(valuesIn));
+  return others.length === 0 ? value : undefined;
+}
+
+/** Fills in the variables of each `subPathExpr`, as far as the manifests give their values. */
+export function withSubPaths(container: Container, workload: Workload, application: Application) {
+  const variables = variablesOf(container, workload, application);
+  const volumeMounts = (container.volumeMounts ?? []).map((mount) => {
+    const subPathExpr = mount.subPathExpr?.replaceAll(
+      /\$\(([\w.-]+)\)/g,
+      (all, name: string) => variables.get(name) || all,
+    );
+    return subPathExpr === undefined ? mount : { ...mount, subPathExpr };
+  });
+  return { ...container, volumeMounts };
+}
+
+/** Its command line, and the files of the ConfigMaps that it mounts, without comments. */
+export function textsOf(container: Container, workload: Workload, application: Application) {
+  const { command = [], args = [], volumeMounts = [] } = container;
+  const files = (workload.pod.volumes ?? [])
+    .filter((volume) => volumeMounts.some(({ name }) => name === volume.name))
+    .flatMap(({ configMap }) => Object.values(dataOf(configMap?.name, workload, application)));
+  return [...files, [...command, ...args].join(' ')].map((text) =>
+    text.replaceAll(/^[ \t]*#.*/gm, ''),
+  );
+}
+
+export function variablesOf(container: Container, workload: Workload, application: Application) {
+  const variables = new Map<string, string>();
+  for (const { prefix = '', configMapRef } of container.envFrom ?? []) {
+    const entries = Object.entries(dataOf(configMapRef?.name, workload, application));
+    for (const [key, value] of entries) variables.set(`${prefix}${key}`, value);
+  }
+  for (const { name, value, valueFrom } of container.env ?? []) {
+    const source = valueFrom?.configMapKeyRef;
+    const text = value ?? dataOf(source?.name, workload, application)[source?.key ?? ''] ?? '';
+    const expanded = text.replaceAll(
+      /\$\((\w+)\)/g,
+      (all, one: string) => variables.get(one) ?? all,
+    );
+    variables.set(name, expanded.slice(0, PATH_LENGTH_MAX));
+  }
+  return variables;
+}
+
+/** The limit of Linux. It also ends variables that double each other. */
+const PATH_LENGTH_MAX = 4096;
+
+const dataOf = (name: string | undefined, workload: Workload, application: Application) =>
+  objectNear<ConfigMap>(application, workload, ['ConfigMap', name])?.data ?? {};

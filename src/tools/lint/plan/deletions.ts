@@ -1,0 +1,141 @@
+// Explains why an upgrade deletes an object, and what keeps it.
+import { hookEventsOf } from '../../../core/api/helm-hooks.ts';
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import type { Change } from './change.ts';
+import { keepCommands } from './commands.ts';
+import { SYNC_OPTIONS } from './effect/argo-cd.ts';
+import { deletionPoliciesOf } from './effect/helm.ts';
+import { appliesHooks, RECENT_HELM } from './effect/helm-versions.ts';
+import { destroys, type Outcome } from './effect/outcome.ts';
+import type { Problem } from './finding.ts';
+import { identityOf, labelOf } from './object-names.ts';
+import { fieldsText, rejectedFields } from './rejected-fields.ts';
+
+const SHORT_KINDS: Readonly<Record<string, string>> = {
+  PersistentVolumeClaim: 'PVC',
+  CustomResourceDefinition: 'CRD',
+  StatefulSet: 'set',
+  OrdinalSet: 'set',
+};
+
+export const nounOf = ({ kind }: KubernetesObject) => SHORT_KINDS[kind] ?? kind;
+
+/** The outcomes in which an object of a built-in kind is deleted or replaced. */
+export const destroyed = ({ effect }: Change, kind: string) =>
+  [...effect.outcomes.values()].filter((one) => one.object.kind === kind && destroys(one));
+
+/** The deletion from which this one follows, or itself. */
+export function originOf(outcome: Outcome, { effect }: Change): Outcome {
+  const seen = new Set([outcome]);
+  for (const { cause } of seen) {
+    const parent = cause?.is === 'dependent' ? effect.outcomeOf(cause.of) : undefined;
+    if (parent) seen.add(parent);
+  }
+  return [...seen].at(-1) ?? outcome;
+}
+
+/** A script may have conditions that the manifests do not decide. */
+export const severityOf = (outcome: Outcome, change: Change): Problem['severity'] =>
+  originOf(outcome, change).cause?.is === 'script' || isConditional(outcome, change)
+    ? 'warning'
+    : 'error';
+
+/** The deletion waits for a person, or depends on what the manifests do not say. */
+export function isConditional(outcome: Outcome, change: Change): boolean {
+  const { cause } = originOf(outcome, change);
+  return cause?.is === 'removed' && cause.condition !== undefined;
+}
+
+/** A sentence without its full stop, which ends with "deletes it" and its condition. */
+export function deletionText(outcome: Outcome, change: Change): string {
+  const { object, cause, action } = outcome;
+  const [noun, deleter] = [nounOf(object), change.deployer.name];
+  if (cause?.is === 'dependent') {
+    return `The upgrade ${isConditional(outcome, change) ? 'may delete' : 'deletes'} ${labelOf(cause.of)}, to which this ${noun} belongs, so Kubernetes deletes it`;
+  }
+  if (cause?.is === 'script') {
+    return `The script of the hook ${labelOf(cause.of)} names this ${noun}, and probably deletes it`;
+  }
+  if (cause?.is === 'hook') {
+    const when = action === 'replace' ? 'creates it anew in each upgrade, and first ' : '';
+    return `This ${noun} is a hook, so ${cause.by ?? deleter} ${when}deletes it`;
+  }
+  if (cause?.is === 'forced') {
+    const { rejection, by, setting } = cause;
+    return rejection
+      ? `The upgrade changes what is immutable: ${fieldsText(object, rejectedFields(object, rejection))}. Because of ${setting}, ${by} creates this ${noun} anew, and first deletes it`
+      : `Because of ${setting}, ${by} creates this ${noun} anew in each sync, and first deletes it`;
+  }
+  const { text = `${whyItLeaves(object, change)}, so ${deleter} deletes it`, condition } =
+    cause?.is === 'removed' ? cause : {};
+  return condition === undefined ? text : `${text} (${condition})`;
+}
+
+function whyItLeaves(object: KubernetesObject, { after, renders }: Change): string {
+  const [identity, noun] = [identityOf(object), nounOf(object)];
+  const isIn = (objects: readonly KubernetesObject[] = []) =>
+    objects.some(
+      (one) => one.metadata.name === object.metadata.name && identityOf(one) === identity,
+    );
+  if (after.objects.has(identity)) {
+    return `This ${noun} becomes a hook, which is not a part of the release`;
+  }
+  if (isIn(renders.crds)) return `This ${noun} moves to crds/, which is not a part of the release`;
+  return renders.upgraded && isIn(renders.current)
+    ? `The chart renders this ${noun} for an installation but not for an upgrade`
+    : `The new version does not have this ${noun}`;
+}
+
+const runsInUpgrade = (object: KubernetesObject) =>
+  hookEventsOf(object).some((event) => event.endsWith('-upgrade'));
+
+/** Whether Helm deletes the object when it runs it as a hook of the upgrade. */
+export const isDeletedAsHook = (object: KubernetesObject) =>
+  runsInUpgrade(object) &&
+  deletionPoliciesOf(object).some((one) => /^(before-hook-creation|hook-succeeded)$/.test(one));
+
+/** Advice if the new manifest would overwrite the annotation that keeps it through a rollback. */
+export function keepingObstacle(
+  wanted: KubernetesObject,
+  { deployer }: Change,
+): string | undefined {
+  const { annotations = {} } = wanted.metadata;
+  const key = Object.keys(deployer.keepingAnnotations).find((one) => one in annotations);
+  if (key === undefined || deployer.keeps(wanted)) return undefined;
+  return `First make the chart set the annotation ${key} of ${labelOf(wanted)} to exactly "${deployer.keepingAnnotations[key]}". Otherwise a rollback deletes it.`;
+}
+
+/** The steps that prevent a deletion. */
+export function prevention(outcome: Outcome, change: Change): Pick<Problem, 'steps' | 'solved'> {
+  const { object, cause } = originOf(outcome, change);
+  const name = object === outcome.object ? `the ${nounOf(object)}` : labelOf(object);
+  if (cause?.is === 'script') {
+    return { steps: [{ how: `Read the script of ${labelOf(cause.of)} before you upgrade.` }] };
+  }
+  if (cause?.is === 'forced') {
+    const fields = cause.rejection ? 'keep the immutable fields as they are, and ' : '';
+    return { steps: [{ how: `To keep ${name}, ${fields}remove ${cause.setting}.` }] };
+  }
+  // Helm 3 fails at a hook that exists, so it cannot be kept for a hook to use.
+  const isInTheWay = (hook: KubernetesObject) =>
+    runsInUpgrade(hook) && !appliesHooks(change.renders.helmVersion ?? RECENT_HELM);
+  const isHook = [object, outcome.object]
+    .flatMap((one) => change.after.objects.get(identityOf(one)) ?? [])
+    .some((one) => isDeletedAsHook(one) || isInTheWay(one));
+  if (isHook || cause?.is !== 'removed') {
+    const how = `No annotation keeps a hook. Change the chart or its values so that ${name} is no hook of an upgrade.`;
+    return { steps: [{ how }] };
+  }
+  // The deployer may also delete a dependent object by itself.
+  const isRemovedToo =
+    object !== outcome.object &&
+    change.applied.objects.has(identityOf(outcome.object)) &&
+    !change.after.objects.has(identityOf(outcome.object));
+  const kept = isRemovedToo ? [object, outcome.object] : [object];
+  const commands = kept.flatMap((one) => keepCommands(one, change));
+  const mayBeOfArgo = change.renders.release !== undefined && !change.renders.live;
+  const note = mayBeOfArgo
+    ? ` (if Argo CD deploys the chart, with ${SYNC_OPTIONS}=Prune=false instead)`
+    : '';
+  return { steps: [{ how: `Keep ${name}${note}:`, commands }], solved: {} };
+}

@@ -1,0 +1,193 @@
+// The objects of a cluster, and what Kubernetes does when a deployer changes them: it rejects
+// changes of immutable fields, creates the PVCs of sets, and deletes dependent objects.
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { append } from '../application.ts';
+import { definedKindOf, groupKindOf, identityOf } from '../object-names.ts';
+import type { RulesOf } from '../renders.ts';
+import { templateClaimsOf } from '../workload.ts';
+import { changesOnlyFreeFields, rejectionOf, updateOf, type Rejection } from './merged-update.ts';
+import type { Cause, Outcome, Refusal } from './outcome.ts';
+
+export interface ClusterOptions {
+  readonly rulesOf: RulesOf;
+  /** Refused requests count as done, which shows what happens once the user has got past them. */
+  readonly passesRefusals: boolean;
+}
+
+export class ClusterModel {
+  /** By `identityOf`. Objects that nothing has touched are missing. */
+  readonly outcomes = new Map<string, Outcome>();
+  readonly refusals: Refusal[] = [];
+  readonly #options: ClusterOptions;
+  readonly #initial: ReadonlyMap<string, KubernetesObject>;
+  readonly #objects = new Map<string, KubernetesObject>();
+  /** The identities of the objects that have named an owner, by its `ownerKey`. */
+  readonly #dependents = new Map<string, string[]>();
+
+  constructor(objects: Iterable<KubernetesObject>, options: ClusterOptions) {
+    this.#options = options;
+    for (const object of objects) this.#store(object);
+    this.#initial = new Map(this.#objects);
+  }
+
+  get objects(): KubernetesObject[] {
+    return [...this.#objects.values()];
+  }
+
+  /** A deployer stops where the real one would. */
+  get hasFailed(): boolean {
+    return this.refusals.length > 0 && !this.#options.passesRefusals;
+  }
+
+  /** A cluster with the same objects, to which nothing has happened yet. */
+  copy(): ClusterModel {
+    return new ClusterModel(this.#objects.values(), this.#options);
+  }
+
+  find(object: KubernetesObject): KubernetesObject | undefined {
+    return this.#objects.get(identityOf(object));
+  }
+
+  refuse(refusal: Refusal): void {
+    this.refusals.push(refusal);
+  }
+
+  /** What a dry run of `apply` shows. */
+  rejectionOf(wanted: KubernetesObject, original = wanted): Rejection | undefined {
+    const stored = this.find(wanted);
+    const versions = stored && { original, wanted, stored };
+    if (!versions || changesOnlyFreeFields(versions)) return undefined;
+    const update = updateOf(versions, this.#options.rulesOf);
+    return update && rejectionOf(update);
+  }
+
+  /** Creates the object, or merges it into the stored one, which came from `original`. */
+  apply(wanted: KubernetesObject, original?: KubernetesObject): void {
+    const identity = identityOf(wanted);
+    const stored = this.#objects.get(identity);
+    if (!stored) return this.#create(wanted);
+    const versions = { original: original ?? wanted, wanted, stored };
+    const rejection = this.rejectionOf(wanted, original);
+    if (rejection) this.refuse({ is: 'immutable', object: wanted, rejection });
+    if (rejection && this.hasFailed) return;
+    if (!this.outcomes.has(identity)) {
+      this.outcomes.set(identity, { action: 'update', object: stored, versions });
+    }
+    this.#store(withForeignAnnotations(versions));
+    this.#syncClaims(wanted, stored);
+  }
+
+  /** `orphans` keeps the objects that it owns. */
+  delete(object: KubernetesObject, cause: Cause, { orphans = false } = {}): void {
+    const pending = [{ object, cause }];
+    for (const next of pending) {
+      const identity = identityOf(next.object);
+      const stored = this.#objects.get(identity);
+      if (!stored) continue;
+      this.#objects.delete(identity);
+      const initial = this.#initial.get(identity);
+      this.outcomes.set(identity, {
+        action: initial ? 'delete' : 'skip',
+        object: initial ?? stored,
+        // The first deletion is the one that loses the content.
+        cause: this.outcomes.get(identity)?.cause ?? next.cause,
+      });
+      for (const dependent of this.#goingWith(stored, orphans)) {
+        pending.push({ object: dependent, cause: { is: 'dependent', of: stored } });
+      }
+    }
+  }
+
+  #create(object: KubernetesObject): void {
+    const identity = identityOf(object);
+    const initial = this.#initial.get(identity);
+    const { cause } = this.outcomes.get(identity) ?? {};
+    const outcome: Outcome = initial
+      ? { action: 'replace', object: initial, cause }
+      : { action: 'create', object };
+    this.outcomes.set(identity, outcome);
+    this.#store(object);
+    this.#syncClaims(object);
+  }
+
+  #store(object: KubernetesObject): void {
+    const identity = identityOf(object);
+    this.#objects.set(identity, object);
+    for (const { kind, name } of object.metadata.ownerReferences ?? []) {
+      append(this.#dependents, `${kind}/${name}`, identity);
+    }
+  }
+
+  #goingWith(deleted: KubernetesObject, orphans: boolean): KubernetesObject[] {
+    if (deleted.kind === 'Namespace') {
+      return this.objects.filter((one) => namespaceOf(one) === nameOf(deleted));
+    }
+    const kind = definedKindOf(deleted);
+    const instances = kind ? this.objects.filter((one) => groupKindOf(one) === kind) : [];
+    const owned = (this.#dependents.get(ownerKey(deleted)) ?? []).flatMap((identity) => {
+      const dependent = this.#objects.get(identity);
+      const owners = dependent?.metadata.ownerReferences ?? [];
+      const rest = owners.filter((owner) => `${owner.kind}/${owner.name}` !== ownerKey(deleted));
+      const isNear = dependent && ['', namespaceOf(dependent)].includes(namespaceOf(deleted));
+      if (!isNear || rest.length === owners.length) return [];
+      this.#objects.set(identity, withMetadata(dependent, { ownerReferences: rest }));
+      return rest.length === 0 && !orphans ? dependent : [];
+    });
+    return [...instances, ...owned];
+  }
+
+  /** What the controller of a set does to its PVCs. */
+  #syncClaims(set: KubernetesObject, before?: KubernetesObject): void {
+    const wanted = templateClaimsOf(set);
+    const staying = new Set(wanted.map(identityOf));
+    const leaving = (before ? templateClaimsOf(before) : []).filter(
+      (claim) => !staying.has(identityOf(claim)),
+    );
+    if (wanted.length + leaving.length === 0) return;
+    const { spec } = set as AnySet;
+    const policy = spec?.persistentVolumeClaimRetentionPolicy;
+    for (const claim of wanted) if (!this.find(claim)) this.#create(claim);
+    for (const claim of [...wanted, ...leaving]) {
+      const stored = this.find(claim);
+      if (stored) this.#own(stored, set, policy?.whenDeleted === 'Delete');
+    }
+    if (policy?.whenScaled !== 'Delete') return;
+    // The PVCs of a template that is gone belong to no member.
+    const replicas = { ...spec, replicas: (before as AnySet | undefined)?.spec?.replicas ?? 1 };
+    const ordinals = (before as AnySet | undefined)?.spec?.ordinals;
+    for (const claim of templateClaimsOf({ ...set, spec: { ...replicas, ordinals } } as AnySet)) {
+      if (!staying.has(identityOf(claim))) this.delete(claim, { is: 'scaled', of: set });
+    }
+  }
+
+  #own(claim: KubernetesObject, set: KubernetesObject, isOwned: boolean): void {
+    const owners = claim.metadata.ownerReferences ?? [];
+    const others = owners.filter(({ kind, name }) => `${kind}/${name}` !== ownerKey(set));
+    if (!isOwned && others.length === owners.length) return;
+    const own = { apiVersion: set.apiVersion, kind: set.kind, name: nameOf(set), uid: '' };
+    this.#store(withMetadata(claim, { ownerReferences: isOwned ? [...others, own] : others }));
+  }
+}
+
+const ownerKey = (owner: KubernetesObject) => `${owner.kind}/${nameOf(owner)}`;
+
+export const withMetadata = (object: KubernetesObject, more: KubernetesObject['metadata']) => ({
+  ...object,
+  metadata: { ...object.metadata, ...more },
+});
+
+/** An update keeps what others have added, such as a mark against deletion. */
+function withForeignAnnotations(
+  versions: Record<'original' | 'wanted' | 'stored', KubernetesObject>,
+): KubernetesObject {
+  const { original, wanted, stored } = versions;
+  const foreign = Object.entries(stored.metadata.annotations ?? {}).filter(
+    ([key]) => original.metadata.annotations?.[key] === undefined,
+  );
+  const annotations = { ...Object.fromEntries(foreign), ...wanted.metadata.annotations };
+  const { ownerReferences = stored.metadata.ownerReferences } = wanted.metadata;
+  const isOwned =
+    ownerReferences && (wanted.metadata.ownerReferences || !original.metadata.ownerReferences);
+  return withMetadata(wanted, { annotations, ...(isOwned && { ownerReferences }) });
+}

@@ -1,0 +1,88 @@
+// Computes once what the deployer does to each object. The rules read only the result.
+import type { Job } from '../../../../core/api/generated/types.ts';
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { applicationOf } from '../application.ts';
+import { identityOf } from '../object-names.ts';
+import type { Renders, RulesOf } from '../renders.ts';
+import { ClusterModel } from './cluster-model.ts';
+import type { Deployer, Version } from './deployer.ts';
+import { helmDeployer } from './helm.ts';
+import { RECENT_HELM } from './helm-versions.ts';
+import { kubectlDeployer } from './kubectl.ts';
+import type { Outcome, Refusal } from './outcome.ts';
+
+export interface Effect {
+  /** By `identityOf`: of the objects of both versions, and of the PVCs of their sets. */
+  readonly outcomes: ReadonlyMap<string, Outcome>;
+  readonly refusals: readonly Refusal[];
+  outcomeOf(object: KubernetesObject): Outcome | undefined;
+}
+
+export interface Transition {
+  readonly deployer: Deployer;
+  /** What the cluster has before the upgrade. */
+  readonly installed: readonly KubernetesObject[];
+  readonly from: Version;
+  readonly to: Version;
+  readonly rulesOf: RulesOf;
+}
+
+export function deployerOf(renders: Omit<Renders, 'current'>): Deployer {
+  const { release: name, namespace = 'default', helmVersion = RECENT_HELM } = renders;
+  return name === undefined ? kubectlDeployer : helmDeployer({ name, namespace, helmVersion });
+}
+
+/** What a cluster has some time after the installation of a version. */
+export function installedObjects(deployer: Deployer, version: Version): KubernetesObject[] {
+  const cluster = new ClusterModel([], { rulesOf: () => undefined, passesRefusals: true });
+  deployer.install(cluster, version);
+  const expires = (job: Job) =>
+    job.kind === 'Job' && job.spec?.ttlSecondsAfterFinished !== undefined;
+  return cluster.objects.filter((object) => !expires(object));
+}
+
+/** The same for a cluster that was read. */
+export function liveObjects(expected: readonly KubernetesObject[], renders: Renders) {
+  const { live = [], liveClaims } = renders;
+  const { objects } = applicationOf(live);
+  const claims = expected.filter(
+    ({ kind, metadata }) =>
+      kind === 'PersistentVolumeClaim' && liveClaims?.has(`${metadata.namespace}/${metadata.name}`),
+  );
+  return [...claims.filter((claim) => !objects.has(identityOf(claim))), ...objects.values()];
+}
+
+/**
+ * With `passesRefusals`, the upgrade goes on where it is refused. The rules need that, because a
+ * user who gets past a refusal must not be surprised by what comes after it.
+ */
+export function effectsOf(transition: Transition, { passesRefusals }: { passesRefusals: boolean }) {
+  const { deployer, installed, from, to, rulesOf } = transition;
+  const cluster = new ClusterModel(installed, { rulesOf, passesRefusals });
+  const recorded = deployer.upgrade(cluster, from, to);
+  let rollback: Effect | undefined;
+  return {
+    upgrade: effectIn(cluster, to),
+    /** Of a rollback after the upgrade. */
+    rollback: (): Effect => {
+      if (rollback) return rollback;
+      const upgraded = new ClusterModel(cluster.objects, { rulesOf, passesRefusals });
+      deployer.rollBack(upgraded, recorded, from);
+      return (rollback = effectIn(upgraded, from));
+    },
+  };
+}
+
+function effectIn(cluster: ClusterModel, { application, crds }: Version): Effect {
+  const outcomes = new Map(cluster.outcomes);
+  const complete = (objects: Iterable<KubernetesObject>, action: Outcome['action']) => {
+    for (const object of objects) {
+      const identity = identityOf(object);
+      if (!outcomes.has(identity)) outcomes.set(identity, { action, object });
+    }
+  };
+  complete(cluster.objects, 'leave');
+  complete([...application.objects.values(), ...crds], 'skip');
+  const outcomeOf = (object: KubernetesObject) => outcomes.get(identityOf(object));
+  return { outcomes, refusals: cluster.refusals, outcomeOf };
+}

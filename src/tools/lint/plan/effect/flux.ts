@@ -1,0 +1,106 @@
+// What Flux's controllers do to objects, by the marks on them and the settings that declare them.
+import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { fieldOf } from './fields.ts';
+import { APPLY, DELETED, KEPT, SKIP, type Fate, type Method } from './sync.ts';
+
+export const FLUX = 'Flux';
+
+/** A ResourceSet of the Flux Operator has the same marks as a Kustomization, in another group. */
+export const markGroupOf = (declaration?: KubernetesObject) =>
+  declaration?.kind === 'ResourceSet' ? 'fluxcd.controlplane.io' : 'kustomize.toolkit.fluxcd.io';
+
+/** Flux takes a label as well as an annotation, and ignores the case of its value. */
+function hasMark({ metadata }: KubernetesObject, key: string, value: string): boolean {
+  return [metadata.labels, metadata.annotations].some(
+    (marks) => String(marks?.[key]).toLowerCase() === value,
+  );
+}
+
+const isIgnored = (object: KubernetesObject, group: string) =>
+  hasMark(object, `${group}/reconcile`, 'disabled') || hasMark(object, `${group}/ssa`, 'ignore');
+
+/** The same marks count when the object is pruned, and when its Kustomization is deleted. */
+export function fluxFate(object: KubernetesObject, declaration?: KubernetesObject): Fate {
+  const group = markGroupOf(declaration);
+  if (hasMark(object, `${group}/prune`, 'disabled')) return KEPT;
+  // Flux reads the marks in the cluster, and does not apply a manifest that it is told to ignore.
+  const condition = 'if Flux created it, and the mark to ignore it was not also set in the cluster';
+  return isIgnored(object, group) ? { is: 'deleted', condition } : DELETED;
+}
+
+/** Whether Flux leaves the object in the cluster as it is, whatever else this manifest says. */
+export function isNeverUpdated(manifest: KubernetesObject, declaration?: KubernetesObject) {
+  const group = markGroupOf(declaration);
+  return isIgnored(manifest, group) || hasMark(manifest, `${group}/ssa`, 'ifnotpresent');
+}
+
+export const isSuspended = (declaration: KubernetesObject | undefined) =>
+  fieldOf(declaration, 'spec.suspend') === true;
+
+export const fluxPrunes = (declaration: KubernetesObject | undefined) =>
+  declaration?.kind === 'ResourceSet' || fieldOf(declaration, 'spec.prune') === true;
+
+/** Whether its objects are deleted with a Kustomization, a ResourceSet or a HelmRelease. */
+export function deletesInventory(declaration: KubernetesObject): boolean {
+  if (declaration.kind === 'ResourceSet') return !isIgnored(declaration, markGroupOf(declaration));
+  if (isSuspended(declaration)) return false;
+  if (declaration.kind === 'HelmRelease') return true;
+  const policy = fieldOf(declaration, 'spec.deletionPolicy') ?? 'MirrorPrune';
+  return policy === 'MirrorPrune' ? fluxPrunes(declaration) : policy !== 'Orphan';
+}
+
+export function fluxMethod(
+  wanted: KubernetesObject,
+  stored: KubernetesObject,
+  declaration?: KubernetesObject,
+): Method {
+  const group = markGroupOf(declaration);
+  if (isNeverUpdated(wanted, declaration) || isIgnored(stored, group)) return SKIP;
+  if ([wanted, stored].some((one) => hasMark(one, `${group}/force`, 'enabled'))) {
+    return { is: 'force', by: FLUX, setting: `the mark ${group}/force` };
+  }
+  return fieldOf(declaration, 'spec.force') === true
+    ? { is: 'force', by: FLUX, setting: "the Kustomization's spec.force" }
+    : APPLY;
+}
+
+export interface ReleaseTarget {
+  readonly declaration: KubernetesObject;
+  readonly release: string;
+  readonly namespace: string;
+  readonly chartName?: string | undefined;
+}
+
+export interface TargetChange {
+  readonly what: 'release name' | 'target namespace' | 'storage namespace' | 'chart name';
+  readonly from: string;
+  readonly to: string;
+}
+
+/** What makes the helm-controller uninstall a release before it installs the new one. */
+export function targetChangeOf(old: ReleaseTarget, next: ReleaseTarget): TargetChange | undefined {
+  const storageOf = ({ declaration }: ReleaseTarget) => {
+    const given = fieldOf(declaration, 'spec.storageNamespace');
+    return typeof given === 'string' && given !== '' ? given : namespaceOf(declaration);
+  };
+  const strategy = fieldOf(next.declaration, 'spec.upgrade.chartNameChangeStrategy');
+  const targets: [TargetChange['what'], string | undefined, string | undefined][] = [
+    ['storage namespace', storageOf(old), storageOf(next)],
+    ['target namespace', old.namespace, next.namespace],
+    ['release name', old.release, next.release],
+    ['chart name', old.chartName, strategy === 'InPlaceUpdate' ? undefined : next.chartName],
+  ];
+  return targets.flatMap(([what, from, to]) =>
+    from && to && from !== to ? { what, from, to } : [],
+  )[0];
+}
+
+/** Whether the helm-controller uninstalls the release when an upgrade fails. */
+export function remediatesByUninstalling(release: KubernetesObject | undefined): boolean {
+  const field = (name: string) => fieldOf(release, `spec.upgrade.remediation.${name}`);
+  return (
+    field('strategy') === 'uninstall' &&
+    fieldOf(release, 'spec.upgrade.strategy.name') !== 'RetryOnFailure' &&
+    ((field('retries') ?? 0) !== 0 || field('remediateLastFailure') === true)
+  );
+}

@@ -1,0 +1,61 @@
+// `kubectl apply` as a deployer. Whatever runs it may prune, so removed objects count as deleted.
+// The manifests do not say which tool that is, but a mark of Argo CD or Flux suggests it.
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { isHook, type Application } from '../application.ts';
+import { argoFateOnPrune, argoMethod, SYNC_OPTIONS } from './argo-cd.ts';
+import type { ClusterModel } from './cluster-model.ts';
+import type { Deployer, Version } from './deployer.ts';
+import { fluxFate, fluxMethod, markGroupOf } from './flux.ts';
+import { HELM_KEEP, helmKeepsOnUpgrade } from './helm.ts';
+import { KEPT, syncObject, type Fate, type MethodOf } from './sync.ts';
+
+export const kubectlDeployer: Deployer = {
+  name: 'a tool that prunes',
+  keepingAnnotations: {
+    ...HELM_KEEP,
+    [SYNC_OPTIONS]: 'Prune=false',
+    [`${markGroupOf()}/prune`]: 'disabled',
+  },
+  keeps: (object) => fateUnderAnyTool(object).is === 'kept',
+  install(cluster, { application }) {
+    for (const object of application.objects.values()) cluster.apply(object);
+  },
+  upgrade: applyAndPrune,
+  rollBack: applyAndPrune,
+};
+
+export function fateUnderAnyTool(object: KubernetesObject): Fate {
+  const [ofFlux, fate] = [fluxFate(object), argoFateOnPrune(object)];
+  if (isHook(object) || ofFlux.is === 'kept') return KEPT;
+  if (fate.is === 'deleted' && ofFlux.condition) return ofFlux;
+  // Charts have this annotation whoever deploys them.
+  const condition =
+    'unless that tool is Helm, the only one that heeds helm.sh/resource-policy then';
+  return fate.is === 'deleted' && helmKeepsOnUpgrade(object) ? { ...fate, condition } : fate;
+}
+
+const methodOfAnyTool: MethodOf = (wanted, stored) => {
+  const method = fluxMethod(wanted, stored);
+  return method.is === 'apply' ? argoMethod(wanted, stored) : method;
+};
+
+export function applyWithAnyTool(cluster: ClusterModel, from: Application, to: Application): void {
+  for (const [identity, wanted] of to.objects) {
+    const original = from.objects.get(identity);
+    // The tool that a hook was written for recreates it when it is needed.
+    const isOfHook = isHook(wanted) || (original !== undefined && isHook(original));
+    if (!isOfHook || !cluster.find(wanted))
+      syncObject(cluster, { wanted, original }, methodOfAnyTool);
+  }
+}
+
+function applyAndPrune(cluster: ClusterModel, from: Version, to: Version): Version {
+  applyWithAnyTool(cluster, from.application, to.application);
+  if (cluster.hasFailed) return to;
+  for (const [identity, object] of from.application.objects) {
+    const stored = to.application.objects.has(identity) ? undefined : cluster.find(object);
+    const fate = stored && !isHook(object) ? fateUnderAnyTool(stored) : KEPT;
+    if (fate.is === 'deleted') cluster.delete(object, { is: 'removed', condition: fate.condition });
+  }
+  return to;
+}

@@ -1,0 +1,58 @@
+// What an upgrade or a rollback does to one object, and why.
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import type { Rejection, Versions } from './merged-update.ts';
+
+/**
+ * `replace` deletes the object and creates an empty one of the same name. `leave` keeps an object
+ * that the deployer does not manage, or no longer does. With `skip`, an object of the new version
+ * exists neither before nor afterwards.
+ */
+export type Action = 'create' | 'update' | 'replace' | 'delete' | 'leave' | 'skip';
+
+export type Cause =
+  /** The deployer no longer finds it among the objects that it manages. */
+  | {
+      readonly is: 'removed';
+      /** Where several deployers are at work: a clause that ends with "deletes it". */
+      readonly text?: string;
+      /** As in `Fate`. */
+      readonly condition?: string | undefined;
+    }
+  /** The tool `by` deletes it and creates it anew. Without a rejection, it does so each time. */
+  | {
+      readonly is: 'forced';
+      readonly by: string;
+      readonly setting: string;
+      readonly rejection: Rejection | undefined;
+    }
+  /** It is a hook, and its deletion policy applies. */
+  | { readonly is: 'hook'; readonly by?: string }
+  /** The script of the hook `of` seems to delete it. Only a run could show that for certain. */
+  | { readonly is: 'script'; readonly of: KubernetesObject }
+  /** It goes with `of`, which is its Namespace, its CRD or its owner. */
+  | { readonly is: 'dependent'; readonly of: KubernetesObject }
+  /** The set `of` loses the member, and its retention policy deletes the PVC. */
+  | { readonly is: 'scaled'; readonly of: KubernetesObject };
+
+export interface Outcome {
+  readonly action: Action;
+  /** As it was before, if it existed. */
+  readonly object: KubernetesObject;
+  /** Why it is deleted. */
+  readonly cause?: Cause | undefined;
+  /** Of an update. */
+  readonly versions?: Versions;
+}
+
+export type Refusal = { readonly object: KubernetesObject } & (
+  | { readonly is: 'immutable'; readonly rejection: Rejection }
+  /** It exists, but does not belong to the deployer. */
+  | { readonly is: 'foreign' }
+  /** It exists, and the deployer can only create it. */
+  | { readonly is: 'exists' }
+  /** Its CRD is a part of the application, but is not installed. */
+  | { readonly is: 'undefined-kind'; readonly definition: KubernetesObject }
+);
+
+/** The object, with its content, is gone afterwards. */
+export const destroys = ({ action }: Outcome) => action === 'delete' || action === 'replace';

@@ -1,0 +1,43 @@
+// What kubectl, Argo CD and Flux's kustomize-controller have in common: they apply objects one by
+// one, and prune those that have left. They differ in the marks that they heed.
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import type { ClusterModel } from './cluster-model.ts';
+
+/** What a tool does to an object that it no longer wants. */
+export type Fate =
+  | { readonly is: 'kept' }
+  /** `condition` continues "deletes it", if that waits for a person or depends on chance. */
+  | { readonly is: 'deleted'; readonly condition?: string | undefined };
+
+export const KEPT: Fate = { is: 'kept' };
+export const DELETED: Fate = { is: 'deleted' };
+
+/** How a tool updates an object that exists. */
+export type Method =
+  | { readonly is: 'apply' | 'skip' }
+  /** `force` deletes it and creates it anew if the update is rejected, and `replace` always. */
+  | { readonly is: 'force' | 'replace'; readonly by: string; readonly setting: string };
+
+export const APPLY: Method = { is: 'apply' };
+export const SKIP: Method = { is: 'skip' };
+
+export type MethodOf = (wanted: KubernetesObject, stored: KubernetesObject) => Method;
+
+/** `original` is the manifest that was applied before. */
+export function syncObject(
+  cluster: ClusterModel,
+  { wanted, original }: { wanted: KubernetesObject; original: KubernetesObject | undefined },
+  methodOf: MethodOf,
+): void {
+  const stored = cluster.find(wanted);
+  const method = stored ? methodOf(wanted, stored) : APPLY;
+  if (method.is === 'skip') return;
+  if (method.is === 'force' || method.is === 'replace') {
+    const { by, setting } = method;
+    const rejection = method.is === 'force' ? cluster.rejectionOf(wanted, original) : undefined;
+    if (rejection || method.is === 'replace') {
+      cluster.delete(wanted, { is: 'forced', by, setting, rejection });
+    }
+  }
+  cluster.apply(wanted, original);
+}

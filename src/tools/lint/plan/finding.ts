@@ -1,0 +1,97 @@
+// What a rule reports about manifests, and the steps that get the user past it.
+import type { FieldChange } from '../../../core/api/meta/changed-fields.ts';
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+
+/** What each rule finds, in the order in which findings are reported. */
+export const RULES = {
+  'pvc-deleted': 'The upgrade deletes a PVC.',
+  'namespace-deleted': 'The upgrade deletes a Namespace, and with it all its objects.',
+  'crd-deleted': 'The upgrade deletes a CRD, and with it all its custom resources.',
+  'data-left-behind': 'After the upgrade, pods start without their data.',
+  'upgrade-rejected': 'The upgrade is refused, for example because it changes an immutable field.',
+  'object-missing': 'After the upgrade, pods need an object that does not exist.',
+  'major-version': 'The new version of a database cannot simply open the old files.',
+  'image-replaced': 'An image of another family gets the files of a database.',
+  'user-changed': 'Another user gets the files on a PVC.',
+  'mode-rejected': 'Nothing corrects the mode that fsGroup gives the files of a database.',
+  'files-deleted': 'A new start script can delete a data directory.',
+  'database-removed': 'The upgrade removes a database.',
+  'members-removed': 'A scale-down removes members that have data or a vote.',
+  'operator-storage': "A database's operator rejects or ignores a change of its storage.",
+  'name-too-long': 'The name of a set is too long for the labels of its pods.',
+  'secret-regenerated': 'A password or key on which stored data depends changes.',
+  'value-ignored':
+    'Only one of the two charts reads a given value, or values change that cannot be read.',
+  'pvc-deleted-on-rollback':
+    'A rollback deletes a PVC that existed before the upgrade, or that of a new member.',
+  'secret-needs-lookup': 'A generated password or key is kept only by Helm.',
+  'rolling-update-on-rwo': 'A Deployment rolls over a ReadWriteOnce PVC.',
+  'data-not-on-pvc': 'A database keeps its files outside a PVC.',
+  'eviction-blocked': 'A PodDisruptionBudget allows no eviction.',
+  'no-readiness-probe': 'A set with several members has no readiness probe.',
+  'pvc-deleted-on-uninstall': 'Uninstalling the application deletes a PVC.',
+  'version-in-immutable-field': 'An immutable field has a label with a version.',
+} as const;
+
+export type RuleName = keyof typeof RULES;
+export const RULE_NAMES = Object.keys(RULES) as RuleName[];
+
+/** Stays a list of words until it is known for which shell and cluster it is printed. */
+export interface Command {
+  readonly program: 'kubectl' | 'ordinal';
+  readonly args: readonly string[];
+  /** The file that receives its output. */
+  readonly outputFile?: string;
+}
+
+export interface Step {
+  /** One or more whole sentences. */
+  readonly how: string;
+  readonly commands?: readonly Command[];
+  /** What takes the place of a step with commands in a GitOps repository. */
+  readonly asEdit?: string;
+}
+
+export interface Solution {
+  /** The upgrade needs it besides the user's values. */
+  readonly valuesFile?: string;
+  /** To be taken before a rollback, which would otherwise fail or start without the data. */
+  readonly undo?: readonly Step[];
+}
+
+/** What a rule returns. It never contains the value of a Secret. */
+export interface Problem {
+  /** An error is what this upgrade breaks. A warning is a standing danger, or is not certain. */
+  readonly severity: 'error' | 'warning';
+  readonly object: KubernetesObject;
+  readonly message: string;
+  /** The immutable fields that it is about. */
+  readonly fields?: readonly FieldChange[];
+  /** The directory that needs a PVC, if another new PVC would not help. */
+  readonly directory?: string | undefined;
+  /** To be taken before the upgrade. */
+  readonly steps: readonly Step[];
+  /** The commands of the steps resolve the problem. */
+  readonly solved?: Solution;
+  /** The previous version has it too. Without this field, the rule is applied to that version. */
+  readonly isUnchanged?: boolean;
+  /** The scenarios of `ordinal check` that show what really happens. */
+  readonly scenarios?: readonly string[];
+}
+
+export interface Finding extends Problem {
+  readonly rule: RuleName;
+  /** Why the user accepts it. */
+  readonly accepted?: string;
+}
+
+export interface Acceptance {
+  readonly rule: RuleName;
+  /** `KIND/NAME`. Absent: any object. */
+  readonly object?: string;
+  /** Absent: any namespace. */
+  readonly namespace?: string;
+  /** The name of an application of a repository. Absent: any application. */
+  readonly application?: string;
+  readonly reason: string;
+}

@@ -1,0 +1,41 @@
+// How objects are told apart and named in findings.
+import {
+  isJsonObject,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
+
+/** `statefulset/db`, as kubectl takes it. */
+export const labelOf = (object: KubernetesObject) =>
+  `${object.kind.toLowerCase()}/${nameOf(object)}`;
+
+/** The same in all versions of a kind. Built-in kinds have moved between groups. */
+export function identityOf(object: KubernetesObject): string {
+  const group = isBuiltIn(object) ? '' : `.${object.apiVersion.split('/')[0]}`;
+  return `${object.kind}${group}/${namespaceOf(object)}/${nameOf(object)}`;
+}
+
+export const isBuiltIn = ({ apiVersion }: KubernetesObject) =>
+  /^([^./]*|(?!gateway\.|snapshot\.)[a-z.]+\.k8s\.io)(\/|$)/.test(apiVersion);
+
+/** `example.com/Cluster`. */
+export const groupKindOf = ({ apiVersion, kind }: KubernetesObject) =>
+  `${apiVersion.split('/').at(-2) ?? ''}/${kind}`;
+
+/** The `groupKindOf` the objects that a CRD defines. Undefined for other kinds. */
+export function definedKindOf(object: KubernetesObject): string | undefined {
+  const spec = object.kind === 'CustomResourceDefinition' && 'spec' in object && object.spec;
+  if (!isJsonObject(spec) || !isJsonObject(spec['names'])) return undefined;
+  const [group, kind] = [spec['group'], spec['names']['kind']];
+  return typeof group === 'string' && typeof kind === 'string' ? `${group}/${kind}` : undefined;
+}
+
+const LISTED_MAX = 3;
+
+/** `a`, `a and b`, `a, b, c and 2 more`. */
+export function listText(items: readonly string[]): string {
+  const rest = items.length - LISTED_MAX;
+  const shown = rest > 0 ? [...items.slice(0, LISTED_MAX), `${rest} more`] : items;
+  return [shown.slice(0, -1).join(', '), shown.at(-1)].filter(Boolean).join(' and ');
+}

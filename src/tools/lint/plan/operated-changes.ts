@@ -1,0 +1,79 @@
+// Compares two versions of the custom resources of databases, by the catalog's rows for operators.
+import { compareQuantities, parseQuantity } from '../../../core/api/meta/quantity.ts';
+import type { Json, KubernetesObject } from '../../../core/api/meta/object.ts';
+import {
+  fieldsAt,
+  operatedStoreOf,
+  textOf,
+  type OperatedStore,
+} from '../../catalog/plan/operated-store.ts';
+import type { FieldRule } from '../../catalog/plan/operator.ts';
+import type { Change } from './change.ts';
+import type { Problem } from './finding.ts';
+
+export interface OperatedChange extends OperatedStore {
+  readonly old: KubernetesObject;
+  readonly next: KubernetesObject;
+}
+
+/** Manifests are compared with manifests, because a cluster's objects also have defaults. */
+export function operatedChanges({ applied, after }: Change): OperatedChange[] {
+  return [...after.objects].flatMap(([identity, next]) => {
+    const old = applied.objects.get(identity);
+    const store = old && operatedStoreOf(next);
+    return old && store ? { ...store, old, next } : [];
+  });
+}
+
+/** What the rows with one of these conditions find. */
+export function fieldProblems(change: Change, conditions: readonly FieldRule['when'][]): Problem[] {
+  return operatedChanges(change).flatMap((pair) =>
+    (pair.operator?.changes ?? [])
+      .filter(({ when }) => conditions.includes(when))
+      .flatMap((rule) => problemsOf(rule, pair)),
+  );
+}
+
+function problemsOf(rule: FieldRule, { operator, old, next }: OperatedChange): Problem[] {
+  return rule.fields.flatMap((field) => {
+    const present = fieldsAt(next, field);
+    const former = [...fieldsAt(old, field)];
+    const isFatal = rule.needsOne && !former.some(([path]) => present.has(path));
+    return former.flatMap(([path, from]): Problem | [] => {
+      const to = present.get(path);
+      if (!APPLIES[rule.when](from, to)) return [];
+      const what =
+        to === undefined ? 'is removed' : `changes from ${textOf(from)} to ${textOf(to)}`;
+      const keep = to === undefined ? `Keep ${path}.` : `Keep ${path} at ${textOf(from)}.`;
+      return {
+        severity: isFatal ? 'error' : rule.severity,
+        object: next,
+        message: `${path} ${what}. ${operator?.name} ${rule.effect}.`,
+        steps: [{ how: rule.advice ?? keep }],
+      };
+    });
+  });
+}
+
+const APPLIES: Record<FieldRule['when'], (from: Json, to: Json | undefined) => boolean> = {
+  'is-removed': (_from, to) => to === undefined,
+  changes: (from, to) => textOf(to) !== undefined && textOf(to) !== textOf(from),
+  shrinks: isSmaller,
+  // Zero members only pause a database.
+  falls: (from, to) => Number(to) > 0 && Number(to) < Number(from),
+  'loses-majority': (from, to) => Number(to) > 0 && Number(to) <= Number(from) / 2,
+};
+
+function isSmaller(from: Json, to: Json | undefined): boolean {
+  const [old, next] = [from, to].map((size) => tryQuantity(textOf(size) ?? ''));
+  return old !== undefined && next !== undefined && compareQuantities(next, old) < 0;
+}
+
+/** Nothing has validated a custom resource. */
+function tryQuantity(text: string) {
+  try {
+    return parseQuantity(text);
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,39 @@
+// What the rules are given: the objects of two versions of an application.
+import type { KindRules } from '../../../core/api/kind-rules.ts';
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import type { HelmVersion } from './effect/helm-versions.ts';
+
+type Objects = readonly KubernetesObject[];
+
+/** All objects have their namespaces. */
+export interface Renders {
+  /** As an installation renders it. */
+  readonly current: Objects;
+  /** Without it, only standing dangers are found. */
+  readonly previous?: Objects | undefined;
+  /** The name of the Helm release. Absent for plain manifests. */
+  readonly release?: string | undefined;
+  /** Of the release. */
+  readonly namespace?: string | undefined;
+  readonly helmVersion?: HelmVersion | undefined;
+  /** The CRDs in the `crds/` folders of the two charts. The other lists do not have them. */
+  readonly crds?: Objects | undefined;
+  readonly previousCrds?: Objects | undefined;
+  /** The values that the user gives, and that only one of the two charts reads. */
+  readonly unreadValues?: Readonly<Record<'byPrevious' | 'byCurrent', readonly string[]>>;
+  /** A second render of `current`, which shows the values that are generated. */
+  readonly repeated?: Objects | undefined;
+  /** `current` as an upgrade renders it, when `lookup` finds `previous`, or else `current`. */
+  readonly upgraded?: Objects | undefined;
+  /** Why `upgraded` could not be rendered. */
+  readonly refusal?: string | undefined;
+  /** Those objects of both versions that a cluster has, as it has them. */
+  readonly live?: Objects | undefined;
+  /** The `NAMESPACE/NAME` of the PVCs that this cluster has, if they could be listed. */
+  readonly liveClaims?: ReadonlySet<string> | undefined;
+  /** The path of the chart's value that sets a key of a Secret, by `NAMESPACE/SECRET/KEY`. */
+  readonly valuePaths?: ReadonlyMap<string, readonly string[]> | undefined;
+}
+
+/** The API server's rules for the kind of an object, if they are known. */
+export type RulesOf = (object: KubernetesObject) => KindRules | undefined;

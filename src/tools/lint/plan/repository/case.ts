@@ -1,0 +1,96 @@
+// A finding together with what is known about it in the repository.
+import type { FieldChange } from '../../../../core/api/meta/changed-fields.ts';
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { applicationOf } from '../application.ts';
+import type { Change } from '../change.ts';
+import { originOf } from '../deletions.ts';
+import { destroys, type Outcome } from '../effect/outcome.ts';
+import type { Finding, RuleName } from '../finding.ts';
+import { identityOf } from '../object-names.ts';
+import { rejectedFields } from '../rejected-fields.ts';
+import { templateClaimsOf } from '../workload.ts';
+import { isJudged, upgradedObjects, type Pair } from './pairs.ts';
+import type { Removal } from './removals.ts';
+
+export interface Case {
+  readonly finding: Finding;
+  /** Of the whole cluster. */
+  readonly change: Change;
+  /** The application under which it is reported. */
+  readonly pair: Pair;
+  /** If it is about a deletion: the one from which the others follow. */
+  readonly deletion: Outcome | undefined;
+  readonly removal: Removal | undefined;
+  /** The immutable fields whose change causes it. */
+  readonly fields: readonly FieldChange[];
+}
+
+export type OwnerOf = (object: KubernetesObject) => Pair | undefined;
+
+/** Of several applications with an object, a changed one that still has it is preferred. */
+export function ownerFinder(pairs: readonly Pair[]): OwnerOf {
+  const owners = new Map<string, Pair>();
+  for (const group of [pairs.filter((one) => !isJudged(one)), pairs.filter(isJudged)]) {
+    for (const listOf of LISTS) {
+      for (const pair of group) {
+        for (const object of applicationOf(listOf(pair)).objects.values()) {
+          for (const one of [object, ...templateClaimsOf(object)])
+            owners.set(identityOf(one), pair);
+        }
+      }
+    }
+  }
+  return (object) => owners.get(identityOf(object));
+}
+
+const LISTS: readonly ((pair: Pair) => readonly KubernetesObject[])[] = [
+  ({ old }) => old?.objects ?? [],
+  ({ next }) => next?.objects ?? [],
+  upgradedObjects,
+];
+
+const ABOUT_DELETION = new Set<RuleName>([
+  'pvc-deleted',
+  'namespace-deleted',
+  'crd-deleted',
+  'database-removed',
+  'object-missing',
+  'secret-regenerated',
+]);
+
+/** An object of Argo CD or Flux themselves. What it stands for is judged as an application. */
+export const isOfDeployer = ({ apiVersion, kind }: KubernetesObject) =>
+  /^(\w+\.toolkit\.fluxcd\.io|fluxcd\.controlplane\.io)\//.test(apiVersion) ||
+  (apiVersion.startsWith('argoproj.io/') && kind.startsWith('App'));
+
+interface Surroundings {
+  readonly change: Change;
+  readonly ownerOf: OwnerOf;
+  readonly removed: ReadonlyMap<string, Removal>;
+}
+
+/** Undefined if the finding is about an application that the change leaves alone. */
+export function caseOf(finding: Finding, surroundings: Surroundings): Case | undefined {
+  const { change, ownerOf, removed } = surroundings;
+  if (isOfDeployer(finding.object)) return undefined;
+  const outcome = ABOUT_DELETION.has(finding.rule) && change.effect.outcomeOf(finding.object);
+  // Keeping a Secret that is created anew does not keep its values.
+  const isChanged = finding.rule === 'secret-regenerated' && outcome && outcome.action !== 'delete';
+  const deletion =
+    outcome && destroys(outcome) && !isChanged ? originOf(outcome, change) : undefined;
+  const cause = deletion?.cause;
+  const removal =
+    deletion && cause?.is === 'removed' ? removed.get(identityOf(deletion.object)) : undefined;
+  const pair = removal?.pair ?? ownerOf(deletion?.object ?? finding.object);
+  if (!pair || !(isJudged(pair) || deletion)) return undefined;
+  const rejection = cause?.is === 'forced' ? cause.rejection : undefined;
+  const fields =
+    deletion && rejection ? rejectedFields(deletion.object, rejection) : finding.fields;
+  return { finding, change, pair, deletion, removal, fields: fields ?? [] };
+}
+
+/** The object of a case as it is written before and after the change, where it is. */
+export function manifestsOf({ finding, deletion, change }: Case): KubernetesObject[] {
+  const identity = identityOf(deletion?.object ?? finding.object);
+  return [change.applied, change.after].flatMap(({ manifests }) => manifests.get(identity) ?? []);
+}

@@ -1,0 +1,64 @@
+// Compares the values that a HelmRelease gets in two revisions.
+import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
+import { fieldOf } from '../effect/fields.ts';
+import { listText } from '../object-names.ts';
+import type { Pair } from './pairs.ts';
+import type { RenderedApplication, ValuesSource } from './rendered-application.ts';
+import { objectsWithData, type SettingCheck } from './settings/setting-check.ts';
+import { titleOf } from './tools.ts';
+
+type Sources = readonly ValuesSource[];
+
+const sourcesOf = (one: RenderedApplication | undefined) => one?.chart?.valuesSources ?? [];
+const isOpaque = ({ known }: ValuesSource) => known === undefined;
+const namesOf = (sources: Sources) => listText([...new Set(sources.map(({ name }) => name))]);
+
+/** Values that merely become unreadable, or readable, may be the same as before. */
+export function changesKnownValues({ old, next }: Pair): boolean {
+  const opaque = new Set(
+    [old, next].flatMap(sourcesOf).flatMap((one) => (isOpaque(one) ? one.name : [])),
+  );
+  const knownOf = (application: RenderedApplication | undefined) => [
+    fieldOf(application?.declaration, 'spec.values') ?? null,
+    ...sourcesOf(application).flatMap(({ name, known = '' }) => (opaque.has(name) ? [] : known)),
+  ];
+  return !jsonEqual(knownOf(old), knownOf(next));
+}
+
+/** The sources with unknown values that `others` do not have. */
+function withOwnUnknowns(sources: Sources, others: Sources): Sources {
+  const shared = new Set(others.flatMap(({ placeholders }) => placeholders));
+  return sources.filter(({ placeholders }) => placeholders.some((one) => !shared.has(one)));
+}
+
+export const unreadValues: SettingCheck = ({ old, next }) => {
+  // A release of a helmfile has no declaration.
+  const object = next && (next.declaration ?? objectsWithData(next)[0]);
+  if (!old || !next || !object) return undefined;
+  const [before, after] = [sourcesOf(old), sourcesOf(next)];
+  const finding = { rule: 'value-ignored', severity: 'warning', object } as const;
+  const lost = after.filter(
+    ({ name, isExternal }) =>
+      isExternal && before.some((one) => one.name === name && !one.isExternal),
+  );
+  if (lost.length > 0) {
+    return {
+      ...finding,
+      message: `The repository no longer has ${namesOf(lost)}, from which ${titleOf(next)} takes values. These values were not examined, and the release fails if the cluster lacks them.`,
+      how: 'Make the name in valuesFrom match again, or make sure that something else creates the object. A generator of kustomize appends a hash to the name, unless it has disableNameSuffixHash.',
+    };
+  }
+  const [gone, added] = [withOwnUnknowns(before, after), withOwnUnknowns(after, before)];
+  // With whole values unknown, the render does not show whether the release has data.
+  const replacesValue = gone.length > 0 && objectsWithData(old).length > 0;
+  const changed = [
+    ...gone.filter(isOpaque),
+    ...added.filter((one) => isOpaque(one) || replacesValue),
+  ];
+  if (changed.length === 0) return undefined;
+  return {
+    ...finding,
+    message: `Values of ${titleOf(next)} that lint cannot read have changed, in ${namesOf(changed)}. Their effect was not examined.`,
+    how: 'Check that they change no version, name or storage setting. Keep those settings apart from the passwords and unencrypted, so that lint can examine them.',
+  };
+};

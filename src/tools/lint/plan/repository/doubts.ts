@@ -1,0 +1,169 @@
+// Turns an error into a warning where the repository does not decide it.
+import type {
+  PersistentVolume,
+  PersistentVolumeClaim,
+} from '../../../../core/api/generated/types.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { imageNameOf } from '../../../catalog/plan/image.ts';
+import { operatedStoreOf } from '../../../catalog/plan/operated-store.ts';
+import { applicationOf, objectsOfKind } from '../application.ts';
+import { remediatesByUninstalling } from '../effect/flux.ts';
+import type { Finding } from '../finding.ts';
+import { identityOf, isBuiltIn, labelOf, listText } from '../object-names.ts';
+import { successionsOf } from '../successors.ts';
+import { manifestsOf, type Case } from './case.ts';
+import { asGenerated } from './generated-secrets.ts';
+import { isIgnoredByArgo } from './ignored-differences.ts';
+import { gapOf } from './pairs.ts';
+import { changesKnownValues } from './changed-values.ts';
+import { lineWithValue } from './places.ts';
+import { standsIn, textOfField, textOfObject } from './unknown-values.ts';
+
+/** Returns a sentence with the reason, if there is one. */
+type Doubt = (found: Case) => string | undefined;
+
+export function weighed(found: Case): Finding {
+  const { finding } = found;
+  if (finding.severity !== 'error') return finding;
+  const doubt = DOUBTS.map((one) => one(found)).find(Boolean);
+  if (!doubt) return asGenerated(found) ?? finding;
+  return { ...finding, severity: 'warning', message: `${finding.message} ${doubt}` };
+}
+
+const unknownOf = ({ pair }: Case) => [...(pair.old?.unknown ?? []), ...(pair.next?.unknown ?? [])];
+
+const dependsOn = (names: readonly string[]) =>
+  names.length === 0
+    ? undefined
+    : `That depends on ${listText([...new Set(names)])}, which lint cannot read.`;
+
+const onPlaceholder: Doubt = (found) => {
+  const { finding, fields, removal, change } = found;
+  const unknown = unknownOf(found);
+  if (unknown.length === 0) return undefined;
+  const namesIn = (text: string) =>
+    unknown.filter((one) => standsIn(one, text)).map(({ name }) => name);
+  const manifests = manifestsOf(found);
+  if (fields.length > 0) {
+    // One known field is enough for a rejection.
+    const names = fields.map((field) => namesIn(textOfField(field, manifests)));
+    return names.every((list) => list.length > 0) ? dependsOn(names.flat()) : undefined;
+  }
+  if (removal && removal.reason.is !== 'retargeted') {
+    // A new object may be the old one, if either name is unknown.
+    const added = objectsOfKind(change.after, removal.object.kind).filter(
+      (one) => !change.before.objects.has(identityOf(one)),
+    );
+    const isPruned = removal.reason.is === 'pruned' && added.length > 0;
+    return isPruned
+      ? dependsOn(namesIn([removal.object, ...added].map(identityOf).join()))
+      : undefined;
+  }
+  const texts = finding.rule === 'secret-regenerated' ? manifests.map(textOfObject) : [];
+  return dependsOn(namesIn([finding.message, ...texts].join()));
+};
+
+/** Unknown values can set any field, but not one that the change itself sets. */
+const onValues: Doubt = (found) => {
+  const { pair, removal } = found;
+  const names = unknownOf(found).flatMap(({ name, placeholder }) => (placeholder ? [] : name));
+  if (names.length === 0 || (removal && /ended|retargeted/.test(removal.reason.is)))
+    return undefined;
+  const isOfValues = found.fields.length === 0 && changesKnownValues(pair);
+  return isOfValues || lineWithValue(found) ? undefined : dependsOn(names);
+};
+
+const ignoredDifference: Doubt = ({ finding, fields, pair }) => {
+  const application = pair.next?.declaration;
+  const isIgnored =
+    finding.rule === 'upgrade-rejected' &&
+    fields.length > 0 &&
+    fields.every(({ field }) => isIgnoredByArgo(finding.object, field, application));
+  return isIgnored
+    ? 'But the Application ignores differences there, so Argo CD leaves the field as it is, and the change has no effect.'
+    : undefined;
+};
+
+const remediated: Doubt = ({ finding, fields, pair, change }) =>
+  finding.rule === 'upgrade-rejected' &&
+  fields.length > 0 &&
+  remediatesByUninstalling(pair.next?.declaration) &&
+  change.effect.outcomeOf(finding.object)?.action === 'replace'
+    ? 'Flux then uninstalls the release, and installs it again.'
+    : undefined;
+
+/** A PersistentVolume that is written by hand is retained by default. */
+const retainedVolume: Doubt = ({ finding: { rule, object }, change }) => {
+  if (rule !== 'pvc-deleted' || object.kind !== 'PersistentVolumeClaim') return undefined;
+  const { volumeName } = (object as PersistentVolumeClaim).spec ?? {};
+  const volume = objectsOfKind<PersistentVolume>(change.before, 'PersistentVolume').find((one) => {
+    const { name, namespace } = one.spec?.claimRef ?? {};
+    return (
+      nameOf(one) === volumeName || (name === nameOf(object) && namespace === namespaceOf(object))
+    );
+  });
+  return volume && (volume.spec?.persistentVolumeReclaimPolicy ?? 'Retain') === 'Retain'
+    ? `Here the data stays, because the PersistentVolume ${nameOf(volume)} is retained. A new PVC cannot bind it while it is released.`
+    : undefined;
+};
+
+/** Many applications bring their own Namespace, and take it along when they leave. */
+const ownNamespace: Doubt = ({ finding: { rule, object }, change, pair }) => {
+  if (rule !== 'namespace-deleted') return undefined;
+  const isInside = (one: KubernetesObject) => namespaceOf(one) === nameOf(object);
+  const workloads = [...change.before.workloads.values()].filter((one) => isInside(one.object));
+  const hasData =
+    workloads.some(({ disks }) => disks.length > 0) ||
+    [...change.before.objects.values()].some(
+      (one) => isInside(one) && (one.kind === 'PersistentVolumeClaim' || operatedStoreOf(one)),
+    );
+  const isOwn = workloads.some((one) =>
+    pair.old?.objects.some((own) => identityOf(own) === identityOf(one.object)),
+  );
+  const isUsed = [...change.after.objects.values()].some(isInside);
+  return isOwn && !hasData && !isUsed ? 'The application itself has no data there.' : undefined;
+};
+
+/** A Secret often makes way for an ExternalSecret or a SealedSecret of the same name. */
+const providedSecret: Doubt = ({ finding: { rule, object }, deletion, change }) => {
+  if (rule !== 'secret-regenerated' || !deletion) return undefined;
+  const provider = [...change.after.objects.values()].find(
+    (one) =>
+      !isBuiltIn(one) &&
+      /Secret|Item/.test(one.kind) &&
+      namespaceOf(one) === namespaceOf(object) &&
+      textOfObject(one).includes(`"${nameOf(object)}"`),
+  );
+  return provider && `That is harmless if ${labelOf(provider)} provides the same values.`;
+};
+
+/** One commit may remove an application and add an unrelated one with the same mount path. */
+const unrelatedSuccessor: Doubt = ({ finding: { rule, object }, change, pair }) => {
+  if (rule !== 'data-left-behind') return undefined;
+  const { old, next } = successionsOf(change).find((one) => one.next?.object === object) ?? {};
+  if (!old || !next || identityOf(old.object) === identityOf(object)) return undefined;
+  const images = new Set(old.pod.containers?.map(imageNameOf));
+  const isRelated =
+    next.pod.containers?.some((one) => images.has(imageNameOf(one))) ||
+    applicationOf(pair.old?.objects ?? []).workloads.has(identityOf(old.object));
+  return isRelated
+    ? undefined
+    : `That matters only if it is the successor of ${labelOf(old.object)}.`;
+};
+
+const inGap: Doubt = ({ finding, pair }) =>
+  finding.rule === 'object-missing' && gapOf(pair) !== undefined
+    ? 'The part of the application that was not rendered may have it.'
+    : undefined;
+
+const DOUBTS = [
+  inGap,
+  providedSecret,
+  unrelatedSuccessor,
+  onPlaceholder,
+  onValues,
+  ignoredDifference,
+  remediated,
+  retainedVolume,
+  ownNamespace,
+];

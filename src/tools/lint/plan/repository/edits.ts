@@ -1,0 +1,148 @@
+// The fixes of a finding as edits to the repository, in the order in which to merge them.
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { nounOf } from '../deletions.ts';
+import { RESOURCES_FINALIZER, SYNC_OPTIONS } from '../effect/argo-cd.ts';
+import { markGroupOf } from '../effect/flux.ts';
+import { identityOf, labelOf, listText } from '../object-names.ts';
+import { HAS_DATA } from '../rules/upgrade-rejected.ts';
+import type { Case } from './case.ts';
+import { causeOf, commonAnnotationOf, declarationPlace, documentOf, rootOf } from './places.ts';
+import type { Removal } from './removals.ts';
+import type { Place, RenderedApplication } from './rendered-application.ts';
+import { engineOf, titleOf } from './tools.ts';
+
+export interface Edit {
+  /** One or more whole sentences. */
+  readonly how: string;
+  readonly place?: Place | undefined;
+}
+
+/** `leavesData`: the same object has an open finding of data-left-behind. */
+export function editsOf(found: Case, { leavesData = false } = {}): Edit[] {
+  const { finding, deletion, removal, fields } = found;
+  const place = causeOf(found);
+  if (finding.isUnchanged !== true && removal) return againstRemoval(found, removal);
+  if (deletion?.cause?.is === 'forced') {
+    const rest =
+      fields.length > 0
+        ? 'Keep the immutable fields as they are, and remove'
+        : 'In a commit before this one, remove';
+    return [{ how: `${rest} ${deletion.cause.setting}.`, place }];
+  }
+  if (finding.rule === 'upgrade-rejected' && leavesData) {
+    const how =
+      'Resolve data-left-behind for this object first. Do not force this change or delete the object, because only the rejection keeps its pods on their data.';
+    return [{ how, place }];
+  }
+  if (finding.rule === 'upgrade-rejected' && fields.length > 0) return againstRejection(found);
+  const sentences = finding.steps.flatMap(({ how, commands, asEdit }) =>
+    commands ? (asEdit ?? []) : how,
+  );
+  return sentences.map((how, index) => ({ how, place: index === 0 ? place : undefined }));
+}
+
+/** The annotation that keeps an object when it is pruned, and when its application is deleted. */
+export function keepingMarkOf(application: RenderedApplication): string {
+  const marks = {
+    argocd: `${SYNC_OPTIONS}: Prune=false,Delete=false`,
+    flux: `${markGroupOf(application.declaration)}/prune: disabled`,
+    helm: 'helm.sh/resource-policy: keep',
+    kubectl: `that keeps it from being pruned (${SYNC_OPTIONS}: Prune=false for Argo CD, ${markGroupOf()}/prune: disabled for Flux)`,
+  };
+  return marks[engineOf(application)];
+}
+
+/** Empty, or a sentence that starts with a space. */
+export function versionAdviceOf({ chart }: RenderedApplication): string {
+  return chart?.versioned
+    ? ` If you edit the chart for that, raise the version in ${chart.versioned.file} in the same commit, or Flux does not deploy the edit.`
+    : '';
+}
+
+function marking(object: KubernetesObject, application: RenderedApplication, mark: string) {
+  const [key = ''] = mark.split(':');
+  const common = object.metadata.annotations?.[key] && commonAnnotationOf(key, application);
+  if (common) {
+    const how = "in commonAnnotations, which overwrite the object's own and apply to all objects";
+    return { what: `${labelOf(object)} the annotation ${mark} (${how})`, place: common };
+  }
+  const place = documentOf(object, application);
+  const through = place ? '' : ", through the chart's values or a patch";
+  return {
+    what: `${labelOf(object)} the annotation ${mark}${through}`,
+    place: place ?? declarationPlace(application),
+  };
+}
+
+function againstRemoval(found: Case, removal: Removal): Edit[] {
+  const { object, pair, reason, heir } = removal;
+  const old = pair.old ?? pair.application;
+  const { what, place } = marking(object, old, keepingMarkOf(old));
+  const cause = causeOf(found);
+  if (reason.is === 'remediated') {
+    const how =
+      'Set spec.upgrade.remediation.strategy to rollback, and keep the immutable fields as they are.';
+    return [{ how, place: declarationPlace(pair.application) }];
+  }
+  const whole = reason.is === 'ended' ? sparing(rootOf(removal).pair.old ?? old) : undefined;
+  const isTakenOver = heir !== undefined || found.change.after.objects.has(identityOf(object));
+  const afterwards = isTakenOver
+    ? `The ${nounOf(object)} is then taken over as it is.`
+    : `The ${nounOf(object)} then stays in the cluster. If it is no longer needed, accept this finding instead.`;
+  const first = `First merge a commit that only gives ${what}, and wait until it is applied.`;
+  return [
+    { how: `${first}${versionAdviceOf(old)}`, place },
+    ...(whole ? [whole] : []),
+    { how: `Then merge this change. ${afterwards}`, place: cause },
+  ];
+}
+
+/** The edit that keeps all objects of an application when it is deleted. */
+function sparing(application: RenderedApplication): Edit | undefined {
+  const { declaration, generator } = application;
+  const settings: Readonly<Record<string, string>> = {
+    Application: `remove the finalizer ${RESOURCES_FINALIZER}`,
+    ApplicationSet: `set spec.syncPolicy.preserveResourcesOnDeletion to true in the ApplicationSet, and have no finalizer in its template`,
+    Kustomization: 'set spec.deletionPolicy to Orphan',
+    HelmRelease: 'set spec.suspend to true',
+  };
+  const setting = settings[generator?.kind ?? ''] ?? settings[declaration?.kind ?? ''];
+  const how = `Or, to keep all objects of ${titleOf(application)}, let that first commit ${setting}.`;
+  return setting === undefined ? undefined : { how, place: declarationPlace(application) };
+}
+
+function againstRejection(found: Case): Edit[] {
+  const { finding, fields, pair, change } = found;
+  const { object } = finding;
+  const { application } = pair;
+  const place = causeOf(found);
+  const keep = { how: `Keep ${listText(fields.map(({ field }) => field))} as before.`, place };
+  if (HAS_DATA.test(object.kind)) {
+    const how =
+      object.kind === 'PersistentVolumeClaim'
+        ? 'Or add a second PVC in one commit, copy the data to it, and switch the pods over in the next. Do not force this change, because that deletes the data.'
+        : `Do not force this change, because that deletes the ${object.kind} with its content.`;
+    return [keep, { how }];
+  }
+  const old = change.before.workloads.get(identityOf(object));
+  const claims = old?.disks.some(({ template }) => template)
+    ? ' Its existing PVCs stay, with their present size and class.'
+    : '';
+  const retain = {
+    how: `Or first merge a commit that sets persistentVolumeClaimRetentionPolicy.whenDeleted to Retain, and wait until it is applied.${versionAdviceOf(application)}`,
+    place: documentOf(object, pair.old) ?? declarationPlace(application),
+  };
+  const [start, preparation] = old?.deletesClaims ? ['Then', [retain]] : ['Or', []];
+  const mark = {
+    argocd: `${SYNC_OPTIONS}: Force=true,Replace=true`,
+    flux: `${markGroupOf(application.declaration)}/force: enabled`,
+  }[engineOf(application) as string];
+  if (mark === undefined) {
+    const how = `${start} merge this change, and have ${labelOf(object)} deleted in the cluster${claims && ' without its pods (--cascade=orphan)'}, because no setting makes the deployer do that. The next upgrade creates it again.${claims}`;
+    return [keep, ...preparation, { how }];
+  }
+  const forcing = marking(object, application, mark);
+  const how = `${start}, in this change, give ${forcing.what}. It is then deleted${old ? ' with its pods' : ''}, and created again.${claims}`;
+  const last = { how: 'Remove that annotation in the next commit.' };
+  return [keep, ...preparation, { how, place: forcing.place }, last];
+}

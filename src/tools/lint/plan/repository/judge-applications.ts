@@ -1,0 +1,155 @@
+// Judges the applications of a repository, those of each cluster together.
+import { nameOf } from '../../../../core/api/meta/object.ts';
+import { isAbout } from '../acceptance.ts';
+import { applicationOf } from '../application.ts';
+import { changeOf } from '../change.ts';
+import { unrenderedUpgrade } from '../deployer-refusals.ts';
+import { examinedOf, type Examined } from '../examined.ts';
+import { findProblems } from '../find-problems.ts';
+import type { Acceptance, Finding } from '../finding.ts';
+import { identityOf } from '../object-names.ts';
+import type { Renders, RulesOf } from '../renders.ts';
+import { withoutSecrets } from '../without-secrets.ts';
+import { caseOf, isOfDeployer, ownerFinder, type Case } from './case.ts';
+import { weighed } from './doubts.ts';
+import { editsOf, type Edit } from './edits.ts';
+import { deletedWithApplication } from './own-rules.ts';
+import { groupsOf, isJudged, pairsOf, upgradedObjects, type Pair } from './pairs.ts';
+import { causeOf, declarationPlace } from './places.ts';
+import { Removals } from './removals.ts';
+import type { Place, RenderedApplication, Revisions } from './rendered-application.ts';
+import { repositoryDeployer } from './repository-deployer.ts';
+import { checkSettings } from './settings/check-settings.ts';
+
+export interface RepositoryFinding extends Finding {
+  readonly application: RenderedApplication;
+  readonly place: Place | undefined;
+  /** They take the place of the steps. */
+  readonly edits: readonly Edit[];
+}
+
+interface Options {
+  readonly rulesOf: RulesOf;
+  readonly accepted: readonly Acceptance[];
+}
+
+/** A name without its cluster, or without its namespace, stands for the application in all. */
+export function isNamed({ name, declaration }: RenderedApplication, given: string): boolean {
+  const isOfDeclaration = declaration !== undefined && nameOf(declaration) === given;
+  return name === given || name.startsWith(`${given} (`) || isOfDeclaration;
+}
+
+export function judgeApplications(revisions: Revisions, { rulesOf, accepted }: Options) {
+  const pairs = pairsOf(revisions);
+  const removals = new Removals(pairs);
+  const hasBase = revisions.previous !== undefined;
+  // A parent in one cluster can delete an unchanged application of another.
+  const isAffected = (pair: Pair) => isJudged(pair) || removals.of(pair).length > 0;
+  const groups = groupsOf(pairs)
+    .filter((group) => group.some(isAffected))
+    .map((group) => {
+      const deployer = repositoryDeployer(group, removals);
+      const change = changeOf(rendersOf(group, hasBase), rulesOf, deployer);
+      const ownerOf = ownerFinder(group);
+      const rules = { 'pvc-deleted-on-uninstall': deletedWithApplication(ownerOf) };
+      const surroundings = { change, ownerOf, removed: deployer.removed };
+      const cases = withoutSecrets(findProblems(change, accepted, rules), change).flatMap(
+        (finding) => caseOf(finding, surroundings) ?? [],
+      );
+      const unrendered = group.filter(isJudged).flatMap((pair): Case[] => {
+        const { release, namespace, refusal } = pair.next?.chart ?? {};
+        const problems = unrenderedUpgrade({ current: [], release, namespace, refusal });
+        const findings = problems.map((one) => ({ rule: 'upgrade-rejected' as const, ...one }));
+        const rest = { change, pair, deletion: undefined, removal: undefined, fields: [] };
+        return withoutSecrets(findings, change).map((finding) => ({ finding, ...rest }));
+      });
+      const findings = findingsOf([...cases, ...unrendered], accepted);
+      return { change, findings, examined: examinedIn(group.filter(isJudged), hasBase) };
+    });
+  const rank = ({ severity }: Finding) => Number(severity !== 'error');
+  return {
+    pairs,
+    changes: groups.map(({ change }) => change),
+    findings: groups
+      .flatMap(({ findings }) => findings)
+      .concat(hasBase ? ofSettings(pairs, accepted) : [])
+      .sort((left, right) => rank(left) - rank(right)),
+    examined: groups.map(({ examined }) => examined),
+  };
+}
+
+/** Where two applications have an object, the manifest of a changed one counts. */
+function rendersOf(group: readonly Pair[], hasBase: boolean): Renders {
+  const all = (listOf: (pair: Pair) => Renders['previous']) =>
+    group.toReversed().flatMap((pair) => listOf(pair) ?? []);
+  const current = all(({ next }) => next?.objects);
+  const repeated = all(({ next }) => next?.repeated ?? next?.objects);
+  if (hasBase) {
+    return {
+      previous: all(({ old }) => old?.objects),
+      current,
+      repeated,
+      upgraded: all(upgradedObjects),
+    };
+  }
+  const upgraded = all(({ next }) => next?.chart?.upgraded ?? next?.repeated ?? next?.objects);
+  return { current, repeated, upgraded };
+}
+
+/** Declarations are not counted, because each of them is an application. */
+function examinedIn(pairs: readonly Pair[], hasBase: boolean): Examined {
+  const { previous = [], current } = rendersOf(pairs, hasBase);
+  const without = (objects: Renders['current']) =>
+    applicationOf(objects.filter((one) => !isOfDeployer(one)));
+  const refusal = pairs.map(({ next }) => next?.chart?.refusal).find(Boolean);
+  return examinedOf({
+    before: without(previous),
+    after: without(current),
+    renders: { current, refusal },
+  });
+}
+
+function acceptanceOf(finding: Finding, { application }: Pair, accepted: readonly Acceptance[]) {
+  const reason = accepted.find(
+    (entry) =>
+      entry.rule === finding.rule &&
+      isNamed(application, entry.application ?? application.name) &&
+      isAbout(entry, finding.object),
+  )?.reason;
+  return finding.accepted ?? reason;
+}
+
+function findingsOf(cases: readonly Case[], accepted: readonly Acceptance[]): RepositoryFinding[] {
+  const leavingData = new Set(
+    cases
+      .filter(({ finding }) => finding.rule === 'data-left-behind')
+      .filter(({ finding, pair }) => acceptanceOf(finding, pair, accepted) === undefined)
+      .map(({ finding }) => identityOf(finding.object)),
+  );
+  return cases.map((found) => {
+    const finding = weighed(found);
+    const leavesData = leavingData.has(identityOf(finding.object));
+    return {
+      ...reported(finding, found.pair, accepted),
+      place: causeOf(found),
+      edits: editsOf({ ...found, finding }, { leavesData }),
+    };
+  });
+}
+
+function reported(finding: Finding, pair: Pair, accepted: readonly Acceptance[]) {
+  const reason = acceptanceOf(finding, pair, accepted);
+  return {
+    ...finding,
+    ...(reason !== undefined && { accepted: reason }),
+    application: pair.application,
+  };
+}
+
+function ofSettings(pairs: readonly Pair[], accepted: readonly Acceptance[]): RepositoryFinding[] {
+  return checkSettings(pairs).map(({ pair, how, place: given, ...rest }) => {
+    const found = given ?? declarationPlace(pair.application);
+    const place = found && { file: found.file, line: found.line };
+    return { ...reported({ ...rest, steps: [] }, pair, accepted), place, edits: [{ how, place }] };
+  });
+}

@@ -1,0 +1,50 @@
+// The rules that differ in a repository, because each application has its own deployer.
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { objectsOfKind } from '../application.ts';
+import type { Rule } from '../change.ts';
+import { remediatesByUninstalling } from '../effect/flux.ts';
+import type { Problem } from '../finding.ts';
+import type { OwnerOf } from './case.ts';
+import { keepingMarkOf, versionAdviceOf } from './edits.ts';
+import type { RenderedApplication } from './rendered-application.ts';
+import { fateOnDeletion, fateOnUninstall, engineOf, titleOf } from './tools.ts';
+
+/** Finds the PVCs that go with their application. */
+export const deletedWithApplication =
+  (ownerOf: OwnerOf): Rule =>
+  ({ after, renders }) => {
+    const sets = [...after.workloads.values()]
+      .filter(({ deletesClaims, disks }) => deletesClaims && disks.some(({ template }) => template))
+      .map(({ object }) => object);
+    return [...objectsOfKind(after, 'PersistentVolumeClaim'), ...sets].flatMap((object) => {
+      const pair = ownerOf(object);
+      // The rule is also applied to the base alone, to find what is unchanged.
+      const application = renders.previous ? pair?.next : (pair?.old ?? pair?.next);
+      return (application && problemOf(object, application)) ?? [];
+    });
+  };
+
+function problemOf(
+  object: KubernetesObject,
+  application: RenderedApplication,
+): Problem | undefined {
+  const engine = engineOf(application);
+  const fate = engine === 'helm' ? fateOnUninstall(object) : fateOnDeletion(object, application);
+  if (engine === 'kubectl' || fate.is === 'kept') return undefined;
+  const title = titleOf(application);
+  const event = remediatesByUninstalling(application.declaration)
+    ? `Any failed upgrade makes Flux uninstall ${title}, which`
+    : `${application.declaration ? 'Removing or renaming' : 'Uninstalling'} ${title}`;
+  const [what, how] =
+    object.kind === 'PersistentVolumeClaim'
+      ? [
+          'this PVC, and with most storage classes also its data',
+          `Give it the annotation ${keepingMarkOf(application)}.`,
+        ]
+      : [
+          'this set, and its retention policy then deletes its PVCs',
+          'Set persistentVolumeClaimRetentionPolicy.whenDeleted to Retain.',
+        ];
+  const steps = [{ how: `${how}${versionAdviceOf(application)}` }];
+  return { severity: 'warning', object, message: `${event} deletes ${what}.`, steps };
+}

@@ -1,0 +1,118 @@
+// Pairs the applications of two revisions, and decides which of them can be judged.
+import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { operatedStoreOf } from '../../../catalog/plan/operated-store.ts';
+import { append, applicationOf } from '../application.ts';
+import { identityOf, labelOf } from '../object-names.ts';
+import type { RenderedApplication, Revisions } from './rendered-application.ts';
+import { withoutUnreadableFields } from './unknown-values.ts';
+
+export interface Pair {
+  /** The latest version that there is. */
+  readonly application: RenderedApplication;
+  /** Absent: the application is new. */
+  readonly old: RenderedApplication | undefined;
+  /** Absent: the application is removed. */
+  readonly next: RenderedApplication | undefined;
+  /** The application that declares it. */
+  parent?: Pair | undefined;
+  /** The change affects it, or there is no base. */
+  readonly isChanged: boolean;
+  /** Why it is not examined. Then it counts as unchanged, so that nothing seems to be removed. */
+  readonly failure?: string;
+}
+
+export const isJudged = ({ isChanged, failure }: Pair) => isChanged && failure === undefined;
+
+export const gapOf = ({ old, next }: Pair) => next?.gap ?? old?.gap;
+
+type ById = ReadonlyMap<string, RenderedApplication>;
+
+/** Without a previous revision, each application is paired with itself. */
+export function pairsOf({ previous, current }: Revisions): Pair[] {
+  const byId = (list: readonly RenderedApplication[]): ById =>
+    new Map(list.map((one) => [one.id, withoutUnreadableFields(one)]));
+  const news = byId(current);
+  const olds = previous ? byId(previous) : news;
+  const pairs = [...new Map([...olds, ...news])].map(([id, application]): Pair => {
+    const [old, next] = [olds.get(id), news.get(id)];
+    const isChanged = [old, next].some((one) => one && one.isContext !== true);
+    const failureOf = (one?: RenderedApplication, other?: RenderedApplication) =>
+      one?.failure ?? (one && isChanged ? invalidObject(one, previous && other) : undefined);
+    const former = failureOf(old, next);
+    const failure =
+      // A broken base matters more than a chart that neither revision can get.
+      (old?.isBroken ? undefined : failureOf(next, old)) ??
+      (former && (next ? inBase(former) : former)) ??
+      (next ? undefined : hiddenBy(application, olds, news)) ??
+      (old ? undefined : hiddenBy(application, news, olds));
+    if (isChanged && failure === undefined) return { application, old, next, isChanged };
+    const same = isChanged ? old : application;
+    const known = same?.failure === undefined ? same : undefined;
+    // Its parent may have changed all the same.
+    const earlier = known && { ...known, parent: (old ?? known).parent };
+    return { application, old: earlier, next: known, isChanged, ...(failure && { failure }) };
+  });
+  const pairOf = new Map(pairs.map((pair) => [pair.application.id, pair]));
+  for (const pair of pairs) pair.parent = pairOf.get(pair.application.parent ?? '');
+  return pairs;
+}
+
+const inBase = (failure: string) =>
+  `In the base revision: ${failure.replace(/\.$/, '')}. If this change repairs that, run lint with --since and the last commit in which the application was intact. If no earlier commit can be rendered, review the change by hand and accept it in the options file`;
+
+/** An invalid object that the change leaves alone hides nothing about the change. */
+function invalidObject({ objects, chart }: RenderedApplication, other?: RenderedApplication) {
+  const isUnchanged = (object: KubernetesObject) =>
+    other !== undefined &&
+    jsonEqual(applicationOf(other.objects).manifests.get(identityOf(object)), object);
+  const [found] = [objects, chart?.upgraded ?? []]
+    .flatMap((list) => [...applicationOf(list).malformed])
+    .filter(([object]) => !isUnchanged(object));
+  return found && `${labelOf(found[0])} is not valid: ${found[1]}`;
+}
+
+/** An application only seems to be missing where one that declares it could not be rendered. */
+function hiddenBy(application: RenderedApplication, own: ById, other: ById): string | undefined {
+  const ancestors = new Set([application.parent]);
+  for (const id of ancestors) {
+    const failed = other.get(id ?? '');
+    if (failed?.failure !== undefined)
+      return `It belongs to ${failed.name}, which was not examined.`;
+    ancestors.add(own.get(id ?? '')?.parent);
+  }
+  return undefined;
+}
+
+/** The objects that the deployer gets when it upgrades the application. */
+export const upgradedObjects = ({ old, next }: Pair) =>
+  (old && next?.chart?.upgraded) ?? next?.objects ?? [];
+
+/**
+ * The applications that are judged together: those of one cluster. Two that give the same PVC or
+ * workload different manifests, as overlays do, cannot be in one cluster, and are kept apart.
+ */
+export function groupsOf(pairs: readonly Pair[]): Pair[][] {
+  type Group = { pairs: Pair[]; objects: Map<string, KubernetesObject> };
+  const byCluster = new Map<string, Group[]>();
+  for (const pair of pairs.toSorted((left, right) => +isJudged(right) - +isJudged(left))) {
+    const cluster = pair.application.cluster ?? '';
+    const own = [pair.old, pair.next].flatMap((one, side) =>
+      (one?.objects ?? [])
+        .filter(isStateful)
+        .map((object) => [`${side} ${identityOf(object)}`, object] as const),
+    );
+    const fits = ({ objects }: Group) =>
+      own.every(([key, object]) => jsonEqual(objects.get(key) ?? object, object));
+    const found = byCluster.get(cluster)?.find(fits);
+    const group: Group = found ?? { pairs: [], objects: new Map() };
+    if (!found) append(byCluster, cluster, group);
+    group.pairs.push(pair);
+    for (const [key, object] of own) group.objects.set(key, object);
+  }
+  return [...byCluster.values()].flat().map((group) => group.pairs);
+}
+
+const isStateful = (object: KubernetesObject) =>
+  /^(PersistentVolumeClaim|StatefulSet|OrdinalSet|Deployment)$/.test(object.kind) ||
+  operatedStoreOf(object) !== undefined;

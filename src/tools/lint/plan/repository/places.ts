@@ -1,0 +1,177 @@
+// Finds the line of the repository that causes a finding, and the line at which its object is
+// written. Renders do not record either, so both are searched for by their text.
+import { changedFields, type FieldChange } from '../../../../core/api/meta/changed-fields.ts';
+import { isJsonObject, nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { manifestsOf, type Case } from './case.ts';
+import { changedLines, linesOf, type ChangedLine } from './changed-lines.ts';
+import type { Pair } from './pairs.ts';
+import type { Removal } from './removals.ts';
+import type { Place, RenderedApplication, SourceFile } from './rendered-application.ts';
+
+interface Document extends Place {
+  readonly kind: string;
+  readonly name: string;
+  readonly lines: readonly [first: number, last: number];
+}
+
+function cached<Key extends object, Value>(compute: (key: Key) => Value): (key: Key) => Value {
+  const values = new WeakMap<Key, Value>();
+  return (key) => {
+    const value = values.get(key) ?? compute(key);
+    values.set(key, value);
+    return value;
+  };
+}
+
+export const filesOf = cached((application: RenderedApplication) => application.files?.() ?? []);
+const documentsOf = cached((one: RenderedApplication) => filesOf(one).flatMap(documentsIn));
+export const changesOf = cached(({ old, next }: Pair) =>
+  changedLines(old ? filesOf(old) : [], next ? filesOf(next) : []),
+);
+
+function documentsIn({ path: file, text }: SourceFile): Document[] {
+  let first = 1;
+  return text.split(/^---(?=\s|$)/m).flatMap((part) => {
+    const start = first;
+    first += linesOf(part).length - 1;
+    const kind =
+      /^(?:\{.{0,80}?)?"?kind"?: *["']?(\w+)/m.exec(part) ?? /^ +"kind": *"(\w+)/m.exec(part);
+    const metadata = part.slice(part.search(/\bmetadata"?:/));
+    const name =
+      /(?:^|[{,])[ \t]*"?name"?: *(?:&\S+ +)?((?:\$\{.*?\}|\{\{.*?\}\}|[^,}#\n])*)/m.exec(metadata);
+    if (!kind?.[1]) return [];
+    const line = start + linesOf(part.slice(0, kind.index)).length - 1;
+    const written = name?.[1]?.replaceAll(/["']/g, '').trim() ?? '';
+    return { file, line, kind: kind[1], name: written, lines: [start, first] as const };
+  });
+}
+
+/** The document with the object, whose name may have variables or get a prefix from kustomize. */
+export function documentOf(object: KubernetesObject, application: RenderedApplication | undefined) {
+  const scored = (application ? documentsOf(application) : [])
+    .filter(({ kind }) => kind === object.kind)
+    .map((document) => {
+      const literals = document.name.split(/\$\{.*?\}|\{\{.*?\}\}|^\*\w+$/);
+      const fits = literals.every((part) => nameOf(object).includes(part));
+      return { document, score: fits ? literals.join('').length : -1 };
+    });
+  const [best] = scored.toSorted((left, right) => right.score - left.score);
+  return best && best.score >= 0 ? best.document : undefined;
+}
+
+/** The line that sets an annotation for all objects, and so overwrites the object's own value. */
+export function commonAnnotationOf(key: string, application: RenderedApplication) {
+  return filesOf(application).flatMap(({ path: file, text }): Place[] => {
+    const lines = linesOf(text);
+    const start = lines.findIndex((line) => line.startsWith('commonAnnotations:'));
+    const end = lines.findIndex((line, index) => index > start && /^[^\s#]/.test(line));
+    const at = lines.findIndex(
+      (line, index) => index >= start && line.replace(/(^|\s)#.*/, '').includes(key),
+    );
+    return start >= 0 && at >= 0 && (end < 0 || at < end) ? [{ file, line: at + 1 }] : [];
+  })[0];
+}
+
+export function declarationPlace(application: RenderedApplication): Place | undefined {
+  const written = application.generator ?? application.declaration;
+  const [first] = filesOf(application);
+  return (
+    application.place ??
+    (written && documentOf(written, application)) ??
+    (first && { file: first.path, line: 1 })
+  );
+}
+
+/** The version in a tag such as 17.1-bookworm is also a word, because it may be set by itself. */
+const wordsOf = (text: string) =>
+  text
+    .split(/[^\w.+-]+/)
+    .flatMap((word) => [word, word.replace(/^-/, ''), word.replace(/(?<=^[\d.]+)-.*/, '')]);
+
+function leavesOf(value: unknown): string[] {
+  if (Array.isArray(value)) return value.flatMap(leavesOf);
+  if (isJsonObject(value)) return Object.values(value).flatMap(leavesOf);
+  return typeof value === 'string' || typeof value === 'number' ? [String(value)] : [];
+}
+
+/** The words that only the new value has, and those that only the old one has. */
+function wordsOfChanges(changes: readonly FieldChange[]): [added: string[], removed: string[]] {
+  const [from = [], to = []] = (['from', 'to'] as const).map((side) =>
+    changes.flatMap((one) => leavesOf(one[side])).flatMap(wordsOf),
+  );
+  const only = (words: string[], others: Set<string>) =>
+    words.filter((one) => one && !others.has(one));
+  return [only(to, new Set(from)), only(from, new Set(to))];
+}
+
+/** The fields that may be behind a finding of a rule that does not name them. */
+const TELLING: Readonly<Record<string, RegExp>> = {
+  'major-version': /image|version|tag/i,
+  'image-replaced': /image/,
+  'user-changed': /runAs/,
+  'members-removed': /replicas|instances|members|size/i,
+  'operator-storage': /storage|volume|persistence/i,
+  'data-left-behind': /volume|ordinals|\.env\b/i,
+  'pvc-deleted': /replicas|ordinals/,
+  'secret-regenerated': /^(stringD|d)ata|\.env\b/,
+};
+
+function cluesOf(found: Case): [added: string[], removed: string[]] {
+  const { finding, fields, removal } = found;
+  if (removal?.reason.is === 'retargeted') {
+    return [[removal.reason.change.to], [removal.reason.change.from]];
+  }
+  if (removal) return [[], [nameOf(removal.object), removal.object.kind]];
+  if (fields.length > 0) return wordsOfChanges(fields);
+  const [old, next] = manifestsOf(found);
+  if (!old || !next) return [[nameOf(finding.object)], [nameOf(finding.object)]];
+  const pattern = TELLING[finding.rule];
+  return wordsOfChanges(changedFields(old, next).filter(({ field }) => pattern?.test(field)));
+}
+
+/** The changed line that has the value behind a finding. */
+export function lineWithValue(found: Case, pair = found.pair): ChangedLine | undefined {
+  const { finding, deletion } = found;
+  const document = documentOf(deletion?.object ?? finding.object, pair.next);
+  const isInside = ({ file, line }: Place) =>
+    document?.file === file && line >= document.lines[0] && line <= document.lines[1];
+  const clues = cluesOf(found).map((words) => new Set(words));
+  const [best] = changesOf(pair)
+    .filter(({ text, isRemoved }) => wordsOf(text).some((word) => clues[+isRemoved]?.has(word)))
+    .toSorted(
+      (left, right) => +isInside(right) - +isInside(left) || +left.isRemoved - +right.isRemoved,
+    );
+  return best;
+}
+
+/** The removal of the outermost application, from which this one follows. */
+export function rootOf(removal: Removal): Removal {
+  const through = removal.reason.is === 'ended' ? removal.reason.through : undefined;
+  return through?.reason.is === 'ended' ? rootOf(through) : removal;
+}
+
+const firstOfParent = ({ parent }: Pair) => parent && changesOf(parent)[0];
+
+/** A generator stays as it is when a folder goes. Then the place is `own`, that of the object. */
+function endingPlace({ application, parent }: Pair, own: Place | undefined): Place | undefined {
+  const declared = declarationPlace(application);
+  if (!application.generator) return declared;
+  const changes = parent ? changesOf(parent) : [];
+  return changes.find(({ file }) => file === declared?.file) ?? own ?? declared;
+}
+
+/** Where the change causes the finding, or else where its object is written. */
+export function causeOf(found: Case): Place | undefined {
+  const { pair, finding, removal } = found;
+  const ended = removal?.reason.is === 'ended' ? rootOf(removal).pair : undefined;
+  const own = documentOf(finding.object, pair.application);
+  // A variable or a patch of the parent may be the cause.
+  const ofParent = () => pair.parent && lineWithValue(found, pair.parent);
+  const place = ended
+    ? endingPlace(ended, own)
+    : finding.isUnchanged || pair.old === pair.next || !pair.old
+      ? own
+      : (lineWithValue(found) ?? ofParent() ?? changesOf(pair)[0] ?? firstOfParent(pair) ?? own);
+  const { file, line } = place ?? declarationPlace(pair.application) ?? {};
+  return file === undefined || line === undefined ? undefined : { file, line };
+}

@@ -1,0 +1,146 @@
+// Decides which objects the tools delete because of a commit. An application's declaration is an
+// object of its parent, so one deletion can lead to others.
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { append, applicationOf } from '../application.ts';
+import { deletesApplications } from '../effect/argo-cd.ts';
+import { targetChangeOf, type TargetChange } from '../effect/flux.ts';
+import type { Fate } from '../effect/sync.ts';
+import { identityOf } from '../object-names.ts';
+import { upgradedObjects, type Pair } from './pairs.ts';
+import type { RenderedApplication } from './rendered-application.ts';
+import { engineOf, fateOnDeletion, fateOnPrune, fateOnUninstall, titleOf } from './tools.ts';
+
+export type Reason =
+  /** It leaves the application. */
+  | { readonly is: 'pruned' }
+  /** The application is deleted, because of `through` if a parent deletes its declaration. */
+  | { readonly is: 'ended'; readonly through?: Removal }
+  /** Flux uninstalls the release, and installs another. */
+  | { readonly is: 'retargeted'; readonly change: TargetChange }
+  /** Flux uninstalls the release after its upgrade has failed. */
+  | { readonly is: 'remediated' };
+
+export interface Removal {
+  readonly object: KubernetesObject;
+  /** The application that had the object. */
+  readonly pair: Pair;
+  readonly reason: Reason;
+  /** As in `Fate`. */
+  readonly condition?: string | undefined;
+  /** Another application, which has the object after the change but did not before. */
+  readonly heir?: Pair | undefined;
+}
+
+type Ending = Pick<Removal, 'reason' | 'condition'>;
+
+const has = (objects: readonly KubernetesObject[] | undefined, object: KubernetesObject) =>
+  objects !== undefined && applicationOf(objects).objects.has(identityOf(object));
+
+export class Removals {
+  readonly #pairs: ReadonlyMap<string, Pair>;
+  /** The applications that have an object after the change, by its `identityOf`. */
+  readonly #holders = new Map<string, Pair[]>();
+  /** The same for those that it declares or generates. */
+  readonly #declared = new Map<string, RenderedApplication[]>();
+  readonly #endings = new Map<Pair, Ending | undefined>();
+
+  constructor(pairs: readonly Pair[]) {
+    this.#pairs = new Map(pairs.map((pair) => [pair.application.id, pair]));
+    for (const pair of pairs) {
+      for (const object of upgradedObjects(pair)) append(this.#holders, identityOf(object), pair);
+      const { next } = pair;
+      for (const object of next ? [next.declaration, next.generator] : []) {
+        if (object && next) append(this.#declared, identityOf(object), next);
+      }
+    }
+  }
+
+  of(pair: Pair): Removal[] {
+    const objects = pair.old ? applicationOf(pair.old.objects).objects.values() : [];
+    return [...objects].flatMap((object) => this.#removalOf(object, pair) ?? []);
+  }
+
+  /** Whether the application is installed anew, because it was deleted or uninstalled before. */
+  isReinstalled(pair: Pair): boolean {
+    const ending = this.#endingOf(pair);
+    return (ending !== undefined && !ending.condition) || retargetingOf(pair) !== undefined;
+  }
+
+  #removalOf(object: KubernetesObject, pair: Pair): Removal | undefined {
+    const { old, next } = pair;
+    if (!old) return undefined;
+    const [ending, change] = [this.#endingOf(pair), retargetingOf(pair)];
+    const ways: Ending[] = [];
+    const consider = (fate: Fate, { reason, condition }: Ending) => {
+      if (fate.is === 'deleted') ways.push({ reason, condition: condition ?? fate.condition });
+    };
+    if (ending) consider(fateOnDeletion(object, old), ending);
+    if (change) consider(fateOnUninstall(object), { reason: { is: 'retargeted', change } });
+    else if (next && !has(upgradedObjects(pair), object)) {
+      consider(fateOnPrune(object, old, next), { reason: { is: 'pruned' } });
+    }
+    const way = ways.find(({ condition }) => condition === undefined) ?? ways[0];
+    return way && this.#amongOthers({ object, pair, ...way }, old);
+  }
+
+  /** Nothing orders the syncs of two applications, so the one that deletes may come first. */
+  #amongOthers(removal: Removal, old: RenderedApplication): Removal | undefined {
+    const { object, pair, reason } = removal;
+    const others = (this.#holders.get(identityOf(object)) ?? []).filter((one) => one !== pair);
+    const heirs = others.filter((one) => !has(one.old?.objects, object));
+    // Without a declaration, a folder that moves is the same application.
+    if (!old.declaration && reason.is === 'ended') return heirs.length > 0 ? undefined : removal;
+    const isNear = ({ application }: Pair) => application.cluster === old.cluster;
+    const sharer = others.find((one) => isNear(one) && !heirs.includes(one));
+    // Argo CD and Flux delete only what has their own mark of ownership, but Helm does not look.
+    if (sharer && /argocd|flux/.test(engineOf(old))) {
+      const condition = `unless ${titleOf(sharer.application)}, which has it too, was the last to apply it`;
+      return { ...removal, condition: removal.condition ?? condition };
+    }
+    const heir = heirs.find(isNear);
+    return heir && old.deployer === 'kubectl' ? undefined : { ...removal, heir };
+  }
+
+  #endingOf(pair: Pair): Ending | undefined {
+    if (!this.#endings.has(pair)) {
+      // An application may declare itself.
+      this.#endings.set(pair, undefined);
+      this.#endings.set(pair, pair.old && this.#findEnding(pair, pair.old));
+    }
+    return this.#endings.get(pair);
+  }
+
+  #findEnding(pair: Pair, old: RenderedApplication): Ending | undefined {
+    const { next } = pair;
+    const { declaration, generator } = old;
+    const ended = { reason: { is: 'ended' } } as const;
+    if (!declaration) return next ? undefined : ended;
+    // A root that ceases to declare itself prunes itself.
+    const parent = old.parent === undefined && next ? pair : this.#pairs.get(old.parent ?? '');
+    const written = [declaration, generator].find((one) => one && has(parent?.old?.objects, one));
+    const through = parent && written && this.#removalOf(written, parent);
+    if (through) return { reason: { is: 'ended', through }, condition: through.condition };
+    if (written === declaration) return undefined;
+    // Its destination may have changed, and with that its `id`.
+    const alike = (object: KubernetesObject) =>
+      this.#declared.get(identityOf(object))?.find((one) => one.parent === old.parent);
+    const successor = next ?? alike(declaration);
+    if (!generator) return successor ? undefined : ended;
+    // A generator deletes what it owns, even if something else now declares that.
+    if (successor?.generator && identityOf(successor.generator) === identityOf(generator))
+      return undefined;
+    // A generator that its parent leaves behind goes on as it was.
+    if (parent && written && !has(upgradedObjects(parent), written)) return undefined;
+    const stays = written !== undefined || alike(generator) !== undefined;
+    return !stays || deletesApplications(generator) ? ended : undefined;
+  }
+}
+
+function retargetingOf({ old, next }: Pair): TargetChange | undefined {
+  const [from, to] = [old, next].map((one) =>
+    one?.declaration?.kind === 'HelmRelease' && one.chart
+      ? { ...one.chart, declaration: one.declaration }
+      : undefined,
+  );
+  return from && to && targetChangeOf(from, to);
+}

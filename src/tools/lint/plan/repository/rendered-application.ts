@@ -1,0 +1,120 @@
+// One application of a GitOps repository at one revision, as the rules get it.
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import type { Renders } from '../renders.ts';
+
+/** `helm` is a chart that nothing declares, and `kubectl` such a kustomization or folder. */
+export type DeployerName = 'argocd' | 'flux' | 'helmfile' | 'helm' | 'kubectl';
+
+export interface Place {
+  /** From the root of the repository, with forward slashes. */
+  readonly file: string;
+  readonly line: number;
+}
+
+export interface SourceFile {
+  /** From the root of the repository, with forward slashes. */
+  readonly path: string;
+  readonly text: string;
+}
+
+/** A value that is encrypted, or that only the cluster has. */
+export interface UnknownValue {
+  /** For sentences: `the variable DOMAIN`, `the values in secret/db`. */
+  readonly name: string;
+  /** The text that stands for it in the objects. Without one, it may affect any field. */
+  readonly placeholder?: string | undefined;
+}
+
+/** `spec.values` of a HelmRelease, or an entry of its `valuesFrom`. */
+export interface ValuesSource {
+  /** `configmap/db`. */
+  readonly name: string;
+  /** A digest of what can be read. Absent: all of it is encrypted or external. */
+  readonly known?: string | undefined;
+  /** The placeholders of its unknown values. */
+  readonly placeholders: readonly string[];
+  /** The repository does not have it. */
+  readonly isExternal?: boolean | undefined;
+}
+
+/** A chart of the repository that Flux packages anew only when its version changes. */
+export interface VersionedChart {
+  /** The path of Chart.yaml. */
+  readonly file: string;
+  readonly version: string | undefined;
+  /** A digest of its files. */
+  readonly content: string;
+}
+
+/** What Helm needs to know of a release that it installs itself, as it does not for Argo CD. */
+export interface RenderedChart extends Pick<
+  Renders,
+  'crds' | 'upgraded' | 'refusal' | 'helmVersion'
+> {
+  readonly release: string;
+  readonly namespace: string;
+  /** The name in Chart.yaml. */
+  readonly chartName?: string | undefined;
+  readonly versioned?: VersionedChart | undefined;
+  readonly valuesSources?: readonly ValuesSource[] | undefined;
+}
+
+export interface RenderedApplication {
+  /**
+   * Unique in a revision, and the same in the next one exactly if the tool takes it for the same
+   * application. It has the cluster, and the kind, namespace and name of the declaration.
+   */
+  readonly id: string;
+  /** For people: `shop/db`. */
+  readonly name: string;
+  readonly deployer: DeployerName;
+  /** Applications share objects only if this is the same. */
+  readonly cluster?: string | undefined;
+  /** The URL, name, kubeconfig or context of the cluster that gets its objects, if it names one. */
+  readonly destination?: string | undefined;
+  /**
+   * The Application, Kustomization or HelmRelease as the cluster gets it, after all patches and
+   * substitutions. Pruning, finalizers, force and remediation are read from it.
+   */
+  readonly declaration?: KubernetesObject | undefined;
+  /** The ApplicationSet or ResourceSet that generates the declaration. */
+  readonly generator?: KubernetesObject | undefined;
+  /** The `id` of the application among whose objects the declaration or its generator is. */
+  readonly parent?: string | undefined;
+  /** The `id` of another application whose declaration is the same object of the cluster. */
+  readonly twin?: string | undefined;
+  /** Of an application without a parent: a manifest that is still in its previous folder. */
+  readonly leftBehind?: string | undefined;
+  /** Where the declaration or its generator is written, or else the main file. */
+  readonly place?: Place | undefined;
+  /** With their namespaces. They include the declarations of other applications. */
+  readonly objects: readonly KubernetesObject[];
+  /** The manifests that Argo CD ignores, because a later one has the same name. */
+  readonly shadowed?: readonly KubernetesObject[] | undefined;
+  /** A second render, which shows the values that are generated. */
+  readonly repeated?: readonly KubernetesObject[] | undefined;
+  /** Of a HelmRelease, a release of a helmfile, or a chart. */
+  readonly chart?: RenderedChart | undefined;
+  readonly unknown?: readonly UnknownValue[] | undefined;
+  /** The names of the variables that the repository sets for a Kustomization. */
+  readonly variables?: readonly string[] | undefined;
+  /** The files of the repository that went into the render. They are read only for findings. */
+  readonly files?: (() => readonly SourceFile[]) | undefined;
+  /** Why it could not be rendered. Then it has no objects. */
+  readonly failure?: string | undefined;
+  /** Why a part could not be rendered. Both revisions lack that part, and the rest is judged. */
+  readonly gap?: string | undefined;
+  /** Not even a part can be rendered, although one can in the other revision. */
+  readonly isBroken?: boolean | undefined;
+  /** The releases, charts and namespaces that it names, which are known without a render. */
+  readonly targets?: (() => readonly string[]) | undefined;
+  /** The change does not affect it. It is not judged, but others may use or take its objects. */
+  readonly isContext?: boolean | undefined;
+}
+
+/** An application that only one list has is removed or new, so affected ones must be in both. */
+export interface Revisions {
+  /** Without it, only standing dangers are found. */
+  readonly previous?: readonly RenderedApplication[] | undefined;
+  readonly current: readonly RenderedApplication[];
+}

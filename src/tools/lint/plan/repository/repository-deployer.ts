@@ -1,0 +1,161 @@
+// All tools of a repository as one deployer, so that the rules see the applications of a cluster
+// together.
+import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { applicationOf, type Application } from '../application.ts';
+import { argoSync } from '../effect/argo-cd.ts';
+import type { ClusterModel } from '../effect/cluster-model.ts';
+import type { Deployer, Version } from '../effect/deployer.ts';
+import { fieldOf } from '../effect/fields.ts';
+import { fluxMethod, remediatesByUninstalling } from '../effect/flux.ts';
+import { HELM_KEEP, helmDeployer, helmKeepsOnUpgrade } from '../effect/helm.ts';
+import { RECENT_HELM } from '../effect/helm-versions.ts';
+import { applyWithAnyTool } from '../effect/kubectl.ts';
+import { syncObject } from '../effect/sync.ts';
+import { identityOf } from '../object-names.ts';
+import { isJudged, upgradedObjects, type Pair } from './pairs.ts';
+import { removalText } from './removal-text.ts';
+import type { Removal, Removals } from './removals.ts';
+import type { RenderedApplication } from './rendered-application.ts';
+import { engineOf, fateOnUninstall } from './tools.ts';
+
+export interface RepositoryDeployer extends Deployer {
+  /** After `upgrade`: why it has deleted an object, by its `identityOf`. */
+  readonly removed: ReadonlyMap<string, Removal>;
+}
+
+export function repositoryDeployer(pairs: readonly Pair[], removals: Removals): RepositoryDeployer {
+  const removed = new Map<string, Removal>();
+  const remove = (cluster: ClusterModel, removal: Removal) => {
+    const { object, condition, pair, reason } = removal;
+    if (!cluster.find(object)) return;
+    removed.set(identityOf(object), removal);
+    const propagation = fieldOf(pair.old?.declaration, 'spec.uninstall.deletionPropagation');
+    const orphans = reason.is !== 'pruned' && propagation === 'orphan';
+    cluster.delete(object, { is: 'removed', text: removalText(removal), condition }, { orphans });
+  };
+  return {
+    // Only Helm's deletions and refusals do not name their tool.
+    name: 'Helm',
+    keepingAnnotations: HELM_KEEP,
+    keeps: helmKeepsOnUpgrade,
+    removed,
+    install(cluster, { application }) {
+      if (application.objects.size === 0) return;
+      for (const { old } of pairs) if (old) install(cluster, old);
+    },
+    upgrade(cluster, from, to) {
+      // The deletions come first, which is the worst order that the tools may choose.
+      const all = pairs
+        .flatMap((pair) => removals.of(pair))
+        .toSorted((left, right) => rankOf(left) - rankOf(right));
+      for (const removal of all) if (removal.condition === undefined) remove(cluster, removal);
+      // Those with a condition may never come, so they must not hide what the syncs do.
+      const possible = cluster.copy();
+      for (const removal of all) if (removal.condition !== undefined) remove(possible, removal);
+      for (const pair of pairs) {
+        const { old, next } = pair;
+        if (!next) continue;
+        if (!old || removals.isReinstalled(pair))
+          install(cluster, next, {
+            from: from.application,
+            own: applicationOf(old?.objects ?? []),
+          });
+        else if (isJudged(pair) && upgradeFails(cluster, pair, old, next)) {
+          const uninstalled = remediationOf(pair, next);
+          for (const removal of uninstalled) remove(cluster, removal);
+          if (uninstalled.length > 0) install(cluster, next);
+        }
+      }
+      addDeletions(cluster, possible, to.application);
+      return to;
+    },
+    // The way back is another commit, which is judged when it is made.
+    rollBack() {},
+  };
+}
+
+/** An object is explained by its own deletion rather than by that of its Namespace. */
+const rankOf = ({ object }: Removal) =>
+  Number(/^(Namespace|CustomResourceDefinition)$/.test(object.kind));
+
+/** Deletes what `other` has lost, and then creates again what an application still has. */
+function addDeletions(cluster: ClusterModel, other: ClusterModel, wanted: Application): void {
+  if (other.outcomes.size === 0) return;
+  const staying = [...wanted.objects.values()].flatMap((one) => cluster.find(one) ?? []);
+  for (const { object, cause } of other.outcomes.values()) if (cause) cluster.delete(object, cause);
+  for (const object of staying) if (!cluster.find(object)) cluster.apply(object);
+}
+
+function helmOf({ chart, name, deployer, declaration }: RenderedApplication, action: string) {
+  const isSet = (setting: string) => fieldOf(declaration, `spec.${action}.${setting}`) === true;
+  return helmDeployer({
+    name: chart?.release ?? name,
+    namespace: chart?.namespace ?? 'default',
+    helmVersion: chart?.helmVersion ?? RECENT_HELM,
+    takesOwnership: deployer === 'flux' && !isSet('disableTakeOwnership'),
+    skipsHooks: isSet('disableHooks'),
+  });
+}
+
+/** The manifests that were applied before: by any application, and under the name of this one. */
+type Applied = Record<'from' | 'own', Application>;
+
+const NOTHING: Applied = { from: applicationOf([]), own: applicationOf([]) };
+
+function install(cluster: ClusterModel, next: RenderedApplication, applied = NOTHING): void {
+  const application = applicationOf(next.objects);
+  if (engineOf(next) !== 'helm') sync(cluster, next, applied);
+  else helmOf(next, 'install').install(cluster, { application, crds: next.chart?.crds ?? [] });
+}
+
+function sync(cluster: ClusterModel, next: RenderedApplication, { from, own }: Applied): void {
+  const { declaration, deployer } = next;
+  const to = applicationOf(next.objects);
+  if (deployer === 'argocd') {
+    // An object of another Application differs in its tracking annotation.
+    const isOutOfSync = (one: KubernetesObject) =>
+      !jsonEqual(one, own.objects.get(identityOf(one)));
+    argoSync(cluster, { from, to, application: declaration, isOutOfSync });
+  } else if (deployer === 'flux') {
+    for (const [identity, wanted] of to.objects) {
+      const original = from.objects.get(identity);
+      syncObject(cluster, { wanted, original }, (one, stored) =>
+        fluxMethod(one, stored, declaration),
+      );
+    }
+  } else applyWithAnyTool(cluster, from, to);
+}
+
+/** Carries out the upgrade, without what it prunes. */
+function upgradeFails(
+  cluster: ClusterModel,
+  pair: Pair,
+  old: RenderedApplication,
+  next: RenderedApplication,
+): boolean {
+  const refusals = cluster.refusals.length;
+  if (engineOf(next) === 'helm') {
+    const crds = next.chart?.crds ?? [];
+    const to: Version = { application: applicationOf(upgradedObjects(pair)), crds };
+    const staying = old.objects.filter((one) => to.application.objects.has(identityOf(one)));
+    const from = { application: applicationOf(staying), crds: old.chart?.crds ?? [] };
+    if (String(fieldOf(next.declaration, 'spec.upgrade.crds')).startsWith('Create')) {
+      for (const crd of crds) cluster.apply(crd);
+    }
+    helmOf(next, 'upgrade').upgrade(cluster, from, to);
+  } else if (old === next || !jsonEqual(old.objects, next.objects)) {
+    // With the same objects nothing is out of sync, so no hook runs and nothing is replaced.
+    const own = applicationOf(old.objects);
+    sync(cluster, next, { from: own, own });
+  }
+  return cluster.refusals.slice(refusals).some(({ is }) => is === 'immutable');
+}
+
+/** Helm uninstalls the failed revision, so the marks in the new manifests count. */
+function remediationOf(pair: Pair, next: RenderedApplication): Removal[] {
+  if (!remediatesByUninstalling(next.declaration)) return [];
+  return [...applicationOf(upgradedObjects(pair)).objects.values()]
+    .filter((object) => fateOnUninstall(object).is === 'deleted')
+    .map((object) => ({ object, pair, reason: { is: 'remediated' } }));
+}

@@ -1,0 +1,63 @@
+// Finds a new declaration that has the name of another, as when a folder was copied.
+import { jsonEqual } from '../../../../../core/api/meta/json-equal.ts';
+import { nameOf } from '../../../../../core/api/meta/object.ts';
+import { applicationOf } from '../../application.ts';
+import { identityOf, labelOf, listText } from '../../object-names.ts';
+import { isOfDeployer } from '../case.ts';
+import type { Pair } from '../pairs.ts';
+import { changesOf, declarationPlace } from '../places.ts';
+import type { RenderedApplication } from '../rendered-application.ts';
+import { fateOnPrune, titleOf, toolNameOf } from '../tools.ts';
+import { objectsWithData, type SettingCheck } from './setting-check.ts';
+
+export function declaredTwice(pairs: readonly Pair[]): SettingCheck {
+  const byId = new Map(pairs.map((pair) => [pair.application.id, pair]));
+  return ({ old, next }) => {
+    const present = byId.get(next?.twin ?? '')?.next;
+    if (old || !next?.declaration || !present) return undefined;
+    const where = declarationPlace(present);
+    // One manifest may be rendered twice, as by a bootstrap and by the application that follows it.
+    if (jsonEqual(where, declarationPlace(next))) return undefined;
+    const twice = `The repository also declares ${titleOf(next)} ${where ? `at ${where.file}:${where.line}` : 'elsewhere'}, with other content.`;
+    const finding = { object: next.declaration, how: 'Give the new one a name of its own.' };
+    const warning = { ...finding, rule: 'upgrade-rejected', severity: 'warning' } as const;
+    if (next.generator && present.generator) {
+      return { ...warning, message: `${twice} Only the first that is generated is deployed.` };
+    }
+    const message = `${twice} The two overwrite each other`;
+    const { objects } = applicationOf(next.objects);
+    const { workloads } = applicationOf(present.objects);
+    // The new source arrives together with the new setting for pruning.
+    const overwritten = { ...present, declaration: next.declaration };
+    const lost = [...objectsWithData(present), ...present.objects.filter(isOfDeployer)]
+      .filter((one) => workloads.get(identityOf(one))?.deletesClaims !== false)
+      .filter((one) => !objects.has(identityOf(one)))
+      .filter((one) => fateOnPrune(one, overwritten, next).is === 'deleted');
+    if (lost.length === 0) return { ...warning, message: `${message}.` };
+    return {
+      ...finding,
+      rule: 'pvc-deleted',
+      severity: 'error',
+      message: `${message}, so ${toolNameOf(next)} prunes ${listText(lost.map(labelOf))}.`,
+    };
+  };
+}
+
+/** Both are in one Application, which deploys only the last. */
+export const shadowedDeclaration: SettingCheck = (pair) => {
+  const { old, next } = pair;
+  const known = new Set(old?.shadowed?.map(identityOf));
+  const object = next?.shadowed?.find((one) => isOfDeployer(one) && !known.has(identityOf(one)));
+  if (!next || !object) return undefined;
+  const hasIt = ({ objects }: RenderedApplication) => objects.some((one) => jsonEqual(one, object));
+  if (hasIt(next)) return undefined;
+  const isReplaced = old !== undefined && hasIt(old);
+  return {
+    rule: 'upgrade-rejected',
+    severity: isReplaced ? 'error' : 'warning',
+    object,
+    message: `This ${object.kind} is declared twice in ${titleOf(next)}, so ${isReplaced ? 'the new declaration replaces the present one' : 'only one of the two is deployed'}.`,
+    how: 'Give the new one a name of its own.',
+    place: changesOf(pair).find(({ text }) => text.includes(nameOf(object))),
+  };
+};

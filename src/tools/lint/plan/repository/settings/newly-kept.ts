@@ -1,0 +1,28 @@
+// Finds the objects whose data a change protects. Later commits rely on that protection.
+import type { KubernetesObject } from '../../../../../core/api/meta/object.ts';
+import { applicationOf } from '../../application.ts';
+import { fluxFate } from '../../effect/flux.ts';
+import { identityOf, labelOf, listText } from '../../object-names.ts';
+import type { RenderedApplication } from '../rendered-application.ts';
+import { engineOf, fateOnUninstall } from '../tools.ts';
+import { objectsWithData } from './setting-check.ts';
+
+/** The new manifests of these objects, in an application of Flux. */
+export function newlyKept(old: RenderedApplication, next: RenderedApplication): KubernetesObject[] {
+  const [before, after] = [applicationOf(old.objects), applicationOf(next.objects)];
+  const isKept = (object: KubernetesObject) =>
+    (engineOf(next) === 'helm' ? fateOnUninstall(object) : fluxFate(object, next.declaration))
+      .is === 'kept';
+  const namespaces = old.objects.filter(({ kind }) => kind === 'Namespace');
+  return [...objectsWithData(old), ...namespaces].flatMap((object) => {
+    const identity = identityOf(object);
+    const successor = after.objects.get(identity);
+    const workload = before.workloads.get(identity);
+    if (!successor || (workload && !workload.deletesClaims)) return [];
+    if (workload && !after.workloads.get(identity)?.deletesClaims) return successor;
+    return !isKept(object) && isKept(successor) ? successor : [];
+  });
+}
+
+export const unprotectedText = (objects: readonly KubernetesObject[]) =>
+  `The setting that keeps the data of ${listText(objects.map(labelOf))} does not reach the cluster, so a later removal would still delete it.`;

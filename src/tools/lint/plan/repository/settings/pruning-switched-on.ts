@@ -1,0 +1,29 @@
+// Argo CD still tracks what an Application did not prune. Flux forgets it, and never deletes it.
+import type { KubernetesObject } from '../../../../../core/api/meta/object.ts';
+import { argoFateOnPrune, prunesAutomatically } from '../../effect/argo-cd.ts';
+import { changesOf } from '../places.ts';
+import type { SettingCheck } from './setting-check.ts';
+import { titleOf } from '../tools.ts';
+
+const UNMARKED = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: {} };
+
+function prunesUnasked(application: KubernetesObject | undefined): boolean {
+  const fate = argoFateOnPrune(UNMARKED, application);
+  return prunesAutomatically(application) && fate.is === 'deleted' && !fate.condition;
+}
+
+/** Two revisions do not show whether the Application once had data, so each one is reported. */
+export const pruningSwitchedOn: SettingCheck = (pair) => {
+  const { old, next } = pair;
+  if (!old || !next?.declaration) return undefined;
+  if (prunesUnasked(old.declaration) || !prunesUnasked(next.declaration)) return undefined;
+  const line = changesOf(pair).find(({ text }) => /prune|automated/i.test(text));
+  return {
+    rule: 'pvc-deleted',
+    severity: 'warning',
+    object: next.declaration,
+    message: `The change switches automatic pruning on for ${titleOf(next)}. Argo CD will now delete the objects that were removed from it earlier and are still in the cluster, including PVCs.`,
+    how: 'Before you merge this change, look in Argo CD for resources that require pruning. Put those that you still need back into the repository.',
+    place: line,
+  };
+};

@@ -1,0 +1,56 @@
+// Finds marks against deletion that Flux does not apply.
+import { jsonEqual } from '../../../../../core/api/meta/json-equal.ts';
+import type { KubernetesObject } from '../../../../../core/api/meta/object.ts';
+import { fieldOf } from '../../effect/fields.ts';
+import { isNeverUpdated, isSuspended } from '../../effect/flux.ts';
+import { labelOf, listText } from '../../object-names.ts';
+import type { Pair } from '../pairs.ts';
+import { declarationPlace, documentOf } from '../places.ts';
+import { engineOf, titleOf } from '../tools.ts';
+import { newlyKept, unprotectedText } from './newly-kept.ts';
+import type { SettingCheck } from './setting-check.ts';
+
+export const unappliedMarks: SettingCheck = (pair) => {
+  const { old, next } = pair;
+  if (!old || next?.deployer !== 'flux') return undefined;
+  const marked = [...newlyKept(old, next), ...newlyOrphaning(pair)];
+  const [first] = marked;
+  const suspended = suspendedAbove(pair)?.application;
+  const finding = { rule: 'upgrade-rejected', severity: 'error' } as const;
+  if (first && suspended) {
+    return {
+      ...finding,
+      object: first,
+      message: `Flux does not apply this change, because ${titleOf(suspended)} is suspended. ${unprotectedText(marked)}`,
+      how: 'Remove spec.suspend in this change. Or make the same edit in the cluster with kubectl, and accept this finding.',
+      place: declarationPlace(suspended),
+    };
+  }
+  const skipped = marked.filter((one) => isNeverUpdated(one, next.declaration));
+  const [object] = skipped;
+  if (!object || engineOf(next) === 'helm') return undefined;
+  return {
+    ...finding,
+    object,
+    message: `Flux does not update an object with the mark ssa: IfNotPresent, ssa: Ignore or reconcile: disabled. ${unprotectedText(skipped)}`,
+    how: `Make the same edit to ${listText(skipped.map(labelOf))} in the cluster with kubectl, and accept this finding.`,
+    place: documentOf(object, next),
+  };
+};
+
+/** The declaration, if it gets the policy to keep its objects while its parent is suspended. */
+function newlyOrphaning({ old, next, parent }: Pair): KubernetesObject[] {
+  const [did, does] = [old, next].map(
+    (one) => fieldOf(one?.declaration, 'spec.deletionPolicy') === 'Orphan',
+  );
+  const isHeldBack = !did && does && isSuspended(parent?.next?.declaration);
+  return isHeldBack && next?.declaration ? [next.declaration] : [];
+}
+
+/** A parent holds a change back only if that is in the declaration. */
+function suspendedAbove(pair: Pair): Pair | undefined {
+  const { old, next, parent } = pair;
+  if (isSuspended(next?.declaration)) return pair;
+  const isDeclared = !jsonEqual(old?.declaration, next?.declaration);
+  return isDeclared && isSuspended(parent?.next?.declaration) ? parent : undefined;
+}

@@ -1,0 +1,86 @@
+// The tool that deploys an application, with the settings of its declaration.
+import { hookEventsOf } from '../../../../core/api/helm-hooks.ts';
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import {
+  ARGO_CD,
+  argoFateOnDeletion,
+  argoFateOnPrune,
+  hasResourcesFinalizer,
+  prunesAutomatically,
+} from '../effect/argo-cd.ts';
+import { fieldOf } from '../effect/fields.ts';
+import { deletesInventory, FLUX, fluxFate, fluxPrunes } from '../effect/flux.ts';
+import { helmKeepsOnUninstall, helmKeepsOnUpgrade } from '../effect/helm.ts';
+import { fateUnderAnyTool, kubectlDeployer } from '../effect/kubectl.ts';
+import { DELETED, KEPT, type Fate } from '../effect/sync.ts';
+import type { RenderedApplication } from './rendered-application.ts';
+
+/** Flux applies the objects of a Kustomization itself, and gives those of a HelmRelease to Helm. */
+export type Engine = 'argocd' | 'flux' | 'helm' | 'kubectl';
+
+export function engineOf({ deployer, declaration }: RenderedApplication): Engine {
+  if (deployer === 'flux') return declaration?.kind === 'HelmRelease' ? 'helm' : 'flux';
+  return deployer === 'helmfile' ? 'helm' : deployer;
+}
+
+export const toolNameOf = ({ deployer }: RenderedApplication) =>
+  ({ argocd: ARGO_CD, flux: FLUX, helmfile: 'Helm', helm: 'Helm', kubectl: kubectlDeployer.name })[
+    deployer
+  ];
+
+/** `the HelmRelease shop/db`. */
+export function titleOf({ deployer, declaration, name }: RenderedApplication): string {
+  return `the ${declaration?.kind ?? (deployer === 'helmfile' ? 'release' : 'application')} ${name}`;
+}
+
+const onCondition = (fate: Fate, condition: string | false): Fate =>
+  fate.is === 'deleted' && condition ? { is: 'deleted', condition } : fate;
+
+/**
+ * When the object leaves an application that stays. The application may see the new commit before
+ * its own declaration is updated, so it prunes if either version does.
+ */
+export function fateOnPrune(
+  object: KubernetesObject,
+  old: RenderedApplication,
+  next: RenderedApplication,
+): Fate {
+  const declarations = [old.declaration, next.declaration];
+  switch (engineOf(old)) {
+    case 'argocd': {
+      const fates = declarations.map((one) => argoFateOnPrune(object, one));
+      const isSpared =
+        next.objects.length === 0 &&
+        !declarations.some((one) => fieldOf(one, 'spec.syncPolicy.automated.allowEmpty') === true);
+      const isManual = isSpared || !declarations.some(prunesAutomatically);
+      const fate = fates.find(({ is }) => is === 'deleted') ?? KEPT;
+      const why = isSpared ? ', because the Application becomes empty and lacks allowEmpty' : '';
+      return onCondition(fate, isManual && `once somebody syncs with pruning${why}`);
+    }
+    case 'flux':
+      return declarations.some(fluxPrunes) ? fluxFate(object, old.declaration) : KEPT;
+    case 'helm':
+      return helmKeepsOnUpgrade(object) || hookEventsOf(object).length > 0 ? KEPT : DELETED;
+    default:
+      return fateUnderAnyTool(object);
+  }
+}
+
+/** When the application is deleted or uninstalled. */
+export function fateOnDeletion(object: KubernetesObject, application: RenderedApplication): Fate {
+  const { declaration } = application;
+  switch (engineOf(application)) {
+    case 'argocd':
+      return hasResourcesFinalizer(declaration) ? argoFateOnDeletion(object, declaration) : KEPT;
+    case 'flux':
+      return declaration && deletesInventory(declaration) ? fluxFate(object, declaration) : KEPT;
+    case 'helm':
+      if (declaration && !deletesInventory(declaration)) return KEPT;
+      return onCondition(fateOnUninstall(object), !declaration && 'if the release is uninstalled');
+    default:
+      return fateUnderAnyTool(object);
+  }
+}
+
+export const fateOnUninstall = (object: KubernetesObject): Fate =>
+  helmKeepsOnUninstall(object) || hookEventsOf(object).length > 0 ? KEPT : DELETED;

@@ -1,0 +1,47 @@
+// Decides whether a change may delete the data of an application that cannot be rendered.
+import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import type { Pair } from './pairs.ts';
+import { Removals } from './removals.ts';
+import type { RenderedApplication, Revisions } from './rendered-application.ts';
+
+/** Returns a function that answers for the `id` of an application. */
+export function unseenLosses({ previous = [], current }: Revisions): (id: string) => boolean {
+  const byId = (list: readonly RenderedApplication[]) =>
+    new Map(list.map((one) => [one.id, { ...one, objects: [...one.objects, claimOf(one)] }]));
+  const [olds, news] = [byId(previous), byId(current)];
+  const pairs = new Map<string, Pair>();
+  for (const [id, application] of [...olds, ...news]) {
+    pairs.set(id, { application, old: olds.get(id), next: news.get(id), isChanged: true });
+  }
+  const removals = new Removals([...pairs.values()]);
+  return (id) => {
+    const pair = pairs.get(id);
+    if (!pair?.old) return false;
+    const { old, next } = pair;
+    if (removals.of(pair).some(({ object }) => nameOf(object) === id)) return true;
+    // The controller adds the finalizers to the Applications of a set, so the rules see none.
+    const isSet = old.declaration?.kind === 'ApplicationSet';
+    if (!next) return isSet;
+    // The rules also cannot tell what a parent that is not rendered does to a child that leaves.
+    const isUnpredictable = isSet || olds.get(old.parent ?? '')?.failure !== undefined;
+    if (isUnpredictable && old.parent !== next.parent) return true;
+    return old.isBroken === true || next.isBroken === true || losesTarget(old, next);
+  };
+}
+
+/** They are counted, because two sources may name the same release. */
+function losesTarget(old: RenderedApplication, next: RenderedApplication): boolean {
+  const [before, after] = [old.targets?.() ?? [], next.targets?.() ?? []];
+  const count = (target: string, list: readonly string[]) =>
+    list.filter((one) => one === target).length;
+  return before.some((target) => count(target, after) < count(target, before));
+}
+
+/** It stands for what the application may have, and has no mark against deletion. */
+const claimOf = ({ id }: RenderedApplication) =>
+  ({
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name: id, namespace: 'unknown' },
+    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+  }) as KubernetesObject;

@@ -1,0 +1,230 @@
+// Finds pods that will start without their old data.
+import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
+import { hookEventsOf } from '../../../../core/api/helm-hooks.ts';
+import { nameOf } from '../../../../core/api/meta/object.ts';
+import { compareQuantities, parseQuantity } from '../../../../core/api/meta/quantity.ts';
+import { objectNear } from '../application.ts';
+import { isDeleted, type Change, type Rule } from '../change.ts';
+import { placeOf } from '../data-paths.ts';
+import { isDeletedAsHook, keepingObstacle } from '../deletions.ts';
+import type { Problem } from '../finding.ts';
+import { jobsOn } from '../jobs.ts';
+import { movedPath, type MovedPath } from '../moved-path.ts';
+import { labelOf, listText } from '../object-names.ts';
+import { reassignment } from '../reassignment.ts';
+import { mountPathsOf, replacementOf, successionsOf } from '../successors.ts';
+import type { Disk, Workload } from '../workload.ts';
+import { leftOnNodes } from './left-on-nodes.ts';
+import { leftWithOperator } from './left-with-operator.ts';
+
+interface Case {
+  readonly old: Workload;
+  readonly next: Workload;
+  readonly isGuess: boolean;
+  readonly disk: Disk;
+  readonly change: Change;
+}
+
+export const dataLeftBehind: Rule = (change) => [
+  ...leftOnClaims(change),
+  ...leftOnNodes(change),
+  ...leftWithOperator(change),
+];
+
+const leftOnClaims: Rule = (change) =>
+  successionsOf(change).flatMap(({ old, next, isGuess }) =>
+    old.disks
+      .filter(
+        (disk) => mountPathsOf(old, disk).length > 0 && isInCluster(old, disk, change) !== false,
+      )
+      .flatMap(
+        (disk) =>
+          (next ? problemOf({ old, next, isGuess, disk, change }) : unused(old, disk, change)) ??
+          [],
+      ),
+  );
+
+/** Undefined without a cluster. */
+const isInCluster = ({ namespace }: Workload, { claims }: Disk, { renders }: Change) =>
+  renders.liveClaims && claims.some((claim) => renders.liveClaims?.has(`${namespace}/${claim}`));
+
+function problemOf(found: Case): Problem | undefined {
+  const { old, next, disk, change } = found;
+  const claims = new Set(old.namespace === next.namespace ? disk.claims : []);
+  const kept = next.disks.find((one) => one.claims.some((claim) => claims.has(claim)));
+  if (kept) {
+    const problems = [movedOnDisk(found, kept), renumbered(found, kept)];
+    return problems.find((one) => one?.severity === 'error') ?? problems.find(Boolean);
+  }
+  const replacement = replacementOf(found, disk, change);
+  if (replacement) return replaced(found, replacement);
+  return isStillUsed(old, disk, change) ? undefined : dropped(found);
+}
+
+const isStillUsed = ({ namespace }: Workload, { claims }: Disk, { after }: Change) =>
+  claims.some((claim) => after.users.has(`${namespace}/${claim}`));
+
+function moveBetween({ old, next, disk, change }: Case, nextDisk: Disk): MovedPath | undefined {
+  return movedPath(
+    { application: change.before, workload: old, disk },
+    { application: change.after, workload: next, disk: nextDisk },
+  );
+}
+
+const pathAdvice = ({ keep }: MovedPath) =>
+  `Keep ${keep}, or move the files in an init container before the application starts.`;
+
+function movedOnDisk(found: Case, kept: Disk): Problem | undefined {
+  const move = moveBetween(found, kept);
+  if (!move) return undefined;
+  return {
+    severity: move.isCertain ? 'error' : 'warning',
+    object: found.next.object,
+    message: `${move.what}. It ${move.isCertain ? 'will' : 'may'} start without the data in ${listText(found.disk.claims)}.`,
+    steps: [{ how: pathAdvice(move) }],
+    scenarios: ['upgrade'],
+  };
+}
+
+/** With another `ordinals.start`, a set keeps some of its PVCs, and exchanges the others. */
+function renumbered({ next, disk, change }: Case, kept: Disk): Problem | undefined {
+  const without = ({ claims }: Disk, other: Disk) => {
+    const others = new Set(other.claims);
+    return claims.filter((claim) => !others.has(claim));
+  };
+  const [left, fresh] = [without(disk, kept), without(kept, disk)];
+  if (!disk.template || !kept.template || left.length === 0 || fresh.length === 0) return undefined;
+  const exists = isInCluster(next, { ...kept, claims: fresh }, change) === true;
+  return {
+    severity: exists ? 'warning' : 'error',
+    object: next.object,
+    message: `The ordinals of its members change. No pod will use the data in ${listText(left)}, and new members will start on ${exists ? '' : 'the new, empty PVC '}${listText(fresh)}.`,
+    steps: [{ how: 'Keep the present value of ordinals.start.' }],
+    scenarios: ['upgrade'],
+  };
+}
+
+function replaced(found: Case, replacement: Disk): Problem {
+  const { old, next, isGuess, disk, change } = found;
+  const { object } = next;
+  const [from, to] = [listText(disk.claims), listText(replacement.claims)];
+  const whose = labelOf(old.object) === labelOf(object) ? '' : ` of ${labelOf(old.object)}`;
+  const claim = objectNear<PersistentVolumeClaim>(change.after, next, [
+    KIND,
+    replacement.claims[0],
+  ]);
+  const isPrepared =
+    claim?.spec?.volumeName ?? claim?.spec?.dataSource ?? claim?.spec?.dataSourceRef;
+  const where = ({ namespace }: Workload) =>
+    old.namespace === next.namespace || namespace === '' ? '' : ` in the namespace ${namespace}`;
+  if ((!replacement.template && (!claim || isPrepared)) || isInCluster(next, replacement, change)) {
+    const message = `Its pods will use the PVC ${to}${where(next)} instead of ${from}${whose}${where(old)}, and the manifests do not show what is in it.`;
+    const steps = [{ how: `Make sure that the PVC ${to}${where(next)} has the data.` }];
+    // The application that provides the PVC stays in the old namespace.
+    const isMissing =
+      !claim && old.namespace !== next.namespace && objectNear(change.after, old, [KIND, to]);
+    return { severity: isMissing ? 'error' : 'warning', object, message, steps };
+  }
+  const message = `Its pods will start on the new, empty PVC ${to}${where(next)}. The data is in ${from}${whose}${where(old)}.`;
+  if (old.namespace !== next.namespace || isStillUsed(old, disk, change)) {
+    const how = 'Keep the present names, or copy the data with ordinal backup and ordinal restore.';
+    return { severity: 'error', object, message, steps: [{ how }] };
+  }
+  const move = moveBetween(found, replacement);
+  const obstacles = [
+    isGuess &&
+      `First make sure that ${labelOf(object)} is the successor of ${labelOf(old.object)}.`,
+    ...(claim ? misfitsOf(claim, found) : []),
+    claim &&
+      isDeletedAsHook(claim) &&
+      `Change the chart so that ${to} is no hook, because Helm deletes it in each upgrade.`,
+    claim && keepingObstacle(claim, change),
+    hookObstacle(found),
+    disk.claims.length > replacement.claims.length &&
+      `No new PVC takes the data in ${listText(disk.claims.slice(replacement.claims.length))}.`,
+    move && `${move.what}. ${pathAdvice(move)}`,
+  ].filter((text) => typeof text === 'string');
+  if (obstacles.length === 0) {
+    return { severity: 'error', object, message, ...reassignment({ ...found, replacement }) };
+  }
+  // With an obstacle, the commands would stop the application for an upgrade that cannot work.
+  const rest = 'Then stop the old pods, and give each volume to its new PVC with ordinal reassign.';
+  return {
+    severity: 'error',
+    object,
+    message,
+    steps: [...obstacles, rest].map((how) => ({ how })),
+  };
+}
+
+/** The pod of such a hook would wait for a PVC that no longer exists. */
+function hookObstacle({ old, disk, change }: Case): string | undefined {
+  const hooks = jobsOn(change.after, old.namespace, disk.claims)
+    .filter(({ object }) => hookEventsOf(object).some((event) => event.endsWith('-upgrade')))
+    .map(({ object }) => labelOf(object));
+  if (hooks.length === 0) return undefined;
+  return `The hook ${listText(hooks)} mounts PVC ${listText(disk.claims)}, which ordinal reassign would remove, so the upgrade would fail with the application stopped. If the hook copies the data, accept this finding. Otherwise switch the hook off, or change it so that it does not mount that PVC.`;
+}
+
+const KIND = 'PersistentVolumeClaim';
+
+/** Advice wherever the manifest of the new PVC cannot be applied to a copy of the old one. */
+function misfitsOf(claim: PersistentVolumeClaim, { old, disk, change }: Case): string[] {
+  const source =
+    disk.template ?? objectNear<PersistentVolumeClaim>(change.before, old, [KIND, disk.claims[0]]);
+  const [spec = {}, present] = [claim.spec, source?.spec];
+  const [from, to] = [listText(disk.claims), nameOf(claim)];
+  if (!present) return [`Give ${to} the storage class, access modes and size of ${from}.`];
+  const sizeOf = ({ resources }: typeof spec) =>
+    parseQuantity(resources?.requests?.['storage'] ?? 0);
+  const growth = compareQuantities(sizeOf(spec), sizeOf(present));
+  const isAlike =
+    [undefined, present.storageClassName].includes(spec.storageClassName) &&
+    String(spec.accessModes) === String(present.accessModes);
+  return [
+    !isAlike &&
+      `Give ${to} the storage class and access modes of ${from}, since the upgrade cannot change them.`,
+    growth < 0 && `Give ${to} the size of ${from}, since a PVC cannot shrink.`,
+    growth > 0 &&
+      `Give ${to} the size of ${from} for this upgrade. You can expand it afterwards, if its storage class allows that.`,
+  ].filter((text) => text !== false);
+}
+
+function dropped({ old, next, disk }: Case): Problem {
+  const paths = mountPathsOf(old, disk);
+  const isOnOtherDisk = (next.pod.containers ?? []).some((container) =>
+    paths.some((path) =>
+      next.disks.some(({ volume }) => volume === placeOf(container, path)?.volume),
+    ),
+  );
+  const isOnEmptyDir = next.pod.volumes?.some(
+    ({ name, emptyDir }) => emptyDir && name === disk.volume,
+  );
+  const isCertain = next.disks.length === 0 || isOnEmptyDir === true || isOnOtherDisk;
+  const how =
+    'Keep persistence switched on. The name or the default of its value may have changed.';
+  return {
+    severity: isCertain ? 'error' : 'warning',
+    object: next.object,
+    message: `Its pods will no longer mount ${listText(disk.claims)}, so they start without the data in ${paths[0]}.`,
+    steps: [{ how }],
+    scenarios: ['upgrade'],
+  };
+}
+
+/** The PVCs of a removed component. Those that are deleted with it are reported as such. */
+function unused(old: Workload, disk: Disk, change: Change): Problem | undefined {
+  const claim = objectNear(change.before, old, [KIND, disk.claims[0]]);
+  const isGone = disk.template ? old.deletesClaims : claim && isDeleted(claim, change);
+  if (isGone || isStillUsed(old, disk, change) || !isDeleted(old.object, change)) return undefined;
+  return {
+    severity: 'warning',
+    object: old.object,
+    message: `The new version does not have this workload, and nothing will use the data in ${listText(disk.claims)}.`,
+    steps: [
+      {
+        how: 'If the data is still needed, migrate it. Otherwise delete the PVCs after the upgrade.',
+      },
+    ],
+  };
+}

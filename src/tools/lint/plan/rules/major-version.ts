@@ -1,0 +1,96 @@
+// Finds databases and applications whose new version cannot simply open the data of the old one.
+import type { Container } from '../../../../core/api/generated/types.ts';
+import { entryOf } from '../../../catalog/plan/catalog.ts';
+import type { Database } from '../../../catalog/plan/database.ts';
+import { imageNameOf } from '../../../catalog/plan/image.ts';
+import { adviceFor, judgeImages } from '../../../catalog/plan/versions.ts';
+import type { Change, Rule } from '../change.ts';
+import type { Problem } from '../finding.ts';
+import { heirsOf, type Heir } from '../kept-files.ts';
+import { nextContainer } from '../successors.ts';
+import { allContainers, containersOn } from '../workload.ts';
+import { operatedVersions } from './operated-versions.ts';
+
+export const majorVersion: Rule = (change) => {
+  // A sidecar often has the image of the database too.
+  const onDisks = heirsOf(change).flatMap((heirs) => heirs.flatMap(problemOf).slice(0, 1));
+  // Several workloads of an application use one database.
+  const said = new Set(onDisks.map(({ message }) => message));
+  const elsewhere = containersIn(change, migratesDatabase)
+    .flatMap(problemOf)
+    .filter(({ message }) => !said.has(message) && said.add(message));
+  const operated = operatedVersions(change);
+  // The previous version lacks its PVC if it was rendered with values that were renamed since.
+  const doubtful = containersIn(change, gainsDisk)
+    .flatMap(problemOf)
+    .filter(({ severity }) => severity === 'error')
+    .map((problem): Problem => ({
+      ...problem,
+      severity: 'warning',
+      message: `${problem.message} ${IF_PERSISTENT}`,
+    }));
+  return [...onDisks, ...elsewhere, ...doubtful, ...operated];
+};
+
+const IF_PERSISTENT =
+  'With these values the previous version has no PVC, so this applies only if the installed one has.';
+
+const migratesDatabase = ({ old }: Heir) => entryOf(old.container)?.application === 'with-database';
+
+const gainsDisk = (heir: Heir) =>
+  heir.old.workload.disks.length === 0 &&
+  containersOn(heir.next.workload, heir.next.workload.disks).includes(heir.next.container) &&
+  !migratesDatabase(heir);
+
+/** Pairs the containers of the workloads that keep their names, whether or not they have a PVC. */
+function containersIn({ before, after }: Change, isWanted: (heir: Heir) => boolean): Heir[] {
+  const heirs = [...before.workloads].flatMap(([identity, workload]) => {
+    const next = after.workloads.get(identity);
+    return (workload.pod.containers ?? []).flatMap((container) => {
+      const heir = next && nextContainer(container, next);
+      if (!next || !heir) return [];
+      return {
+        old: { container, workload, application: before },
+        next: { container: heir, workload: next, application: after },
+      };
+    });
+  });
+  return heirs.filter(isWanted);
+}
+
+function problemOf({ old, next }: Heir): Problem[] {
+  const [source, target] = [entryOf(old.container), entryOf(next.container)];
+  if (!source || !target) return [];
+  const found = judgeImages(
+    { database: source, image: old.container.image },
+    { database: target, image: next.container.image },
+  );
+  // An application migrates its data with every release, so that is no news.
+  if (!found || (target.application && found.kind === 'one-way')) return [];
+  const converter =
+    found.kind === 'downgrade'
+      ? undefined
+      : allContainers(next.workload).find((one) => converts(one, target));
+  const but = converter && found.isCertain ? ` Container ${converter.name} may convert it.` : '';
+  const keep = `To upgrade the rest now, keep the image at ${old.container.image}.`;
+  const advice =
+    source === target
+      ? adviceFor(found, target.versions)
+      : 'Copy the data with a dump or by replication.';
+  return [
+    {
+      severity: found.isCertain && !converter ? 'error' : 'warning',
+      object: next.workload.object,
+      message: `${found.change}, which ${found.effect}.${but}`,
+      steps: [{ how: keep }, { how: advice }],
+      scenarios: ['upgrade'],
+    },
+  ];
+}
+
+function converts(container: Container, { versions }: Database): boolean {
+  const { command = [], args = [], env = [] } = container;
+  const switches = env.filter(({ value }) => value !== 'false').map(({ name }) => name);
+  const words = [imageNameOf(container), ...command, ...args, ...switches];
+  return words.some((word) => versions?.converter?.test(word));
+}

@@ -1,0 +1,88 @@
+// Finds objects that pods need, and that the upgrade deletes or never creates.
+import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { isHook } from '../application.ts';
+import type { Change, Rule } from '../change.ts';
+import { deletionText, isConditional, nounOf, originOf, prevention } from '../deletions.ts';
+import { runsScript } from '../effect/hook-script.ts';
+import type { Outcome } from '../effect/outcome.ts';
+import type { Problem } from '../finding.ts';
+import { identityOf, isBuiltIn, labelOf } from '../object-names.ts';
+import { referencesOf } from '../references.ts';
+import { allContainers, podsOf, type Workload } from '../workload.ts';
+import { missingKeys } from './missing-keys.ts';
+import { deletedSecrets } from './secret-regenerated.ts';
+
+export const objectMissing: Rule = (change) => [...missingObjects(change), ...missingKeys(change)];
+
+const missingObjects: Rule = (change) => {
+  const { after, effect, renders } = change;
+  if (!renders.previous) return [];
+  const ofInstallation = new Map(
+    (renders.upgraded ? renders.current : []).map((object) => [identityOf(object), object]),
+  );
+  const missing = new Map<string, [Outcome, Workload]>();
+  for (const workload of after.workloads.values()) {
+    if (effect.outcomeOf(workload.object)?.cause?.is === 'dependent') continue;
+    for (const { identity } of referencesOf(workload).filter(({ isOptional }) => !isOptional)) {
+      const object = ofInstallation.get(identity);
+      const outcome = effect.outcomes.get(identity) ?? (object && { action: 'skip', object });
+      if (outcome && isMissing(outcome, change)) missing.set(identity, [outcome, workload]);
+    }
+  }
+  if (missing.size === 0) return [];
+  for (const { object } of deletedSecrets(change)) missing.delete(identityOf(object));
+  const texts = [...after.objects.values()].flatMap(namesMadeBy);
+  const made = new Set(texts.join(' ').split(/[^\w.-]+/));
+  return [...missing.values()].map(([outcome, user]) => {
+    const mayBeMade = made.has(nameOf(outcome.object));
+    return problemOf(outcome, user, { change, mayBeMade });
+  });
+};
+
+function isMissing(outcome: Outcome, change: Change): boolean {
+  const { action, object } = outcome;
+  // Other rules report a deleted PVC, and what goes with a Namespace.
+  const isReported =
+    object.kind === 'PersistentVolumeClaim' ||
+    originOf(outcome, change).object.kind === 'Namespace';
+  if (action === 'delete') return !isReported;
+  // If the previous version lacked it in the same way, it comes from somewhere else.
+  const wasSkipped = change.applied.objects.has(identityOf(object)) && !change.renders.live;
+  return action === 'skip' && !wasSkipped;
+}
+
+/** An operator or a script may create an object whose name it has. */
+function namesMadeBy(object: KubernetesObject): string[] {
+  if (runsScript(object)) {
+    return allContainers(podsOf(object)).flatMap(({ command = [], args = [], env = [] }) => [
+      ...command,
+      ...args,
+      ...env.map(({ value = '' }) => value),
+    ]);
+  }
+  return isBuiltIn(object) || object.kind === 'OrdinalSet' ? [] : [JSON.stringify(object)];
+}
+
+function problemOf(
+  outcome: Outcome,
+  user: Workload,
+  { change, mayBeMade }: { change: Change; mayBeMade: boolean },
+): Problem {
+  const { object, action, cause } = outcome;
+  const severity = mayBeMade || isConditional(outcome, change) ? 'warning' : 'error';
+  const unless = mayBeMade ? ', unless an operator or a Job creates it' : '';
+  const effect = `New pods of ${labelOf(user.object)} cannot start without it${unless}.`;
+  if (action === 'delete') {
+    const message = `${deletionText(outcome, change)}. ${effect}`;
+    return { severity, object, message, ...prevention(outcome, change) };
+  }
+  const noun = nounOf(object);
+  const why =
+    cause?.is === 'hook'
+      ? `This ${noun} is a hook that ${cause.by ?? 'Helm'} deletes after it has run`
+      : isHook(object)
+        ? `This ${noun} is a hook that does not run in an upgrade, so it is never created`
+        : `The chart renders this ${noun} only for an installation, so the upgrade never creates it`;
+  const how = `Create the ${noun} before the upgrade. If it takes the place of another one, give it the content of that.`;
+  return { severity, object, message: `${why}. ${effect}`, steps: [{ how }] };
+}

@@ -1,0 +1,31 @@
+// Finds the PVCs that `helm uninstall` deletes.
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { isHook, objectsOfKind } from '../application.ts';
+import type { Rule } from '../change.ts';
+import { helmKeepsOnUninstall } from '../effect/helm.ts';
+import type { Problem } from '../finding.ts';
+import { identityOf } from '../object-names.ts';
+
+export const pvcDeletedOnUninstall: Rule = (change) => {
+  if (change.renders.release === undefined) return [];
+  const isKept = (object: KubernetesObject) =>
+    [object, change.live.get(identityOf(object))].some((one) => one && helmKeepsOnUninstall(one));
+  const claims = objectsOfKind(change.after, 'PersistentVolumeClaim')
+    .filter((claim) => !isKept(claim) && !isHook(claim))
+    .map((object): Problem => ({
+      severity: 'warning',
+      object,
+      message: '`helm uninstall` deletes this PVC, and with most storage classes also its data.',
+      steps: [{ how: 'Give it the annotation helm.sh/resource-policy: keep through the chart.' }],
+    }));
+  const sets = [...change.after.workloads.values()]
+    .filter(({ deletesClaims, disks }) => deletesClaims && disks.some(({ template }) => template))
+    .filter(({ object }) => !isKept(object))
+    .map(({ object }): Problem => ({
+      severity: 'warning',
+      object,
+      message: '`helm uninstall` deletes this set, and its retention policy then deletes its PVCs.',
+      steps: [{ how: 'Set persistentVolumeClaimRetentionPolicy.whenDeleted to Retain.' }],
+    }));
+  return [...claims, ...sets];
+};

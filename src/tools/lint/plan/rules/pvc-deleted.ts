@@ -1,0 +1,79 @@
+// Reports the PVCs that an upgrade deletes, whatever the cause.
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { append, objectsOfKind } from '../application.ts';
+import type { Change, Rule } from '../change.ts';
+import { stopCommands } from '../commands.ts';
+import { deletionText, destroyed, isDeletedAsHook, prevention, severityOf } from '../deletions.ts';
+import type { Outcome } from '../effect/outcome.ts';
+import type { Problem } from '../finding.ts';
+import { identityOf, labelOf, listText } from '../object-names.ts';
+import type { Workload } from '../workload.ts';
+import { deletedByOperators } from './deleted-by-operators.ts';
+
+const KIND = 'PersistentVolumeClaim';
+
+export const pvcDeleted: Rule = (change) => {
+  const single: Outcome[] = [];
+  const bySet = new Map<string, Outcome[]>();
+  for (const outcome of [...destroyed(change, KIND), ...recreatedHooks(change)]) {
+    const { cause } = outcome;
+    const set = cause?.is === 'scaled' || cause?.is === 'dependent' ? identityOf(cause.of) : '';
+    if (change.before.workloads.get(set)?.members.length) append(bySet, set, outcome);
+    else single.push(outcome);
+  }
+  const sets = [...bySet].flatMap(([identity, outcomes]) => {
+    const old = change.before.workloads.get(identity);
+    return old ? deletedByPolicy(old, outcomes, change) : [];
+  });
+  return [
+    ...single.map((one) => deletedClaim(one, change)),
+    ...sets,
+    ...deletedByOperators(change),
+  ];
+};
+
+const usersOf = (claim: KubernetesObject, { users }: Change['before']) =>
+  users.get(`${namespaceOf(claim)}/${nameOf(claim)}`) ?? [];
+
+/** An installation does not create these, but the pods that mount them show that they exist. */
+function recreatedHooks({ before, after, effect, renders }: Change): Outcome[] {
+  return objectsOfKind(after, KIND)
+    .filter((claim) => !renders.live && isDeletedAsHook(claim))
+    .filter((claim) => ['create', 'skip'].includes(effect.outcomeOf(claim)?.action ?? ''))
+    .filter((claim) => usersOf(claim, before).length > 0)
+    .map((object) => ({ action: 'replace', object, cause: { is: 'hook' } }));
+}
+
+function deletedClaim(outcome: Outcome, change: Change): Problem {
+  const { object, cause } = outcome;
+  const message = `${deletionText(outcome, change)}, and with most storage classes also its data.`;
+  // A hook that only other hooks use is their scratch space.
+  const wasHook = isDeletedAsHook(change.applied.objects.get(identityOf(object)) ?? object);
+  const isScratch = cause?.is === 'hook' && wasHook && usersOf(object, change.before).length === 0;
+  const severity = isScratch ? 'warning' : severityOf(outcome, change);
+  const owner = usersOf(object, change.after).find(
+    ({ deletesClaims, disks }) =>
+      deletesClaims && disks.some((one) => one.template && one.claims.includes(nameOf(object))),
+  );
+  const remedy = prevention(outcome, change);
+  if (!owner) return { severity, object, message, ...remedy };
+  const how = `First set persistentVolumeClaimRetentionPolicy.whenDeleted of ${labelOf(owner.object)} to Retain. Otherwise a rollback deletes the PVC with that set.`;
+  return { severity, object, message, steps: [{ how }, ...remedy.steps] };
+}
+
+function deletedByPolicy(old: Workload, outcomes: readonly Outcome[], change: Change): Problem {
+  const claims = listText(outcomes.map(({ object }) => nameOf(object)));
+  const ofSet = change.effect.outcomeOf(old.object);
+  const cause = outcomes[0]?.cause;
+  if (cause?.is === 'scaled' || !ofSet) {
+    const how = `Keep ${old.replicas} replicas, or set persistentVolumeClaimRetentionPolicy.whenScaled to Retain.`;
+    const message = `The upgrade removes members, and the retention policy (whenScaled: Delete) deletes ${claims} with them.`;
+    const object = change.after.objects.get(identityOf(old.object)) ?? old.object;
+    return { severity: 'error', object, message, steps: [{ how }] };
+  }
+  const message = `${deletionText(ofSet, change)}. Its retention policy (whenDeleted: Delete) deletes ${claims} with it.`;
+  const problem = { severity: severityOf(ofSet, change), object: old.object, message };
+  if (ofSet.cause?.is !== 'removed') return { ...problem, ...prevention(ofSet, change) };
+  const how = 'Delete the set and its pods without the PVCs:';
+  return { ...problem, steps: [{ how, commands: stopCommands(old) }], solved: {} };
+}

@@ -1,0 +1,141 @@
+// Finds the workload that takes over from a workload with data, and the PVCs that it leaves.
+import { nameOf } from '../../../core/api/meta/object.ts';
+import type { Container } from '../../../core/api/generated/types.ts';
+import { imageNameOf } from '../../catalog/plan/image.ts';
+import { append } from './application.ts';
+import type { Change } from './change.ts';
+import { identityOf } from './object-names.ts';
+import { allContainers, containersOn, mountsOf, type Disk, type Workload } from './workload.ts';
+
+export interface Succession {
+  readonly old: Workload;
+  /** Undefined if the component is removed. */
+  readonly next: Workload | undefined;
+  /** Other workloads could be paired just as well. */
+  readonly isGuess: boolean;
+}
+
+/** Keeps the search linear when thousands of renamed workloads have the same image. */
+const CANDIDATES_MAX = 20;
+const FOLLOWER = /slave|replica|secondary|read|standby/;
+
+export function successionsOf({ before, after }: Change): Succession[] {
+  const stateful = [...before.workloads.values()].filter(({ disks }) => disks.length > 0);
+  const sameAs = ({ object }: Workload) => after.workloads.get(identityOf(object));
+  const isFollower = ({ object }: Workload) => Number(FOLLOWER.test(nameOf(object)));
+  // Where two sets become one, it gets the data of the primary.
+  const gone = stateful.filter((old) => !sameAs(old));
+  gone.sort((left, right) => isFollower(left) - isFollower(right));
+  const added = [...after.workloads].flatMap(([id, one]) => (before.workloads.has(id) ? [] : one));
+  return [
+    ...stateful.filter(sameAs).map((old) => ({ old, next: sameAs(old), isGuess: false })),
+    ...pairUp(gone, added),
+  ];
+}
+
+/** Pairs by one trait after the other, so that a weak likeness never takes a better match. */
+function pairUp(gone: readonly Workload[], added: readonly Workload[]): Succession[] {
+  const pairs = new Map<Workload, Succession>();
+  const free = new Set(added);
+  for (const allowsGuess of [false, true]) {
+    for (const traitsOf of TRAITS) {
+      const [olds, news] = [new Map<string, Workload[]>(), new Map<string, Workload[]>()];
+      for (const old of gone.filter((one) => !pairs.has(one))) {
+        for (const trait of new Set(traitsOf(old, containersOn(old, old.disks))))
+          append(olds, trait, old);
+      }
+      for (const next of free) {
+        for (const trait of new Set(traitsOf(next, next.pod.containers ?? [])))
+          append(news, trait, next);
+      }
+      for (const [trait, sharing] of olds) {
+        const candidates = new Set(news.get(trait)?.filter((one) => free.has(one)));
+        if (!allowsGuess && (sharing.length > 1 || candidates.size > 1)) continue;
+        for (const old of sharing.filter((one) => !pairs.has(one))) {
+          const next = mostSimilar(old, candidates);
+          if (!next) break;
+          for (const pool of [free, candidates]) pool.delete(next);
+          pairs.set(old, { old, next, isGuess: allowsGuess });
+        }
+      }
+    }
+  }
+  return gone.map((old) => pairs.get(old) ?? { old, next: undefined, isGuess: false });
+}
+
+type Traits = (workload: Workload, containers: readonly Container[]) => string[];
+
+/** The part of a PVC that a workload mounts. Components often share a PVC through subPaths. */
+const placesOn: Traits = ({ disks }, containers) =>
+  disks.flatMap((disk) =>
+    containers
+      .flatMap((one) => mountsOf(one, disk))
+      .map(({ subPath = '' }) => `${disk.claims[0]} ${subPath}`),
+  );
+const images: Traits = (_, containers) => containers.map(imageNameOf);
+const mounts: Traits = (_, containers) =>
+  containers.flatMap(({ name, volumeMounts = [] }) =>
+    volumeMounts.map(({ mountPath }) => `${name} ${mountPath}`),
+  );
+const names: Traits = ({ object }) => [nameOf(object)];
+/** Tells `a-redis-master` from `a-redis-replica`, which have the same image. */
+const roles: Traits = (workload, containers) =>
+  images(workload, containers).map(
+    (image) => `${image} ${nameOf(workload.object).split('-').at(-1)}`,
+  );
+
+const inNamespace =
+  (traitsOf: Traits): Traits =>
+  (workload, containers) =>
+    traitsOf(workload, containers).map((trait) => `${workload.namespace} ${trait}`);
+
+/** What a workload may share with its successor, the most telling first. */
+const TRAITS: readonly Traits[] = [
+  ...[placesOn, names, images, roles, mounts].map(inNamespace),
+  names,
+];
+
+function mostSimilar(old: Workload, candidates: Iterable<Workload>): Workload | undefined {
+  const wordsOf = ({ object }: Workload) => nameOf(object).split('-');
+  const words = new Set(wordsOf(old));
+  let best: { next: Workload; score: number } | undefined;
+  let count = 0;
+  for (const next of candidates) {
+    const shared = wordsOf(next).filter((word) => words.has(word)).length;
+    const score = shared - wordsOf(next).length / 100 + Math.min(next.disks.length, 1);
+    if (!best || score > best.score) best = { next, score };
+    if (++count === CANDIDATES_MAX) break;
+  }
+  return best?.next;
+}
+
+/** The container of the successor that does the work of an old one. */
+export function nextContainer(old: Container, next: Workload): Container | undefined {
+  const containers = next.pod.containers ?? [];
+  return (
+    containers.find(({ name }) => name === old.name) ??
+    containers.find((one) => imageNameOf(one) === imageNameOf(old)) ??
+    (containers.length === 1 ? containers[0] : undefined)
+  );
+}
+
+export const mountPathsOf = (workload: Workload, disk: Disk) =>
+  allContainers(workload).flatMap((one) => mountsOf(one, disk).map(({ mountPath }) => mountPath));
+
+/** The disk with new PVCs that the successor has in place of an old one. */
+export function replacementOf(
+  { old, next }: { old: Workload; next: Workload },
+  disk: Disk,
+  { before, after }: Change,
+): Disk | undefined {
+  const fresh = next.disks.filter(
+    ({ claims }) => !before.users.has(`${next.namespace}/${claims[0]}`),
+  );
+  const left = old.disks.filter(({ claims }) => !after.users.has(`${old.namespace}/${claims[0]}`));
+  const paths = mountPathsOf(old, disk);
+  return (
+    fresh.find((one) => mountPathsOf(next, one).some((path) => paths.includes(path))) ??
+    fresh.find(({ volume }) => volume === disk.volume) ??
+    (fresh.length === 1 && left.length === 1 ? fresh[0] : undefined)
+  );
+}

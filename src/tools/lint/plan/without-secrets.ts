@@ -1,0 +1,42 @@
+// Hides the values of Secrets and passwords in findings.
+import type { Secret } from '../../../core/api/generated/types.ts';
+import { nameOf } from '../../../core/api/meta/object.ts';
+import { redact, secretsInContainer, secretsInSecrets } from '../../catalog/plan/hide-secrets.ts';
+import type { Change } from './change.ts';
+import type { Finding } from './finding.ts';
+import { allContainers, podsOf } from './workload.ts';
+
+export const objectsOf = ({ before, after }: Change) => [
+  ...before.objects.values(),
+  ...after.objects.values(),
+];
+
+/** Hiding such a value in our own sentences would garble them, and give it away. */
+export const isPlainWord = (value: string) => /^[a-z]{0,10}$/.test(value);
+
+/** A message may quote a field or an error of Helm. Commands have only names. */
+export function withoutSecrets(findings: readonly Finding[], change: Change): Finding[] {
+  const objects = objectsOf(change);
+  const jobs = objects.filter(({ apiVersion, kind }) => `${apiVersion} ${kind}` === 'batch/v1 Job');
+  const workloads = [...change.before.workloads.values(), ...change.after.workloads.values()];
+  const containers = [...workloads, ...jobs.map(podsOf)].flatMap(allContainers);
+  const texts = findings.flatMap(({ message, steps }) => [message, ...steps.map(({ how }) => how)]);
+  const quoted = [...new Set(texts)].join('\n');
+  // A password such as "postgres" must not garble the names in a finding.
+  const names = [
+    ...objects.map(nameOf),
+    ...containers.flatMap(({ name, image }) => [name, image]),
+  ].join('\n');
+  const secrets = [
+    ...secretsInSecrets(objects.filter((one): one is Secret => one.kind === 'Secret')),
+    ...containers.flatMap(secretsInContainer),
+  ]
+    .filter((secret) => !names.includes(secret))
+    .map((secret) => (isPlainWord(secret) ? `"${secret}"` : secret))
+    .filter((secret) => redact(quoted, [secret]) !== quoted);
+  return findings.map((finding) => ({
+    ...finding,
+    message: redact(finding.message, secrets),
+    steps: finding.steps.map((step) => ({ ...step, how: redact(step.how, secrets) })),
+  }));
+}

@@ -1,0 +1,110 @@
+// The objects that run pods for good, and the PVCs that these pods mount.
+import type {
+  Container,
+  LabelSelector,
+  PersistentVolumeClaim,
+  Pod,
+  PodSpec,
+} from '../../../core/api/generated/types.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { ORDINAL_GROUP, type AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { isBuiltIn } from './object-names.ts';
+
+/** A volume of the pods that is a PVC. */
+export interface Disk {
+  /** Its name in the pod. */
+  readonly volume: string;
+  /** One PVC, or one for each member of a set. */
+  readonly claims: readonly string[];
+  readonly template?: PersistentVolumeClaim;
+}
+
+export interface Workload {
+  readonly object: KubernetesObject;
+  readonly namespace: string;
+  readonly replicas: number;
+  /** The names of the pods of a set. Empty for other kinds. */
+  readonly members: readonly string[];
+  readonly selector: LabelSelector | undefined;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly pod: Partial<PodSpec>;
+  readonly disks: readonly Disk[];
+  /** Deleting the set deletes the PVCs of its templates. */
+  readonly deletesClaims: boolean;
+}
+
+const KINDS = ['StatefulSet', 'Deployment', 'DaemonSet', 'ReplicaSet', 'Pod'];
+/** Keeps a mistyped number of replicas from filling the memory. */
+const MEMBERS_MAX = 10_000;
+
+export function workloadOf(object: KubernetesObject): Workload | undefined {
+  const isOurs = object.kind === 'OrdinalSet' && object.apiVersion.startsWith(`${ORDINAL_GROUP}/`);
+  if (!isOurs && !(KINDS.includes(object.kind) && isBuiltIn(object))) return undefined;
+  return podsOf(object);
+}
+
+/** Also takes a Job. */
+export function podsOf(object: KubernetesObject): Workload {
+  // The other kinds have a part of the fields of a set.
+  const { spec } = object as AnySet;
+  const template = object.kind === 'Pod' ? (object as Pod) : spec?.template;
+  const pod: Partial<PodSpec> = template?.spec ?? {};
+  const replicas = spec?.replicas ?? 1;
+  // A set that is scaled to zero probably has the PVC of its first member.
+  const isSet = object.kind === 'OrdinalSet' || object.kind === 'StatefulSet';
+  const length = isSet ? Math.min(Math.max(replicas, 1), MEMBERS_MAX) : 0;
+  const start = spec?.ordinals?.start ?? 0;
+  const members = Array.from({ length }, (_, index) => `${nameOf(object)}-${start + index}`);
+  const ofTemplates = (spec?.volumeClaimTemplates ?? []).map((claim) => ({
+    volume: nameOf(claim),
+    claims: members.map((member) => `${nameOf(claim)}-${member}`),
+    template: claim,
+  }));
+  const ofVolumes = (pod.volumes ?? []).flatMap(({ name, persistentVolumeClaim: source }) =>
+    source && !ofTemplates.some(({ volume }) => volume === name)
+      ? { volume: name, claims: [source.claimName] }
+      : [],
+  );
+  return {
+    object,
+    namespace: namespaceOf(object),
+    replicas,
+    members,
+    selector: spec?.selector,
+    labels: template?.metadata?.labels ?? {},
+    pod,
+    disks: [...ofTemplates, ...ofVolumes],
+    deletesClaims: spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted === 'Delete',
+  };
+}
+
+/** The PVCs that the controller of a set creates. Empty for other kinds. */
+export function templateClaimsOf(object: KubernetesObject): KubernetesObject[] {
+  const set = (object as AnySet).spec?.volumeClaimTemplates ? workloadOf(object) : undefined;
+  if (!set || set.replicas === 0) return [];
+  return set.disks.flatMap(({ template, claims }) =>
+    (template ? claims : []).map((name) => ({
+      ...template,
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      metadata: {
+        name,
+        namespace: set.namespace,
+        labels: { ...template?.metadata?.labels, ...set.selector?.matchLabels },
+        annotations: { ...template?.metadata?.annotations },
+      },
+    })),
+  );
+}
+
+export const mountsOf = ({ volumeMounts = [] }: Container, { volume }: Disk) =>
+  volumeMounts.filter(({ name }) => name === volume);
+
+/** The containers that mount one of the disks, without init containers. */
+export const containersOn = ({ pod }: Workload, disks: readonly Disk[]) =>
+  (pod.containers ?? []).filter((one) => disks.some((disk) => mountsOf(one, disk).length > 0));
+
+export const allContainers = ({ pod }: Workload) => [
+  ...(pod.containers ?? []),
+  ...(pod.initContainers ?? []),
+];

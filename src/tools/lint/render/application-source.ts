@@ -1,0 +1,55 @@
+// One version of an application, as `check`, `lint` and `plan` take it: local and complete, so that
+// it can be installed or rendered any number of times.
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+
+export interface ManifestSource {
+  readonly kind: 'manifests';
+  readonly objects: readonly KubernetesObject[];
+  /** For the objects that name none. */
+  readonly namespace: string;
+}
+
+/** Of the cluster for which a chart is rendered. */
+export interface Capabilities {
+  readonly kubeVersion?: string | undefined;
+  /** Besides those of Kubernetes. Each may be a list with commas. */
+  readonly apiVersions?: readonly string[] | undefined;
+}
+
+export interface ChartSource extends Capabilities {
+  readonly kind: 'chart';
+  /** A local folder or archive, with its dependencies. */
+  readonly chart: string;
+  readonly release: string;
+  readonly namespace: string;
+  /** Regular files, or URLs that helm reads itself. */
+  readonly values: readonly string[];
+  readonly set: readonly string[];
+  readonly setString?: readonly string[];
+  /** With absolute paths of regular files. */
+  readonly setFile?: readonly string[];
+  /** It was pulled from a registry on this machine that has no TLS. */
+  readonly usesPlainHttp?: boolean;
+}
+
+export type ApplicationSource = ManifestSource | ChartSource;
+
+export interface Tools {
+  readonly environment: NodeJS.ProcessEnv;
+  readonly signal: AbortSignal;
+}
+
+export interface ToolsWithFolder extends Tools {
+  /** Where files are kept for as long as the sources are used. The caller deletes it. */
+  readonly folder: string;
+}
+
+export function inputError(message: string, action?: string): OrdinalError {
+  return new OrdinalError('ORD_CHECK_INPUT', message, action === undefined ? {} : { action });
+}
+
+export function notInstalled(need: string): OrdinalError {
+  const action = 'install it, or pass rendered manifests with -f';
+  return inputError(`${need}, which is not on the PATH`, action);
+}

@@ -1,0 +1,139 @@
+// Finds the file and the line at which the user can see the object of a finding.
+import { existsSync, readdirSync, statSync } from 'node:fs';
+import { dirname, join, relative, resolve } from 'node:path';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { objectsOf } from '../../../core/client/manifest-objects.ts';
+import type { Finding } from '../plan/finding.ts';
+import { identityOf } from '../plan/object-names.ts';
+import type { Place } from '../plan/repository/rendered-application.ts';
+import type { LintResult } from './lint-sources.ts';
+import { OPTIONS_FILE, type ApplicationFlags } from './resolve-sources.ts';
+import { readUserFile } from '../../../core/user-files/user-file.ts';
+
+type Finder = (object: KubernetesObject) => Place | undefined;
+
+/** As much as a file of manifests may have. */
+const FILE_MIB_MAX = 64;
+
+/**
+ * In the order of a report, where accepted findings come last. The paths start at the root of the
+ * git repository, as code scanning services expect.
+ */
+export function placesOf(result: LintResult, flags: ApplicationFlags): Place[] {
+  const find = flags.chart === undefined ? inManifests(flags) : inChart(result, flags);
+  const root = repositoryRoot(resolve('.')) ?? '.';
+  const rank = ({ accepted }: Finding) => Number(accepted !== undefined);
+  return result.findings
+    .toSorted((left, right) => rank(left) - rank(right))
+    .map(({ object }) => find(object) ?? { file: flags.config ?? OPTIONS_FILE, line: 1 })
+    .map(({ file, line }) => ({ file: relative(root, file), line }));
+}
+
+function repositoryRoot(folder: string): string | undefined {
+  if (existsSync(join(folder, '.git'))) return folder;
+  return dirname(folder) === folder ? undefined : repositoryRoot(dirname(folder));
+}
+
+const isFile = (path: string) => existsSync(path) && statSync(path).isFile();
+
+const textOf = (path: string) =>
+  readUserFile({ path, name: path, mibMax: FILE_MIB_MAX, code: 'ORD_MANIFEST' });
+
+const lineOf = (text: string, index: number) =>
+  text.slice(0, Math.max(index, 0)).split('\n').length;
+
+const kindPattern = ({ kind }: KubernetesObject) =>
+  new RegExp(`^[ \\t{-]*"?kind"?: *["']?${kind.replaceAll(/\W/g, '.')}\\b`, 'gm');
+
+function inChart({ releases = [] }: LintResult, flags: ApplicationFlags): Finder {
+  const { chart = '', values = [], config = OPTIONS_FILE } = flags;
+  const templates = releases.map((release) => release.templates());
+  const definition = join(chart, 'Chart.yaml');
+  return (object) => {
+    const template = templates.map((one) => one.get(identityOf(object))).find(Boolean);
+    if (template && isFile(join(chart, template))) return inTemplate(join(chart, template), object);
+    if (isFile(definition)) {
+      // The object comes from a dependency, or its template was deleted.
+      const subchart = /^charts\/([\w-]+)\//.exec(template ?? '')?.[1];
+      const pattern = subchart
+        ? new RegExp(`(name|alias)"?: *["']?${subchart}(?![\\w-])`)
+        : /^version:/m;
+      return {
+        file: definition,
+        line: lineOf(textOf(definition), textOf(definition).search(pattern)),
+      };
+    }
+    const file = [...values.toReversed(), config, chart].find(isFile) ?? template;
+    return file === undefined ? undefined : { file, line: 1 };
+  };
+}
+
+/** A template may have several objects of a kind, whose names are usually computed in part. */
+function inTemplate(file: string, object: KubernetesObject): Place {
+  const text = textOf(file);
+  const starts = Array.from(text.matchAll(kindPattern(object)), ({ index }) => index);
+  const scores = starts.map((start) => {
+    const [, written = ''] = /\bname"?: *((?:\{\{.*?\}\}|[^,}\n])*)/.exec(text.slice(start)) ?? [];
+    const literals = written.split(/\{\{.*?\}\}/).map((part) => part.replaceAll(/["'\s]/g, ''));
+    return literals.every((part) => nameOf(object).includes(part)) ? literals.join('').length : -1;
+  });
+  return { file, line: lineOf(text, starts[scores.indexOf(Math.max(...scores))] ?? 0) };
+}
+
+function inManifests({ filename, kustomize, previous, recursive }: ApplicationFlags): Finder {
+  const isDeep = recursive === true || kustomize !== undefined;
+  const [current = [], old = []] = [filename ?? [kustomize], [previous]].map((paths) =>
+    paths.flatMap((path) => (path === undefined ? [] : filesIn(path, isDeep))),
+  );
+  const [documents, oldDocuments] = [current.flatMap(documentsIn), old.flatMap(documentsIn)];
+  const kustomization = current.find((file) => /kustomization\.ya?ml$/.test(file));
+  return (object) => {
+    const among = (candidates: typeof documents) => {
+      const ofKind = candidates.filter(
+        (one) =>
+          one.object.kind === object.kind &&
+          ['', namespaceOf(object)].includes(namespaceOf(one.object)),
+      );
+      return (
+        ofKind.find((one) => nameOf(one.object) === nameOf(object)) ??
+        // kustomize adds prefixes and suffixes.
+        ofKind.find((one) => kustomize !== undefined && nameOf(object).includes(nameOf(one.object)))
+      );
+    };
+    const fallback = kustomization ?? current[0];
+    const removed = kustomization === undefined ? among(oldDocuments) : undefined;
+    return among(documents) ?? removed ?? (fallback ? { file: fallback, line: 1 } : undefined);
+  };
+}
+
+function filesIn(path: string, isDeep: boolean): string[] {
+  if (isFile(path)) return /^\/(dev|proc)\//.test(path) ? [] : [path];
+  if (!existsSync(path) || !statSync(path).isDirectory()) return [];
+  return readdirSync(path, { recursive: isDeep, encoding: 'utf8' })
+    .filter((name) => /\.(ya?ml|json)$/.test(name))
+    .map((name) => join(path, name))
+    .filter(isFile);
+}
+
+function documentsIn(file: string): (Place & { object: KubernetesObject })[] {
+  let firstLine = 1;
+  return textOf(file)
+    .split(/^---(?=\s|$)/m)
+    .flatMap((document) => {
+      const start = firstLine;
+      firstLine += document.split('\n').length - 1;
+      return objectsIn(document).map((object) => {
+        const line = start + lineOf(document, document.search(kindPattern(object))) - 1;
+        return { file, line, object };
+      });
+    });
+}
+
+/** The folder of a kustomization also has files that are no manifests. */
+function objectsIn(document: string): KubernetesObject[] {
+  try {
+    return objectsOf(document, '');
+  } catch {
+    return [];
+  }
+}

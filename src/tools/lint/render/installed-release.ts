@@ -1,0 +1,53 @@
+// Reads a release as Helm has stored it in a cluster.
+import type { JsonObject, KubernetesObject } from '../../../core/api/meta/object.ts';
+import { configMaps, secrets } from '../../../core/api/resources.ts';
+import { decodeHelmRecord } from '../../../core/archive/helm-record.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { inputError, type Tools } from './application-source.ts';
+import { objectsOfRelease, withNamespaces } from './render-source.ts';
+
+export interface InstalledRelease {
+  /** With hooks. */
+  readonly objects: readonly KubernetesObject[];
+  /** Those that the user has given. */
+  readonly values: JsonObject;
+  readonly revision: number;
+  /** It is higher than `revision` after a failed upgrade. */
+  readonly lastRevision: number;
+}
+
+/** The revision from which `helm upgrade` starts: the deployed one, even after a failed upgrade. */
+export async function readRelease(
+  name: string,
+  { client, namespace }: OpenCluster,
+  { environment }: Tools,
+): Promise<InstalledRelease> {
+  const selection = {
+    namespace,
+    labelSelector: `owner=helm,name=${name},status in (deployed,failed)`,
+  };
+  const isInConfigMaps = /^configmaps?$/.test(environment['HELM_DRIVER'] ?? '');
+  const { items } = isInConfigMaps
+    ? await client.resource(configMaps).list(selection)
+    : await client.resource(secrets).list(selection);
+  const versionOf = ({ metadata }: KubernetesObject) => Number(metadata.labels?.['version']);
+  const revisions = [...items].sort((left, right) => versionOf(right) - versionOf(left));
+  const deployed = revisions.find(({ metadata }) => metadata.labels?.['status'] === 'deployed');
+  const base = deployed ?? revisions[0];
+  const text = base?.data?.['release'];
+  if (!base || text === undefined) {
+    const action = 'check its name and -n with `helm list --all-namespaces`';
+    throw inputError(`there is no Helm release ${name} in namespace ${namespace}`, action);
+  }
+  const record = decodeHelmRecord(text, { isSecret: !isInConfigMaps });
+  const { manifest = '', hooks = [] } = record;
+  const values = (record.config ?? {}) as JsonObject;
+  const all = [manifest, ...hooks.map((hook) => hook.manifest)].join('\n---\n');
+  const objects = withNamespaces(objectsOfRelease(all, name), namespace);
+  return {
+    objects,
+    values,
+    revision: versionOf(base),
+    lastRevision: versionOf(revisions[0] ?? base),
+  };
+}

@@ -1,0 +1,107 @@
+// Applies the rules of lint to a change of what a cluster has, for `ordinal plan`.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { lastApplied } from '../../../core/api/meta/patch/apply-patch.ts';
+import { ignoring, isForbidden, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { persistentVolumeClaims } from '../../../core/api/resources.ts';
+import type { Client } from '../../../core/client/client.ts';
+import { KindFinder } from '../../../core/client/kind-finder.ts';
+import { listAll } from '../../../core/client/list-all.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { lintObjects } from '../lint-objects.ts';
+import type { Acceptance } from '../plan/finding.ts';
+import { identityOf } from '../plan/object-names.ts';
+import type { ChartSource, ToolsWithFolder } from './application-source.ts';
+import { readChartFiles } from './chart-files.ts';
+import { readRelease } from './installed-release.ts';
+import { lintChart } from './lint-sources.ts';
+import { crdsInUse, crdsOf, renderRelease } from './render-release.ts';
+import { renderSource, withNamespaces } from './render-source.ts';
+import { secretTextsOf } from './secret-texts.ts';
+
+type Objects = readonly KubernetesObject[];
+
+interface Setting {
+  readonly cluster: OpenCluster;
+  readonly accepted: readonly Acceptance[];
+}
+
+/** As `kubectl apply` would change the cluster. */
+export async function lintApply(manifests: Objects, { cluster, accepted }: Setting) {
+  const current = withNamespaces(manifests, cluster.namespace);
+  const present = await readPresent(cluster.client, current);
+  const previous = present.live.map((object): KubernetesObject => {
+    const { apiVersion, kind } = object;
+    const metadata = { name: nameOf(object), namespace: namespaceOf(object) };
+    return { ...lastApplied(object), apiVersion, kind, metadata };
+  });
+  return lintObjects({ current, previous, ...present }, accepted);
+}
+
+/** As `helm upgrade --reset-then-reuse-values` would change the installed release. */
+export async function lintRelease(chart: ChartSource, setting: Setting, tools: ToolsWithFolder) {
+  const { cluster, accepted } = setting;
+  const installed = await readRelease(chart.release, cluster, tools);
+  const { objects: previous, revision, lastRevision } = installed;
+  const valuesFile = join(tools.folder, 'installed-values.json');
+  writeFileSync(valuesFile, JSON.stringify(installed.values), { mode: 0o600 });
+  const source = { ...chart, values: [valuesFile, ...chart.values] };
+  const folderCrds = crdsOf(readChartFiles(source.chart));
+  const definitions = [...previous, ...folderCrds.map(({ object }) => object)];
+  const read = (path: string) => readPath(cluster.client, path);
+  const [upgrade, withoutCluster] = await Promise.all([
+    renderRelease(source, { read, revision: lastRevision, definitions }, tools),
+    // It only shows what is generated, and a chart may need its cluster.
+    renderSource(source, tools).catch(() => undefined),
+  ]);
+  const { objects: upgraded, helmVersion } = upgrade;
+  const crds = crdsInUse(folderCrds, upgrade);
+  const all = new Map([...previous, ...upgraded].map((one) => [identityOf(one), one]));
+  const present = await readPresent(cluster.client, [...all.values()]);
+  // A user who may not read CRDs has them from an administrator.
+  const presentCrds = await readPresent(cluster.client, crds).catch(ignoring(isForbidden));
+  const renders = {
+    current: withoutCluster ?? upgraded,
+    upgraded,
+    previous,
+    crds,
+    live: [...(presentCrds?.live ?? crds), ...present.live],
+    liveClaims: present.liveClaims,
+    release: source.release,
+    namespace: source.namespace,
+    helmVersion,
+  };
+  const judgement = await lintChart(renders, { source, tools, accepted });
+  const result = {
+    ...judgement,
+    releases: [upgrade],
+    revision,
+    usesPlainHttp: chart.usesPlainHttp,
+  };
+  return { result, previous, upgraded, secrets: secretTextsOf(source) };
+}
+
+const readPath = (client: Client, path: string) =>
+  client.transport.request({ method: 'GET', path }).catch(ignoring(isNotFound));
+
+async function readPresent(client: Client, objects: Objects) {
+  const kinds = new KindFinder(client);
+  const live: KubernetesObject[] = [];
+  for (const object of objects.filter((one) => nameOf(one) !== '')) {
+    const [kind, namespace] = [await kinds.find(object), namespaceOf(object)];
+    if (!kind) continue;
+    const scope = kind.namespaced ? `/namespaces/${encodeURIComponent(namespace)}` : '';
+    const path = `${kind.root}${scope}/${kind.name}/${encodeURIComponent(nameOf(object))}`;
+    const found = (await readPath(client, path)) as KubernetesObject | undefined;
+    if (found) live.push({ ...found, metadata: { ...found.metadata, namespace } });
+  }
+  const namespaces = [...new Set(objects.map(namespaceOf))].filter(Boolean);
+  const lists = await Promise.all(
+    namespaces.map((namespace) => listAll(client.resource(persistentVolumeClaims), { namespace })),
+  ).catch(ignoring(isForbidden));
+  const names = lists?.flatMap(({ items }) =>
+    items.map((one) => `${namespaceOf(one)}/${nameOf(one)}`),
+  );
+  return { live, liveClaims: names && new Set(names) };
+}

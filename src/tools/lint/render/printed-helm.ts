@@ -1,0 +1,150 @@
+// The words with which printed commands name the user's application, its values and its cluster.
+import { statSync } from 'node:fs';
+import { withoutLogin } from '../../catalog/plan/hide-secrets.ts';
+import type { ClusterOptions } from '../../../core/client/open-cluster.ts';
+import { UNKNOWN_REVISION } from '../report/report.ts';
+import { word } from '../../../core/shell/printed-commands.ts';
+import { lacksDependencies } from './chart-dependencies.ts';
+import { isLocalChart, remoteName } from './locate-chart.ts';
+import { previousValuesOf, type ApplicationFlags, type ValueFlags } from './resolve-sources.ts';
+import { csvField } from './run-helm.ts';
+import { hasSecretSetting } from './secret-texts.ts';
+import { isUrl } from './values-files.ts';
+
+export type WritingFlags = ApplicationFlags &
+  Pick<ClusterOptions, 'kubeconfig' | 'context'> & {
+    /** The application comes from a repository, which is read with the next three. */
+    readonly app?: string | undefined;
+    readonly since?: string | undefined;
+    readonly offline?: boolean | undefined;
+    readonly allowExec?: boolean | undefined;
+    /** The upgrade starts from the values of the installed release. */
+    readonly reusesValues?: boolean;
+    /** Whether a `--set` must not be printed. */
+    readonly isSecret?: (setting: string) => boolean;
+  };
+
+export interface UpgradeDetails {
+  /** They come after the user's values. */
+  readonly valuesFiles: readonly string[];
+  /** Of the chart that was examined. */
+  readonly chartVersion: string | undefined;
+  readonly usesPlainHttp: boolean;
+}
+
+/** Undefined if no command can be printed that does what was examined. */
+export function upgradeCommand(flags: WritingFlags, details: UpgradeDetails): string | undefined {
+  const { chart, release = 'check', namespace } = flags;
+  if (chart === undefined) return applyCommand(flags);
+  const hasOwnValues = previousValuesOf(flags) !== undefined;
+  const isHiding = hasUnprintedValues(flags, flags);
+  // Only values that the release already has can be reused.
+  if (isHiding && (hasOwnValues || flags.reusesValues)) return undefined;
+  const values = valueWords({ ...flags, values: flags.values?.map(csvField) }, flags);
+  const words = [
+    release,
+    ...chartWords({ ...flags, chart }, details),
+    ...optionWords({ '-n': namespace }),
+    ...(isHiding || flags.reusesValues ? ['--reset-then-reuse-values'] : []),
+    // Helm reuses the values of the release if the given ones are empty, as a file may be.
+    ...(hasOwnValues ? ['--reset-values'] : []),
+    ...values,
+    ...optionWords({ '--values': details.valuesFiles }),
+    ...clusterWords(flags, '--kube-context'),
+  ];
+  return ['helm', 'upgrade', ...words].map(word).join(' ');
+}
+
+function chartWords(flags: WritingFlags & { chart: string }, details: UpgradeDetails): string[] {
+  const { chart, version } = flags;
+  if (isLocalChart(flags))
+    return [chart, ...(lacksDependencies(chart) ? ['--dependency-update'] : [])];
+  const { name, repo } = remoteName(flags);
+  // The latest version may be another one by the time the command runs.
+  const isPinned = /^https?:|:[^/]*$/.test(name);
+  const exact = isPinned ? version : (details.chartVersion ?? version);
+  return [
+    withoutLogin(name),
+    ...optionWords({ '--version': exact, '--repo': repo }),
+    ...(details.usesPlainHttp ? ['--plain-http'] : []),
+  ];
+}
+
+export const isOfRepository = (flags: WritingFlags): boolean =>
+  flags.app !== undefined && flags.chart === undefined && manifestWords(flags).length === 0;
+
+function applyCommand(flags: WritingFlags): string | undefined {
+  if (isOfRepository(flags)) return undefined;
+  if (flags.filename?.some((path) => !isRepeatable(path))) return undefined;
+  const place = [...optionWords({ '-n': flags.namespace }), ...clusterWords(flags, '--context')];
+  return ['kubectl', 'apply', ...manifestWords(flags), ...place].map(word).join(' ');
+}
+
+/** `revision` is that of the installed release. */
+export function rollbackCommand(flags: WritingFlags, revision?: number): string | undefined {
+  const { chart, release = 'check', namespace, previous, kustomize } = flags;
+  if (chart === undefined) {
+    if (previous === undefined) return undefined;
+    return applyCommand({
+      ...flags,
+      ...(kustomize ? { kustomize: previous } : { filename: [previous] }),
+    });
+  }
+  const words = [
+    release,
+    // Without a revision, Helm goes to the one before the last, which may be the failed upgrade.
+    String(revision ?? UNKNOWN_REVISION),
+    ...optionWords({ '-n': namespace }),
+    ...clusterWords(flags, '--kube-context'),
+  ];
+  return ['helm', 'rollback', ...words].map(word).join(' ');
+}
+
+export function manifestWords({ filename, recursive, kustomize }: WritingFlags): string[] {
+  return [...optionWords({ '-f': filename, '-k': kustomize }), ...(recursive ? ['-R'] : [])];
+}
+
+/** Without passwords, and without pipes, which are gone. `prefix` starts each option. */
+export function valueWords(given: ValueFlags, flags: WritingFlags, prefix = '--'): string[] {
+  const { values, set, setString, setFile } = given;
+  const isShown = (setting: string) => !isHidden(setting, given, flags);
+  return optionWords({
+    [`${prefix}values`]: values?.filter(isRepeatable),
+    [`${prefix}set`]: set?.filter(isShown),
+    [`${prefix}set-string`]: setString?.filter(isShown),
+    [`${prefix}set-file`]: setFile?.filter(namesRepeatableFiles),
+  });
+}
+
+function isHidden(setting: string, { set = [], setString = [] }: ValueFlags, flags: WritingFlags) {
+  // The name and the value of an environment variable may be given in two options.
+  const isVariable = /\]\.(name|value)=/.test(setting) && hasSecretSetting([...set, ...setString]);
+  return hasSecretSetting([setting]) || isVariable || flags.isSecret?.(setting) === true;
+}
+
+export function hasUnprintedValues(given: ValueFlags, flags: WritingFlags): boolean {
+  const { values = [], set = [], setString = [], setFile = [] } = given;
+  return (
+    [...set, ...setString].some((setting) => isHidden(setting, given, flags)) ||
+    !values.every(isRepeatable) ||
+    !setFile.every(namesRepeatableFiles)
+  );
+}
+
+const namesRepeatableFiles = (setting: string) =>
+  setting.split(',').every((pair) => isRepeatable(pair.slice(pair.indexOf('=') + 1)));
+
+function isRepeatable(path: string): boolean {
+  if (path === '/dev/null') return true;
+  if (path === '-' || /^\/(dev|proc)\//.test(path)) return false;
+  return isUrl(path) || statSync(path, { throwIfNoEntry: false })?.isFIFO() !== true;
+}
+
+export const clusterWords = ({ kubeconfig, context }: WritingFlags, contextFlag: string) =>
+  optionWords({ '--kubeconfig': kubeconfig, [contextFlag]: context });
+
+export function optionWords(options: Record<string, string | readonly string[] | undefined>) {
+  return Object.entries(options).flatMap(([flag, values = []]) =>
+    [values].flat().flatMap((value) => [flag, withoutLogin(value)]),
+  );
+}

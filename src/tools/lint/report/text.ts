@@ -1,0 +1,56 @@
+// Findings for a terminal.
+import { terminalLine } from '../../../core/base/terminal-text.ts';
+import {
+  originText,
+  resolvedText,
+  ROLLBACK_TEXT,
+  shownFindings,
+  stepText,
+  summaryOf,
+  foldedUnexamined,
+  unexaminedText,
+  type LintReport,
+  type View,
+  type WrittenFinding,
+  type WrittenStep,
+} from './report.ts';
+
+export const stepLines = (step: WrittenStep) => [
+  `  → ${stepText(step)}`,
+  ...step.commands.map((command) => `      ${command}`),
+];
+
+function findingLines(finding: WrittenFinding): string[] {
+  const { severity, object, rule, message, steps } = finding;
+  const origin = originText(finding);
+  return [
+    `${severity}: ${object} [${rule}]${origin && ` in ${origin}`}`,
+    `  ${message}`,
+    ...steps.flatMap(stepLines),
+  ];
+}
+
+/** The commands are indented less than those of the way forward, which a script may collect. */
+const rollbackLines = (steps: readonly WrittenStep[]) => [
+  ROLLBACK_TEXT,
+  ...steps.flatMap(({ how, commands }) => [`  ← ${how}`, ...commands.map((one) => `    ${one}`)]),
+];
+
+export function lintText(report: LintReport, view: View = {}): string {
+  const { accepted, resolved, upgrade, rollback, note } = report;
+  const paragraphs = [
+    ...shownFindings(report, view).map(findingLines),
+    ...accepted.map(({ object, rule, reason }) => [`accepted: ${object} [${rule}]`, `  ${reason}`]),
+    ...foldedUnexamined(report).map((one) => [
+      `not examined: ${one.name} [${one.deployer}]`,
+      ...unexaminedText(one)
+        .split('\n')
+        .map((line) => `  ${line}`),
+    ]),
+    ...(resolved ? [[resolvedText(report), ...(upgrade ? [`      ${upgrade}`] : [])]] : []),
+    ...(rollback ? [rollbackLines(rollback)] : []),
+    ...(note === undefined ? [] : [[note]]),
+    [summaryOf(report, view)],
+  ];
+  return paragraphs.map((lines) => `${lines.map(terminalLine).join('\n')}\n`).join('\n');
+}

@@ -1,0 +1,160 @@
+// One application of a repository and its previous version, as `ordinal check` installs them.
+import { hookEventsOf } from '../../../core/api/helm-hooks.ts';
+import { namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import { identityOf, isBuiltIn, listText } from '../plan/object-names.ts';
+import { inputError, type ApplicationSource } from '../render/application-source.ts';
+import { renderSource } from '../render/render-source.ts';
+import type { Sources } from '../render/resolve-sources.ts';
+import { isRelease } from './application.ts';
+import { expand } from './deployment.ts';
+import { ancestorsOf, nodesOf, objectsOf, type Deployment, type Node } from './node.ts';
+import { findAffected } from './find-affected.ts';
+import { groupOf } from './manifest-index.ts';
+import { pairApplications, SIDES, sidesOf, type Pair } from './pair-applications.ts';
+import type { Repository } from './read-repository.ts';
+import { displayName } from './render-revisions.ts';
+
+/** More names than these would hide the message. */
+const NAMES_MAX = 8;
+
+export async function sourcesOfApplication(
+  name: string,
+  { deployments, changedFiles }: Repository,
+): Promise<Sources & { readonly leftOut: readonly string[] }> {
+  const { changed } = await findAffected(deployments, changedFiles);
+  const changedNodes = new Set([...changed].flatMap(sidesOf));
+  const last = name.replace(/ \(.*/, '').split('/').at(-1) ?? '';
+  for (const deployment of SIDES.flatMap((side) => deployments[side] ?? [])) {
+    const mentions = ({ application }: Node) =>
+      !application.isRelease &&
+      (application.name.includes(last) ||
+        application.inputs.some((file) => deployment.revision.index.textOf(file).includes(last)));
+    await expand(nodesOf(deployment).filter(mentions), deployment);
+  }
+  const pair = chosenPair(name, pairApplications(deployments));
+  const [previous, current] = SIDES.map((side) => {
+    const [node, deployment] = [pair[side], deployments[side]];
+    return node && deployment && { parts: partsOf(node, deployment), deployment };
+  });
+  if (!current) throw inputError(`the change removes the application ${name}`);
+  const isChanged = [current, previous].some((one) =>
+    one?.parts.some((node) => changedNodes.has(node)),
+  );
+  const leftOut = new Set<string>();
+  const old = previous && isChanged ? await sourceOf(previous, leftOut) : undefined;
+  const next = await sourceOf(current, leftOut);
+  if (!old || old.kind === next.kind)
+    return { current: next, ...(old && { previous: old }), leftOut: [...leftOut] };
+  const [before, after] = await Promise.all(
+    [previous ?? current, current].map((one) => manifestsOf(one, leftOut)),
+  );
+  return { current: after ?? next, ...(before && { previous: before }), leftOut: [...leftOut] };
+}
+
+function chosenPair(name: string, pairs: readonly Pair[]): Pair {
+  const namesOf = (pair: Pair) => {
+    const { name: own, declaration } = sidesOf(pair).at(-1)?.application ?? {};
+    // The namespace into which it installs is the one that people think of.
+    const spec = declaration as {
+      spec?: { destination?: { namespace?: string }; targetNamespace?: string };
+    };
+    const target = spec?.spec?.destination?.namespace ?? spec?.spec?.targetNamespace;
+    return [
+      displayName(pair),
+      own,
+      `${target}/${declaration?.metadata.name}`,
+      declaration?.metadata.name,
+    ];
+  };
+  const matching = [0, 1, 2, 3]
+    .map((form) => pairs.filter((pair) => namesOf(pair)[form] === name))
+    .find((found) => found.length > 0);
+  const listed = (some: readonly Pair[]) => {
+    const names = [...new Set(some.map(displayName))];
+    return listText([
+      ...names.slice(0, NAMES_MAX),
+      ...(names.length > NAMES_MAX ? ['others'] : []),
+    ]);
+  };
+  if (!matching)
+    throw inputError(`the repository has no application ${name}`, `it has ${listed(pairs)}`);
+  // A Kustomization often has the name of its HelmRelease.
+  const nodes = matching.flatMap(sidesOf);
+  const outer = matching.filter(
+    (pair) =>
+      !sidesOf(pair)
+        .flatMap(ancestorsOf)
+        .some((one) => nodes.includes(one)),
+  );
+  const existing = outer.filter(({ current }) => current);
+  const [only, ...others] = existing.length > 0 ? existing : outer;
+  if (only && others.length === 0) return only;
+  throw inputError(`${name} stands for several applications`, `choose one of ${listed(outer)}`);
+}
+
+const childrenOf = (parent: Node, deployment: Deployment) =>
+  nodesOf(deployment).filter((node) => node.parent === parent);
+
+/** A Kustomization comes with its releases, and its only release with the Kustomization. */
+function partsOf(node: Node, deployment: Deployment): Node[] {
+  const { parent, application } = node;
+  if (!application.isRelease) {
+    return [node, ...childrenOf(node, deployment).filter((one) => one.application.isRelease)];
+  }
+  return parent && childrenOf(parent, deployment).length === 1 ? [parent, node] : [node];
+}
+
+interface Version {
+  readonly parts: readonly Node[];
+  readonly deployment: Deployment;
+}
+
+async function resultOf(node: Node) {
+  const result = await node.render();
+  if (!(result instanceof OrdinalError)) return result;
+  throw inputError(`cannot render the application ${node.application.name}: ${result.message}`);
+}
+
+/** Neither Flux nor Argo CD runs in the cluster of a check. */
+const isOfDeployer = (object: KubernetesObject) =>
+  /(^argoproj|\bfluxcd(\.controlplane)?)\.io$/.test(groupOf(object));
+
+/** Helm installs a release itself, unless it needs other objects or a post-renderer. */
+async function sourceOf(version: Version, leftOut: Set<string>): Promise<ApplicationSource> {
+  const results = await Promise.all(version.parts.map(resultOf));
+  const [release, ...others] = results.filter(isRelease);
+  const beside = version.parts
+    .flatMap(objectsOf)
+    .filter((one) => !isOfDeployer(one) && one.kind !== 'Namespace');
+  const isAlone = others.length === 0 && beside.length === 0 && !release?.postRender;
+  return release && isAlone ? release.source : await manifestsOf(version, leftOut);
+}
+
+async function manifestsOf(
+  { parts, deployment }: Version,
+  leftOut: Set<string>,
+): Promise<ApplicationSource> {
+  const lists = await Promise.all(
+    parts.map(async (node) => {
+      const result = await resultOf(node);
+      if (!isRelease(result)) return result.objects;
+      const objects = await renderSource(result.source, deployment.revision.workspace);
+      return (await result.postRender?.(objects)) ?? objects;
+    }),
+  );
+  const all = [...new Map(lists.flat().map((one) => [identityOf(one), one])).values()]
+    .filter((one) => !isOfDeployer(one) && one.metadata.name !== undefined)
+    .filter((one) => hookEventsOf(one).every((on) => /install$|upgrade$/.test(on)));
+  const objects = all.filter((one) => isBuiltIn(one) || !ACCESSORY.test(groupOf(one)));
+  for (const one of all) if (!objects.includes(one)) leftOut.add(one.kind);
+  return {
+    kind: 'manifests',
+    objects,
+    namespace: objects.map(namespaceOf).find(Boolean) ?? 'default',
+  };
+}
+
+/** The groups of monitoring, routing and backup operators, which no pod waits for. */
+const ACCESSORY =
+  /^(monitoring\.coreos\.com|grafana\.integreatly\.org|volsync\.backube|traefik\.io|cilium\.io)$/;

@@ -1,0 +1,139 @@
+// What a source of applications, such as Argo CD or helmfile, says about one application. It is
+// cheap to create: nothing is downloaded or rendered before one of its functions is called.
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import type {
+  DeployerName,
+  RenderedApplication,
+  RenderedChart,
+  UnknownValue,
+} from '../plan/repository/rendered-application.ts';
+import type { ChartSource } from '../render/application-source.ts';
+import type { Kustomization } from './render/kustomization-file.ts';
+import type { RenderMode, Revision } from './revision.ts';
+
+type Objects = readonly KubernetesObject[];
+
+export interface Output {
+  /** With their namespaces. */
+  readonly objects: Objects;
+  /** Values without a placeholder. Those with one are found by it. */
+  readonly unknown?: readonly UnknownValue[] | undefined;
+  readonly shadowed?: RenderedApplication['shadowed'];
+  /** The names of the variables that are set for it. */
+  readonly variables?: readonly string[] | undefined;
+}
+
+/** Helm itself installs it, so its upgrade is rendered with the previous version installed. */
+export interface Release extends Pick<RenderedChart, 'versioned' | 'valuesSources'> {
+  readonly source: ChartSource;
+  readonly chartName: string | undefined;
+  /** Of a chart with both. Unless it `isPulled` by the digest, the version stands in for that. */
+  readonly pin?: { version: string; digest: string; isPulled: boolean } | undefined;
+  readonly unknown?: readonly UnknownValue[] | undefined;
+  readonly postRender?: ((objects: Objects) => Promise<Objects>) | undefined;
+}
+
+export interface Application {
+  /** The same in two revisions if its tool takes them for the same application. */
+  readonly key: string;
+  readonly name: string;
+  readonly deployer: DeployerName;
+  readonly declaration?: KubernetesObject | undefined;
+  readonly generator?: KubernetesObject | undefined;
+  /** The cluster that gets its objects, if that is not the one that has its declaration. */
+  readonly destination?: string | undefined;
+  /** All files of the revision that it reads, or would read if they existed. */
+  readonly inputs: readonly string[];
+  /** Files that matter to it only as far as they change its `settings`. */
+  readonly reads?: readonly string[] | undefined;
+  /** What else it depends on, besides its declaration and its inputs. */
+  readonly settings?: (() => Promise<unknown>) | undefined;
+  /** The branches of this repository that it follows. The working tree stands for them. */
+  readonly branches?: readonly string[] | undefined;
+  /** The URLs that are taken for this repository, as `repositoryName` gives them. */
+  readonly repositories?: readonly string[] | undefined;
+  /** The Flux source that it names, if the repository does not have that. */
+  readonly missingSource?: string | undefined;
+  /** The folders that it manages. What is in them and is no input is switched off. */
+  readonly folders?: readonly string[] | undefined;
+  /** Its objects may declare applications, although none of its inputs shows that. */
+  readonly mayDeclare?: boolean | undefined;
+  /** The releases and namespaces that its declaration names. `targetsOf` adds those in files. */
+  readonly targets?: (() => readonly string[]) | undefined;
+  /** What its render gives to kustomize, if that is in this revision and can be read. */
+  readonly kustomization?: Kustomization | undefined;
+  /** Before variables are substituted. Only applications that have it are searched for objects. */
+  readonly build?: (() => Promise<Objects>) | undefined;
+  /** `render` gives a `Release`. */
+  readonly isRelease?: boolean | undefined;
+  readonly render: () => Promise<Output | Release>;
+  /** Of an application whose folder may have charts or remote bases. */
+  readonly renderAgain?: ((mode: RenderMode) => Promise<Output>) | undefined;
+}
+
+export interface Reference {
+  readonly kind: string;
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/** What an application sees of its revision and its cluster. */
+export interface Scope extends Revision {
+  /** Renders nothing: it looks at the objects of the parents, and at the files as they are. */
+  known(reference: Reference): KubernetesObject | undefined;
+  /** Renders the applications that may have the object. `isBuilt` stops before their variables. */
+  find(
+    reference: Reference,
+    options?: { isBuilt?: boolean },
+  ): Promise<KubernetesObject | undefined>;
+  /** The objects that the parent has. */
+  readonly siblings: Objects;
+}
+
+/** Applications that an object of the cluster declares. */
+export interface DeclaredSource {
+  readonly deployer: DeployerName;
+  readonly group: string;
+  readonly kind: string;
+  /** For a declaration in a file that names none. */
+  readonly namespace: string;
+  /** The fields of `spec` of which a complete declaration has one, as a patch need not. */
+  readonly fields: readonly string[];
+  /** It names folders of a repository, so the tree is followed through it in each run. */
+  readonly isBranch: boolean;
+  applications(declaration: KubernetesObject, scope: Scope): Application[] | Promise<Application[]>;
+}
+
+/** Applications that a file of the repository stands for, if no other application reads it. */
+export interface FileSource {
+  matches(file: string, revision: Revision): boolean;
+  /** What its applications read, as far as that is known without running a program. */
+  inputs(file: string, revision: Revision): readonly string[];
+  /** Its applications may read any file, so it comes before the others. */
+  readonly leadsAnywhere?: boolean;
+  /** Each may be for a cluster of its own, such as one for each environment. */
+  variants(file: string, revision: Revision): Variant[] | Promise<Variant[]>;
+}
+
+export interface Variant {
+  readonly name?: string | undefined;
+  readonly applications: readonly Application[];
+  /** Nothing says that it is used, so it is left out if it cannot be rendered in any revision. */
+  readonly isGuess?: boolean | undefined;
+}
+
+export const isRelease = (rendered: Output | Release): rendered is Release => 'source' in rendered;
+
+/** The fields that all declared applications have. V8 is much slower if they are spread first. */
+export const declared = (declaration: KubernetesObject, deployer: DeployerName) => ({
+  key: `${declaration.kind}/${namespaceOf(declaration)}/${nameOf(declaration)}`,
+  name: `${namespaceOf(declaration)}/${nameOf(declaration)}`,
+  deployer,
+  declaration,
+});
+
+/** An application of which only the reason is known why it cannot be rendered. */
+export const unreadable = (
+  fields: Omit<Application, 'render' | 'inputs'> & Partial<Pick<Application, 'inputs'>>,
+  error: unknown,
+): Application => ({ inputs: [], ...fields, render: () => Promise.reject(error as Error) });

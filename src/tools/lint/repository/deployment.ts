@@ -1,0 +1,143 @@
+// Grows the forest of a revision. Only applications that may lead to others are rendered for it.
+import { availableParallelism } from 'node:os';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import { inputError } from '../render/application-source.ts';
+import { declared, unreadable, type Application } from './application.ts';
+import { cached, jsonText, once } from './fields.ts';
+import { ancestorsOf, hasFailed, objectsOf, type Deployment, type Node } from './node.ts';
+import type { Revision } from './revision.ts';
+import { scopeOf } from './scope.ts';
+import { declaresByTemplates, isDeclaration, sourceOf, sourcesIn } from './sources/declarations.ts';
+
+/** Real trees are three or four deep. */
+const DEPTH_MAX = 16;
+/** Each run of Helm takes up to 200 MB for a large chart. */
+const PARALLEL_MAX = 8;
+
+export async function inParallel<T, R>(items: readonly T[], work: (item: T) => Promise<R>) {
+  const results: R[] = [];
+  const queue = items.entries();
+  const worker = async () => {
+    for (const [index, item] of queue) results[index] = await work(item);
+  };
+  await Promise.all(Array.from({ length: Math.min(availableParallelism(), PARALLEL_MAX) }, worker));
+  return results;
+}
+
+/** What is wrong with one application does not stop the others. */
+export function asFailure(error: unknown, { workspace }: Revision): OrdinalError {
+  workspace.signal.throwIfAborted();
+  if (error instanceof OrdinalError) return error;
+  // Nobody has validated the manifests, so a field may have any type.
+  return inputError(`its manifests cannot be read: ${String(error)}`);
+}
+
+type Position = Pick<Node, 'root' | 'parent'>;
+
+export function addNode(application: Application, position: Position, deployment: Deployment) {
+  const { root, parent } = position;
+  const plain = `${parent?.destination ?? ''} ${application.key}`;
+  const twin = root.nodes.get(plain);
+  const isSame = (one: Node) =>
+    ancestorsOf(position).includes(one) ||
+    jsonText(one.application.declaration) === jsonText(application.declaration);
+  if (twin && isSame(twin)) return undefined;
+  const key = twin ? `${plain} in ${parent?.key} ${application.inputs[0]}` : plain;
+  if (root.nodes.has(key)) return undefined;
+  const render = once(async () => {
+    node.result = await Promise.resolve()
+      .then(application.render)
+      .catch((error: unknown) => asFailure(error, deployment.revision));
+    return node.result;
+  });
+  const destination = application.destination ?? parent?.destination ?? '';
+  const isBranch = mayBeBranch(application, deployment.revision);
+  const node: Node = { application, key, root, parent, twin, destination, isBranch, render };
+  root.nodes.set(key, node);
+  for (const file of [...application.inputs, ...(application.reads ?? [])]) {
+    cached(deployment.readers, deployment.revision.tree.realPath(file) ?? file, () => []).push(
+      node,
+    );
+  }
+  return node;
+}
+
+export async function applicationsOf(
+  declaration: KubernetesObject,
+  position: Position,
+  deployment: Deployment,
+): Promise<Application[]> {
+  const source = sourceOf(declaration);
+  if (!source) return [];
+  try {
+    if (ancestorsOf(position).length > DEPTH_MAX) throw inputError('it is nested too deeply');
+    return await source.applications(declaration, scopeOf(position, deployment));
+  } catch (error) {
+    const fields = { ...declared(declaration, source.deployer), mayDeclare: true };
+    return [unreadable(fields, asFailure(error, deployment.revision))];
+  }
+}
+
+/** The declarations in a file as it is. */
+export const declarationsIn = (file: string, revision: Revision) =>
+  (sourcesIn(file, revision).length === 0 ? [] : revision.index.objectsIn(file))
+    .filter(isDeclaration)
+    .map((one) => {
+      const namespace = namespaceOf(one) || (sourceOf(one)?.namespace ?? '');
+      return { ...one, metadata: { ...one.metadata, namespace } };
+    });
+
+export const mayBeBranch = (application: Application, revision: Revision) =>
+  !application.isRelease &&
+  (application.mayDeclare === true ||
+    application.inputs.some((file) => sourcesIn(file, revision).some((one) => one.isBranch)) ||
+    declaresByTemplates(application.inputs, revision));
+
+/** Renders the applications and adds their children, and the same for all branches among these. */
+export async function expand(nodes: readonly Node[], deployment: Deployment): Promise<void> {
+  const { revision } = deployment;
+  const open = nodes.filter(({ isExpanded }) => !isExpanded);
+  if (open.length === 0) return;
+  for (const node of open) node.isExpanded = true;
+  await inParallel(open, (node) => node.render());
+  const children: Node[] = [];
+  for (const parent of open) {
+    const position = { root: parent.root, parent };
+    const declarations = hasFailed(parent)
+      ? await assumedDeclarations(parent, revision)
+      : objectsOf(parent).filter(isDeclaration).map(inItsNamespace);
+    for (const declaration of declarations) {
+      for (const application of await applicationsOf(declaration, position, deployment)) {
+        children.push(...[addNode(application, position, deployment) ?? []].flat());
+      }
+    }
+  }
+  await expand(
+    children.filter(({ isBranch }) => isBranch),
+    deployment,
+  );
+}
+
+/** Of a parent that cannot be rendered. A partial render may still patch them. */
+async function assumedDeclarations(parent: Node, revision: Revision) {
+  const { application } = parent;
+  const written = application.inputs.flatMap((file) => declarationsIn(file, revision));
+  if (written.length === 0) return written;
+  const own = await application.renderAgain?.({ isPartial: true }).catch(() => undefined);
+  parent.ownObjects = own?.objects;
+  const rendered = objectsOf(parent).filter(isDeclaration).map(inItsNamespace);
+  return rendered.length > 0 ? rendered : written;
+}
+
+/** Argo CD reads none in `default`, so whoever applies it names another namespace. */
+function inItsNamespace(declaration: KubernetesObject): KubernetesObject {
+  const source = sourceOf(declaration);
+  if (source?.group !== 'argoproj.io' || namespaceOf(declaration) !== 'default') return declaration;
+  const metadata = {
+    ...declaration.metadata,
+    name: nameOf(declaration),
+    namespace: source.namespace,
+  };
+  return { ...declaration, metadata };
+}

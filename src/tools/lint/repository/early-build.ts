@@ -1,0 +1,60 @@
+// kustomize takes as long for a parent of hundreds of applications as the search for the roots
+// does, so the likely parent is built meanwhile. A wrong guess only costs time, because a build is
+// reused only for the same files.
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import type { Application, Scope } from './application.ts';
+import { declarationsIn, mayBeBranch } from './deployment.ts';
+import { depthOf, type FileTree } from './git/file-tree.ts';
+import { startBuild } from './render/run-kustomize.ts';
+import { revisionsOf, type Clone, type Revision } from './revision.ts';
+import { sourceOf } from './sources/declarations.ts';
+import type { Workspace } from './workspace.ts';
+
+/** kustomize builds fewer files than these about as quickly as it starts. */
+const FILES_MIN = 50;
+/** A parent is declared nearer to the top of the repository than most of its children. */
+const DECLARATIONS_MAX = 20;
+
+export async function startEarlyBuild(tree: FileTree, clone: Clone, workspace: Workspace) {
+  const [revision] = revisionsOf([tree], clone, workspace);
+  if (!revision) return undefined;
+  // Looking up a source would read the whole repository first.
+  const scope: Scope = {
+    ...revision,
+    siblings: [],
+    known: () => undefined,
+    find: () => Promise.resolve(undefined),
+  };
+  for (const declaration of topDeclarations(revision)) {
+    const parent = (await guessApplications(declaration, scope)).find(
+      (one) => one.inputs.length >= FILES_MIN && mayBeBranch(one, revision),
+    );
+    if (parent?.kustomization) return await startBuild(parent.kustomization, revision);
+  }
+  return undefined;
+}
+
+function* topDeclarations(revision: Revision): Generator<KubernetesObject> {
+  const files = [...revision.tree.entries.keys()].map((file) => ({ file, depth: depthOf(file) }));
+  let count = 0;
+  for (const { file } of files.sort((left, right) => left.depth - right.depth)) {
+    for (const declaration of declarationsIn(file, revision)) {
+      // A generator may have to fetch another repository.
+      if (!['Kustomization', 'Application'].includes(declaration.kind)) continue;
+      if (++count > DECLARATIONS_MAX) return;
+      yield declaration;
+    }
+  }
+}
+
+async function guessApplications(
+  declaration: KubernetesObject,
+  scope: Scope,
+): Promise<Application[]> {
+  try {
+    return (await sourceOf(declaration)?.applications(declaration, scope)) ?? [];
+  } catch {
+    // It is reported if it turns out to be deployed.
+    return [];
+  }
+}

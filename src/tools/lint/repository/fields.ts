@@ -1,0 +1,110 @@
+// Reads fields of YAML that nobody has validated. A field of the wrong type counts as absent.
+import { createHash } from 'node:crypto';
+import {
+  isJsonObject,
+  memberOf,
+  type Json,
+  type JsonObject,
+} from '../../../core/api/meta/object.ts';
+
+export function at(value: unknown, ...path: readonly string[]): Json | undefined {
+  return path.reduce<Json | undefined>(
+    (inner, name) => (isJsonObject(inner) ? memberOf(inner, name) : undefined),
+    value as Json,
+  );
+}
+
+/** An empty text counts as absent, as it does for Go. YAML reads the version 2 as a number. */
+export function textAt(value: unknown, ...path: readonly string[]): string | undefined {
+  const found = at(value, ...path);
+  const isScalar = found !== undefined && typeof found !== 'object';
+  return isScalar && found !== '' ? String(found) : undefined;
+}
+
+export function mappingAt(value: unknown, ...path: readonly string[]): JsonObject {
+  const found = at(value, ...path);
+  return isJsonObject(found) ? found : {};
+}
+
+export function listAt(value: unknown, ...path: readonly string[]): Json[] {
+  const found = at(value, ...path);
+  return Array.isArray(found) ? found : [];
+}
+
+export const mappingsAt = (value: unknown, ...path: readonly string[]) =>
+  listAt(value, ...path).filter(isJsonObject);
+
+export const textsAt = (value: unknown, ...path: readonly string[]) =>
+  listAt(value, ...path).flatMap((item) => textAt(item) ?? []);
+
+/** As Helm merges values files: mappings are merged, and everything else is replaced. */
+export function merged(...mappings: readonly JsonObject[]): JsonObject {
+  const members = new Map<string, Json>();
+  for (const [name, value] of mappings.flatMap((one) => Object.entries(one))) {
+    const old = members.get(name);
+    members.set(name, isJsonObject(old) && isJsonObject(value) ? merged(old, value) : value);
+  }
+  return Object.fromEntries(members);
+}
+
+/** Replaces each text in a value. The names of members stay texts. */
+export function mapTexts(value: Json, replace: (text: string, isName: boolean) => Json): Json {
+  if (typeof value === 'string') return replace(value, false);
+  if (Array.isArray(value)) return value.map((item) => mapTexts(item, replace));
+  if (!isJsonObject(value)) return value;
+  return Object.fromEntries(
+    Object.entries(value).map(([name, inner]) => [
+      textAt(replace(name, true)) ?? '',
+      mapTexts(inner, replace),
+    ]),
+  );
+}
+
+/** JSON that YAML parsers read too. */
+export const jsonText = (value: unknown) =>
+  stringified(value ?? null).replaceAll(
+    /[\u007f-\u009f\u2028\u2029\ufeff]/g,
+    (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
+
+/** A replacer takes several times as long, and only the rare BigInt needs one. */
+function stringified(value: unknown): string {
+  try {
+    return JSON.stringify(value);
+  } catch {
+    return JSON.stringify(value, (_, one: unknown) =>
+      typeof one === 'bigint' ? Number(one) : one,
+    );
+  }
+}
+
+export const digestOf = (content: string | Buffer) =>
+  createHash('sha256').update(content).digest('hex');
+
+interface Cache<K, V> {
+  has(key: K): boolean;
+  get(key: K): V | undefined;
+  set(key: K, value: V): unknown;
+}
+
+export function cached<K, V>(cache: Cache<K, V>, key: K, compute: () => V): V {
+  const known = cache.get(key);
+  if (known !== undefined || cache.has(key)) return known as V;
+  const value = compute();
+  cache.set(key, value);
+  return value;
+}
+
+export function once<V>(compute: () => V): () => V {
+  let result: { readonly value: V } | undefined;
+  return () => (result ??= { value: compute() }).value;
+}
+
+/** For what is read ahead of a render. The application that needs it reports the error. */
+export function orElse<T>(compute: () => T, fallback: T): T {
+  try {
+    return compute();
+  } catch {
+    return fallback;
+  }
+}

@@ -1,0 +1,261 @@
+// Finds the applications that a change can affect, and expands only those.
+import { posix } from 'node:path';
+import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { errorMessage } from '../../../core/base/errors.ts';
+import { OPTIONS_FILE } from '../render/resolve-sources.ts';
+import { expand } from './deployment.ts';
+import {
+  ancestorsOf,
+  hasFailed,
+  objectsOf,
+  type Deployment,
+  type Node,
+  type Root,
+} from './node.ts';
+import { at, jsonText, textAt } from './fields.ts';
+import { isWithin } from './git/file-tree.ts';
+import {
+  pairApplications,
+  SIDES,
+  sidesOf,
+  type Deployments,
+  type Pair,
+} from './pair-applications.ts';
+import { startsOf } from './related-applications.ts';
+import { chartInputs } from './render/assemble-chart.ts';
+import { sourcesIn } from './sources/declarations.ts';
+
+export interface Affected {
+  readonly pairs: readonly Pair[];
+  readonly changed: ReadonlySet<Pair>;
+  /** Changed files that may be manifests or values, and that no application reads. */
+  readonly unread: readonly string[];
+}
+
+/** A HelmRelease or a ResourceSet in another folder may refer to these. */
+const REFERRED_KINDS =
+  /^(ConfigMap|Secret|(Git|Helm|OCI)Repository|HelmChart|ResourceSetInputProvider)$/;
+
+/** Without a previous revision, all are affected. */
+export async function findAffected(
+  deployments: Deployments,
+  changedFiles: readonly string[],
+): Promise<Affected> {
+  if (deployments.previous) dropLeftovers(deployments.previous, deployments.current, changedFiles);
+  const prints = new Map<Node, string>();
+  const namesInFiles = changedNames(deployments, changedFiles);
+  for (;;) {
+    dropAssumed(pairApplications(deployments));
+    const pairs = pairApplications(deployments);
+    const changed = new Set(belowAbandonedRoots(pairs));
+    for (const pair of pairs) {
+      for (const side of SIDES) {
+        const [node, deployment] = [pair[side], deployments[side]];
+        if (!node || !deployment || prints.has(node) || sidesOf(pair).length < 2) continue;
+        prints.set(node, await fingerprintOf(node, deployment));
+      }
+      const [before, after] = sidesOf(pair).map((node) => prints.get(node));
+      if (after === undefined || before !== after) changed.add(pair);
+    }
+    const names = new Set([
+      ...namesInFiles,
+      ...[...changed].flatMap(changedObjects),
+      ...[...changed].flatMap(newReleases),
+    ]);
+    const isNeeded = (pair: Pair) =>
+      changed.has(pair) ||
+      sidesOf(pair).some(({ isExpanded }) => isExpanded) ||
+      mayRefer(pair.current, names, deployments.current);
+    const open = pairs.filter((pair) => sidesOf(pair).some(isOpen) && isNeeded(pair));
+    if (open.length === 0) {
+      // Its patches may pass a changed object on to its children.
+      for (const pair of pairs.filter(({ current }) => current?.isBranch && hasFailed(current))) {
+        if (mayRefer(pair.current, names, deployments.current)) changed.add(pair);
+      }
+      return withUnread({ pairs, changed }, deployments, changedFiles);
+    }
+    await Promise.all(
+      SIDES.map(async (side) => {
+        const deployment = deployments[side];
+        if (deployment)
+          await expand(
+            open.flatMap((pair) => pair[side] ?? []),
+            deployment,
+          );
+      }),
+    );
+  }
+}
+
+/** A root that ceases to declare itself is pruned, and may take all its applications along. */
+function belowAbandonedRoots(pairs: readonly Pair[]): Pair[] {
+  const declaresItself = (node: Node) =>
+    objectsOf(node).some(
+      (one) =>
+        one.kind === node.application.declaration?.kind &&
+        nameOf(one) === nameOf(node.application.declaration),
+    );
+  const roots = pairs.flatMap(({ previous, current }) =>
+    previous &&
+    !previous.parent &&
+    current &&
+    !hasFailed(current) &&
+    declaresItself(previous) &&
+    !declaresItself(current)
+      ? previous
+      : [],
+  );
+  return pairs.filter(
+    ({ previous }) => previous && ancestorsOf(previous).some((one) => roots.includes(one)),
+  );
+}
+
+/** A release declares nothing, and is rendered only if it is wanted. */
+const isOpen = ({ isExpanded, application }: Node) => !isExpanded && !application.isRelease;
+
+async function fingerprintOf(node: Node, { revision }: Deployment) {
+  const { application } = node;
+  // It is deleted with any of these.
+  const above = ancestorsOf(node).map((one) => [one.key, one.application.generator?.metadata.name]);
+  const { declaration, generator, destination, inputs } = application;
+  const settings = await application.settings?.().catch(errorMessage);
+  const ofGenerator = generator && [generator.metadata, at(generator, 'spec', 'syncPolicy')];
+  const files = inputs.map((file) => `${file} ${revision.tree.idOf(file)}`);
+  return jsonText([declaration, ofGenerator, above, destination, settings, files]);
+}
+
+/**
+ * A folder that was deployed, or that will be, is no application by itself in the other revision.
+ * Otherwise it would seem to keep the objects of an application that is switched off or archived.
+ */
+function dropLeftovers(previous: Deployment, current: Deployment, changed: readonly string[]) {
+  const readersOf = (file: string, { readers }: Deployment) => readers.get(file) ?? [];
+  const isUsed = ({ file, nodes }: Root, other: Deployment) =>
+    !other.roots.some((root) => root.file === file) &&
+    readersOf(file, other).some(({ key }) => !nodes.has(key));
+  const textOf = (file: string, { revision }: Deployment) => revision.index.textOf(file);
+  const moved = new Set(
+    changed
+      .filter((file) => !current.revision.tree.entries.has(file))
+      .filter((file) =>
+        readersOf(file, previous).some(({ application }) => application.declaration),
+      )
+      .filter((file) => !previous.roots.some((root) => root.file === file))
+      .map((file) => textOf(file, previous)),
+  );
+  const isArchived = ({ file }: Root) =>
+    !previous.revision.tree.entries.has(file) && moved.has(textOf(file, current));
+  const kept = [
+    previous.roots.filter((root) => root.isDeclared || !isUsed(root, current)),
+    current.roots.filter((root) => !isUsed(root, previous) && !isArchived(root)),
+  ];
+  for (const [index, { roots }] of [previous, current].entries()) {
+    roots.splice(0, roots.length, ...(kept[index] ?? []));
+  }
+}
+
+/** What was taken from files as they are cannot be compared with what was rendered. */
+function dropAssumed(pairs: readonly Pair[]): void {
+  for (const pair of pairs) {
+    const [failed, ...others] = sidesOf(pair).filter(hasFailed);
+    if (!failed || others.length > 0 || sidesOf(pair).length < 2) continue;
+    const isBelow = (node: Node | undefined): boolean =>
+      !!node && (node.parent === failed || isBelow(node.parent));
+    for (const node of [...failed.root.nodes.values()].filter(isBelow))
+      failed.root.nodes.delete(node.key);
+  }
+}
+
+function changedObjects(pair: Pair): string[] {
+  const [before = new Map(), after = new Map()] = sidesOf(pair).map(
+    (node) =>
+      new Map(
+        objectsOf(node)
+          .filter(({ kind }) => REFERRED_KINDS.test(kind))
+          .map((one) => [`${one.kind}/${namespaceOf(one)}/${nameOf(one)}`, jsonText(one)]),
+      ),
+  );
+  return [...before.keys(), ...after.keys()]
+    .filter((key) => before.get(key) !== after.get(key))
+    .flatMap((key: string) =>
+      key.startsWith('Secret/') ? startsOf(posix.basename(key)) : posix.basename(key),
+    );
+}
+
+/** Another Kustomization may already declare a release of the same name. */
+function newReleases({ previous, current }: Pair): string[] {
+  const namesIn = (node: Node | undefined) =>
+    (node ? objectsOf(node) : []).filter(({ kind }) => kind === 'HelmRelease').map(nameOf);
+  const old = new Set(namesIn(previous));
+  return namesIn(current).filter((name) => !old.has(name));
+}
+
+/** The names by which a declaration could refer to a changed file, its objects or its chart. */
+function changedNames(deployments: Deployments, changed: readonly string[]): string[] {
+  const files = new Set(changed);
+  return SIDES.flatMap((side) => deployments[side] ?? []).flatMap(({ revision, readers }) => {
+    const { tree, index } = revision;
+    const charts = [...tree.entries.keys()]
+      .filter((file) => posix.basename(file) === 'Chart.yaml')
+      .map((file) => posix.dirname(file));
+    const isInChart = changed.some((file) => charts.some((chart) => isWithin(file, chart)));
+    const isChanged = (chart: string) =>
+      chartInputs(tree, chart).some((file) => files.has(tree.realPath(file) ?? file));
+    const unread = changed.filter((file) => !readers.has(file));
+    return [
+      ...(isInChart ? charts.filter(isChanged) : []).map((chart) => posix.basename(chart)),
+      ...unread.filter((file) => /\.(ya?ml|tgz)$/.test(file)).map((file) => posix.basename(file)),
+      ...unread
+        .flatMap((file) => (index.kindsIn(file).length > 0 ? index.objectsIn(file) : []))
+        .flatMap((one) => (REFERRED_KINDS.test(one.kind) ? nameOf(one) : [])),
+    ].map((name) => (name === '.' ? 'GitRepository' : name));
+  });
+}
+
+function mayRefer(node: Node | undefined, names: ReadonlySet<string>, { revision }: Deployment) {
+  if (!node || names.size === 0) return false;
+  const { inputs, declaration } = node.application;
+  if (!inputs.some((file) => sourcesIn(file, revision).length > 0)) return false;
+  const texts = [
+    jsonText(at(declaration, 'spec')),
+    ...inputs.map((file) => revision.index.textOf(file)),
+  ];
+  // A patch or a variable may put the name together.
+  const isIndirect = texts.some((text) =>
+    /(?:Ref|From):\s+(?:.*\n){0,3}?.*name: .*\$\{/.test(text),
+  );
+  const own = textAt(declaration, 'metadata', 'name') ?? '';
+  return (
+    (isIndirect && [...names].some((name) => name.includes(own))) ||
+    texts.some((text) => text.match(/[\w.-]+/g)?.some((word) => names.has(word)))
+  );
+}
+
+const isUndeclared = ({ application: { deployer }, isBranch }: Node) =>
+  !isBranch && (deployer === 'kubectl' || deployer === 'helm');
+
+/** An application that cannot be rendered may lead to an unread file or to an undeclared folder. */
+function withUnread(
+  { pairs, changed }: { pairs: readonly Pair[]; changed: Set<Pair> },
+  deployments: Deployments,
+  changedFiles: readonly string[],
+): Affected {
+  const all = SIDES.flatMap((side) => deployments[side] ?? []);
+  const rootFiles = new Set(all.flatMap(({ roots }) => roots.map(({ file }) => file)));
+  const unread = changedFiles
+    .filter((file) => /\.(ya?ml|gotmpl)$/.test(file) && !/(^|\/)\./.test(file))
+    .filter((file) => posix.basename(file) !== OPTIONS_FILE)
+    .filter((file) => !rootFiles.has(file) && !all.some(({ readers }) => readers.has(file)));
+  const parents = new Set(pairs.map(({ current }) => current?.parent));
+  const isUnclaimed = unread.length > 0 || [...changed].flatMap(sidesOf).some(isUndeclared);
+  // A parent whose children are known can only patch in other manifests.
+  const hasManifest = unread.some((file) =>
+    all.some(({ revision }) => revision.index.kindsIn(file).length > 0),
+  );
+  for (const pair of isUnclaimed ? pairs : []) {
+    const node = pair.current;
+    if (!node?.isBranch || !hasFailed(node)) continue;
+    if (!parents.has(node) || hasManifest) changed.add(pair);
+  }
+  return { pairs, changed, unread };
+}

@@ -1,0 +1,75 @@
+// Finds changes that two successful renders do not show.
+import { posix } from 'node:path';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import { isRelease } from './application.ts';
+import { at, jsonText, mappingsAt, textAt } from './fields.ts';
+import { pathFrom } from './git/file-tree.ts';
+import type { Node } from './node.ts';
+import type { Pair } from './pair-applications.ts';
+import { readMapping } from './render/assemble-chart.ts';
+import { lockedVersion } from './render/chart-lock.ts';
+import type { Revision } from './revision.ts';
+
+/** Why the application is not fully examined. `revision` is the current one. */
+export const gapOf = (pair: Pair, revision: Revision) =>
+  [sourceGap, repositoryGap, branchGap, digestGap, lockGap]
+    .map((find) => find(pair, revision))
+    .find(Boolean);
+
+/** A source that was missing before comes from elsewhere, but a new name may be a mistake. */
+function sourceGap({ previous, current }: Pair): string | undefined {
+  const { missingSource, declaration } = current?.application ?? {};
+  const [before, after] = [previous?.application.declaration, declaration].map((one) =>
+    jsonText(at(one, 'spec', 'sourceRef')),
+  );
+  if (!previous || missingSource === undefined || before === after) return undefined;
+  return `it now follows ${missingSource}, which is not in the repository`;
+}
+
+/** That the same path exists here does not show what another repository has in it. */
+function repositoryGap({ previous, current }: Pair, { remotes }: Revision): string | undefined {
+  const [before = [], after = []] = [previous, current].map(
+    (node) => node?.application.repositories,
+  );
+  const other = after.find((name) => !before.includes(name) && !remotes.includes(name));
+  if (before.length === 0 || other === undefined) return undefined;
+  return `it now follows ${other}, which is no remote of this clone, and the repositories were not compared`;
+}
+
+function branchGap({ previous, current }: Pair): string | undefined {
+  const [before = [], after = []] = [previous, current].map((node) => node?.application.branches);
+  const other = before.length > 0 ? after.find((branch) => !before.includes(branch)) : undefined;
+  if (other === undefined) return undefined;
+  return `it now follows ${other ? `the branch ${other}` : 'the default branch'}, and the branches were not compared`;
+}
+
+function digestGap({ previous, current }: Pair): string | undefined {
+  const pinOf = ({ result }: Partial<Node> = {}) =>
+    result && !(result instanceof OrdinalError) && isRelease(result) ? result.pin : undefined;
+  const [from, to] = [pinOf(previous), pinOf(current)];
+  if (!from || !to || from.version !== to.version || from.digest === to.digest) return undefined;
+  const missing = [from, to].find(({ isPulled }) => !isPulled);
+  return missing && `only the digest of its chart changes, and ${missing.digest} cannot be pulled`;
+}
+
+/** The versions in Chart.yaml are rendered, but a tool that finds such a lock does not use them. */
+function lockGap({ current }: Pair, { tree }: Revision): string | undefined {
+  const { inputs = [], declaration } = current?.application ?? {};
+  const dependenciesIn = (file: string) =>
+    tree.isFile(file) ? mappingsAt(readMapping(file, tree.text(file)), 'dependencies') : [];
+  const isStale = (file: string) => {
+    const folder = posix.dirname(file);
+    if (tree.isFolder(pathFrom(folder, 'charts'))) return false;
+    return dependenciesIn(pathFrom(folder, 'Chart.yaml')).some(
+      (one) =>
+        !lockedVersion(dependenciesIn(file), textAt(one, 'name') ?? '', textAt(one, 'version')),
+    );
+  };
+  const isRendered = declaration !== undefined && !(current?.result instanceof OrdinalError);
+  const stale = (isRendered ? inputs : [])
+    .filter((file) => posix.basename(file) === 'Chart.lock' && tree.isFile(file))
+    .find(isStale);
+  return (
+    stale && `${stale} does not fit Chart.yaml, so its dependencies are not deployed as listed`
+  );
+}

@@ -1,0 +1,54 @@
+// The applications of one revision as a forest: a root is applied by hand, and the objects of an
+// application declare its children.
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import { isRelease, type Application, type Output, type Release } from './application.ts';
+import type { Revision } from './revision.ts';
+
+export interface Root {
+  readonly file: string;
+  /** Of a file that stands for several installations. */
+  readonly variant?: string | undefined;
+  readonly isGuess?: boolean | undefined;
+  /** Its file declares its applications, which are otherwise plain ones. */
+  readonly isDeclared: boolean;
+  /** All below it, by their `key`. */
+  readonly nodes: Map<string, Node>;
+}
+
+export interface Node {
+  readonly application: Application;
+  /** Unique in its root. */
+  readonly key: string;
+  readonly root: Root;
+  readonly parent: Node | undefined;
+  /** An earlier one in its root whose declaration is the same object, with other content. */
+  readonly twin: Node | undefined;
+  /** The cluster that gets its objects, as seen from the root. */
+  readonly destination: string;
+  /** It may declare applications that name folders, so it is rendered in each run. */
+  readonly isBranch: boolean;
+  readonly render: () => Promise<Output | Release | OrdinalError>;
+  /** Set once `render` has ended. */
+  result?: Output | Release | OrdinalError;
+  /** Of one that has failed and is expanded: the objects of its partial render. */
+  ownObjects?: readonly KubernetesObject[] | undefined;
+  isExpanded?: boolean;
+}
+
+export interface Deployment {
+  readonly revision: Revision;
+  readonly roots: Root[];
+  /** The applications that read a file. */
+  readonly readers: Map<string, Node[]>;
+}
+
+export const nodesOf = ({ roots }: Deployment) => roots.flatMap(({ nodes }) => [...nodes.values()]);
+
+export const ancestorsOf = ({ parent }: Pick<Node, 'parent'>): Node[] =>
+  parent ? [parent, ...ancestorsOf(parent)] : [];
+
+export const hasFailed = ({ result }: Node) => result instanceof OrdinalError;
+
+export const objectsOf = ({ result, ownObjects = [] }: Node): readonly KubernetesObject[] =>
+  !result || result instanceof OrdinalError || isRelease(result) ? ownObjects : result.objects;

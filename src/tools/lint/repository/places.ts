@@ -1,0 +1,76 @@
+// Where an application is written, and which files the report may point to.
+import { posix } from 'node:path';
+import { nameOf } from '../../../core/api/meta/object.ts';
+import type { Place, SourceFile } from '../plan/repository/rendered-application.ts';
+import type { Node } from './node.ts';
+import { mappingAt, mappingsAt, textAt } from './fields.ts';
+import { isWithin } from './git/file-tree.ts';
+import type { Revision } from './revision.ts';
+
+/** A parent with more files than this has many applications, each in a folder of its own. */
+const OWN_FILES_MAX = 60;
+
+const documentsOf = (text: string) => text.split(/^(?=---(?:\s|$))/m);
+
+export function placeOf(node: Node, revision: Revision): Place {
+  const { application, parent, root } = node;
+  const written = application.generator ?? application.declaration;
+  if (!written) return { file: application.reads?.[0] ?? root.file, line: 1 };
+  const { index } = revision;
+  const files = parent?.application.inputs ?? [root.file];
+  const isOfKind = (text: string) =>
+    text.includes(`\nkind: ${written.kind}\n`) || text.startsWith(`kind: ${written.kind}\n`);
+  const isNamed = (text: string) =>
+    text.match(/(?<=^(?: {1,4}|metadata: *\{ *)name: *(&\w+ +)?["']?)[\w.-]+/m)?.[0] ===
+    nameOf(written);
+  const found = files.flatMap((file) => {
+    const text = /\.(ya?ml|tpl)$/.test(file) ? index.textOf(file).replaceAll('\r', '') : '';
+    if (!text.includes(written.apiVersion) || !isOfKind(text)) return [];
+    const documents = documentsOf(text);
+    return documents.flatMap((document, position) => {
+      if (!isOfKind(document) || !document.includes(written.apiVersion)) return [];
+      const before =
+        documents.slice(0, position).join('') + document.slice(0, document.search(/^kind:/m));
+      return { file, line: before.split('\n').length, isNamed: isNamed(document) };
+    });
+  });
+  const { file, line } = found.find((one) => one.isNamed) ??
+    found[0] ?? { file: files[0] ?? root.file, line: 1 };
+  return { file: revision.tree.realPath(file) ?? file, line };
+}
+
+/** Its own files, that of its declaration, and those that its parent has for it. */
+export function pathsOf(node: Node, revision: Revision): string[] {
+  const { file } = placeOf(node, revision);
+  const ofParent = node.parent?.application.inputs ?? [];
+  const isDedicated = ofParent.length <= OWN_FILES_MAX && node.application.isRelease === true;
+  const beside = ofParent.filter(
+    (one) => isDedicated || (node.application.isRelease && isWithin(one, posix.dirname(file))),
+  );
+  const all = [file, ...(node.application.reads ?? []), ...node.application.inputs, ...beside];
+  return [...new Set(all.map((one) => revision.tree.realPath(one) ?? one))];
+}
+
+/** The files of the objects from which a declaration takes its values, variables or chart. */
+function referredPaths({ application: { declaration } }: Node, { index }: Revision): string[] {
+  const spec = mappingAt(declaration, 'spec');
+  const references = [
+    ...mappingsAt(spec, 'valuesFrom'),
+    ...mappingsAt(spec, 'postBuild', 'substituteFrom'),
+    ...mappingsAt(spec, 'inputsFrom').map((one) => ({ kind: 'ResourceSetInputProvider', ...one })),
+    mappingAt(spec, 'chartRef'),
+  ];
+  return references.flatMap((reference) =>
+    index
+      .objectsOfKind(textAt(reference, 'kind') ?? '')
+      .filter(([, one]) => nameOf(one) === (textAt(reference, 'name') ?? nameOf(one)))
+      .map(([file]) => file),
+  );
+}
+
+export const filesOf = (node: Node, revision: Revision): SourceFile[] =>
+  [...new Set([...pathsOf(node, revision), ...referredPaths(node, revision)])]
+    .filter(
+      (path) => /\.(ya?ml|json|tpl|gotmpl|env|lock)$/.test(path) && revision.tree.isFile(path),
+    )
+    .map((path) => ({ path, text: revision.index.textOf(path) }));

@@ -1,0 +1,71 @@
+// Finds unchanged applications that the rules need beside the changed ones: those that use a Secret
+// that changes, and those that have a PVC that a changed one uses.
+import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { applicationOf } from '../plan/application.ts';
+import { identityOf } from '../plan/object-names.ts';
+import { jsonText } from './fields.ts';
+import type { Deployment, Node } from './node.ts';
+
+export type Versions = Record<'previous' | 'current', readonly KubernetesObject[]>;
+
+/** As in `existingSecret: db`, `secretName: db`, or `secretKeyRef:` with a `name` below it. */
+const SECRET_REFERENCE =
+  /secret\w{0,20}"?: *(?:\{?\s*(?:"?(?:key|optional)"?:[^,\n]{0,80},?\s*){0,2}"?name"?: *)?(?:&\w+ +)?["']?([\w.-]+)/gi;
+
+/** Those of the `candidates` that name one of the Secrets, or whose own name is a part of it. */
+export async function usersOfSecrets(
+  changed: readonly Versions[],
+  candidates: readonly Node[],
+  { revision: { index } }: Deployment,
+): Promise<Node[]> {
+  const secrets = new Set(changed.flatMap(changedSecrets));
+  if (secrets.size === 0) return [];
+  const starts = new Set([...secrets].flatMap(startsOf));
+  const isUser = async ({ application }: Node) => {
+    const { declaration, inputs, settings, isRelease } = application;
+    const mayBeChart = isRelease === true || application.deployer === 'argocd';
+    if (mayBeChart && starts.has(application.name.split('/').at(-1) ?? '')) return true;
+    // The settings of a release have its values, wherever they come from.
+    const values = isRelease ? await settings?.().catch(() => undefined) : undefined;
+    return [jsonText([declaration, values]), ...inputs.map((file) => index.textOf(file))].some(
+      (text) => [...text.matchAll(SECRET_REFERENCE)].some(([, name = '']) => secrets.has(name)),
+    );
+  };
+  const verdicts = await Promise.all(candidates.map(isUser));
+  return candidates.filter((_, position) => verdicts[position]);
+}
+
+/** A chart names its Secrets after the release: `db-auth` may be that of `db-auth` or of `db`. */
+export const startsOf = (name: string) =>
+  name.split('-').map((_, index, parts) => parts.slice(0, index + 1).join('-'));
+
+export function providersOfClaims(changed: readonly Versions[], deployment: Deployment): Node[] {
+  const claims = new Set(changed.flatMap(exchangedClaims));
+  return (claims.size > 0 ? deployment.revision.index.objectsOfKind('PersistentVolumeClaim') : [])
+    .filter(([, one]) => claims.has(nameOf(one)))
+    .flatMap(([file]) => deployment.readers.get(file) ?? []);
+}
+
+function changedSecrets({ previous, current }: Versions): string[] {
+  const { manifests } = applicationOf(current);
+  const contentOf = (secret: KubernetesObject | undefined) => ({ ...secret, metadata: {} });
+  return previous
+    .filter(({ kind }) => kind === 'Secret')
+    .filter((one) => !jsonEqual(contentOf(one), contentOf(manifests.get(identityOf(one)))))
+    .map(nameOf);
+}
+
+/** The names of the PVCs of other applications that only one version mounts. */
+function exchangedClaims(versions: Versions): string[] {
+  const [before, after] = [applicationOf(versions.previous), applicationOf(versions.current)];
+  const own = new Set(
+    [...versions.previous, ...versions.current]
+      .filter(({ kind }) => kind === 'PersistentVolumeClaim')
+      .map((one) => `${namespaceOf(one)}/${nameOf(one)}`),
+  );
+  if (before.users.size === 0 || after.users.size === 0) return [];
+  return [...before.users.keys(), ...after.users.keys()]
+    .filter((key) => !own.has(key) && before.users.has(key) !== after.users.has(key))
+    .map((key) => key.slice(key.indexOf('/') + 1));
+}

@@ -1,0 +1,138 @@
+// Renders both versions of one application.
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import { withoutLogin } from '../../catalog/plan/hide-secrets.ts';
+import type { RenderedApplication } from '../plan/repository/rendered-application.ts';
+import { renderCharts } from '../render/lint-sources.ts';
+import { isRelease, type Output, type Release } from './application.ts';
+import { asFailure } from './deployment.ts';
+import { gapOf } from './gaps.ts';
+import { hasFailed } from './node.ts';
+import { SIDES, sidesOf, type Pair } from './pair-applications.ts';
+import type { Revision } from './revision.ts';
+
+export type Rendered = Pick<
+  RenderedApplication,
+  | 'objects'
+  | 'repeated'
+  | 'chart'
+  | 'unknown'
+  | 'variables'
+  | 'shadowed'
+  | 'failure'
+  | 'gap'
+  | 'isBroken'
+>;
+
+type Result = Output | Release | OrdinalError | undefined;
+type Renders = Awaited<ReturnType<typeof renderCharts>>['renders'];
+
+/** The first lines name the cause. Helm may go on with the whole template. */
+const REASON_LENGTH_MAX = 600;
+
+export async function renderPair(pair: Pair, revision: Revision, { isJudged = true }) {
+  const [previous, current] = await Promise.all([pair.previous?.render(), pair.current?.render()]);
+  const error = [current, previous].find((one) => one instanceof OrdinalError);
+  const parts = isJudged && error ? await partsOf(pair, error, revision) : undefined;
+  if (parts && isEnough(parts, pair)) return parts;
+  const [old, next] = [releaseIn(previous), releaseIn(current)];
+  const isUpgrade =
+    old &&
+    next &&
+    old.source.release === next.source.release &&
+    old.source.namespace === next.source.namespace;
+  // If that fails, each version alone shows which of them is at fault.
+  const upgrade = isUpgrade
+    ? await renderUpgrade(old, next, revision).catch(() => undefined)
+    : undefined;
+  const gap = gapOf(pair, revision);
+  if (upgrade) return { ...upgrade, current: { ...upgrade.current, gap } };
+  const [before, after] = await Promise.all([alone(previous, revision), alone(current, revision)]);
+  const hasSecret = isJudged && after?.objects.some(({ kind }) => kind === 'Secret');
+  const again = hasSecret
+    ? await pair.current?.application.renderAgain?.({ isRepeat: true })
+    : undefined;
+  const whole = after && { ...after, ...(again && { repeated: again.objects }), gap };
+  return {
+    previous: orBroken(before, parts?.previous, parts?.current),
+    current: orBroken(whole, parts?.current, parts?.previous),
+  };
+}
+
+/** What is wrong with the files matters more than a chart that is missing in both revisions. */
+const orBroken = (whole?: Rendered, part?: Rendered, otherPart?: Rendered) =>
+  whole?.failure && part?.failure && otherPart && !otherPart.failure
+    ? { ...part, isBroken: true }
+    : whole;
+
+type Parts = Record<(typeof SIDES)[number], Rendered | undefined>;
+
+/** A chart that cannot be downloaded does not hide the manifests beside it. */
+async function partsOf(pair: Pair, error: OrdinalError, revision: Revision): Promise<Parts> {
+  const gap = failed(error, revision).failure;
+  const part = async (node: Pair['current']) =>
+    await node?.application.renderAgain?.({ isPartial: true }).then(
+      ({ objects }): Rendered => ({ objects, gap }),
+      (cause: unknown) => failed(asFailure(cause, revision), revision),
+    );
+  const [previous, current] = await Promise.all([part(pair.previous), part(pair.current)]);
+  return { previous, current };
+}
+
+function isEnough(parts: Parts, pair: Pair): boolean {
+  const isComplete = SIDES.every(
+    (side) => !pair[side] || (parts[side] && parts[side].failure === undefined),
+  );
+  const hasObjects = SIDES.some((side) => parts[side]?.objects.length);
+  // If only one version of a branch fails, its children are known for only one.
+  const isUneven =
+    sidesOf(pair).some(({ isBranch }) => isBranch) && !sidesOf(pair).every(hasFailed);
+  return isComplete && hasObjects && !isUneven;
+}
+
+const releaseIn = (result: Result) =>
+  result && !(result instanceof OrdinalError) && isRelease(result) ? result : undefined;
+
+async function alone(result: Result, revision: Revision): Promise<Rendered | undefined> {
+  if (result instanceof OrdinalError) return failed(result, revision);
+  if (!result || !isRelease(result)) return result;
+  try {
+    const { renders } = await renderCharts({ current: result.source }, revision.workspace);
+    return await rendered(result, renders);
+  } catch (error) {
+    return failed(asFailure(error, revision), revision);
+  }
+}
+
+async function renderUpgrade(old: Release, next: Release, { workspace }: Revision) {
+  const { renders } = await renderCharts({ previous: old.source, current: next.source }, workspace);
+  const { previous = [], previousCrds, helmVersion } = renders;
+  const [before, after] = await Promise.all([
+    rendered(old, { current: previous, crds: previousCrds, helmVersion }),
+    rendered(next, renders),
+  ]);
+  return { previous: before, current: after };
+}
+
+async function rendered(release: Release, renders: Renders): Promise<Rendered> {
+  const { source, chartName, versioned, valuesSources, unknown, postRender } = release;
+  const finish = async (objects: readonly KubernetesObject[] | undefined) =>
+    objects && postRender ? await postRender(objects) : objects;
+  const [objects = [], repeated, upgraded] = await Promise.all(
+    [renders.current, renders.repeated, renders.upgraded].map(finish),
+  );
+  const { crds, refusal, helmVersion } = renders;
+  const names = { release: source.release, namespace: source.namespace, chartName };
+  const chart = { ...names, versioned, valuesSources, crds, upgraded, refusal, helmVersion };
+  return { objects, repeated, unknown, chart };
+}
+
+export function failed({ message }: OrdinalError, { workspace }: Revision): Rendered {
+  const text = withoutLogin(message)
+    .replaceAll(workspace.folder, '')
+    .replaceAll(/\/(render|values)-\w{6}\//g, '')
+    .replace('--chart needs helm', 'it needs helm')
+    .replaceAll(/\s+/g, ' ');
+  const failure = text.length > REASON_LENGTH_MAX ? `${text.slice(0, REASON_LENGTH_MAX)}…` : text;
+  return { objects: [], failure };
+}

@@ -1,0 +1,98 @@
+// An ApplicationSet of Argo CD: it generates Applications from a template.
+import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { inputError } from '../../render/application-source.ts';
+import {
+  declared,
+  unreadable,
+  type Application,
+  type DeclaredSource,
+  type Scope,
+} from '../application.ts';
+import { mappingAt, mappingsAt } from '../fields.ts';
+import { argoApplicationOf } from './argo-application.ts';
+import { generatedApplication, mergedTemplate } from './argo-generated-application.ts';
+import { generate, nameOfGenerator, type GeneratorContext } from './argo-generators.ts';
+import { fillerOf } from './argo-templates.ts';
+
+export const argoApplicationSet: DeclaredSource = {
+  deployer: 'argocd',
+  group: 'argoproj.io',
+  kind: 'ApplicationSet',
+  namespace: 'argocd',
+  fields: ['generators'],
+  isBranch: true,
+  applications: (set, scope) =>
+    applications(set, scope).catch((error: unknown) => [withoutApplications(set, scope, error)]),
+};
+
+async function applications(set: KubernetesObject, scope: Scope): Promise<Application[]> {
+  const spec = mappingAt(set, 'spec');
+  const found: (Application & { declaration: KubernetesObject })[] = [];
+  const gaps = new Set<string>();
+  let assumesCluster = false;
+  const context: GeneratorContext = {
+    scope,
+    isGoTemplate: spec['goTemplate'] === true,
+    fill: fillerOf(spec, scope.workspace, () => gaps.size === 0),
+    gaps,
+    branches: new Set(),
+    onAssumedCluster: () => (assumesCluster = true),
+  };
+  for (const generator of mappingsAt(spec, 'generators')) {
+    const generated = await generate(generator, context);
+    const own = mappingAt(generator, nameOfGenerator(generator), 'template');
+    const template = {
+      template: mergedTemplate(own, mappingAt(spec, 'template')),
+      patch: spec['templatePatch'] ?? '',
+    };
+    const filled = await context.fill(
+      template,
+      generated.map(({ parameters }) => parameters),
+    );
+    for (const [index, one] of filled.entries()) {
+      const declaration = generatedApplication(one, set);
+      const application = argoApplicationOf(declaration, scope);
+      const inputs = [...application.inputs, ...(generated[index]?.files ?? [])];
+      const branches = [...(application.branches ?? []), ...context.branches];
+      const settings = () => Promise.resolve(branches);
+      found.push({ ...application, declaration, inputs, branches, settings, generator: set });
+    }
+  }
+  // It has no declaration, so it is named only for a changed file that nothing else declares. If
+  // the other Applications only stand in for unknown ones, it also changes with them.
+  const { key, name, deployer } = declared(set, 'argocd');
+  const ids = () => found.flatMap(({ inputs }) => inputs.map((one) => scope.tree.idOf(one)));
+  const ofStandIns = () => Promise.resolve(assumesCluster ? [spec, ids()] : undefined);
+  const rest = [...gaps].map((reason) =>
+    unreadable({ key, name, deployer, mayDeclare: true, settings: ofStandIns }, inputError(reason)),
+  );
+  const last = new Map(found.map((one) => [one.key, one]));
+  // Clusters of the same name may be those of several installations of Argo CD.
+  const repeated = found.filter((one) => gaps.size === 0 && last.get(one.key) !== one);
+  const repeatedKeys = new Set(repeated.map((one) => one.key));
+  const checked = found.map((one) => {
+    const { declaration, inputs } = one;
+    const problem = repeatedKeys.has(one.key)
+      ? 'its ApplicationSet generates several Applications with this name'
+      : !isValidName(nameOf(declaration)) && 'its name is not valid in Kubernetes';
+    if (!problem) return one;
+    const fields = { ...declared(declaration, 'argocd'), inputs, generator: set };
+    return unreadable(fields, inputError(`Argo CD does not create it, because ${problem}`));
+  });
+  return [...checked, ...rest];
+}
+
+/**
+ * A set that cannot generate its Applications changes with the files that its template names
+ * without a parameter. They are not its inputs, so that they are still judged by themselves.
+ */
+function withoutApplications(set: KubernetesObject, scope: Scope, error: unknown): Application {
+  const template = { ...set, spec: mappingAt(set, 'spec', 'template', 'spec') };
+  const ids = () => argoApplicationOf(template, scope).inputs.map((one) => scope.tree.idOf(one));
+  const settings = () => Promise.resolve().then(ids);
+  const targets = () => argoApplicationOf(template, scope).targets?.() ?? [];
+  return unreadable({ ...declared(set, 'argocd'), mayDeclare: true, settings, targets }, error);
+}
+
+const isValidName = (name: string) =>
+  name.length <= 253 && name.split('.').every((part) => /^[a-z\d]([a-z\d-]*[a-z\d])?$/.test(part));

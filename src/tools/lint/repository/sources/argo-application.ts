@@ -1,0 +1,153 @@
+// An Application of Argo CD, with one source or several.
+import { posix } from 'node:path';
+import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { identityOf } from '../../plan/object-names.ts';
+import { inputError } from '../../render/application-source.ts';
+import { withNamespaces } from '../../render/render-source.ts';
+import { declared, type Application, type DeclaredSource, type Scope } from '../application.ts';
+import { at, mappingAt, mappingsAt, textAt } from '../fields.ts';
+import { pathFrom, type FileTree } from '../git/file-tree.ts';
+import { repositoryName } from '../git/remote-tree.ts';
+import { kustomizationFileIn } from '../render/kustomization-file.ts';
+import { branchOf, type RenderMode } from '../revision.ts';
+import { argoDirectory } from './argo-directory.ts';
+import { argoHelm } from './argo-helm.ts';
+import { argoKustomize } from './argo-kustomize.ts';
+import { checkAnnotations } from './argo-manifests.ts';
+import { placeOf, type ArgoSource, type SourceTool } from './argo-source.ts';
+import {
+  namedTool,
+  overrideFiles,
+  withoutEmptyOptions,
+  withOverrides,
+} from './argo-tool-options.ts';
+
+export const argoApplication: DeclaredSource = {
+  deployer: 'argocd',
+  group: 'argoproj.io',
+  kind: 'Application',
+  namespace: 'argocd',
+  fields: ['source', 'sources', 'sourceHydrator'],
+  isBranch: true,
+  applications: (declaration, scope) => [argoApplicationOf(declaration, scope)],
+};
+
+const OWN_CLUSTER = /^(in-cluster|https:\/\/kubernetes\.default\.svc.*)$/;
+
+export function argoApplicationOf(declaration: KubernetesObject, scope: Scope): Application {
+  const spec = mappingAt(declaration, 'spec');
+  const single = at(spec, 'source') ?? at(spec, 'sourceHydrator', 'drySource');
+  const several = mappingsAt(spec, 'sources');
+  const all = several.length > 0 ? several : [withoutEmptyOptions(mappingAt(single))];
+  const namespace = textAt(spec, 'destination', 'namespace') ?? 'default';
+  const cluster = textAt(spec, 'destination', 'name') ?? textAt(spec, 'destination', 'server');
+  // A source with only a `ref` provides values for the others.
+  const sources = all
+    .filter((one) => textAt(one, 'path') ?? textAt(one, 'chart') ?? several.length === 0)
+    .map((fields): ArgoSource => ({ fields, all, application: declaration, namespace, scope }));
+  const planned = sources.map(planOf);
+  const places = all.map(placeOf).filter((place) => scope.isHere(place));
+  const renderAgain = async (mode: RenderMode = {}) => {
+    const isOwn = (one: ArgoSource) => !isPackaged(one) && scope.isHere(placeOf(one.fields));
+    const outputs = [];
+    for (const source of mode.isPartial ? sources.filter(isOwn) : sources) {
+      outputs.push(await renderSource({ ...source, scope: { ...scope, ...mode } }));
+    }
+    const objects = withNamespaces(outputs.flat(), namespace);
+    for (const object of objects) checkAnnotations(object);
+    // Of objects with the same name, the last counts.
+    const distinct = new Map(
+      objects.map((one, index) => [nameOf(one) ? identityOf(one) : index, one]),
+    );
+    const shadowed = objects.filter((one) => nameOf(one) && distinct.get(identityOf(one)) !== one);
+    return { objects: [...distinct.values()], shadowed };
+  };
+  return {
+    destination: OWN_CLUSTER.test(cluster ?? '') ? undefined : cluster,
+    inputs: planned.flatMap(({ inputs }) => inputs),
+    kustomization: planned.find((one) => one.kustomization)?.kustomization,
+    branches: places.map(branchOf),
+    repositories: places.flatMap(({ url }) => url ?? []).map(repositoryName),
+    folders: planned.flatMap(({ folder }) => folder ?? []),
+    mayDeclare: planned.some(({ mayDeclare }) => mayDeclare),
+    targets: () => [`namespace ${namespace}`, ...sources.map(releaseOf)],
+    build: async () => (await renderAgain()).objects,
+    render: () => renderAgain(),
+    renderAgain,
+    ...declared(declaration, 'argocd'),
+  };
+}
+
+const isPackaged = ({ fields }: ArgoSource) =>
+  textAt(fields, 'chart') !== undefined || textAt(fields, 'repoURL')?.startsWith('oci://') === true;
+
+/** The path is left out, because moving a folder changes nothing in the cluster. */
+function releaseOf(source: ArgoSource): string {
+  const { fields, application } = source;
+  const chart = textAt(fields, 'chart') ?? (isPackaged(source) ? textAt(fields, 'repoURL') : '');
+  const release = textAt(fields, 'helm', 'releaseName') ?? nameOf(application);
+  return `release ${release} of ${posix.basename(chart ?? '')}`;
+}
+
+function toolOf(source: ArgoSource, tree: FileTree): SourceTool {
+  const { path } = placeOf(source.fields);
+  if (!tree.isFolder(path)) throw tree.missing(path);
+  const named = namedTool(source);
+  if (named === 'kustomize') return argoKustomize;
+  if (named === 'directory') return argoDirectory;
+  if (named === 'helm') return argoHelm;
+  if (kustomizationFileIn(tree, path)) return argoKustomize;
+  return tree.isFile(pathFrom(path, 'Chart.yaml')) ? argoHelm : argoDirectory;
+}
+
+function planOf(source: ArgoSource): ReturnType<SourceTool['plan']> {
+  const { fields, scope } = source;
+  const place = placeOf(fields);
+  if (isPackaged(source) || !scope.isHere(place)) return argoHelm.plan(source, undefined);
+  const own = [place.path, ...overrideFiles(source)];
+  try {
+    const complete = withOverrides(source, scope.tree);
+    const planned = toolOf(complete, scope.tree).plan(complete, scope.tree);
+    const ofPlugin = complete.fields['plugin'] ? scope.tree.filesUnder(place.path) : [];
+    return { ...planned, inputs: [...own, ...planned.inputs, ...ofPlugin] };
+  } catch {
+    // The render fails for the same reason.
+    return { inputs: [...own, ...scope.tree.filesUnder(place.path)] };
+  }
+}
+
+async function renderSource(source: ArgoSource) {
+  const { fields, scope } = source;
+  checkPlugin(source);
+  if (isPackaged(source)) return await argoHelm.render(source, undefined);
+  const path = textAt(fields, 'path');
+  if (path === undefined) throw inputError('its source has neither a path nor a chart');
+  if (path.startsWith('/')) throw inputError(`its path ${path} is absolute, which Argo CD refuses`);
+  const tree = await scope.treeOf(placeOf(fields));
+  const complete = withOverrides(source, tree);
+  checkPlugin(complete);
+  return await toolOf(complete, tree).render(complete, tree);
+}
+
+function checkPlugin(source: ArgoSource): void {
+  const plugin = textAt(source.fields, 'plugin', 'name') ?? '';
+  if (namedTool(source) !== 'plugin' || isKustomizePlugin(plugin, source.scope)) return;
+  throw inputError(
+    `it needs the plugin ${plugin || 'that Argo CD discovers'}, which only Argo CD can run`,
+  );
+}
+
+/** Many repositories define a plugin only to give kustomize the option `--enable-helm`. */
+function isKustomizePlugin(name: string, { tree, index }: Scope): boolean {
+  const command = /\bkustomize build( +(\.|--[\w-]+(=\w+)?|LoadRestrictionsNone))* *["']? *\]? *$/m;
+  return (
+    name.includes('kustomize') &&
+    [...tree.entries.keys()].some((file) => {
+      const definition = /\.ya?ml$/.test(file) ? index.textOf(file).split(name).slice(1) : [];
+      const start = definition.map((text) => /generate:(.*\n){1,6}/.exec(text.slice(0, 500))?.[0]);
+      return start.some(
+        (text) => text && command.test(text) && !/[|&;] *\w/.test(text.replaceAll(/\|\n/g, '')),
+      );
+    })
+  );
+}

@@ -1,0 +1,46 @@
+// A source of Argo CD that is a folder of manifests.
+import { posix } from 'node:path';
+import { inputError } from '../../render/application-source.ts';
+import { at, textAt } from '../fields.ts';
+import { pathFrom, type FileTree } from '../git/file-tree.ts';
+import { matchesGlob } from '../globs.ts';
+import { isManifestName } from '../manifest-index.ts';
+import { decrypted } from '../unknown-values.ts';
+import { manifestsInFile } from './argo-manifests.ts';
+import { placeOf, type ArgoSource, type SourceTool } from './argo-source.ts';
+
+export const argoDirectory: SourceTool = {
+  plan: (source, tree) => ({ inputs: filesOf(source, tree) }),
+  render(source, tree) {
+    const objects = filesOf(source, tree).flatMap((file) => {
+      if (file.endsWith('.jsonnet')) throw inputError(`${file} is Jsonnet, which is not rendered`);
+      return manifestsInFile(tree.text(file), file);
+    });
+    const { workspace } = source.scope;
+    return Promise.resolve(objects.map((one) => decrypted(one, workspace)));
+  },
+};
+
+function filesOf({ fields }: ArgoSource, tree: FileTree): string[] {
+  const { path } = placeOf(fields);
+  const isRecursive = at(fields, 'directory', 'recurse') === true;
+  // Argo CD follows links to files, but not those to folders.
+  const filesIn = (folder: string): string[] =>
+    tree.list(folder).flatMap((one) => {
+      if (!tree.isFolder(one)) return [one];
+      const isLink = tree.entries.has(
+        pathFrom(tree.realPath(folder) ?? folder, posix.basename(one)),
+      );
+      return isRecursive && !isLink ? filesIn(one) : [];
+    });
+  const matches = (file: string, field: string) => {
+    const pattern = textAt(fields, 'directory', field);
+    const inner = posix.relative(`/${path}`, `/${file}`);
+    return pattern === undefined
+      ? undefined
+      : matchesGlob(inner, pattern, { crossesFolders: true });
+  };
+  return filesIn(path)
+    .filter((file) => isManifestName(file) || file.endsWith('.jsonnet'))
+    .filter((file) => matches(file, 'exclude') !== true && matches(file, 'include') !== false);
+}

@@ -1,0 +1,81 @@
+// A source of Argo CD that is a chart. It runs `helm template`, so `lookup` finds nothing.
+import { nameOf } from '../../../../core/api/meta/object.ts';
+import { inputError } from '../../render/application-source.ts';
+import { at, jsonText, mappingsAt, textAt, textsAt } from '../fields.ts';
+import type { FileTree } from '../git/file-tree.ts';
+import { assembleChart, chartInputs, type ChartPlace } from '../render/assemble-chart.ts';
+import { chartSourceOf, helmTemplate, valuesPath } from '../render/helm-release.ts';
+import { hasPlaceholder } from '../unknown-values.ts';
+import { withEnvironment } from './argo-environment.ts';
+import { manifestsIn } from './argo-manifests.ts';
+import { placeOf, type ArgoSource, type SourceTool } from './argo-source.ts';
+import { readFileParameter, readValueFiles, valuesInputs } from './argo-values-files.ts';
+
+/** Without a tree, the chart is not in this revision. Its values may be. */
+export const argoHelm: SourceTool<FileTree | undefined> = {
+  plan(source, tree) {
+    const { fields } = source;
+    const files = valuesInputs(source, { isChartHere: tree !== undefined });
+    const ofChart = tree ? chartInputs(tree, placeOf(fields).path) : [];
+    const name = textAt(fields, 'chart') ?? textAt(fields, 'path') ?? '';
+    return { inputs: [...ofChart, ...files], mayDeclare: /argocd-app|app-of-apps/.test(name) };
+  },
+  async render(source, tree) {
+    const { fields, application, namespace, scope } = source;
+    const { workspace } = scope;
+    const place = tree ? { tree, path: placeOf(fields).path } : packagedChart(source);
+    const unchecked = await assembleChart(place, workspace, { checksValues: false });
+    const files = await readValueFiles(source, tree ?? unchecked);
+    const inline = at(fields, 'helm', 'valuesObject') ?? at(fields, 'helm', 'values') ?? '';
+    const setFile = mappingsAt(fields, 'helm', 'fileParameters').map(async (one) => {
+      const text = await readFileParameter(textAt(one, 'path') ?? '', source, tree ?? unchecked);
+      return `${settingName(one)}=${valuesPath(text, workspace)}`;
+    });
+    const settings = {
+      release: textAt(fields, 'helm', 'releaseName') ?? nameOf(application),
+      namespace: textAt(fields, 'helm', 'namespace') ?? namespace,
+      values: [...files, typeof inline === 'string' ? inline : jsonText(inline)],
+      set: settingsOf(source, false),
+      setString: settingsOf(source, true),
+      setFile: await Promise.all(setFile),
+      kubeVersion: textAt(fields, 'helm', 'kubeVersion'),
+      apiVersions: textsAt(fields, 'helm', 'apiVersions'),
+    };
+    const checksValues =
+      at(fields, 'helm', 'skipSchemaValidation') !== true && !hasPlaceholder(jsonText(settings));
+    const chart =
+      checksValues && unchecked.hasSchemas ? await assembleChart(place, workspace) : unchecked;
+    const hasCrds = at(fields, 'helm', 'skipCrds') !== true;
+    const text = await helmTemplate(chartSourceOf(chart, settings, workspace), { hasCrds }, scope);
+    return manifestsIn(text, `the output of the chart ${chart.name}`);
+  },
+};
+
+function packagedChart({ fields }: ArgoSource): ChartPlace {
+  const [url = '', name, version] = ['repoURL', 'chart', 'targetRevision'].map((f) =>
+    textAt(fields, f),
+  );
+  const repository = url.includes('://') ? url : `oci://${url}`;
+  if (name !== undefined && !url.endsWith(`/${name}`)) return { repository, name, version };
+  if (name !== undefined && !url.startsWith('oci://')) return { repository, name, version };
+  const [, parent = '', last = ''] = /^(.*)\/([^/]+)\/?$/.exec(repository) ?? [];
+  return { repository: parent, name: last, version };
+}
+
+/** A comma would start another setting. */
+const escaped = (text: string) => text.replaceAll(/(?<!\\),/g, '\\,');
+
+function settingName(parameter: unknown): string {
+  const name = textAt(parameter, 'name') ?? '';
+  // In `--set-file`, the rest would be taken for a path.
+  if (/[=,]/.test(name)) throw inputError(`${name} is no name of a parameter`);
+  return name;
+}
+
+const settingsOf = (source: ArgoSource, isText: boolean) =>
+  mappingsAt(source.fields, 'helm', 'parameters')
+    .filter((one) => (one['forceString'] === true) === isText)
+    .map((one) => {
+      const value = withEnvironment(textAt(one, 'value') ?? '', source);
+      return `${textAt(one, 'name')}=${/^\{.*\}$/s.test(value) ? value : escaped(value)}`;
+    });

@@ -1,0 +1,106 @@
+// The files that a Helm source of Argo CD names in `valueFiles` and `fileParameters`.
+import { posix } from 'node:path';
+import { inputError } from '../../render/application-source.ts';
+import { at, mappingsAt, textAt, textsAt } from '../fields.ts';
+import { pathFrom, type FileTree } from '../git/file-tree.ts';
+import { matchesGlob } from '../globs.ts';
+import type { AssembledChart } from '../render/assemble-chart.ts';
+import { downloadFile } from '../render/download.ts';
+import { plainValues } from '../render/helm-release.ts';
+import { rootedPath, type GitPlace } from '../revision.ts';
+import { withEnvironment } from './argo-environment.ts';
+import { placeOf, type ArgoSource } from './argo-source.ts';
+
+/** Where the chart is. */
+type Own = FileTree | AssembledChart;
+
+/** A path in a tree or a chart, or else a URL. */
+interface Located {
+  readonly files?: Own;
+  readonly path: string;
+}
+
+const isGlob = (path: string) => /[*?[]/.test(path);
+
+/** A URL, or a place. The schemes of helm-secrets lead to an encrypted file. */
+function fileOf(given: string, source: ArgoSource): string | (GitPlace & { isOfRef?: true }) {
+  const named = given.replace(/^secrets(\+[\w-]+)?:\/\/(.*\?)?/, '');
+  const [, ref, inner = ''] = /^\$([^/]+)\/(.*)$/.exec(named) ?? [];
+  const other = ref === undefined ? undefined : source.all.find((one) => one['ref'] === ref);
+  const file = withEnvironment(other ? inner : named, source);
+  if (other) return { ...placeOf(other), path: rootedPath(file), isOfRef: true };
+  if (file.includes('://')) return file;
+  const own = placeOf(source.fields);
+  return { ...own, path: file.startsWith('/') ? rootedPath(file) : pathFrom(own.path, file) };
+}
+
+/** The files of a folder come before those of its subfolders. */
+function matching(pattern: string, files: Own): string[] {
+  // The end of a folder's path sorts before a slash, and a slash before any name.
+  const keyOf = (path: string) =>
+    `${posix.dirname(`/${path}`).replace(/\/?$/, '/').replaceAll('/', '\u0001')}\0${path}`;
+  return [...('entries' in files ? files.entries.keys() : files.paths)]
+    .filter((one) => matchesGlob(one, pattern))
+    .sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
+}
+
+/** Those that are in this revision. `isChartHere` says whether the chart is. */
+export function valuesInputs(source: ArgoSource, { isChartHere }: { isChartHere: boolean }) {
+  const { fields, scope } = source;
+  const parameters = mappingsAt(fields, 'helm', 'fileParameters').map(
+    (one) => textAt(one, 'path') ?? '',
+  );
+  return [...textsAt(fields, 'helm', 'valueFiles'), ...parameters].flatMap((file) => {
+    const place = fileOf(file, source);
+    if (typeof place === 'string' || !(place.isOfRef ? scope.isHere(place) : isChartHere))
+      return [];
+    return isGlob(place.path) ? matching(place.path, scope.tree) : [place.path];
+  });
+}
+
+async function locate(file: string, source: ArgoSource, own: Own): Promise<Located> {
+  const place = fileOf(file, source);
+  const isOfRef = typeof place !== 'string' && place.isOfRef;
+  if (file.startsWith('$') && source.all.length > 1 && !isOfRef) {
+    throw inputError(`none of its sources has the ref that ${file} names`);
+  }
+  if (typeof place === 'string') return { path: place };
+  return { files: isOfRef ? await source.scope.treeOf(place) : own, path: place.path };
+}
+
+async function read({ files, path }: Located, { scope: { workspace } }: ArgoSource) {
+  if (!files) {
+    if (!/^https?:/.test(path)) throw inputError(`the values file ${path} needs a Helm plugin`);
+    return (await downloadFile(path, workspace)).toString();
+  }
+  if ('entries' in files) return plainValues(files.text(path), path, workspace);
+  const text = files.text(path);
+  if (text === undefined) throw inputError(`the chart has no file ${path}`);
+  return text;
+}
+
+export const readFileParameter = async (file: string, source: ArgoSource, own: Own) =>
+  await read(await locate(file, source, own), source);
+
+/** Each file counts once: where it is first named, or else where a glob first matches it. */
+export async function readValueFiles(source: ArgoSource, own: Own): Promise<string[]> {
+  const isOptional = at(source.fields, 'helm', 'ignoreMissingValueFiles') === true;
+  const named = await Promise.all(
+    textsAt(source.fields, 'helm', 'valueFiles').map((file) => locate(file, source, own)),
+  );
+  const sameAs = (one: Located) => (other: Located) =>
+    one.files === other.files && one.path === other.path;
+  const exists = ({ files, path }: Located) =>
+    !files || ('entries' in files ? files.isFile(path) : files.paths.includes(path));
+  const all = named.flatMap(({ files, path: pattern }): Located[] => {
+    if (!files) return [{ path: pattern }];
+    if (!isGlob(pattern)) return [{ files, path: pattern }];
+    const found = matching(pattern, files).map((path) => ({ files, path }));
+    if (found.length === 0 && !isOptional) throw inputError(`no values file matches ${pattern}`);
+    return found.filter((one) => !named.some(sameAs(one)));
+  });
+  const used = all.filter(
+    (one, index) => all.findIndex(sameAs(one)) === index && (!isOptional || exists(one)),
+  );
+  return await Promise.all(used.map((one) => read(one, source)));
+}

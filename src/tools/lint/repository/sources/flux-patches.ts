@@ -1,0 +1,40 @@
+// The changes that Kustomizations and the post-renderers of HelmReleases make to objects.
+import type { Json, JsonObject, KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { at, jsonText, listAt, mappingAt, mappingsAt, merged, textAt } from '../fields.ts';
+
+/** As fields of a kustomization. Older versions of Flux's API have two more kinds of patches. */
+export function kustomizeFields(spec: Json | undefined): { patches: JsonObject[]; images: Json[] } {
+  const targeted = (one: Json, patch: Json | undefined) => {
+    const { target } = mappingAt(one);
+    return { patch: patch ?? '', ...(target && { target }) };
+  };
+  return {
+    patches: [
+      ...mappingsAt(spec, 'patches').map((one) => targeted(one, textAt(one, 'patch'))),
+      ...mappingsAt(spec, 'patchesStrategicMerge').map((one) => ({ patch: jsonText(one) })),
+      ...mappingsAt(spec, 'patchesJson6902').map((one) =>
+        targeted(one, jsonText(at(one, 'patch'))),
+      ),
+    ],
+    images: listAt(spec, 'images'),
+  };
+}
+
+/** An entry changes an earlier one of its name, in which a tag or a digest replaces both. */
+export function mergedImages(own: readonly Json[], added: readonly Json[]): Json[] {
+  const images = [...own];
+  for (const image of added) {
+    const index = images.findIndex((one) => textAt(one, 'name') === textAt(image, 'name'));
+    const { newTag, digest, ...old } = mappingAt(images[index]);
+    const hasVersion = (textAt(image, 'newTag') ?? textAt(image, 'digest')) !== undefined;
+    const version = hasVersion ? {} : { ...(newTag && { newTag }), ...(digest && { digest }) };
+    images[index < 0 ? images.length : index] = { ...old, ...mappingAt(image), ...version };
+  }
+  return images;
+}
+
+export function withCommonMetadata(objects: readonly KubernetesObject[], spec: Json) {
+  const metadata = mappingAt(spec, 'commonMetadata');
+  if (Object.keys(metadata).length === 0) return objects;
+  return objects.map((one) => ({ ...one, metadata: merged(mappingAt(one, 'metadata'), metadata) }));
+}

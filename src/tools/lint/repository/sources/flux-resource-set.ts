@@ -1,0 +1,109 @@
+// A ResourceSet of the Flux Operator: templates of objects, and the inputs that fill them.
+import { stringify } from 'yaml';
+import {
+  nameOf,
+  namespaceOf,
+  type JsonObject,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
+import { identityOf } from '../../plan/object-names.ts';
+import { inputError } from '../../render/application-source.ts';
+import { withNamespaces } from '../../render/render-source.ts';
+import { declared, type DeclaredSource, type Scope } from '../application.ts';
+import { at, digestOf, jsonText, mappingAt, mappingsAt, once, textAt } from '../fields.ts';
+import { objectsIn } from '../manifest-index.ts';
+import { evaluateTemplates, mapCode } from '../render/go-templates.ts';
+import { withCommonMetadata } from './flux-patches.ts';
+import { notFound, referenceOf } from './flux-source.ts';
+
+const PROVIDER = 'ResourceSetInputProvider';
+
+export const fluxResourceSet: DeclaredSource = {
+  deployer: 'flux',
+  group: 'fluxcd.controlplane.io',
+  kind: 'ResourceSet',
+  namespace: 'flux-system',
+  fields: ['resources', 'resourcesTemplate'],
+  isBranch: true,
+  applications(declaration, scope) {
+    const inputs = once(() => inputsOf(declaration, scope));
+    const render = async () => ({ objects: await objectsOf(declaration, await inputs(), scope) });
+    const mayDeclare = /kustomize\.toolkit\.fluxcd\.io\/v|"HelmRelease"|: HelmRelease/.test(
+      jsonText(declaration),
+    );
+    return [{ ...declared(declaration, 'flux'), inputs: [], settings: inputs, mayDeclare, render }];
+  },
+};
+
+async function inputsOf(declaration: KubernetesObject, scope: Scope): Promise<JsonObject[]> {
+  if (textAt(declaration, 'spec', 'inputStrategy', 'name') === 'Permute') {
+    throw inputError('the input strategy Permute is not supported');
+  }
+  const inputs = mappingsAt(declaration, 'spec', 'inputs');
+  for (const entry of mappingsAt(declaration, 'spec', 'inputsFrom')) {
+    for (const provider of await providersOf(entry, declaration, scope)) {
+      if (textAt(provider, 'spec', 'type') !== 'Static') {
+        throw inputError(
+          `only the cluster knows the inputs of the ${PROVIDER} ${nameOf(provider)}`,
+        );
+      }
+      const id = digestOf(nameOf(provider)).slice(0, 8);
+      inputs.push({ id, ...mappingAt(provider, 'spec', 'defaultValues') });
+    }
+  }
+  return inputs;
+}
+
+async function providersOf(entry: JsonObject, set: KubernetesObject, scope: Scope) {
+  const labels = Object.entries(mappingAt(entry, 'selector', 'matchLabels'));
+  if (at(entry, 'selector', 'matchExpressions'))
+    throw inputError('matchExpressions are not supported');
+  const inFiles = scope.index.objectsOfKind(PROVIDER).map(([, one]) => one);
+  const names = entry['selector']
+    ? [...scope.siblings, ...inFiles]
+        .filter((one) => one.kind === PROVIDER && ['', namespaceOf(set)].includes(namespaceOf(one)))
+        .filter((one) => labels.every(([name, value]) => one.metadata.labels?.[name] === value))
+        .map(nameOf)
+    : [textAt(entry, 'name') ?? ''];
+  return await Promise.all(
+    [...new Set(names)].map(async (name) => {
+      const reference = referenceOf({ kind: PROVIDER, name }, set);
+      return (await scope.find(reference)) ?? Promise.reject(notFound(reference));
+    }),
+  );
+}
+
+/** Its actions are in `<< >>`, and `inputs` is a function. */
+const asGoTemplate = (template: string) =>
+  template.replaceAll(/<<(?!:)(.*?)>>|\{\{/gs, (_, action?: string) =>
+    action === undefined
+      ? '{{ "{{" }}'
+      : `{{${mapCode(action, (code) => code.replaceAll(/(?<![\w.$])inputs\b/g, '$$.inputs'))}}}`,
+  );
+
+async function objectsOf(set: KubernetesObject, inputs: readonly JsonObject[], scope: Scope) {
+  const spec = mappingAt(set, 'spec');
+  const templates = [
+    ...mappingsAt(spec, 'resources').map((one) =>
+      stringify(one, {
+        lineWidth: 0,
+        singleQuote: true,
+        version: '1.1',
+        aliasDuplicateObjects: false,
+      }),
+    ),
+    textAt(spec, 'resourcesTemplate') ?? '',
+  ];
+  const hasInputs = inputs.length > 0 || 'inputsFrom' in spec;
+  const contexts = (hasInputs ? inputs : [{}]).map((one) => ({ inputs: one }));
+  const texts = await evaluateTemplates(templates.map(asGoTemplate), contexts, scope.workspace);
+  const objects = withNamespaces(
+    texts.flat().flatMap((text) => objectsIn(text, `the ResourceSet ${nameOf(set)}`)),
+    namespaceOf(set),
+  ).filter(
+    ({ metadata }) => metadata.annotations?.['fluxcd.controlplane.io/reconcile'] !== 'disabled',
+  );
+  // Of objects with the same name, the first counts.
+  const distinct = new Map(objects.toReversed().map((one) => [identityOf(one), one]));
+  return withCommonMetadata([...distinct.values()].toReversed(), spec);
+}

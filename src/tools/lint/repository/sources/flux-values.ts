@@ -1,0 +1,94 @@
+// The values of a HelmRelease, from `valuesFrom` and `values`.
+import {
+  isJsonObject,
+  type JsonObject,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
+import type { UnknownValue, ValuesSource } from '../../plan/repository/rendered-application.ts';
+import { inputError } from '../../render/application-source.ts';
+import type { Scope } from '../application.ts';
+import { at, mappingAt, mappingsAt, merged, textAt } from '../fields.ts';
+import { readMapping } from '../render/assemble-chart.ts';
+import {
+  dataOf,
+  isEncrypted,
+  placeholderFor,
+  valuesSourceOf,
+  withoutCiphertext,
+} from '../unknown-values.ts';
+import { referenceOf } from './flux-source.ts';
+
+/** An argument of `--set` or `--set-string`. */
+interface Setting {
+  readonly text: string;
+  readonly isString: boolean;
+  readonly isKeptIn: (values: JsonObject) => boolean;
+}
+
+export async function valuesOf(declaration: KubernetesObject, scope: Scope) {
+  const [settings, unknown] = [new Array<Setting>(), new Array<UnknownValue>()];
+  const sources: ValuesSource[] = [];
+  const given = mappingAt(declaration, 'spec', 'values');
+  const inline = structuredClone(given);
+  let values: JsonObject = {};
+  for (const entry of mappingsAt(declaration, 'spec', 'valuesFrom')) {
+    const reference = referenceOf(entry, declaration);
+    const [key, path] = [textAt(entry, 'valuesKey') ?? 'values.yaml', textAt(entry, 'targetPath')];
+    const where = `${reference.kind.toLowerCase()}/${reference.name}`;
+    const source = await scope.find(reference);
+    const text = source && dataOf(source).get(key);
+    const isOptional = at(entry, 'optional') === true;
+    if (text === undefined && isOptional && (source || reference.kind === 'ConfigMap')) continue;
+    if (source && text === undefined) throw inputError(`${where} has no key ${key}`);
+    if (path !== undefined) {
+      const value =
+        text ?? placeholderFor(`${key} in ${where}`, `${where} ${key}`, scope.workspace);
+      // As in Flux, a mapping that only `inline` has is shared. Only there does a setting beat it.
+      values = merged(values, inline);
+      const isKeptIn = mark(values, path, `the value of targetPath ${settings.length}`);
+      settings.push({ ...settingOf(path, value, entry['literal'] === true), isKeptIn });
+      sources.push({ ...valuesSourceOf(where, [path, value]), isExternal: !source });
+    } else if (text === undefined || /^unknown-\w+$/.test(text)) {
+      unknown.push({ name: `the values in ${where}` });
+      sources.push({ name: where, placeholders: [text ?? where], isExternal: !source });
+    } else {
+      const layer = readMapping(`${key} of ${where}`, text);
+      const plain = isEncrypted(layer) ? withoutCiphertext(layer, where, scope.workspace) : layer;
+      values = merged(values, plain);
+      sources.push(valuesSourceOf(where, plain));
+    }
+  }
+  sources.push(valuesSourceOf('spec.values', given));
+  values = merged(values, inline);
+  const kept = settings.filter(({ isKeptIn }) => isKeptIn(values));
+  const texts = (isString: boolean) =>
+    kept.filter((one) => one.isString === isString).map(({ text }) => text);
+  return { values, set: texts(false), setString: texts(true), unknown, sources };
+}
+
+/** Unless it is literal, commas, braces and backslashes mean what they mean for `--set`. */
+function settingOf(path: string, value: string, isLiteral: boolean) {
+  if (isLiteral) return { text: `${path}=${value.replaceAll(/[\\,{]/g, '\\$&')}`, isString: true };
+  const isString = /^["']/.test(value) && value.endsWith(value.charAt(0));
+  const bare = isString ? (/[^"'](?:.*[^"'])?/s.exec(value)?.[0] ?? '') : value;
+  return { text: `${path}=${bare}`, isString };
+}
+
+/**
+ * Helm applies a setting last, but Flux lets later values replace it. So a marker takes its place,
+ * and the result says whether that is still there. A path into a list is left to Helm.
+ */
+function mark(values: JsonObject, path: string, marker: string): Setting['isKeptIn'] {
+  if (path.includes('[')) return () => true;
+  const names = path.split(/(?<!\\)\./).map((name) => name.replaceAll('\\', ''));
+  let parent = values;
+  for (const name of names.slice(0, -1)) {
+    const inner = at(parent, name) ?? {};
+    // Helm refuses this as Flux does.
+    if (!isJsonObject(inner)) return () => true;
+    Object.assign(parent, { [name]: inner });
+    parent = inner;
+  }
+  Object.assign(parent, { [names.at(-1) ?? '']: marker });
+  return (final) => at(final, ...names) === marker;
+}

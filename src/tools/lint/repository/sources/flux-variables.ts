@@ -1,0 +1,123 @@
+// The variables of a Kustomization's `postBuild`.
+import { nameOf, type Json, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { errorMessage } from '../../../../core/base/errors.ts';
+import { inputError } from '../../render/application-source.ts';
+import type { Scope } from '../application.ts';
+import { at, jsonText, mappingAt, mappingsAt, textAt } from '../fields.ts';
+import { isManifestName } from '../manifest-index.ts';
+import { substituteValue, type Variables } from '../render/substitute.ts';
+import { dataOf, placeholderFor } from '../unknown-values.ts';
+import { referenceOf } from './flux-source.ts';
+
+type Objects = readonly KubernetesObject[];
+
+interface Substitution {
+  readonly names: readonly string[];
+  /** The values that matter to these files. A change of any other does not affect them. */
+  usedBy(files: readonly string[]): unknown;
+  apply(objects: Objects): Objects;
+}
+
+const SWITCH = 'kustomize.toolkit.fluxcd.io/substitute';
+
+const isSwitchedOff = ({ metadata }: KubernetesObject) =>
+  [metadata.labels?.[SWITCH], metadata.annotations?.[SWITCH]].includes('disabled');
+
+const STRICT = new WeakMap<Scope['tree'], boolean>();
+
+/**
+ * Since Flux 2.9, whose kustomize-controller is 1.9, a variable that is not set is an error unless
+ * a feature gate is off. Without a sign of that in the repository, it is empty as it was before.
+ */
+function isStrict({ tree, index }: Scope): boolean {
+  const texts = [...tree.entries.keys()].filter(isManifestName).map((file) => index.textOf(file));
+  const found = (pattern: RegExp) => texts.flatMap((text) => text.match(pattern) ?? []);
+  const gates = found(/(?<=StrictPostBuildSubstitutions=)\w+/g);
+  if (gates.length > 0) return !gates.includes('false');
+  const minors = [
+    ...found(/(?<=\/kustomize-controller:v1\.)\d+/g),
+    ...index
+      .objectsOfKind('FluxInstance')
+      .map(([, one]) => textAt(one, 'spec', 'distribution', 'version')?.split('.')[1]),
+  ];
+  return minors.length > 0 && minors.every((minor) => minor === 'x' || Number(minor) >= 9);
+}
+
+function checkVariables(names: readonly string[], postBuild: Json | undefined): void {
+  const invalid = names.find((name) => !/^[a-z_]\w*$/i.test(name));
+  if (invalid !== undefined)
+    throw inputError(`Flux refuses "${invalid}" as the name of a variable`);
+  for (const [name, value] of Object.entries(mappingAt(postBuild, 'substitute'))) {
+    if (typeof value === 'string' || value === null) continue;
+    throw inputError(`the value of ${name} in postBuild.substitute must be a string`);
+  }
+}
+
+function substituted(object: KubernetesObject, variables: Variables): Objects {
+  try {
+    const result = substituteValue(
+      object as unknown as Json,
+      variables,
+    ) as unknown as KubernetesObject;
+    const { metadata } = result;
+    // Flux skips an object that has lost its name.
+    if (typeof metadata.name !== 'string' || metadata.name === '') return [];
+    if (!('namespace' in metadata)) return [result];
+    const namespace = textAt(metadata, 'namespace') ?? 'default';
+    return [{ ...result, metadata: { ...metadata, namespace } }];
+  } catch (error) {
+    const label = `${object.kind.toLowerCase()}/${nameOf(object)}`;
+    throw inputError(`Flux cannot substitute variables in ${label}: ${errorMessage(error)}`);
+  }
+}
+
+export async function substitutionOf(
+  declaration: KubernetesObject,
+  scope: Scope,
+): Promise<Substitution> {
+  const postBuild = at(declaration, 'spec', 'postBuild');
+  const values = new Map<string, string>();
+  let hasExternal = false;
+  for (const entry of mappingsAt(postBuild, 'substituteFrom')) {
+    const source = await scope.find(referenceOf(entry, declaration), { isBuilt: true });
+    for (const [name, value] of source ? dataOf(source) : []) values.set(name, value);
+    hasExternal ||= !source;
+  }
+  const placeholder = (name: string) =>
+    placeholderFor(`the variable ${name}`, name, scope.workspace);
+  // Another Kustomization would have substituted these.
+  for (const [name, value] of values) {
+    values.set(
+      name,
+      value.replaceAll(/\$\{(\w+)\}/g, (_, n: string) => values.get(n) ?? placeholder(n)),
+    );
+  }
+  for (const [name, value] of Object.entries(mappingAt(postBuild, 'substitute'))) {
+    values.set(name, textAt(value) ?? '');
+  }
+  const variables: Variables = (name, hasDefault) => {
+    // A default is there because the variable is usually not set.
+    if (values.has(name) || hasDefault) return values.get(name)?.replaceAll('\n', '');
+    if (hasExternal) return placeholder(name);
+    if (!STRICT.has(scope.tree)) STRICT.set(scope.tree, isStrict(scope));
+    if (STRICT.get(scope.tree))
+      throw inputError(`the variable ${name} is not set and has no default`);
+    return undefined;
+  };
+  const isActive =
+    values.size > 0 || hasExternal || at(postBuild, 'substituteStrategy') === 'Always';
+  return {
+    names: [...values.keys()],
+    usedBy(files) {
+      if (!isActive || files.length === 0) return [...values];
+      const texts = [jsonText(declaration), ...files.map((file) => scope.index.textOf(file))];
+      const names = new Set(texts.flatMap((text) => text.match(/(?<=\$\{#?)\w+/g) ?? []));
+      return [...names].map((name) => values.get(name) ?? hasExternal);
+    },
+    apply(objects) {
+      if (!isActive || objects.every(isSwitchedOff)) return objects;
+      checkVariables([...values.keys()], postBuild);
+      return objects.flatMap((one) => (isSwitchedOff(one) ? one : substituted(one, variables)));
+    },
+  };
+}

@@ -1,0 +1,123 @@
+// Before the first member moves: the target gets what the set needs, and the set without members.
+// Each part may be done again; the record, written last, says that the move has begun.
+import { isTerminating, nameOf, uidOf } from '../../core/api/meta/object.ts';
+import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
+import type { AnySet } from '../../core/api/ordinal/any-set.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
+import { bringObjects, portableOf } from './bring-objects.ts';
+import { copyOrderOf } from './copy-order.ts';
+import type { PodOperations } from './pod-operations.ts';
+import { heldOwnersOf } from './plan/held-owners.ts';
+import { emptyTwin } from './plan/new-objects.ts';
+import { obstaclesOf, remarksOn, sharedClaims } from './plan/obstacles.ts';
+import type { Survey, Wishes } from './plan/obstacles.ts';
+import {
+  annotationOf,
+  askedOf,
+  heldFieldsOf,
+  isOutdated,
+  isStandIn,
+  membersOf,
+} from '../../core/api/ordinal/move-record.ts';
+import { MOVE, MOVER, STANDS_FOR, type MoveRecord } from '../../core/api/ordinal/move-record.ts';
+import { hasShape, patchTo, shapeOf } from './plan/shape.ts';
+import { gatePatch } from './plan/placeholders.ts';
+import { hashesOf } from './plan/updates.ts';
+import { changeSet, patchSet, placeOf, readSet, setsAt, isSameSet } from './site.ts';
+import { surveyOf, type Route } from './survey.ts';
+
+export interface Beginning extends Wishes {
+  readonly operations: PodOperations;
+  readonly mover: string;
+  readonly warn: (message: string) => void;
+}
+
+/** Throws OrdinalError `ORD_MOVE_REFUSED` for the first obstacle. */
+export function refuseObstacles(survey: Survey, wishes: Wishes): void {
+  const [obstacle] = obstaclesOf(survey, wishes);
+  if (obstacle) throw new OrdinalError('ORD_MOVE_REFUSED', obstacle.message, obstacle);
+}
+
+/** Throws with the server's reason if either cluster would refuse a pod of the move. */
+export async function checkAdmission(
+  route: Route,
+  survey: Survey,
+  operations: PodOperations,
+): Promise<void> {
+  const { source, target } = survey;
+  const record = { own: heldFieldsOf(source.set), shared: sharedClaims(survey) };
+  // The user may have prepared a set with another template there.
+  const isPrepared = target.set && !isOutdated(target.set, source.set);
+  const to = { site: route.to, set: (isPrepared && target.set) || source.set };
+  const from = { ...source, site: route.from };
+  for (const ordinal of membersOf(record)) {
+    await operations.checkAdmission(copyOrderOf({ from, to, record }, ordinal));
+  }
+}
+
+/** False: an old set at the target has to be gone first. */
+export async function begin(route: Route, set: AnySet, options: Beginning): Promise<boolean> {
+  const { from, to, name } = route;
+  const survey = await surveyOf(route, set);
+  refuseObstacles(survey, options);
+  await checkAdmission(route, survey, options.operations);
+  const there = survey.target.set;
+  // A manifest that was applied there since the last move may have changed its template.
+  const isReapplied = there && askedOf(there).length > 0;
+  if (there && (isTerminating(there) || isOutdated(there, set) || isReapplied)) {
+    // Much of a StatefulSet can't be changed.
+    const preconditions = { uid: uidOf(there), resourceVersion: there.metadata.resourceVersion };
+    await setsAt(to, name)
+      .delete(placeOf(name), { preconditions, propagationPolicy: 'Orphan' })
+      // The garbage collector may have finished an earlier deletion since the survey.
+      .catch(ignoring(isNotFound));
+    return false;
+  }
+  for (const remark of remarksOn(survey, options)) options.warn(remark);
+  await bringObjects(route, survey, options.warn);
+  const away = await makeTwin(route, survey, options);
+  const record: MoveRecord = {
+    to: to.name,
+    awayUid: uidOf(away),
+    own: heldFieldsOf(set),
+    heldOwners: heldOwnersOf(set),
+    specs: { home: hashesOf(set), away: hashesOf(away) },
+    atHome: set.spec?.replicas ?? 1,
+    shared: sharedClaims(survey),
+    isAtOnce: options.isAtOnce === true,
+  };
+  // Its status may well have changed meanwhile; all else has to be looked at again.
+  const now = await readSet(from, name);
+  const annotations = { [MOVE]: JSON.stringify(record), [MOVER]: options.mover };
+  await changeSet(from, now && isSameSet(now, set) ? now : set, { annotations });
+  return true;
+}
+
+async function makeTwin({ to, name }: Route, survey: Survey, wishes: Wishes): Promise<AnySet> {
+  const { set } = survey.source;
+  const shape = shapeOf(set.kind, heldFieldsOf(set), []);
+  let twin = survey.target.set;
+  if (twin) {
+    const mark = isStandIn(twin, set) ? annotationOf(twin, STANDS_FOR)! : uidOf(set);
+    const annotations = { [STANDS_FOR]: mark };
+    const spec = { ...patchTo(twin, shape), ...gatePatch(twin, false) };
+    twin = await changeSet(to, twin, { annotations, spec });
+  } else {
+    const classes = { known: survey.target.classes, chosen: wishes.storageClass };
+    const [plain] = portableOf([set]) as [AnySet];
+    const { metadata: all, ...rest } = emptyTwin(set, plain, classes);
+    const { uid: _uid, ownerReferences: _owners, managedFields, ...metadata } = all;
+    twin = await setsAt(to, name).create({ ...rest, metadata });
+    // A list that comes with a new object is not taken as it is.
+    const body = { metadata: { managedFields } };
+    if (managedFields) await patchSet(to, twin, { body });
+  }
+  if (isStandIn(twin, set) && hasShape(twin, shape)) return twin;
+  throw new OrdinalError(
+    'ORD_MOVE_REFUSED',
+    `${to.name} did not store ${nameOf(set)} as it was sent`,
+    {
+      action: 'the move needs spec.ordinals (Kubernetes 1.27 or later); delete the set there',
+    },
+  );
+}

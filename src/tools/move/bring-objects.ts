@@ -1,0 +1,87 @@
+// Creates the objects that the set needs in the target cluster. Existing objects are never changed.
+import { semanticEqual } from '../../core/api/meta/json-equal.ts';
+import { nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
+import {
+  ignoring,
+  isAlreadyExists,
+  isForbidden,
+  isInvalid,
+} from '../../core/api/meta/status-error.ts';
+import { serviceExports } from '../../core/api/multicluster/service-resources.ts';
+import { annotationOf, STANDS_FOR } from '../../core/api/ordinal/move-record.ts';
+import { namespaces } from '../../core/api/resources.ts';
+import { fieldOwners, withFieldOwners } from '../backup/format/field-owners.ts';
+import { portable } from '../backup/objects/stored-objects.ts';
+import { objectMaker } from '../backup/restore/objects/create-objects.ts';
+import { readObjects } from '../backup/objects/read-objects.ts';
+import { withoutNodePorts } from '../backup/objects/renamed-objects.ts';
+import { restoreSteps } from '../backup/restore/objects/restore-order.ts';
+import { isReleaseOf } from './plan/helm-release.ts';
+import type { Survey } from './plan/obstacles.ts';
+import type { Route } from './survey.ts';
+
+type Warn = (message: string) => void;
+
+export const portableOf = (objects: readonly KubernetesObject[]) =>
+  withFieldOwners(objects.map(portable), fieldOwners(objects));
+
+export async function bringObjects(route: Route, survey: Survey, warn: Warn): Promise<void> {
+  const { to, name } = route;
+  await to.client
+    .resource(namespaces)
+    .create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: name.namespace } })
+    // A user who may not create namespaces may still use this one.
+    .catch(ignoring((error) => isAlreadyExists(error) || isForbidden(error)));
+  const present = await readObjects(to.client, name);
+  const maker = objectMaker(to.client);
+  const isRelease = isReleaseOf(survey.source.set);
+  // If the user has installed the chart at the target, the two histories must not be mixed.
+  const isOurSet = annotationOf(survey.target.set, STANDS_FOR)?.includes(' ') === true;
+  const hasOwnRelease = !isOurSet && survey.target.set !== undefined && present.some(isRelease);
+  for (const object of restoreSteps(portableOf(survey.objects)).before) {
+    const words = `${object.kind} ${nameOf(object)}`;
+    const same = present.find((one) => one.kind === object.kind && nameOf(one) === nameOf(object));
+    // Helm rewrites a revision when it supersedes it.
+    const isHistory = same !== undefined && object.metadata.labels?.['status'] === 'superseded';
+    if (isRelease(object) && (isHistory || hasOwnRelease)) continue;
+    // Every namespace has this one, and it gets the pull secrets added.
+    if (same && words !== 'ServiceAccount default') {
+      if (differ(same, object)) warn(`${words} differs in ${to.name}, and was left as it is there`);
+      continue;
+    }
+    await maker.make([object]).catch(async (error: unknown) => {
+      const { cause } = error as Error;
+      if (object.kind !== 'Service' || !isInvalid(cause)) throw cause ?? error;
+      await maker.make([withoutNodePorts(object)]);
+      warn(`${words} has other node ports in ${to.name}`);
+    });
+  }
+  await exportService(route, survey, warn);
+}
+
+function differ(one: KubernetesObject, other: KubernetesObject): boolean {
+  const essence = (object: KubernetesObject) => {
+    const { metadata: _, ...rest } = withoutNodePorts(portable(object));
+    return rest;
+  };
+  return !semanticEqual(essence(one), essence(other));
+}
+
+/** With it, the DNS names of members on either side resolve on both. */
+async function exportService({ from, to, name }: Route, survey: Survey, warn: Warn) {
+  const service = survey.source.set.spec?.serviceName;
+  const isIt = (object: KubernetesObject) =>
+    object.kind === 'Service' && nameOf(object) === service;
+  if (!survey.canExport || !service || !survey.objects.some(isIt)) return;
+  const type = { apiVersion: 'multicluster.x-k8s.io/v1alpha1', kind: 'ServiceExport' };
+  const object = { ...type, metadata: { namespace: name.namespace, name: service } };
+  for (const site of [from, to]) {
+    try {
+      await site.client.resource(serviceExports).create(object);
+    } catch (error) {
+      if (isForbidden(error))
+        warn(`you may not create the ServiceExport ${service} in ${site.name}`);
+      else if (!isAlreadyExists(error)) throw error;
+    }
+  }
+}

@@ -1,0 +1,32 @@
+// The two ends between which the volumes of a member are copied.
+import { nameOf } from '../../core/api/meta/object.ts';
+import type { AnySet } from '../../core/api/ordinal/any-set.ts';
+import { memberOf } from '../../core/volume-copy/plan/member.ts';
+import type { CopyOrder } from './pod-operations.ts';
+import type { SideView } from './plan/view.ts';
+import {
+  claimNamesOf,
+  isAtRest,
+  podNameOf,
+  type MoveRecord,
+} from '../../core/api/ordinal/move-record.ts';
+import type { Site } from './site.ts';
+
+export interface CopyRoute {
+  readonly from: SideView & { readonly site: Site };
+  readonly to: { readonly site: Site; readonly set: AnySet };
+  readonly record: Pick<MoveRecord, 'own' | 'shared'>;
+}
+
+export function copyOrderOf({ from, to, record }: CopyRoute, ordinal: number): CopyOrder {
+  const names = claimNamesOf(from.set, ordinal, record);
+  const pod = from.pods.find((one) => nameOf(one) === podNameOf(from.set, ordinal));
+  const isActive = !isAtRest(record, ordinal);
+  return {
+    claims: from.claims.filter(
+      (claim) => names.includes(nameOf(claim)) && claim.status?.phase !== 'Pending',
+    ),
+    from: { site: from.site, member: memberOf(from.set, ordinal, pod), isActive },
+    to: { site: to.site, member: memberOf(to.set, ordinal), isActive },
+  };
+}

@@ -1,0 +1,112 @@
+// When all members are on one side, that set becomes as it was before the move. The other one stays
+// without members, and so do its PVCs. Each part can be repeated, and the record is removed last.
+import { nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
+import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
+import {
+  annotationOf,
+  claimNamesOf,
+  COPY_OF,
+  membersOf,
+  hasMovedGate,
+} from '../../core/api/ordinal/move-record.ts';
+import { originMark } from '../../core/api/ordinal/data-origin.ts';
+import {
+  MOVE,
+  MOVED_FROM,
+  MOVER,
+  STANDS_FOR,
+  standsFor,
+} from '../../core/api/ordinal/move-record.ts';
+import type { MoveRecord, Side } from '../../core/api/ordinal/move-record.ts';
+import { persistentVolumeClaims, podDisruptionBudgets } from '../../core/api/resources.ts';
+import { releaseClaims } from './keep-claims.ts';
+import { holdNameOf } from './plan/budgets.ts';
+import { ownersAfterMove } from './plan/held-owners.ts';
+import type { SideView, View } from './plan/view.ts';
+import { gatePatch } from './plan/placeholders.ts';
+import { patchTo, shapeOf } from './plan/shape.ts';
+import { changeSet, deletePod, type Site } from './site.ts';
+
+/** May return before it is done; the caller then reads both sets again. */
+export async function end(sites: Readonly<Record<Side, Site>>, view: View): Promise<void> {
+  const { home, away, record } = view;
+  const left = record.atHome > 0 ? 'away' : 'home';
+  const { set: empty } = view[left];
+  // The gate takes over from the placeholders. The set starts behind its last member again, so
+  // that the old manifest cannot tie the PVCs that stay here to new pods.
+  if (!hasMovedGate(empty.spec?.template.spec)) {
+    const shape = patchTo(empty, shapeOf(empty.kind, record.own, []));
+    const spec = { ...shape, ...gatePatch(empty, true) };
+    return void (await changeSet(sites[left], empty, { spec }));
+  }
+  await release(sites.away, away, record);
+  if (left === 'away') {
+    await changeSet(sites.away, away.set, { annotations: { [MOVER]: null } });
+    return await endAtHome(sites.home, home, record);
+  }
+  await markClaims(sites.away, away, { record, copyOf: null, sources: home.claims });
+  await markClaims(sites.home, home, { record, copyOf: uidOf(away.set) });
+  await release(sites.home, home, record);
+  let arrived = away.set;
+  if (annotationOf(arrived, STANDS_FOR) !== undefined) {
+    const annotations = { [MOVER]: null, [STANDS_FOR]: null, [MOVED_FROM]: sites.home.name };
+    const spec = patchTo(arrived, record.own);
+    arrived = await changeSet(sites.away, arrived, { annotations, spec });
+  }
+  const managedFields = ownersAfterMove(arrived, home.set, record.heldOwners ?? []);
+  await changeSet(sites.away, arrived, { managedFields });
+  const annotations = { [MOVE]: null, [MOVER]: null, [STANDS_FOR]: standsFor(arrived) };
+  await changeSet(sites.home, home.set, { annotations });
+}
+
+/** Needs nothing of the other cluster. */
+export async function endAtHome(site: Site, home: SideView, record: MoveRecord): Promise<void> {
+  const { set } = home;
+  await release(site, home, record);
+  const restored = await changeSet(site, set, { spec: patchTo(set, record.own) });
+  // A write that changes a field takes it over, so the managers need a write of their own.
+  const managedFields = ownersAfterMove(restored, restored, record.heldOwners ?? []);
+  await changeSet(site, restored, { annotations: { [MOVE]: null, [MOVER]: null }, managedFields });
+}
+
+async function release(site: Site, side: SideView, record: MoveRecord): Promise<void> {
+  await releaseHolds(site, side, record);
+  for (const pod of side.placeholders) await deletePod(site, pod);
+}
+
+/** Removes the PodDisruptionBudget of the move, and its owner references on PVCs. */
+export async function releaseHolds(site: Site, side: SideView, record: MoveRecord): Promise<void> {
+  const { set } = side;
+  await releaseClaims(site, side, record);
+  const name = { namespace: namespaceOf(set), name: holdNameOf(set) };
+  await site.client.resource(podDisruptionBudgets).delete(name).catch(ignoring(isNotFound));
+}
+
+interface ClaimMarks {
+  readonly record: MoveRecord;
+  readonly copyOf: string | null;
+  /** The PVCs of the other cluster, whose data has arrived here. */
+  readonly sources?: SideView['claims'];
+}
+
+async function markClaims(
+  { client }: Site,
+  { set, claims }: SideView,
+  { record, copyOf, sources = [] }: ClaimMarks,
+): Promise<void> {
+  const names = new Set(membersOf(record).flatMap((one) => claimNamesOf(set, one, record)));
+  for (const claim of claims) {
+    if (!names.has(nameOf(claim)) || (annotationOf(claim, COPY_OF) ?? null) === copyOf) continue;
+    const name = { namespace: namespaceOf(claim), name: nameOf(claim) };
+    // The mark allows a move to overwrite the data, so a late write must have no effect.
+    const { uid, resourceVersion } = claim.metadata;
+    const source = sources.find((one) => nameOf(one) === name.name);
+    const origin = source && originMark(source, claim.spec?.volumeName ?? '');
+    const annotations = { [COPY_OF]: copyOf, ...origin };
+    const body = { metadata: { uid, resourceVersion, annotations } };
+    await client
+      .resource(persistentVolumeClaims)
+      .patch(name, { type: 'merge', body })
+      .catch(ignoring(isNotFound));
+  }
+}

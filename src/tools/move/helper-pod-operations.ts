@@ -1,0 +1,259 @@
+// Copies through the APIs of both clusters: a helper pod at each end has the volumes mounted and
+// runs our agent, and this process carries the messages between the two.
+import { PassThrough } from 'node:stream';
+import { fnv32 } from '../../core/api/meta/fnv.ts';
+import { nameOf } from '../../core/api/meta/object.ts';
+import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
+import { jobs } from '../../core/api/other-resources.ts';
+import { pods } from '../../core/api/resources.ts';
+import { mountsOf } from '../backup/objects/claim-users.ts';
+import type { SetName } from '../backup/objects/set-name.ts';
+import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
+import type { OpenCluster } from '../../core/client/open-cluster.ts';
+import { encodeFrame, readFrames, type PassResult } from '../../core/volume-copy/agent/frames.ts';
+import {
+  createHelper,
+  mountAll,
+  outputOf,
+  planHelper,
+  withHelper,
+} from '../../core/volume-copy/helper-job.ts';
+import type { Helper, HelperRequest } from '../../core/volume-copy/helper-job.ts';
+import { userOf } from '../../core/volume-copy/plan/member.ts';
+import { listOf } from '../../core/volume-copy/plan/tar-messages.ts';
+import { runningUserOf } from '../../core/volume-copy/running-user.ts';
+import { checkTools } from '../../core/volume-copy/volume-archive.ts';
+import { timeoutOf, type Work } from '../../core/volume-copy/work.ts';
+import { runHook } from '../../core/workload/run-hook.ts';
+import type { Copy, CopyOrder, PodOperations } from './pod-operations.ts';
+import { COPIES_FOR } from './plan/claim-users.ts';
+import type { Site } from './site.ts';
+import { checkTarget } from './target-admission.ts';
+import { humanDuration } from '../../core/api/meta/duration.ts';
+import { systemClock } from '../../core/base/clock.ts';
+
+export interface HelperPodOptions extends Work {
+  readonly clusterOf: (site: Site) => OpenCluster;
+  readonly set: SetName;
+  /** The text of the bundled agent. */
+  readonly agent: Buffer;
+  /** Called with the compressed bytes that pass. */
+  readonly onPassed: (bytes: number) => void;
+}
+
+/** On the helper pods and their Jobs: whether they `send` or `receive`. */
+const ROLE = 'ordinal.dev/copy-role';
+/** Enough for ten million files, or for several terabytes of block hashes. */
+const MEMORY_LIMIT = '2Gi';
+
+type Role = 'send' | 'receive';
+
+const markOf = ({ kind, name }: SetName) => fnv32(`${kind}/${name}`).toString(16);
+
+export function helperPodOperations(options: HelperPodOptions): PodOperations {
+  const { clusterOf, set, signal } = options;
+  const requestsOf = helperRequests(options);
+  return {
+    async fence({ client }) {
+      const { namespace } = set;
+      const ours = { namespace, labelSelector: `${COPIES_FOR}=${markOf(set)}` };
+      const left = await client.resource(jobs).list(ours);
+      for (const job of left.items) {
+        await client
+          .resource(jobs)
+          .delete({ namespace, name: nameOf(job) }, { propagationPolicy: 'Background' })
+          .catch(ignoring(isNotFound));
+      }
+      const labelSelector = `${ours.labelSelector},${ROLE}=receive`;
+      return (await client.resource(pods).list({ namespace, labelSelector })).items.length === 0;
+    },
+    async checkAdmission(order) {
+      const { send, receive } = requestsOf(order);
+      const copies = order.claims.length > 0;
+      if (copies) await planHelper(order.from.site.client, send, options);
+      await checkTarget(
+        order.to,
+        { namespace: set.namespace, helper: copies ? receive : undefined },
+        options,
+      );
+    },
+    async tryOut(order) {
+      const { send, receive } = requestsOf(order);
+      for (const [{ site }, mounted] of [
+        [order.from, send],
+        [order.to, receive],
+      ] as const) {
+        const request = { ...mounted, volumes: [] };
+        const check = (helper: Helper) => checkTools(helper, ['agent']);
+        await withHelper(clusterOf(site), { request, work: options }, check);
+      }
+    },
+    open: (order) => openCopy(order, { ...options, requests: requestsOf(order) }),
+    runHook: (site, run) => runHook(clusterOf(site).connection, run, signal),
+  };
+}
+
+function helperRequests({ clusterOf, set }: HelperPodOptions) {
+  /** By member. One that has been stopped cannot be asked any more. */
+  const users = new Map<string, ReturnType<typeof runningUserOf>>();
+  return ({ claims, from, to }: CopyOrder): Record<Role, HelperRequest> => {
+    const findUser = async () => {
+      const { name, pod } = from.member;
+      if (pod && !users.has(name))
+        users.set(name, runningUserOf(clusterOf(from.site), from.member));
+      return (await users.get(name)) ?? userOf(from.member);
+    };
+    const common = (role: Role) => ({
+      namespace: set.namespace,
+      volumes: mountAll(mountsOf(claims), { readOnly: role === 'send' }),
+      labels: { [COPIES_FOR]: markOf(set), [ROLE]: role },
+      memoryLimit: MEMORY_LIMIT,
+      findUser,
+    });
+    const placement = to.isActive ? 'as-member' : 'near-member';
+    return {
+      send: { ...common('send'), member: from.member, placement: 'beside-member' },
+      receive: { ...common('receive'), member: to.member, placement },
+    };
+  };
+}
+
+async function openCopy(
+  order: CopyOrder,
+  options: HelperPodOptions & { readonly requests: Record<Role, HelperRequest> },
+): Promise<Copy> {
+  const closing = new AbortController();
+  const work = { ...options, signal: AbortSignal.any([options.signal, closing.signal]) };
+  const made: Helper[] = [];
+  const close = async () => {
+    closing.abort();
+    await Promise.allSettled(made.map((helper) => helper.remove()));
+  };
+  const start = async (site: Site, role: Role) => {
+    const helper = await createHelper(options.clusterOf(site), options.requests[role], work);
+    made.push(helper);
+    await helper.start();
+    await checkTools(helper, ['agent']);
+    return helper;
+  };
+  const starts = [start(order.from.site, 'send'), start(order.to.site, 'receive')] as const;
+  try {
+    const [sender, receiver] = await Promise.all(starts);
+    const claims = order.claims.map(nameOf);
+    const pass = connect({ sender, receiver, claims }, options);
+    let labelsDropped: Promise<void> | undefined;
+    return {
+      async pass(isLast) {
+        // By the first pass, the helpers of all members that move together have their nodes.
+        await (labelsDropped ??= receiver.dropMemberLabels());
+        const result = await pass(isLast);
+        warnOfOwners(result, claims, options);
+        return result;
+      },
+      close,
+    };
+  } catch (error) {
+    closing.abort();
+    await Promise.allSettled(starts);
+    await close();
+    throw error;
+  }
+}
+
+function warnOfOwners({ unowned = [] }: PassResult, claims: readonly string[], { warn }: Work) {
+  if (unowned.length === 0) return;
+  const files = unowned.map((path) => path.replace(/^\d+/, (index) => claims[Number(index)] ?? ''));
+  warn(
+    `the helper pod may not run as root, so these files now belong to the member's user: ${listOf(files)}`,
+  );
+}
+
+/** The agent comes first on standard input: it is too long for the address of a request. */
+function agentScript(role: Role, agent: Buffer): string {
+  const load =
+    `const text = Buffer.alloc(${agent.length});` +
+    'for (let at = 0; at < text.length; ) {' +
+    'try { at += require("fs").readSync(0, text, at, text.length - at) || process.reallyExit(1); }' +
+    'catch (error) { if (error.code !== "EAGAIN") throw error; } }' +
+    'new Function("require", "__filename", text.toString())(require, "/agent");';
+  // The volumes of a plain process are symbolic links, which the agent never follows.
+  const refusal = 'a move needs sandboxed pods, and this cluster runs pods as plain processes';
+  return `[ -z "\${ORDINAL_ROOT-}" ] || { echo '${refusal}' >&2; exit 1; }
+exec node --max-semi-space-size=4 -e '${load}' ${role} /volumes`;
+}
+
+/** Starts both agents; returns what makes a pass. */
+function connect(
+  ends: { sender: Helper; receiver: Helper; claims: readonly string[] },
+  options: HelperPodOptions,
+): Copy['pass'] {
+  const { agent, onPassed } = options;
+  const silence = watchSilence(`copying ${ends.claims.join(', ')}`, options);
+  const [toSender, toReceiver, answers] = [new PassThrough(), new PassThrough(), new PassThrough()];
+  const into = (stream: PassThrough) => (piece: Buffer) => {
+    silence.extend();
+    if (stream === toReceiver) onPassed(piece.length);
+    return new Promise<void>((resolve) => stream.write(piece, () => resolve()));
+  };
+  toSender.write(agent);
+  toReceiver.write(agent);
+  const run = async (helper: Helper, role: Role, [stdin, output]: [PassThrough, PassThrough]) => {
+    const streams = { stdin, onStdout: into(output) };
+    const why = await outputOf(helper, agentScript(role, agent), streams).then(
+      () => 'the copy program exited',
+      errorMessage,
+    );
+    const what = role === 'send' ? 'reading' : 'writing';
+    throw new OrdinalError('ORD_VOLUME_DATA', `${what} ${ends.claims.join(', ')} failed: ${why}`);
+  };
+  const broken = Promise.race([
+    run(ends.sender, 'send', [toSender, toReceiver]),
+    run(ends.receiver, 'receive', [toReceiver, answers]),
+  ]);
+  // The next pass gets this error.
+  broken.catch(() => {});
+  const frames = readFrames(answers);
+  /** Passes on what the receiver has, until it says something else. */
+  const answer = async (): Promise<PassResult | undefined> => {
+    for (;;) {
+      const next = await frames.next();
+      const message = next.done ? undefined : next.value.message;
+      if (message?.op === 'end') return message.result;
+      if (!message || message.op === 'ready') return undefined;
+      await into(toSender)(encodeFrame(message));
+    }
+  };
+  const ready = answer();
+  ready.catch(() => {});
+  const pass = async (isLast: boolean) => {
+    await ready;
+    toSender.write(encodeFrame({ op: 'pass', isLast }));
+    return (await answer()) ?? (await broken);
+  };
+  return async (isLast) => await silence.during(Promise.race([pass(isLast), broken]));
+}
+
+/** The streams of a copy can go silent while both API servers still answer. */
+function watchSilence(what: string, work: Work) {
+  const timeoutMs = timeoutOf(work);
+  let timer: { cancel(): void } | undefined;
+  let fail: ((error: Error) => void) | undefined;
+  const extend = () => {
+    timer?.cancel();
+    if (!fail) return;
+    timer = systemClock.schedule(timeoutMs, () => {
+      const message = `timed out ${what}: no data has passed for ${humanDuration(timeoutMs)}`;
+      const action = 'check the connections, or raise --timeout; the same command resumes the move';
+      fail?.(new OrdinalError('ORD_TIMEOUT', message, { action }));
+    });
+  };
+  const during = async <T>(task: Promise<T>) => {
+    const stalled = new Promise<never>((_, reject) => (fail = reject));
+    extend();
+    return await Promise.race([task, stalled]).finally(() => {
+      fail = undefined;
+      extend();
+    });
+  };
+  return { extend, during };
+}

@@ -1,0 +1,35 @@
+// Adds and removes the owner reference that plan/kept-claims.ts describes.
+import type { OwnerReference, PersistentVolumeClaim } from '../../core/api/generated/types.ts';
+import { nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
+import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
+import type { MoveRecord } from '../../core/api/ordinal/move-record.ts';
+import { namespaces, persistentVolumeClaims } from '../../core/api/resources.ts';
+import { isNamespace, keptClaims } from './plan/kept-claims.ts';
+import type { SideView } from './plan/view.ts';
+import type { Site } from './site.ts';
+
+export async function keepClaims(site: Site, claims: readonly PersistentVolumeClaim[]) {
+  const name = namespaceOf(claims[0]!);
+  const uid = uidOf(await site.client.resource(namespaces).get({ name }));
+  const owner = { apiVersion: 'v1', kind: 'Namespace', name, uid };
+  for (const claim of claims) await changeOwners(site, claim, (owners) => [...owners, owner]);
+}
+
+export async function releaseClaims(site: Site, side: SideView, record: MoveRecord) {
+  for (const claim of keptClaims(side, record)) {
+    await changeOwners(site, claim, (owners) => owners.filter((one) => !isNamespace(one)));
+  }
+}
+
+async function changeOwners(
+  { client }: Site,
+  claim: PersistentVolumeClaim,
+  change: (owners: readonly OwnerReference[]) => OwnerReference[],
+): Promise<void> {
+  const { uid, resourceVersion, ownerReferences = [] } = claim.metadata;
+  const body = { metadata: { uid, resourceVersion, ownerReferences: change(ownerReferences) } };
+  await client
+    .resource(persistentVolumeClaims)
+    .patch({ namespace: namespaceOf(claim), name: nameOf(claim) }, { type: 'merge', body })
+    .catch(ignoring(isNotFound));
+}

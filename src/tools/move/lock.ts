@@ -1,0 +1,82 @@
+// One command at a time moves a set: it renews a Lease. That is for good manners only. A command
+// that has lost it without knowing is kept from harm by the annotation `ordinal.dev/mover`.
+import type { Lease } from '../../core/api/generated/types.ts';
+import {
+  ignoring,
+  isAlreadyExists,
+  isConflict,
+  isNotFound,
+} from '../../core/api/meta/status-error.ts';
+import { leases } from '../../core/api/resources.ts';
+import type { SetName } from '../backup/objects/set-name.ts';
+import { sleep, steadyMs, type Clock } from '../../core/base/clock.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
+import { formatMicroTime } from '../../core/base/pure/time.ts';
+import type { Site } from './site.ts';
+
+const RENEWAL_MS = 500;
+/** Short: a member may be down until the next command has taken over from a killed one. */
+const DURATION_SECONDS = 3;
+const LOOK_MS = 250;
+
+export interface LockOptions {
+  readonly mover: string;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+}
+
+export const anotherMover = ({ name }: SetName) =>
+  new OrdinalError('ORD_MOVE_BUSY', `another command is moving ${name}`, {
+    action: 'wait until it has finished, or stop it',
+  });
+
+/** Returns what releases it. Throws OrdinalError `ORD_MOVE_BUSY`. */
+export async function lock(site: Site, set: SetName, options: LockOptions) {
+  const { mover, clock, signal } = options;
+  const api = site.client.resource(leases);
+  const name = { namespace: set.namespace, name: `${set.name}-ordinal-move` };
+  const read = () => api.get(name).catch(ignoring(isNotFound));
+  const write = async (old: Lease | undefined) => {
+    const spec = {
+      holderIdentity: mover,
+      leaseDurationSeconds: DURATION_SECONDS,
+      renewTime: formatMicroTime(clock.now()),
+    };
+    const type = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease' };
+    await (old ? api.update({ ...old, spec }) : api.create({ ...type, metadata: name, spec }));
+  };
+  let seen = await read();
+  const { renewTime } = seen?.spec ?? {};
+  const untilMs = steadyMs(clock) + DURATION_SECONDS * 1000;
+  // One more renewal may have been on its way when its command was killed.
+  const times = new Set([renewTime]);
+  while (seen && seen.spec?.holderIdentity !== mover && steadyMs(clock) < untilMs) {
+    await sleep(clock, LOOK_MS, signal);
+    signal.throwIfAborted();
+    seen = await read();
+    if (seen && times.add(seen.spec?.renewTime).size > 2) throw anotherMover(set);
+  }
+  await write(seen).catch((error: unknown) => {
+    throw isConflict(error) || isAlreadyExists(error) ? anotherMover(set) : error;
+  });
+  const ending = new AbortController();
+  const renew = async () => {
+    const lease = await read();
+    if (lease?.spec?.holderIdentity !== mover) return;
+    const { uid, resourceVersion } = lease.metadata;
+    if (!ending.signal.aborted) await write(lease);
+    else await api.delete(name, { preconditions: { uid, resourceVersion } });
+  };
+  const renewing = (async () => {
+    for (let isLast = false; !isLast;) {
+      await sleep(clock, RENEWAL_MS, ending.signal);
+      isLast = ending.signal.aborted;
+      // One that failed is made up for by the next; a lease that is left runs out.
+      await renew().catch(() => {});
+    }
+  })();
+  return async (): Promise<void> => {
+    ending.abort();
+    await renewing;
+  };
+}

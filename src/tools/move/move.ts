@@ -1,0 +1,437 @@
+// Takes a set to another cluster: looks at both, does the one next step, and looks again. Nothing
+// that counts is kept in this process, so it may be killed at any moment.
+import type { PersistentVolumeClaim } from '../../core/api/generated/types.ts';
+import { nameOf, uidOf } from '../../core/api/meta/object.ts';
+import {
+  isAlreadyExists,
+  isConflict,
+  isForbidden,
+  isInvalid,
+} from '../../core/api/meta/status-error.ts';
+import { StatusError } from '../../core/api/meta/status-error.ts';
+import type { AnySet } from '../../core/api/ordinal/any-set.ts';
+import { podDisruptionBudgets, pods } from '../../core/api/resources.ts';
+import type { Work } from '../../core/volume-copy/work.ts';
+import { variantsOf } from '../backup/objects/set-objects.ts';
+import { steadyMs, type Clock } from '../../core/base/clock.ts';
+import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
+import { begin } from './begin.ts';
+import { bringObjects } from './bring-objects.ts';
+import { Carrier, type Pass } from './carrier.ts';
+import { end, endAtHome, releaseHolds } from './end.ts';
+import { keepClaims } from './keep-claims.ts';
+import type { PodOperations } from './pod-operations.ts';
+import { anotherMover, lock } from './lock.ts';
+import { drainHold } from './plan/new-objects.ts';
+import { nextStep } from './plan/next-step.ts';
+import type { Passage, Step, View } from './plan/view.ts';
+import type { Wishes } from './plan/obstacles.ts';
+import {
+  annotationOf,
+  askedOf,
+  isAtRest,
+  MOVE,
+  MOVER,
+  podNameOf,
+  type Side,
+  membersAt,
+} from '../../core/api/ordinal/move-record.ts';
+import { placeholderFor } from './plan/placeholders.ts';
+import { patchOfFields, patchTo } from './plan/shape.ts';
+import { changeSet, deletePod, patchSet, readSide, confirmSet, type Site } from './site.ts';
+import { situationOf, type Journey, type Situation, type UnderWay } from './situation.ts';
+import { surveyOf } from './survey.ts';
+import { Waiter } from './waiter.ts';
+
+export type MoveEvent =
+  | { readonly type: 'waits'; readonly what: string }
+  | ({ readonly type: 'copied'; readonly pods: string[]; readonly isLast: boolean } & Pass)
+  | { readonly type: 'copies' | 'hands-over' | 'stops' | 'stays'; readonly pods: string[] }
+  | { readonly type: 'updated'; readonly fields: readonly string[]; readonly at: string }
+  | { readonly type: 'starts'; readonly pods: string[]; readonly at: string };
+
+export interface MoveOptions extends Work, Wishes {
+  readonly operations: PodOperations;
+  readonly clock: Clock;
+  /** Differs from that of any other command. */
+  readonly mover: string;
+  /** How long one thing is waited for. */
+  readonly timeoutMs: number;
+  readonly tell: (event: MoveEvent) => void;
+}
+
+export type Arrival = Extract<Situation, { type: 'arrived' }> & {
+  /** Data that may have been lost on the way, a sentence each. */
+  readonly losses?: readonly string[];
+};
+
+const RETRY_MS = 1000;
+const HOOK_RETRY_MS = 5000;
+/** As in the controller: after this time the member may lead again. */
+const HANDED_OVER_MS = 60_000;
+const COPY_FAILURES_MAX = 3;
+/** For a member that is stopped to start again where it was, when the command fails. */
+const GIVING_UP_MS = 15_000;
+/** These do not write to a set, so no resourceVersion stops a command that has been replaced. */
+const UNCONDITIONAL_STEPS = new Set<Step['type']>([
+  'delete-pod',
+  'create-placeholder',
+  'hold-drains',
+  'keep-claims',
+  'hand-over',
+  'end',
+]);
+
+/** Throws OrdinalError or StatusError. Then no member is left stopped, if the clusters answer. */
+export async function move(journey: Journey, options: MoveOptions): Promise<Arrival> {
+  // Obvious problems are reported before anything is written.
+  await situationOf(journey);
+  const unlock = await lock(journey.isBack ? journey.to : journey.from, journey.name, options);
+  const mover = new Mover(journey, options);
+  try {
+    return await mover.run();
+  } catch (error) {
+    await mover.giveUp().catch((cause: unknown) => {
+      options.warn(`a member may stay stopped until you resume the move: ${errorMessage(cause)}`);
+    });
+    throw error;
+  } finally {
+    await mover.carrier.close();
+    await unlock();
+  }
+}
+
+class Mover {
+  readonly carrier: Carrier;
+  readonly #journey: Journey;
+  readonly #options: MoveOptions;
+  #waiter: Waiter;
+  /** Uids of the sets that have been seen with our name. */
+  readonly #taken = new Set<string>();
+  #isFenced = false;
+  #handedOver: { uid: string; atMs: number } | undefined;
+  #copyFailures = 0;
+  #refusedPlaceholders: number[] = [];
+  #cannotKeepClaims = false;
+  readonly #losses = new Set<string>();
+  /** The record is of a move in the other direction, which has to end before ours can begin. */
+  #endsOppositeMove = false;
+
+  constructor(journey: Journey, options: MoveOptions) {
+    [this.#journey, this.#options] = [journey, options];
+    this.#waiter = this.#waiterFor(options);
+    this.carrier = new Carrier(options);
+  }
+
+  async run(): Promise<Arrival> {
+    for (;;) {
+      const arrival = await this.#persist(async () => {
+        const situation = await situationOf(this.#journey);
+        if (situation.type === 'under-way') return void (await this.#advance(situation, true));
+        const wasReversed = this.#taken.size > 0 && !this.#endsOppositeMove;
+        if (situation.type === 'not-begun' && wasReversed) throw reversedMove(situation.set);
+        // The next record is of another move.
+        this.#taken.clear();
+        this.#isFenced = false;
+        return await this.#withoutRecord(situation);
+      });
+      if (arrival)
+        return { ...arrival, ...(this.#losses.size > 0 && { losses: [...this.#losses] }) };
+    }
+  }
+
+  /** Leaves the members where they are, and running. */
+  async giveUp(): Promise<void> {
+    this.carrier.drop();
+    const { signal } = new AbortController();
+    this.#waiter = this.#waiterFor({ signal, timeoutMs: GIVING_UP_MS });
+    for (let isDone = this.#taken.size === 0; !isDone;) {
+      const rested = await this.#persist(async () => {
+        const situation = await situationOf(this.#journey);
+        if (situation.type !== 'under-way' || !this.#isOurs(situation.sets.home)) return true;
+        return await this.#advance(situation, false);
+      });
+      isDone = rested === true;
+    }
+  }
+
+  /** Retries while a server is unreachable, and after a write conflict. */
+  async #persist<T>(work: () => Promise<T>): Promise<T | undefined> {
+    this.#waiter.signal.throwIfAborted();
+    try {
+      return await work();
+    } catch (error) {
+      this.#waiter.signal.throwIfAborted();
+      if (isConflict(error) || isAlreadyExists(error)) await this.#waiter.pause('a write succeeds');
+      else if (isPassing(error)) {
+        this.#options.warn(`${errorMessage(error)}; trying again`);
+        await this.#waiter.pause('both clusters answer', { pauseMs: RETRY_MS });
+      } else throw error;
+      return undefined;
+    }
+  }
+
+  async #withoutRecord(situation: Exclude<Situation, UnderWay>): Promise<Arrival | undefined> {
+    const { set } = situation;
+    if (situation.type === 'deserted') {
+      const { to: site } = this.#journey;
+      const home = await readSide(site, set);
+      await confirmSet(site, set);
+      await endAtHome(site, home, situation.record);
+    } else if (situation.type === 'not-begun') {
+      const hasBegun = await begin(this.#journey, set, this.#options);
+      if (!hasBegun) await this.#waiter.pause(`the old ${nameOf(set)} is gone`);
+    } else if ((set.status?.availableReplicas ?? 0) >= askedOf(set).length) return situation;
+    else await this.#waiter.pause(`all members of ${nameOf(set)} are available`);
+    return undefined;
+  }
+
+  #isOurs = (set: AnySet) => annotationOf(set, MOVER) === this.#options.mover;
+
+  /**
+   * True when this command alone can change anything: both sets have its name, and the pods that
+   * copied for others are gone.
+   */
+  async #takeOver({ sites, sets, record }: UnderWay): Promise<boolean> {
+    const sides: Side[] = record.isEnding ? ['home'] : ['home', 'away'];
+    for (const side of sides) {
+      const set = sets[side];
+      if (this.#isOurs(set)) this.#taken.add(uidOf(set));
+      else if (this.#taken.has(uidOf(set))) throw anotherMover(this.#journey.name);
+      else {
+        await changeSet(sites[side], set, { annotations: { [MOVER]: this.#options.mover } });
+        this.#taken.add(uidOf(set));
+        return false;
+      }
+    }
+    if (this.#isFenced) return true;
+    const { operations } = this.#options;
+    const answers = await Promise.all([operations.fence(sites.home), operations.fence(sites.away)]);
+    this.#isFenced = answers.every(Boolean);
+    if (!this.#isFenced)
+      await this.#waiter.pause('the pods of an earlier copy are gone', { isUrgent: true });
+    return false;
+  }
+
+  /** True: there is nothing to do. */
+  async #advance(situation: UnderWay, mayMove: boolean): Promise<boolean> {
+    const { sites, sets, record, goal } = situation;
+    for (const loss of record.losses ?? []) this.#losses.add(loss);
+    this.#endsOppositeMove = record.isEnding === true && membersAt(record, goal).length === 0;
+    if (!(await this.#takeOver(situation))) return false;
+    const [home, away] = await Promise.all([
+      readSide(sites.home, sets.home, record.stopped),
+      readSide(sites.away, sets.away, record.stopped),
+    ]);
+    const { clock, isAtOnce = record.isAtOnce } = this.#options;
+    const view = { home, away, record: { ...record, isAtOnce } };
+    const { uid, atMs = 0 } = this.#handedOver ?? {};
+    const handedOver = steadyMs(clock) - atMs < HANDED_OVER_MS ? uid : undefined;
+    const { state: copy, copiedClaims, isTriedOut } = this.carrier;
+    const progress = {
+      copy,
+      copiedClaims,
+      isTriedOut,
+      handedOver,
+      refusedPlaceholders: this.#refusedPlaceholders,
+      cannotKeepClaims: this.#cannotKeepClaims,
+    };
+    const step = nextStep(view, mayMove ? goal : undefined, progress);
+    if (step.type === 'rest') return true;
+    if (step.type === 'refuse') throw new OrdinalError('ORD_MOVE_REFUSED', step.message, step);
+    if (UNCONDITIONAL_STEPS.has(step.type)) await confirmSet(sites.home, sets.home);
+    if (step.type === 'wait') await this.#waiter.pause(step.what, { isUrgent: !!record.stopped });
+    else if (step.type === 'hand-over') await this.#handOver(situation, step);
+    else {
+      await this.#carryOut(situation, view, step);
+      this.#waiter.reset();
+    }
+    return false;
+  }
+
+  async #carryOut({ sites }: UnderWay, view: View, step: Step): Promise<void> {
+    const { carrier } = this;
+    // A pod at the end that is written to may have changed what the copy believes to be there.
+    if (step.type === 'shape' || step.type === 'delete-pod') {
+      if (step.side !== carrier.from) {
+        carrier.drop();
+        // kube-scheduler takes five minutes to retry a member that its helper pod has repelled.
+        if (hasRequiredAntiAffinity(view[step.side].set)) await carrier.close();
+      } else carrier.doubt();
+    }
+    if ('warning' in step && step.warning) this.#options.warn(step.warning);
+    if (step.type === 'end') await end(sites, view);
+    else if (step.type === 'create-placeholder') await this.#createPlaceholder(sites, view, step);
+    else if (step.type === 'copy-update') await this.#copyUpdate(sites, view, step.fields);
+    else if (step.type === 'open-copy' || step.type === 'copy') await this.#copy(sites, view, step);
+    else if (step.type === 'try-out') await carrier.tryOut(sites, view, step.passage);
+    else if (step.type === 'shape') {
+      const { set } = view[step.side];
+      await changeSet(sites[step.side], set, { spec: patchTo(set, step.shape) });
+    } else if (step.type === 'hold-drains' || step.type === 'keep-claims') {
+      await this.#hold(sites[step.side], view, step);
+    } else if (step.type === 'tell-joined') {
+      const { resourceVersion } = view.away.set.metadata;
+      const body = { metadata: { resourceVersion }, status: { members: step.members } };
+      await patchSet(sites.away, view.away.set, { body, subresource: 'status' });
+    } else if (step.type === 'delete-pod') await deletePod(sites[step.side], step.pod);
+    else if ('record' in step) await this.#write(sites, view, step);
+  }
+
+  async #createPlaceholder(
+    sites: UnderWay['sites'],
+    view: View,
+    { side, ordinal }: { side: Side; ordinal: number },
+  ): Promise<void> {
+    const pod = placeholderFor(view[side].set, ordinal);
+    this.carrier.doubt();
+    try {
+      await sites[side].client.resource(pods).create(pod);
+    } catch (error) {
+      if (!isForbidden(error) && !isInvalid(error)) throw error;
+      this.#refusedPlaceholders.push(ordinal);
+      // A quota may still count the pod that has just stopped. It is tried again after the stop.
+      if (view.record.stopped) return;
+      const advice = `do not apply or scale the set in ${sites[side].name} until the move is over`;
+      this.#options.warn(
+        `no placeholder pod for ${nameOf(pod)}: ${errorMessage(error)}; ${advice}`,
+      );
+    }
+  }
+
+  async #hold(
+    site: Site,
+    view: View,
+    step: Extract<Step, { type: 'hold-drains' | 'keep-claims' }>,
+  ) {
+    const { set } = view[step.side];
+    if (step.type === 'keep-claims') await this.#keepClaims(site, step.claims);
+    else await site.client.resource(podDisruptionBudgets).create(drainHold(set));
+    // If another command has ended the move while this one was suspended, nobody else cleans up.
+    const now = await situationOf(this.#journey);
+    if (now.type === 'under-way' && !now.record.isEnding) return;
+    await releaseHolds(site, await readSide(site, set), view.record);
+  }
+
+  async #keepClaims(site: Site, claims: readonly PersistentVolumeClaim[]): Promise<void> {
+    try {
+      await keepClaims(site, claims);
+    } catch (error) {
+      if (!isForbidden(error) && !isInvalid(error)) throw error;
+      this.#cannotKeepClaims = true;
+      const advice = `do not apply the set in ${site.name} until the move is over`;
+      this.#options.warn(
+        `the PVCs cannot be protected from whenScaled: Delete: ${errorMessage(error)}; ${advice}`,
+      );
+    }
+  }
+
+  /** Brings the objects that have been added since the move began, such as a Helm revision. */
+  async #bringObjects(sites: UnderWay['sites'], { home }: View): Promise<void> {
+    const route = { from: sites.home, to: sites.away, name: this.#journey.name };
+    await bringObjects(route, await surveyOf(route, home.set), this.#options.warn);
+  }
+
+  async #copyUpdate(sites: UnderWay['sites'], view: View, fields: readonly string[]) {
+    const { home, away } = view;
+    await this.#bringObjects(sites, view);
+    const spec = patchOfFields(away.set, home.set.spec ?? {}, fields);
+    await changeSet(sites.away, away.set, { spec });
+    this.#options.tell({ type: 'updated', fields, at: sites.away.name });
+  }
+
+  async #write(sites: UnderWay['sites'], view: View, step: Extract<Step, { record: object }>) {
+    const { type, record } = step;
+    const passage = 'passage' in step ? step.passage : undefined;
+    if (record.isEnding && record.atHome === 0) await this.#bringObjects(sites, view);
+    this.#refusedPlaceholders = [];
+    const annotations = { [MOVE]: JSON.stringify(record) };
+    // Before the write, of which we may never hear: a copy is of one passage, and of one stop.
+    if (type !== 'stop' && type !== 'give') this.carrier.drop();
+    try {
+      await changeSet(sites.home, view.home.set, { annotations });
+    } catch (error) {
+      if (type === 'give' && !isConflict(error)) this.carrier.drop();
+      throw error;
+    }
+    const { ordinals = [] } = passage ?? view.record.stopped ?? {};
+    const names = podNames(view, { ordinals: ordinals.filter((one) => !isAtRest(record, one)) });
+    const tell: MoveOptions['tell'] = (event) => names.length > 0 && this.#options.tell(event);
+    if (type === 'stop') tell({ type: 'stops', pods: names });
+    else if (type === 'restart') tell({ type: 'stays', pods: names });
+    else if (type === 'give') {
+      this.carrier.drop();
+      this.#copyFailures = 0;
+      const at = (passage?.from === 'home' ? sites.away : sites.home).name;
+      tell({ type: 'starts', pods: names, at });
+    }
+  }
+
+  async #copy(
+    sites: UnderWay['sites'],
+    view: View,
+    step: Extract<Step, { type: 'open-copy' | 'copy' }>,
+  ): Promise<void> {
+    try {
+      if (step.type === 'open-copy') {
+        this.#options.tell({ type: 'copies', pods: podNames(view, step.passage) });
+        return await this.carrier.open(sites, view, step.passage);
+      }
+      const { isLast, passage } = step;
+      const pass = await this.carrier.pass(isLast);
+      this.#options.tell({ type: 'copied', pods: podNames(view, passage), isLast, ...pass });
+    } catch (error) {
+      // What was on its way must not arrive after the next copy has looked at the volume.
+      this.carrier.drop();
+      this.#isFenced = false;
+      this.#waiter.signal.throwIfAborted();
+      const isBroken = error instanceof OrdinalError && error.code === 'ORD_VOLUME_DATA';
+      if (!isBroken || ++this.#copyFailures >= COPY_FAILURES_MAX) throw error;
+      this.#options.warn(`${error.message}; trying again`);
+    }
+  }
+
+  async #handOver(
+    { sites, sets }: UnderWay,
+    step: Extract<Step, { type: 'hand-over' }>,
+  ): Promise<void> {
+    const { operations, clock, tell, warn } = this.#options;
+    const { side, pod, hook } = step;
+    tell({ type: 'hands-over', pods: [nameOf(pod)] });
+    try {
+      await operations.runHook(sites[side], { set: sets[side], pod, hook });
+      this.#handedOver = { uid: uidOf(pod), atMs: steadyMs(clock) };
+    } catch (error) {
+      this.#waiter.signal.throwIfAborted();
+      warn(`handOver in ${nameOf(pod)}: ${errorMessage(error)}`);
+      await this.#waiter.pause(`${nameOf(pod)} has handed over`, { pauseMs: HOOK_RETRY_MS });
+    }
+  }
+
+  #waiterFor(limits: Pick<MoveOptions, 'signal' | 'timeoutMs'>): Waiter {
+    const { clock, tell } = this.#options;
+    const onLongWait = (what: string) => tell({ type: 'waits', what });
+    return new Waiter({ ...limits, clock, onLongWait, onIdle: () => this.carrier.age() });
+  }
+}
+
+const reversedMove = (set: AnySet) =>
+  new OrdinalError('ORD_MOVE_BUSY', `another command has reversed the move of ${nameOf(set)}`, {
+    action: 'run the command again if the set is still to move',
+  });
+
+const hasRequiredAntiAffinity = (set: AnySet) =>
+  variantsOf(set).some(({ spec }) => {
+    const { podAntiAffinity } = spec?.template.spec?.affinity ?? {};
+    return podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.length;
+  });
+
+const podNames = ({ home }: View, { ordinals }: Pick<Passage, 'ordinals'>) =>
+  ordinals.map((ordinal) => podNameOf(home.set, ordinal));
+
+/** Of the network or a busy server; not a refusal, nor a mistake of ours. */
+function isPassing(error: unknown): boolean {
+  if (error instanceof StatusError) return error.code >= 500 || error.code === 429;
+  if (error instanceof OrdinalError) return error.code === 'ORD_CONNECTION';
+  return !(error instanceof TypeError || error instanceof RangeError);
+}

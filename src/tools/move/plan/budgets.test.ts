@@ -1,0 +1,36 @@
+import { expect, test } from 'vitest';
+import type { PodDisruptionBudget } from '../../../core/api/generated/types.ts';
+import type { HeldFields } from '../../../core/api/ordinal/move-record.ts';
+import { countsFor, holdNameOf } from './budgets.ts';
+import { budget, pod, setWith } from './views.fixture.ts';
+
+const set = setWith({});
+
+/** Member 1 is not ready, and member 2 has no pod. */
+function countsWith(budgets: PodDisruptionBudget[], own: HeldFields = {}) {
+  const counted = {
+    set,
+    record: { own: { replicas: 3, ...own } },
+    pods: [pod(0), pod(1, false)],
+    budgets,
+  };
+  return countsFor(counted, { app: 'web' });
+}
+
+test('without a budget one member moves at a time', () => {
+  expect(countsWith([])).toMatchObject([{ needed: 2, ready: 1, most: 3 }]);
+});
+
+test('a member without a pod counts as unavailable', () => {
+  expect(countsWith([budget({ maxUnavailable: 1 })])).toEqual([
+    { rule: 'PodDisruptionBudget budget', needed: 2, ready: 1, most: 3 },
+  ]);
+});
+
+test("the set's quorum and the users' budgets all count, but not the move's own budget", () => {
+  const budgets = [
+    budget({ minAvailable: '100%' }),
+    budget({ maxUnavailable: 0 }, holdNameOf(set)),
+  ];
+  expect(countsWith(budgets, { minAvailable: 1 }).map(({ needed }) => needed)).toEqual([1, 3]);
+});

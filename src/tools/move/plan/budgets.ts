@@ -1,0 +1,92 @@
+// Whether a member may stop, by the quorum and the disruption budgets of its set: counted over the
+// pods of both clusters.
+import type { Pod, PodDisruptionBudget } from '../../../core/api/generated/types.ts';
+import { matches } from '../../../core/api/meta/labels.ts';
+import { controllerOf, nameOf } from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import {
+  isRunningReady,
+  isTerminal,
+  isTerminating,
+} from '../../../core/workload/plan/pod-state.ts';
+import { parsedSelector } from '../../../core/workload/plan/selector.ts';
+import { quorumSize, shareOf } from '../../../core/workload/plan/share.ts';
+import {
+  isAtRest,
+  membersOf,
+  podNameOf,
+  type MoveRecord,
+} from '../../../core/api/ordinal/move-record.ts';
+
+/** The budget by which a move keeps drains away from both sides. */
+export const holdNameOf = (set: AnySet) => `${nameOf(set)}-ordinal-move`;
+
+export const works = (pod: Pod | undefined) => !!pod && isRunningReady(pod) && !isTerminating(pod);
+
+type Labels = Readonly<Record<string, string>> | undefined;
+
+function selects({ spec }: PodDisruptionBudget, labels: Labels): boolean {
+  const selector = parsedSelector(spec?.selector);
+  return selector !== undefined && matches(selector, labels);
+}
+
+/** Those of people that count a pod with these labels. */
+export function budgetsFor(set: AnySet, all: readonly PodDisruptionBudget[], labels: Labels) {
+  const isOfPeople = (budget: PodDisruptionBudget) =>
+    nameOf(budget) !== holdNameOf(set) && controllerOf(budget)?.kind !== set.kind;
+  return all.filter((budget) => isOfPeople(budget) && selects(budget, labels));
+}
+
+/** A rule, and how it stands. */
+export interface Count {
+  readonly rule: string;
+  readonly needed: number;
+  readonly ready: number;
+  /** So many can be ready. */
+  readonly most: number;
+}
+
+export interface Counted {
+  readonly set: AnySet;
+  readonly record: Pick<MoveRecord, 'own'>;
+  /** Of both clusters. */
+  readonly pods: readonly Pod[];
+  readonly budgets: readonly PodDisruptionBudget[];
+}
+
+/** The quorum and the budgets that count a member with these labels. */
+export function countsFor({ set, record, pods, budgets }: Counted, labels: Labels): Count[] {
+  const members = membersOf(record);
+  const names = new Set(
+    members.filter((one) => !isAtRest(record, one)).map((one) => podNameOf(set, one)),
+  );
+  const isMember = (pod: Pod) => names.has(nameOf(pod));
+  const counts = budgetsFor(set, budgets, labels).map((budget): Count => {
+    const chosen = pods.filter((pod) => selects(budget, pod.metadata.labels) && !isTerminal(pod));
+    // A member that has no pod just now is missed, if the budget is for all of them.
+    const isForAll = selects(budget, set.spec?.template.metadata?.labels);
+    const most = isForAll
+      ? names.size + chosen.filter((pod) => !isMember(pod)).length
+      : chosen.length;
+    const { minAvailable, maxUnavailable } = budget.spec ?? {};
+    const needed =
+      maxUnavailable === undefined
+        ? shareOf(minAvailable, most, 'up')
+        : most - shareOf(maxUnavailable, most, 'up');
+    const rule = `PodDisruptionBudget ${nameOf(budget)}`;
+    return { rule, needed, most, ready: chosen.filter(works).length };
+  });
+  const { minAvailable } = record.own;
+  const ready = pods.filter((pod) => isMember(pod) && works(pod)).length;
+  const own = { ready, most: names.size };
+  if (minAvailable !== undefined) {
+    return [
+      { rule: 'minAvailable', needed: quorumSize(minAvailable, members.length), ...own },
+      ...counts,
+    ];
+  }
+  // As in a rolling update.
+  const oneByOne = { rule: 'a move of one member at a time', needed: names.size - 1, ...own };
+  const isCovered = budgetsFor(set, budgets, set.spec?.template.metadata?.labels).length > 0;
+  return isCovered ? counts : [oneByOne, ...counts];
+}

@@ -1,0 +1,24 @@
+// Pods other than the members that use a PVC of the move. The move cannot stop them, so it would
+// miss their writes at the source and overwrite their files at the target.
+import { podReferences } from '../../../core/api/core/pod/pod-references.ts';
+import type { Pod } from '../../../core/api/generated/types.ts';
+import { nameOf } from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
+
+/** On the helper pods of a move and their Jobs: for which set they copy. */
+export const COPIES_FOR = 'ordinal.dev/copies-for';
+
+/** As `the pod uploads uses the PVC shared`; undefined if there is no such pod. */
+export function otherUserOf(
+  claims: readonly string[],
+  { set, pods }: { set: AnySet; pods: readonly Pod[] },
+): string | undefined {
+  const isMember = (pod: Pod) => nameOf(pod).replace(/-\d+$/, '') === nameOf(set);
+  for (const pod of pods) {
+    if (isTerminal(pod) || isMember(pod) || pod.metadata.labels?.[COPIES_FOR]) continue;
+    const claim = [...podReferences(pod).claims].find((name) => claims.includes(name));
+    if (claim) return `the pod ${nameOf(pod)} uses the PVC ${claim}`;
+  }
+  return undefined;
+}

@@ -1,0 +1,87 @@
+// What a move would do, with sizes and times: for `--plan`.
+import type { Pod } from '../../../core/api/generated/types.ts';
+import { findCondition } from '../../../core/api/meta/conditions.ts';
+import { matches } from '../../../core/api/meta/labels.ts';
+import { nameOf } from '../../../core/api/meta/object.ts';
+import { parseQuantity, quantityToNumber } from '../../../core/api/meta/quantity.ts';
+import { parseTime } from '../../../core/base/pure/time.ts';
+import { parsedSelector } from '../../../core/workload/plan/selector.ts';
+import { roomOf } from './new-objects.ts';
+import { isForOnePod } from '../../../core/volume-copy/plan/helper-pod.ts';
+import type { SideView } from './view.ts';
+import {
+  claimNamesOf,
+  isAtRest,
+  podNameOf,
+  type MoveRecord,
+} from '../../../core/api/ordinal/move-record.ts';
+
+export interface MemberForecast {
+  readonly pod: string;
+  readonly claims: readonly string[];
+  readonly bytes: number;
+  /** False if no node has reported the usage, in which case this is the size of the PVCs. */
+  readonly isMeasured: boolean;
+  readonly isAtRest: boolean;
+  readonly handsOver: boolean;
+  readonly copySeconds: number;
+  /** Without the time that it takes to stop. */
+  readonly downSeconds: number;
+}
+
+export interface ForecastFacts {
+  readonly side: SideView;
+  readonly record: Pick<MoveRecord, 'own' | 'shared' | 'isAtOnce'>;
+  /** In the order in which they go. */
+  readonly ordinals: readonly number[];
+  /** By claim. */
+  readonly usedBytes: ReadonlyMap<string, number>;
+  readonly bytesPerSecond: number;
+}
+
+/** The time to start two pods, and to find the files that are not changing. */
+const COPY_START_SECONDS = 4;
+const LAST_PASS_SECONDS = 1;
+/** For a pod that does not say. */
+const START_SECONDS = 10;
+
+export function forecastOf(facts: ForecastFacts): MemberForecast[] {
+  const { side, record, usedBytes, bytesPerSecond } = facts;
+  const { set } = side;
+  const leader = set.spec?.hooks?.handOver && parsedSelector(record.own.leader?.selector);
+  return facts.ordinals.map((ordinal) => {
+    const names = claimNamesOf(set, ordinal, record);
+    const claims = side.claims.filter((claim) => names.includes(nameOf(claim)));
+    const sizes = claims.map(
+      (claim) => usedBytes.get(nameOf(claim)) ?? quantityToNumber(parseQuantity(roomOf(claim))),
+    );
+    const bytes = sizes.reduce((sum, size) => sum + size, 0);
+    const pod = side.pods.find((one) => nameOf(one) === podNameOf(set, ordinal));
+    const seconds = claims.length > 0 ? Math.ceil(bytes / bytesPerSecond) + COPY_START_SECONDS : 0;
+    const isLate = claims.some(isForOnePod);
+    const rests = isAtRest(record, ordinal);
+    const lastSeconds = isLate ? seconds : Math.min(seconds, LAST_PASS_SECONDS);
+    return {
+      pod: podNameOf(set, ordinal),
+      claims: claims.map(nameOf),
+      bytes,
+      isMeasured: claims.every((claim) => usedBytes.has(nameOf(claim))),
+      isAtRest: rests,
+      handsOver: !record.isAtOnce && !!leader && !!pod && matches(leader, pod.metadata.labels),
+      copySeconds: isLate && !rests ? 0 : seconds,
+      downSeconds: rests ? 0 : lastSeconds + startSecondsOf(pod),
+    };
+  });
+}
+
+/** As long as it took the last time. */
+function startSecondsOf(pod: Pod | undefined): number {
+  const ready = findCondition(pod?.status?.conditions, 'Ready');
+  const [main] = pod?.status?.containerStatuses ?? [];
+  const began = main?.restartCount ? main.state?.running?.startedAt : pod?.status?.startTime;
+  const [fromMs, untilMs] = [parseTime(began), parseTime(ready?.lastTransitionTime)];
+  if (ready?.status !== 'True' || fromMs === undefined || untilMs === undefined) {
+    return START_SECONDS;
+  }
+  return Math.max(Math.ceil((untilMs - fromMs) / 1000), 1);
+}

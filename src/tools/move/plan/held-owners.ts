@@ -1,0 +1,47 @@
+// A move changes some fields of the spec, and so becomes their field manager. Afterwards it returns
+// them to their managers, or the next server-side apply of Helm or Flux would report a conflict.
+import type { ManagedFieldsEntry } from '../../../core/api/generated/types.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { HELD_FIELDS } from '../../../core/api/ordinal/move-record.ts';
+
+type Fields = Readonly<Record<string, object | undefined>>;
+
+const HELD_KEYS = new Set(HELD_FIELDS.map((field) => `f:${field}`));
+
+const keyOf = ({ manager, operation, subresource }: ManagedFieldsEntry) =>
+  `${manager} ${operation} ${subresource ?? ''}`;
+
+const fieldsOf = ({ fieldsV1 }: ManagedFieldsEntry) => (fieldsV1 ?? {}) as Fields;
+
+const specFields = (entry: ManagedFieldsEntry | undefined, { isHeld }: { isHeld: boolean }) =>
+  Object.entries((entry && fieldsOf(entry)['f:spec']) ?? {}).filter(
+    ([key]) => HELD_KEYS.has(key) === isHeld,
+  );
+
+/** The managers of the held fields, with only those fields. */
+export function heldOwnersOf({ metadata }: AnySet): ManagedFieldsEntry[] {
+  return (metadata.managedFields ?? []).flatMap((entry) => {
+    const held = specFields(entry, { isHeld: true });
+    return held.length === 0 ? [] : { ...entry, fieldsV1: { 'f:spec': Object.fromEntries(held) } };
+  });
+}
+
+/**
+ * The entries for `set`: those of the source, with the held fields as they were before the move.
+ */
+export function ownersAfterMove(
+  set: AnySet,
+  source: AnySet,
+  heldOwners: readonly ManagedFieldsEntry[],
+): ManagedFieldsEntry[] {
+  const moved = (source.metadata.managedFields ?? []).filter((one) => one.subresource !== 'status');
+  const emptied = heldOwners.map((entry) => ({ ...entry, fieldsV1: {} }));
+  const all = [...emptied, ...(set.metadata.managedFields ?? []), ...moved];
+  return [...new Map(all.map((entry) => [keyOf(entry), entry]))].flatMap(([key, entry]) => {
+    const before = heldOwners.find((one) => keyOf(one) === key);
+    const spec = [...specFields(entry, { isHeld: false }), ...specFields(before, { isHeld: true })];
+    const { 'f:spec': _spec, ...rest } = fieldsOf(entry);
+    const fieldsV1 = spec.length > 0 ? { ...rest, 'f:spec': Object.fromEntries(spec) } : rest;
+    return Object.keys(fieldsV1).length > 0 ? { ...entry, fieldsV1 } : [];
+  });
+}

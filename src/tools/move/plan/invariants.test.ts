@@ -1,0 +1,41 @@
+import { expect, test } from 'vitest';
+import type { Pod } from '../../../core/api/generated/types.ts';
+import { assertKeepsData } from './invariants.ts';
+import { shapeOf } from './shape.ts';
+import type { Step, View } from './view.ts';
+import { pod, setWith, sideOf } from './views.fixture.ts';
+
+const running = (ordinals: number[]) => shapeOf('StatefulSet', { replicas: 3 }, ordinals);
+
+/** Member 2 is between the clusters: neither set asks for it. */
+function check(step: Step, { home = [], away = [] }: { home?: Pod[]; away?: Pod[] } = {}) {
+  const view = {
+    home: sideOf(setWith(running([0, 1])), { pods: home }),
+    away: sideOf(setWith(running([])), { pods: away }),
+  } as View;
+  return () => assertKeepsData(view, step);
+}
+
+const passage = { from: 'home', ordinals: [2] } as const;
+
+test('a member starts at the target only when the source neither runs nor wants it', () => {
+  const start = (ordinals: number[]): Step => ({
+    type: 'shape',
+    side: 'away',
+    shape: running(ordinals),
+  });
+  expect(check(start([2]))).not.toThrow();
+  expect(check(start([2]), { home: [pod(2)] })).toThrow('member 2 runs in one cluster only');
+  expect(check(start([1, 2]))).toThrow('member 1 runs in one cluster only');
+});
+
+test('no set may delete PVCs during a move', () => {
+  expect(check({ type: 'shape', side: 'home', shape: { replicas: 1 } })).toThrow('are retained');
+});
+
+test('the last pass needs a stopped source, and every pass an unused target', () => {
+  const copy = (isLast: boolean): Step => ({ type: 'copy', passage, isLast });
+  expect(check(copy(false), { home: [pod(2)] })).not.toThrow();
+  expect(check(copy(true), { home: [pod(2)] })).toThrow('has stopped at the source');
+  expect(check(copy(false), { away: [pod(2)] })).toThrow('has no pod at the target');
+});

@@ -1,0 +1,31 @@
+// Checks each step of a move against the rules on which data depends. A step that breaks one is our
+// bug, and is not taken.
+import { nameOf } from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { askedOf, otherSide, podNameOf } from '../../../core/api/ordinal/move-record.ts';
+import { assert } from '../../../core/base/pure/assert.ts';
+import type { SideView, Step, View } from './view.ts';
+
+const hasPod = ({ set, pods }: SideView, ordinal: number) =>
+  pods.some((pod) => nameOf(pod) === podNameOf(set, ordinal));
+
+export function assertKeepsData(view: View, step: Step): void {
+  if (step.type === 'shape') {
+    const { whenDeleted, whenScaled } = step.shape.persistentVolumeClaimRetentionPolicy ?? {};
+    assert(whenDeleted === 'Retain' && whenScaled === 'Retain', 'PVCs are retained during a move');
+    const other = view[otherSide(step.side)];
+    const [before, elsewhere] = [askedOf(view[step.side].set), askedOf(other.set)];
+    for (const ordinal of askedOf({ spec: step.shape } as AnySet)) {
+      const isFree = !elsewhere.includes(ordinal) && !hasPod(other, ordinal);
+      assert(before.includes(ordinal) || isFree, `member ${ordinal} runs in one cluster only`);
+    }
+  }
+  if (step.type !== 'copy' && step.type !== 'open-copy' && step.type !== 'give') return;
+  assert(step.passage, 'the step names its members');
+  const { from, ordinals } = step.passage;
+  const isFinal = step.type === 'give' || (step.type === 'copy' && step.isLast);
+  for (const ordinal of ordinals) {
+    assert(!hasPod(view[otherSide(from)], ordinal), `member ${ordinal} has no pod at the target`);
+    assert(!isFinal || !hasPod(view[from], ordinal), `member ${ordinal} has stopped at the source`);
+  }
+}

@@ -1,0 +1,28 @@
+// A StatefulSet stops a member by scaling it away. If somebody applies a manifest with
+// `whenScaled: Delete` at that moment, the garbage collector deletes the member's PVCs. It spares
+// those that have another owner, so they are also owned by their namespace until the move ends.
+import type { OwnerReference, PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import { nameOf } from '../../../core/api/meta/object.ts';
+import { claimNamesOf, membersAt, membersOf } from '../../../core/api/ordinal/move-record.ts';
+import type { MoveRecord, Side } from '../../../core/api/ordinal/move-record.ts';
+import type { SideView, View } from './view.ts';
+
+export const isNamespace = ({ apiVersion, kind }: OwnerReference) =>
+  apiVersion === 'v1' && kind === 'Namespace';
+
+const isKept = ({ metadata }: PersistentVolumeClaim) =>
+  metadata.ownerReferences?.some(isNamespace) === true;
+
+function claimsAtRisk({ set, claims }: SideView, record: MoveRecord, ordinals: readonly number[]) {
+  const { whenScaled } = record.own.persistentVolumeClaimRetentionPolicy ?? {};
+  if (set.kind !== 'StatefulSet' || whenScaled !== 'Delete') return [];
+  const names = new Set(ordinals.flatMap((one) => claimNamesOf(set, one, { shared: [] })));
+  return claims.filter((claim) => names.has(nameOf(claim)));
+}
+
+/** The PVCs that have the data of members on this side, and are not protected yet. */
+export const claimsToKeep = (view: View, side: Side) =>
+  claimsAtRisk(view[side], view.record, membersAt(view.record, side)).filter((one) => !isKept(one));
+
+export const keptClaims = (side: SideView, record: MoveRecord) =>
+  claimsAtRisk(side, record, membersOf(record)).filter(isKept);

@@ -1,0 +1,105 @@
+// What a move makes at the other side: the set without members, claims, and a budget.
+import type {
+  PersistentVolumeClaim,
+  PodDisruptionBudget,
+} from '../../../core/api/generated/types.ts';
+import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import { compareQuantities, parseQuantity } from '../../../core/api/meta/quantity.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { memberClaims } from '../../../core/api/ordinal/overrides.ts';
+import { holdNameOf } from './budgets.ts';
+import {
+  COPY_OF,
+  HELD_FIELDS,
+  heldFieldsOf,
+  podNameOf,
+  STANDS_FOR,
+  standsFor,
+} from '../../../core/api/ordinal/move-record.ts';
+import { shapeOf } from './shape.ts';
+
+type ClaimShape = Pick<PersistentVolumeClaim, 'spec'>;
+
+export interface Classes {
+  /** Those of the target; undefined: not known. */
+  readonly known: readonly string[] | undefined;
+  /** For all claims. */
+  readonly chosen: string | undefined;
+}
+
+/** A class that the target does not have is replaced by its default one. */
+function withClass<T extends ClaimShape>(claim: T, { known, chosen }: Classes): T {
+  const { storageClassName: own, ...spec } = claim.spec ?? {};
+  const name = chosen ?? (own && known?.includes(own) === false ? undefined : own);
+  return { ...claim, spec: name === undefined ? spec : { ...spec, storageClassName: name } };
+}
+
+/** `portable`: the set without what holds only where it is. */
+export function emptyTwin(set: AnySet, portable: AnySet, classes: Classes): AnySet {
+  const isHeld = (field: string) => (HELD_FIELDS as readonly string[]).includes(field);
+  const rest = Object.entries(set.spec ?? {}).filter(([field]) => !isHeld(field));
+  const { volumeClaimTemplates, overrides } = set.spec ?? {};
+  const inClasses = <T extends ClaimShape>(claims?: readonly T[]) =>
+    claims && { volumeClaimTemplates: claims.map((claim) => withClass(claim, classes)) };
+  const spec: object = {
+    ...Object.fromEntries(rest),
+    ...inClasses(volumeClaimTemplates),
+    ...(overrides && {
+      overrides: overrides.map((one) => ({ ...one, ...inClasses(one.volumeClaimTemplates) })),
+    }),
+    ...shapeOf(set.kind, heldFieldsOf(set), []),
+  };
+  const annotations = { ...portable.metadata.annotations, [STANDS_FOR]: standsFor(set) };
+  return {
+    ...portable,
+    metadata: { ...portable.metadata, annotations },
+    spec: spec as AnySet['spec'],
+  };
+}
+
+/** What it has room for: volumes grow, and may be larger than they were asked for. */
+export function roomOf({ spec, status }: PersistentVolumeClaim): string | number {
+  const asked = spec?.resources?.requests?.['storage'] ?? '0';
+  const given = status?.capacity?.['storage'] ?? asked;
+  return compareQuantities(parseQuantity(given), parseQuantity(asked)) > 0 ? given : asked;
+}
+
+/** As the set there would make it, with room for the data. */
+export function claimFor(
+  portable: PersistentVolumeClaim,
+  to: { set: AnySet; ordinal: number; room: string | number; original: AnySet; classes: Classes },
+): PersistentVolumeClaim {
+  const { set, ordinal, room, original, classes } = to;
+  const { name = '', namespace = '', labels = {}, annotations } = portable.metadata;
+  const template = memberClaims(set, ordinal).findLast(
+    (one) => `${nameOf(one)}-${podNameOf(set, ordinal)}` === name,
+  );
+  const { selector: _here, volumeAttributesClassName: _too, ...own } = portable.spec ?? {};
+  const spec = template?.spec ?? withClass({ spec: own }, classes).spec;
+  const asked = template?.spec?.resources?.requests?.['storage'] ?? room;
+  const storage = compareQuantities(parseQuantity(asked), parseQuantity(room)) > 0 ? asked : room;
+  // The data come from the move alone.
+  const { dataSource: _none, dataSourceRef: _neither, ...plain } = spec ?? {};
+  const marks = { ...annotations, [COPY_OF]: uidOf(original) };
+  return {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name, namespace, labels, annotations: marks },
+    spec: { ...plain, resources: { requests: { storage: String(storage) } } },
+  };
+}
+
+/** No member that is ready can be evicted. */
+export function drainHold(set: AnySet): PodDisruptionBudget {
+  const owner = { apiVersion: set.apiVersion, kind: set.kind, name: nameOf(set), uid: uidOf(set) };
+  return {
+    apiVersion: 'policy/v1',
+    kind: 'PodDisruptionBudget',
+    metadata: { namespace: namespaceOf(set), name: holdNameOf(set), ownerReferences: [owner] },
+    spec: {
+      minAvailable: 2 ** 31 - 1,
+      selector: set.spec?.selector ?? {},
+      unhealthyPodEvictionPolicy: 'AlwaysAllow',
+    },
+  };
+}

@@ -1,0 +1,197 @@
+// The rules that the simulation of moves seldom or never meets.
+import { expect, test } from 'vitest';
+import type { Node, Pod } from '../../../core/api/generated/types.ts';
+import { nextStep } from './next-step.ts';
+import type { Progress, SideView, View } from './view.ts';
+import { runningAt, type MoveRecord, type Side } from '../../../core/api/ordinal/move-record.ts';
+import { budget, claim, pod, setWith, sideOf } from './views.fixture.ts';
+import { shapeOf } from './shape.ts';
+import { hashesOf } from './updates.ts';
+
+/** Three members; both clusters are as the record asks. */
+function viewOf(
+  given: Partial<MoveRecord> = {},
+  changed: Partial<Record<Side, Partial<SideView>>> = {},
+) {
+  const plain = { to: 'b', awayUid: 'b', own: { replicas: 3 }, shared: [], isAtOnce: false };
+  const hashes = hashesOf(setWith({}));
+  const record: MoveRecord = {
+    ...plain,
+    atHome: 3,
+    specs: { home: hashes, away: hashes },
+    ...given,
+  };
+  const side = (name: Side): SideView => {
+    const running = runningAt(record, name);
+    const set = setWith(shapeOf('StatefulSet', record.own, running, name === 'home'));
+    const claims = [0, 1, 2].map((ordinal) => claim(`data-web-${ordinal}`));
+    const left = [
+      ...(record.stopped?.ordinals ?? []),
+      ...(name === 'home' ? runningAt(record, 'away') : []),
+    ];
+    const placeholders = left.map((one) => pod(one));
+    return sideOf(set, {
+      pods: running.map((one) => pod(one)),
+      placeholders,
+      claims,
+      ...changed[name],
+    });
+  };
+  return { record, home: side('home'), away: side('away') } satisfies View;
+}
+
+const copiedClaims = ['data-web-0', 'data-web-1', 'data-web-2'];
+const stepOf = (view: View, goal: Side = 'away', copy: Progress['copy'] = 'close') =>
+  nextStep(view, goal, { copy, copiedClaims });
+const stopped = { ordinals: [2], nodes: ['n'] };
+const node = (status: string, taints: object[] = []) =>
+  ({
+    metadata: { name: 'n' },
+    spec: { taints },
+    status: { conditions: [{ type: 'Ready', status }] },
+  }) as Node;
+
+test('a member whose pod was removed from a silent node is not given away', () => {
+  const on = (one: Node) =>
+    stepOf(viewOf({ stopped }, { home: { nodes: [one] } }), 'away', 'whole');
+  expect(on(node('Unknown'))).toMatchObject({
+    type: 'wait',
+    what: expect.stringContaining('node n is ready'),
+  });
+  expect(on(node('Unknown', [{ key: 'node.kubernetes.io/out-of-service' }])).type).toBe('give');
+  expect(on(node('True'))).toMatchObject({ type: 'give', record: { atHome: 2 } });
+});
+
+test('nor one whose controller may still make its pod again', () => {
+  const view = viewOf({ stopped });
+  const set = { ...view.home.set, status: { replicas: 2, observedGeneration: 0 } };
+  expect(stepOf({ ...view, home: { ...view.home, set } }, 'away', 'whole').type).toBe('wait');
+});
+
+test('a source that somebody has scaled up again is scaled down, and the stray pod ended', () => {
+  const pods = [0, 1, 2].map((ordinal) => pod(ordinal));
+  const scaled = viewOf({ atHome: 2 }, { home: { set: setWith({ replicas: 3 }), pods } });
+  expect(stepOf(scaled)).toMatchObject({ type: 'shape', side: 'home', shape: { replicas: 2 } });
+  const stray = viewOf({ atHome: 2 }, { home: { pods } });
+  expect(stepOf(stray)).toMatchObject({ type: 'delete-pod', side: 'home', pod: pods[2] });
+});
+
+test('the record keeps a member that has run in both clusters', () => {
+  const pods = [pod(0), pod(1), { ...pod(2), spec: { containers: [], nodeName: 'n' } }];
+  const warning = expect.stringContaining('web-2 was started in both clusters');
+  for (const scaled of [{}, { set: setWith({ replicas: 3 }) }]) {
+    const step = stepOf(viewOf({ atHome: 2 }, { home: { pods, ...scaled } }));
+    expect(step).toMatchObject({ type: 'note', warning, record: { losses: [warning] } });
+  }
+});
+
+test('a claim for one pod only is copied after the stop', () => {
+  const claims = [claim('data-web-2', { accessModes: ['ReadWriteOncePod'] })];
+  expect(stepOf(viewOf(), 'away', 'none').type).toBe('open-copy');
+  expect(stepOf(viewOf({}, { home: { claims } }), 'away', 'none').type).toBe('try-out');
+  const triedOut = { copy: 'none', copiedClaims: [], isTriedOut: true } as const;
+  expect(nextStep(viewOf({}, { home: { claims } }), 'away', triedOut).type).toBe('stop');
+  expect(stepOf(viewOf({ stopped }, { home: { claims } }), 'away', 'none').type).toBe('open-copy');
+});
+
+test('a copy is opened again for a PVC that has been bound in the meantime', () => {
+  const withLogs = (phase: string, record: Partial<MoveRecord> = {}) => {
+    const claims = [claim('data-web-2'), { ...claim('logs'), status: { phase } }];
+    return viewOf({ shared: ['logs'], ...record }, { home: { claims } });
+  };
+  expect(stepOf(withLogs('Pending')).type).toBe('stop');
+  expect(stepOf(withLogs('Bound')).type).toBe('open-copy');
+  expect(stepOf(withLogs('Pending', { stopped }), 'away', 'whole').type).toBe('give');
+  expect(stepOf(withLogs('Bound', { stopped }), 'away', 'whole').type).toBe('open-copy');
+});
+
+test('PVCs that the old manifest would delete are protected before a member stops', () => {
+  const own = { replicas: 3, persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } };
+  const view = viewOf({ own, atHome: 2 });
+  const claims = view.home.claims.slice(0, 2);
+  expect(stepOf(view)).toEqual({ type: 'keep-claims', side: 'home', claims });
+  expect(stepOf(view, 'home')).toMatchObject({ side: 'away', claims: [view.away.claims[2]] });
+
+  const ownerReferences = [{ apiVersion: 'v1', kind: 'Namespace', name: 'default', uid: 'n' }];
+  const kept = claims.map((one) => ({ ...one, metadata: { ...one.metadata, ownerReferences } }));
+  expect(stepOf(viewOf({ own, atHome: 2 }, { home: { claims: kept } })).type).toBe('stop');
+  const refused = { copy: 'close', copiedClaims, cannotKeepClaims: true } as const;
+  expect(nextStep(view, 'away', refused).type).toBe('stop');
+});
+
+test('the user is warned of a PVC that was deleted before its last copy', () => {
+  expect(stepOf(viewOf({ stopped }), 'away', 'whole')).toMatchObject({ warning: undefined });
+  expect(stepOf(viewOf({ stopped }, { home: { claims: [] } }))).toMatchObject({
+    type: 'give',
+    record: { losses: [expect.stringContaining('the PVC data-web-2 was deleted')] },
+  });
+});
+
+test('a budget counts the pods of both clusters, also those of other sets', () => {
+  const budgets = [budget({ maxUnavailable: '25%' }), budget({}, 'web-ordinal-move')];
+  const withOther = (other: Pod) =>
+    viewOf({ atHome: 2 }, { home: { budgets, pods: [pod(0), pod(1), other] }, away: { budgets } });
+  const other = (isReady: boolean) => pod('other-0', isReady);
+  expect(stepOf(withOther(other(true))).type).toBe('stop');
+  expect(stepOf(withOther(other(false)))).toEqual({
+    type: 'wait',
+    what: '4 pods are ready, not 3, for PodDisruptionBudget budget',
+  });
+});
+
+test('drains are held on both sides before a member of a set with a budget stops', () => {
+  const budgets = [budget({ maxUnavailable: 1 })];
+  expect(stepOf(viewOf({}, { home: { budgets } }))).toEqual({ type: 'hold-drains', side: 'home' });
+  const held = [...budgets, budget({}, 'web-ordinal-move')];
+  expect(stepOf(viewOf({}, { home: { budgets: held } }))).toMatchObject({ side: 'away' });
+});
+
+test('a member that does not get ready away holds up the move, but not the way back', () => {
+  const view = viewOf({ atHome: 2 }, { away: { pods: [pod(2, false)] } });
+  expect(stepOf(view)).toEqual({ type: 'wait', what: 'pod web-2 is ready' });
+  expect(stepOf(view, 'home')).toMatchObject({ type: 'stop', passage: { from: 'away' } });
+});
+
+test('the name of a stopped member is taken before the last pass, and freed for its return', () => {
+  const open = viewOf({ stopped }, { home: { placeholders: [] } });
+  expect(stepOf(open)).toEqual({ type: 'create-placeholder', side: 'home', ordinal: 2 });
+  const refused = nextStep(open, 'away', { copy: 'close', copiedClaims, refusedPlaceholders: [2] });
+  expect(refused).toMatchObject({ type: 'copy', isLast: true });
+  const back = viewOf({}, { home: { placeholders: [pod(2)] } });
+  expect(stepOf(back)).toMatchObject({ type: 'delete-pod', side: 'home' });
+});
+
+test.each(['home', 'away'] as const)('a PVC that another pod uses (%s) is not copied', (side) => {
+  const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'data-web-2' } }];
+  const other = { ...pod('uploads'), spec: { containers: [], volumes } };
+  const view = viewOf({}, { [side]: { pods: [...viewOf()[side].pods, other] } });
+  expect(stepOf(view)).toMatchObject({ type: 'refuse', message: expect.stringMatching('uploads') });
+});
+
+/** The same view, in which the template of one side has changed since the record was written. */
+function updated(view: View, side: Side, image = 'v2'): View {
+  const { set } = view[side];
+  const template = { spec: { containers: [{ name: 'c', image }] } };
+  return { ...view, [side]: { ...view[side], set: { ...set, spec: { ...set.spec, template } } } };
+}
+
+test('an update of the source is copied after its rollout, before the next member stops', () => {
+  const rolling = viewOf({ atHome: 2 }, { home: { pods: [pod(0, true, 'old'), pod(1)] } });
+  expect(stepOf(updated(rolling, 'home'))).toMatchObject({ type: 'wait' });
+  const view = updated(viewOf({ atHome: 2 }), 'home');
+  expect(stepOf(view)).toEqual({ type: 'copy-update', fields: ['template'] });
+  expect(stepOf(updated(view, 'away'))).toMatchObject({ type: 'note', warning: undefined });
+  expect(stepOf(updated(viewOf({ stopped }), 'home')).type).toBe('restart');
+});
+
+test('an update never overwrites a template that was adapted to the target', () => {
+  const adapted = updated(viewOf(), 'away', 'mirror/v1');
+  const { record } = stepOf(adapted) as { record: MoveRecord };
+  expect(stepOf(updated({ ...adapted, record }, 'home')).type).toBe('refuse');
+});
+
+test('members that were updated at the target do not return to the old template', () => {
+  const view = updated(viewOf({ atHome: 2 }), 'away');
+  expect(stepOf(view, 'home').type).toBe('refuse');
+  expect(stepOf(updated(view, 'home'), 'home').type).toBe('note');
+});

@@ -1,0 +1,324 @@
+// Decides a move: from what both clusters show, the one thing to do next.
+//
+// The record says on which side the data of each member are, and both sets follow it. A member is
+// stopped, its pod is gone, its last difference is copied, and then one write of the record gives
+// it to the other side. Before that write it can start again where it was.
+import type { Node, PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
+import { isConditionTrue } from '../../../core/api/meta/conditions.ts';
+import { matches } from '../../../core/api/meta/labels.ts';
+import { nameOf, uidOf } from '../../../core/api/meta/object.ts';
+import type { AnySet, SetHook } from '../../../core/api/ordinal/any-set.ts';
+import { parseRanges, rangeWith } from '../../../core/api/ordinal/ordinal-ranges.ts';
+import { isTerminating } from '../../../core/workload/plan/pod-state.ts';
+import { isForOnePod } from '../../../core/volume-copy/plan/helper-pod.ts';
+import { parsedSelector } from '../../../core/workload/plan/selector.ts';
+import { budgetsFor, countsFor, holdNameOf, works } from './budgets.ts';
+import { otherUserOf } from './claim-users.ts';
+import {
+  askedOf,
+  claimNamesOf,
+  isAtRest,
+  membersAt,
+  membersOf,
+  otherSide,
+  podNameOf,
+} from '../../../core/api/ordinal/move-record.ts';
+import { runningAt, type Side } from '../../../core/api/ordinal/move-record.ts';
+import { assertKeepsData } from './invariants.ts';
+import { claimsToKeep } from './kept-claims.ts';
+import { hasShape, shapeOf } from './shape.ts';
+import { followUpdates, isOutOfStep, isRollingOut } from './updates.ts';
+import type { Passage, Progress, SideView, Step, View } from './view.ts';
+import { secondPods, warnOfDeletedClaims } from './warnings.ts';
+
+const SIDES = ['home', 'away'] as const;
+const wait = (what: string): Step => ({ type: 'wait', what });
+
+/** `goal` undefined: no member is to move, and none to stay stopped. */
+export function nextStep(view: View, goal: Side | undefined, progress: Progress): Step {
+  const step = chooseStep(view, goal, progress);
+  assertKeepsData(view, step);
+  return step;
+}
+
+function chooseStep(view: View, goal: Side | undefined, progress: Progress): Step {
+  const { record } = view;
+  if (record.isEnding) return { type: goal ? 'end' : 'rest' };
+  const { stopped } = record;
+  const from =
+    stopped && membersAt(record, 'home').includes(stopped.ordinals[0]!) ? 'home' : 'away';
+  if (stopped && (goal !== otherSide(from) || isOutOfStep(view, goal))) {
+    return { type: 'restart', record: { ...record, stopped: undefined } };
+  }
+  const shaping =
+    noteSecondPods(view) ??
+    placeholderInTheWay(view) ??
+    followRecord(view) ??
+    holdLeft(view, progress);
+  if (shaping) return shaping;
+  if (!goal) return { type: 'rest' };
+  if (stopped) return carryOver(view, { from, ordinals: stopped.ordinals }, progress);
+  const update = followUpdates(view, goal);
+  if (update) return update;
+  const left = membersAt(record, otherSide(goal));
+  if (left.length === 0) {
+    // What was never well away must not keep the move from being turned back.
+    const waiting = goal === 'away' ? untilAvailable(view, goal) : undefined;
+    return waiting ?? { type: 'note', record: { ...record, isEnding: true } };
+  }
+  const next = goal === 'away' ? left.slice(-1) : left.slice(0, 1);
+  const passage = { from: otherSide(goal), ordinals: record.isAtOnce ? left : next };
+  return (
+    refuseSharing(view, passage) ??
+    holdDrains(view) ??
+    keepClaims(view, passage, progress) ??
+    prepare(view, passage, progress)
+  );
+}
+
+const podOf = ({ set, pods }: SideView, ordinal: number) =>
+  pods.find((pod) => nameOf(pod) === podNameOf(set, ordinal));
+
+const placeholderOf = ({ set, placeholders }: SideView, ordinal: number) =>
+  placeholders.find((pod) => nameOf(pod) === podNameOf(set, ordinal));
+
+/** Its controller has seen the spec: it makes no pod by an older one any more. */
+const isObserved = ({ metadata, status }: AnySet) =>
+  (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0);
+
+const untilObserved = ({ set }: SideView) =>
+  isObserved(set) ? undefined : wait(`the controller of ${set.kind}s has seen ${nameOf(set)}`);
+
+/** It is recorded before the pods are stopped, because nothing shows it afterwards. */
+function noteSecondPods(view: View): Step | undefined {
+  const { record } = view;
+  const known = new Set(record.losses);
+  const warning = SIDES.flatMap((side) => secondPods(view, side)).find((one) => !known.has(one));
+  if (warning === undefined) return undefined;
+  return { type: 'note', record: { ...record, losses: [...known, warning] }, warning };
+}
+
+/** No member can be created at home. One that is still stopping has no placeholder yet. */
+const holdsAllNames = ({ home, record }: View) =>
+  membersOf(record).every((ordinal) => placeholderOf(home, ordinal));
+
+/** A set that has too many members comes first; none gets one that the other may still run. */
+function followRecord(view: View): Step | undefined {
+  const { record } = view;
+  const changes = SIDES.flatMap((side) => {
+    const { set } = view[side];
+    const running = runningAt(record, side);
+    const shape = shapeOf(set.kind, record.own, running, side === 'home' && holdsAllNames(view));
+    const asked = new Set(askedOf(set));
+    const more = running.filter((ordinal) => !asked.has(ordinal));
+    return hasShape(set, shape) ? [] : [{ side, shape, more }];
+  });
+  const change = changes.find(({ more }) => more.length === 0) ?? changes[0];
+  if (!change) return strayPod(view);
+  const { side, shape, more } = change;
+  const other = view[otherSide(side)];
+  const twin = more.map((ordinal) => podOf(other, ordinal)).find((pod) => pod !== undefined);
+  const isContested = more.some((ordinal) => askedOf(other.set).includes(ordinal));
+  if (isContested) {
+    // Somebody has changed both: the other one first gives up what is not its own.
+    const own = runningAt(record, otherSide(side)).filter((one) =>
+      askedOf(other.set).includes(one),
+    );
+    return {
+      type: 'shape',
+      side: otherSide(side),
+      shape: shapeOf(other.set.kind, record.own, own),
+    };
+  }
+  if (twin) return untilGone(view, otherSide(side), twin);
+  const joined = side === 'away' && more.length > 0 ? tellJoined(view, more) : undefined;
+  const { set } = view[side];
+  const isScaled = askedOf(set).some((ordinal) => !membersAt(record, side).includes(ordinal));
+  const undone = `the replicas of ${nameOf(set)} were changed during the move; that change is undone`;
+  const warning = isScaled ? undone : undefined;
+  return joined ?? { type: 'shape', side, shape, warning };
+}
+
+/** One that has the name of a member that is to run on its side. */
+function placeholderInTheWay(view: View): Step | undefined {
+  for (const side of SIDES) {
+    const running = runningAt(view.record, side);
+    const pod = running.map((ordinal) => placeholderOf(view[side], ordinal)).find(Boolean);
+    if (pod && !isTerminating(pod)) return { type: 'delete-pod', side, pod };
+  }
+  return undefined;
+}
+
+/** For a move that an earlier version began, and for placeholders that were refused or deleted. */
+function holdLeft(view: View, progress: Progress): Step | undefined {
+  if (view.record.stopped) return undefined;
+  return holdNames(view, { from: 'home', ordinals: runningAt(view.record, 'away') }, progress);
+}
+
+function holdNames(view: View, { from, ordinals }: Passage, progress: Progress): Step | undefined {
+  const ordinal = ordinals.find(
+    (one) =>
+      !isAtRest(view.record, one) &&
+      !placeholderOf(view[from], one) &&
+      !progress.refusedPlaceholders?.includes(one),
+  );
+  return ordinal === undefined ? undefined : { type: 'create-placeholder', side: from, ordinal };
+}
+
+function refuseSharing(view: View, { ordinals }: Passage): Step | undefined {
+  const claims = ordinals.flatMap((ordinal) => claimNamesOf(view.home.set, ordinal, view.record));
+  const user = otherUserOf(claims, view.home) ?? otherUserOf(claims, view.away);
+  if (user === undefined) return undefined;
+  const action = 'stop that pod, then run the command again';
+  return { type: 'refuse', message: `${user}, which the move has to copy`, action };
+}
+
+/** One that was started by hand, or by a `kubectl apply`, beside the real one. */
+function strayPod(view: View): Step | undefined {
+  for (const side of SIDES) {
+    const others = membersAt(view.record, otherSide(side));
+    const pod = others.map((ordinal) => podOf(view[side], ordinal)).find(Boolean);
+    if (pod) return untilGone(view, side, pod);
+  }
+  return undefined;
+}
+
+/** An ordered set would wait with it for lower members, which may need just this one. */
+function untilGone(view: View, side: Side, pod: Pod): Step {
+  if (isTerminating(pod)) return wait(`pod ${nameOf(pod)} has stopped`);
+  return untilObserved(view[side]) ?? { type: 'delete-pod', side, pod };
+}
+
+/** Members that have joined at home are not asked to do so again. */
+function tellJoined({ home, away }: View, starting: readonly number[]): Step | undefined {
+  if (!away.set.spec?.hooks?.join) return undefined;
+  const has = ({ status }: AnySet, ordinal: number) =>
+    rangeWith(parseRanges(status?.members?.split(',')), ordinal) !== undefined;
+  const members = home.set.status?.members ?? '';
+  const isUnknown = (ordinal: number) => has(home.set, ordinal) && !has(away.set, ordinal);
+  if (!starting.some(isUnknown)) return undefined;
+  return untilObserved(away) ?? { type: 'tell-joined', members };
+}
+
+/** Neither cluster can count for both, so neither may evict a member. */
+function holdDrains(view: View): Step | undefined {
+  const { set, budgets } = view.home;
+  const hasBudget = budgetsFor(set, budgets, set.spec?.template.metadata?.labels).length > 0;
+  if (!hasBudget && view.record.own.minAvailable === undefined) return undefined;
+  const isHeld = (side: Side) => view[side].budgets.some((one) => nameOf(one) === holdNameOf(set));
+  const side = SIDES.find((one) => !isHeld(one));
+  return side && { type: 'hold-drains', side };
+}
+
+function keepClaims(view: View, { from: side }: Passage, progress: Progress): Step | undefined {
+  const claims = progress.cannotKeepClaims ? [] : claimsToKeep(view, side);
+  return claims.length > 0 ? { type: 'keep-claims', side, claims } : undefined;
+}
+
+function untilAvailable(view: View, side: Side): Step | undefined {
+  const { set } = view[side];
+  const running = runningAt(view.record, side);
+  const late = running.find((ordinal) => !works(podOf(view[side], ordinal)));
+  if (late !== undefined) return wait(`pod ${podNameOf(set, late)} is ready`);
+  if (isRollingOut(view[side])) return wait(`the rollout of ${nameOf(set)} has finished`);
+  // By the clock of its own cluster.
+  const isEarly = (set.status?.availableReplicas ?? 0) < running.length;
+  return untilObserved(view[side]) ?? (isEarly ? wait(`${nameOf(set)} is available`) : undefined);
+}
+
+/** The claims of members on their way, as far as there are any. */
+function claimsOf(view: View, { from, ordinals }: Passage): PersistentVolumeClaim[] {
+  const { set, claims } = view[from];
+  const names = new Set(ordinals.flatMap((ordinal) => claimNamesOf(set, ordinal, view.record)));
+  return claims.filter((claim) => names.has(nameOf(claim)) && claim.status?.phase !== 'Pending');
+}
+
+/** A PVC that was bound after the copy was opened is not part of it, so a new copy is needed. */
+function copyOf(claims: readonly PersistentVolumeClaim[], progress: Progress): Progress['copy'] {
+  const isComplete = claims.every((claim) => progress.copiedClaims.includes(nameOf(claim)));
+  return isComplete ? progress.copy : 'none';
+}
+
+/** While the members run. */
+function prepare(view: View, passage: Passage, progress: Progress): Step {
+  const { record } = view;
+  const { from, ordinals } = passage;
+  const pods = ordinals.flatMap((ordinal) => podOf(view[from], ordinal) ?? []);
+  const pod = !record.isAtOnce && works(pods[0]) ? pods[0] : undefined;
+  // One that does not work away goes back at once: that may be what the others wait for.
+  const isOrderly = !record.isAtOnce && (pod !== undefined || from === 'home');
+  const hook = pod && handOverOf(view, pod, from);
+  const labels = hook ? view[from].set.spec?.template.metadata?.labels : pod?.metadata.labels;
+  const waiting =
+    untilObserved(view.home) ??
+    untilObserved(view.away) ??
+    (isOrderly ? untilAvailable(view, otherSide(from)) : undefined) ??
+    (pod && untilSpared(view, labels));
+  if (waiting) return waiting;
+  const claims = claimsOf(view, passage);
+  const copy = copyOf(claims, progress);
+  if (claims.length > 0 && !claims.some(isForOnePod) && copy !== 'close') {
+    if (copy === 'none') return { type: 'open-copy', passage };
+    return { type: 'copy', passage, isLast: false };
+  }
+  if (claims.some(isForOnePod) && !progress.isTriedOut) return { type: 'try-out', passage };
+  if (pod && hook && progress.handedOver !== uidOf(pod)) {
+    const isHeir = (ordinal: number) =>
+      ordinal !== ordinals[0] && SIDES.some((side) => works(podOf(view[side], ordinal)));
+    if (!membersOf(record).some(isHeir)) return wait(`a member can take over from ${nameOf(pod)}`);
+    return { type: 'hand-over', side: from, pod, hook };
+  }
+  const nodes = [...new Set(pods.flatMap(({ spec }) => spec?.nodeName ?? []))];
+  const stopped = { ordinals: [...ordinals], nodes };
+  return { type: 'stop', record: { ...record, stopped }, passage };
+}
+
+/** The hook, if the pod leads and is not the only member. */
+function handOverOf(view: View, { metadata }: Pod, side: Side): SetHook | undefined {
+  const selector = parsedSelector(view.record.own.leader?.selector);
+  const leads = selector !== undefined && matches(selector, metadata.labels);
+  const running = SIDES.flatMap((one) => runningAt(view.record, one));
+  return leads && running.length > 1 ? view[side].set.spec?.hooks?.handOver : undefined;
+}
+
+function untilSpared(view: View, labels: Record<string, string> | undefined): Step | undefined {
+  const { home, away, record } = view;
+  const both = { pods: [...home.pods, ...away.pods], budgets: [...home.budgets, ...away.budgets] };
+  const counts = countsFor({ set: home.set, record, ...both }, labels);
+  const short = counts.find(({ ready, needed }) => ready <= needed);
+  if (!short) return undefined;
+  return wait(`${short.needed + 1} pods are ready, not ${short.ready}, for ${short.rule}`);
+}
+
+/** When the members are to stop, or have. */
+function carryOver(view: View, passage: Passage, progress: Progress): Step {
+  const { record } = view;
+  const { from, ordinals } = passage;
+  const pods = ordinals.flatMap((ordinal) => podOf(view[from], ordinal) ?? []);
+  const pod = pods.find((one) => !isTerminating(one)) ?? pods[0];
+  if (pod) return untilGone(view, from, pod);
+  const silent = view[from].nodes.find(isSilent);
+  const waiting =
+    untilObserved(view[from]) ??
+    (silent && wait(`node ${nameOf(silent)} is ready or out of service: its pod may still run`));
+  // From here on no pod can write to the volumes behind the back of the last pass.
+  const before = waiting ?? holdNames(view, passage, progress);
+  if (before) return before;
+  const claims = claimsOf(view, passage);
+  const copy = copyOf(claims, progress);
+  if (claims.length > 0 && copy !== 'whole') {
+    return copy === 'none'
+      ? { type: 'open-copy', passage }
+      : { type: 'copy', passage, isLast: true };
+  }
+  const atHome = record.atHome + (from === 'home' ? -ordinals.length : ordinals.length);
+  const warning = warnOfDeletedClaims(view, passage);
+  const losses = warning && { losses: [...(record.losses ?? []), warning] };
+  const given = { ...record, atHome, stopped: undefined, ...losses };
+  return { type: 'give', record: given, passage, warning };
+}
+
+function isSilent({ spec, status }: Node): boolean {
+  const isOff = spec?.taints?.some(({ key }) => key === 'node.kubernetes.io/out-of-service');
+  return !isOff && !isConditionTrue(status?.conditions, 'Ready');
+}

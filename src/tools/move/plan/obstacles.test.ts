@@ -1,0 +1,111 @@
+import { expect, test } from 'vitest';
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { claimFor, emptyTwin } from './new-objects.ts';
+import type { SideView } from './view.ts';
+import { obstaclesOf, remarksOn, type Survey, type Wishes } from './obstacles.ts';
+import { COPY_OF } from '../../../core/api/ordinal/move-record.ts';
+import { budget, claim, pod, setWith, sideOf } from './views.fixture.ts';
+
+type Changes = Partial<Omit<Survey, 'source' | 'target'>> & {
+  source?: Partial<SideView>;
+  target?: Partial<Survey['target']>;
+};
+
+function surveyOf({ source, target, ...rest }: Changes): Survey {
+  const nothing = { set: undefined, hasNamesake: false, pods: [], claims: [] };
+  return {
+    source: sideOf(setWith({}), { pods: [pod(0), pod(1), pod(2)], ...source }),
+    target: { name: 'b', servesKind: true, classes: ['fast'], ...nothing, ...target },
+    objects: [],
+    named: [],
+    autoscalers: [],
+    canExport: true,
+    isLinked: true,
+    ...rest,
+  };
+}
+
+const messagesOf = (changes: Changes, wishes: Wishes = {}) =>
+  obstaclesOf(surveyOf(changes), wishes).map(({ message }) => message);
+
+const owner = { apiVersion: 'x/v1', kind: 'Cassandra', name: 'c', uid: 'c', controller: true };
+const rules = [{ resources: ['configmaps'], verbs: ['patch'] }];
+const role = { kind: 'Role', metadata: { name: 'db' }, rules } as unknown as KubernetesObject;
+const tight = { source: { budgets: [budget({ minAvailable: '100%' })] } };
+const left = {
+  ...claim('data-web-1'),
+  metadata: { name: 'data-web-1', annotations: { [COPY_OF]: 'set' } },
+};
+
+test.each<[string, Changes, Wishes?]>([
+  ['belongs to Cassandra c', { source: { set: setWith({}, { ownerReferences: [owner] }) } }],
+  ['has no members', { source: { set: setWith({ replicas: 0 }), pods: [] } }],
+  ['the autoscaler h', { autoscalers: ['h'] }],
+  ['web-3 is still being removed', { source: { pods: [pod(3)] } }],
+  ['web-0 is not up to date', { source: { pods: [pod(0, true, 'old')] } }],
+  ['all members use the PVC files', { named: ['files'] }],
+  ['b has no StatefulSets', { target: { servesKind: false } }],
+  ['has a set called web', { target: { set: setWith({}) } }],
+  ['has a set called web', { target: { hasNamesake: true } }],
+  [
+    'different volumeClaimTemplates',
+    { target: { set: setWith({ replicas: 0, volumeClaimTemplates: [] }) } },
+  ],
+  ['has a pod web-1', { target: { pods: [pod(1)] } }],
+  ['PVCs that contain other data: data-web-1', { target: { claims: [claim('data-web-1')] } }],
+  ['no StorageClass slow', {}, { storageClass: 'slow' }],
+  ['no member may stop', tight],
+  ['its own leader', { objects: [role] }],
+])('refused: %s', (message, changes, wishes) => {
+  expect(messagesOf(changes, wishes)).toEqual([expect.stringContaining(message)]);
+});
+
+test.each<[string, Changes, Wishes?]>([
+  ['an empty set that people have made', { target: { set: setWith({ replicas: 0 }) } }],
+  ['claims that a move has left', { target: { claims: [left] } }],
+  ['a shared claim that the target has', { named: ['f'], target: { claims: [claim('f')] } }],
+  [
+    'the named claim of an only member',
+    { named: ['f'], source: { set: setWith({ replicas: 1 }), pods: [] } },
+  ],
+  ['a tight budget with --at-once', tight, { isAtOnce: true }],
+  ['a role to elect with --one-by-one', { objects: [role] }, { isAtOnce: false }],
+])('not refused: %s', (_, changes, wishes) => {
+  expect(messagesOf(changes, wishes)).toEqual([]);
+});
+
+test('old PVCs that a scale-up at the target would use are reported', () => {
+  const claims = ['data-web-3', 'data-other-3'].map((name) => claim(name));
+  expect(remarksOn(surveyOf({ target: { claims } }), {})).toEqual([
+    expect.stringMatching(/a scale-up starts members on their old data: data-web-3$/),
+  ]);
+});
+
+test('what stays behind is reported', () => {
+  const claims = ['data-web-2', 'data-web-3', 'data-other-3'].map((name) => claim(name));
+  expect(remarksOn(surveyOf({ source: { claims } }), {})).toEqual([
+    'these PVCs belong to no member and are not moved: data-web-3',
+  ]);
+});
+
+test.each([
+  ['fast', undefined, 'fast'],
+  ['unknown', undefined, undefined],
+  ['unknown', 'fast', 'fast'],
+])(
+  'a claim of the class %s, with %s chosen, gets %s and its present size',
+  (own, chosen, wanted) => {
+    const { spec = {} } = claim('', { storageClassName: own });
+    const set = setWith({ volumeClaimTemplates: [{ metadata: { name: 'data' }, spec }] });
+    const classes = { known: ['fast'], chosen };
+    const to = {
+      set: emptyTwin(set, set, classes),
+      ordinal: 1,
+      room: '5Gi',
+      original: set,
+      classes,
+    };
+    const made = claimFor(claim('data-web-1', spec), to).spec;
+    expect(made).toEqual({ storageClassName: wanted, resources: { requests: { storage: '5Gi' } } });
+  },
+);

@@ -1,0 +1,259 @@
+// What speaks against a move, before anything is changed.
+import type { PersistentVolumeClaim, Pod, Role } from '../../../core/api/generated/types.ts';
+import { controllerOf, isTerminating, nameOf, uidOf } from '../../../core/api/meta/object.ts';
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { isDivided, type AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { countsFor } from './budgets.ts';
+import { isForOnePod } from '../../../core/volume-copy/plan/helper-pod.ts';
+import { otherUserOf } from './claim-users.ts';
+import { isReleaseOf, releaseNameOf } from './helm-release.ts';
+import type { SideView } from './view.ts';
+import {
+  annotationOf,
+  askedOf,
+  claimNamesOf,
+  COPY_OF,
+  heldFieldsOf,
+  hasMovedGate,
+} from '../../../core/api/ordinal/move-record.ts';
+import {
+  isOutdated,
+  membersOf,
+  podNameOf,
+  STANDS_FOR,
+} from '../../../core/api/ordinal/move-record.ts';
+
+/** Both clusters before a move. */
+export interface Survey {
+  readonly source: SideView;
+  /** What comes along: Services, ConfigMaps, Secrets, accounts, roles and budgets. */
+  readonly objects: readonly KubernetesObject[];
+  /** Claims that the templates of pods name. */
+  readonly named: readonly string[];
+  /** Names of the autoscalers of the set. */
+  readonly autoscalers: readonly string[];
+  readonly target: {
+    readonly name: string;
+    readonly servesKind: boolean;
+    readonly set: AnySet | undefined;
+    /** A set of the same name and the other kind, which would want the same pods. */
+    readonly hasNamesake: boolean;
+    readonly pods: readonly Pod[];
+    readonly claims: readonly PersistentVolumeClaim[];
+    /** Undefined: they may not be seen. */
+    readonly classes: readonly string[] | undefined;
+  };
+  /** Both serve the Multi-Cluster Services API. */
+  readonly canExport: boolean;
+  /** As far as can be seen, what one exports gets to the other. */
+  readonly isLinked: boolean;
+}
+
+export interface Wishes {
+  /** Undefined: one by one, unless that is known to do harm. */
+  readonly isAtOnce?: boolean | undefined;
+  readonly storageClass?: string | undefined;
+}
+
+export interface Obstacle {
+  readonly message: string;
+  readonly action: string;
+}
+
+export const isCopyOf = (claim: PersistentVolumeClaim, set: AnySet) =>
+  annotationOf(claim, COPY_OF) === uidOf(set);
+
+/** Those that the template names and the target has no other of. */
+export function sharedClaims({ source, target, named }: Survey): string[] {
+  const isAnother = (name: string) =>
+    target.claims.some((claim) => nameOf(claim) === name && !isCopyOf(claim, source.set));
+  return named.filter((name) => !isAnother(name));
+}
+
+export function obstaclesOf(survey: Survey, wishes: Wishes): Obstacle[] {
+  const found = [
+    ...ofSource(survey),
+    ...ofTarget(survey, wishes),
+    ...ofSharing(survey),
+    ...ofPace(survey, wishes),
+  ];
+  return found.flatMap((one) => (one ? [{ message: one[0], action: one[1] }] : []));
+}
+
+type Found = readonly [message: string, action: string] | false | undefined;
+
+function ofSource(survey: Survey): Found[] {
+  const { set, pods } = survey.source;
+  const name = nameOf(set);
+  const owner = controllerOf(set);
+  const members = membersOf({ own: heldFieldsOf(set) });
+  const own = pods.filter((pod) => controllerOf(pod)?.uid === uidOf(set));
+  const wanted = new Set(askedOf(set).map((ordinal) => podNameOf(set, ordinal)));
+  const isOld = ({ metadata }: Pod) =>
+    metadata.labels?.['controller-revision-hash'] !== set.status?.updateRevision;
+  const [old, going] = [own.find(isOld), own.find((pod) => !wanted.has(nameOf(pod)))];
+  const [shared] = sharedClaims(survey);
+  const [autoscaler] = survey.autoscalers;
+  return [
+    isTerminating(set) && [`${name} is being deleted`, 'choose another set'],
+    (members.length === 0 || annotationOf(set, STANDS_FOR) !== undefined) && [
+      `${name} has no members in this cluster`,
+      'copy its PVCs with `ordinal backup` and `ordinal restore`',
+    ],
+    owner && [
+      `${name} belongs to ${owner.kind} ${owner.name}, whose operator would undo each step`,
+      `copy the ${owner.kind} with \`ordinal backup\` and \`ordinal restore\``,
+    ],
+    isDivided(set) && [`${name} is divided over clusters`, 'change spec.clusters instead'],
+    autoscaler !== undefined && [
+      `the autoscaler ${autoscaler} would restart members that have moved`,
+      'delete it, and create it in the target cluster after the move',
+    ],
+    going && [`${nameOf(going)} is still being removed`, 'wait until the set has scaled down'],
+    old && [
+      `${nameOf(old)} is not up to date, and would start with the new template`,
+      'finish the rollout, or undo it',
+    ],
+    shared !== undefined &&
+      members.length > 1 && [
+        `all members use the PVC ${shared}, which can be in only one cluster`,
+        'create a PVC of this name in the target cluster, for the same storage or a copy',
+      ],
+  ];
+}
+
+function ofTarget(survey: Survey, { storageClass }: Wishes): Found[] {
+  const { source, target } = survey;
+  const { set } = source;
+  const name = nameOf(set);
+  const members = membersOf({ own: heldFieldsOf(set) });
+  const podNames = new Set(members.map((ordinal) => podNameOf(set, ordinal)));
+  const claimNames = new Set(members.flatMap((one) => claimNamesOf(set, one, { shared: [] })));
+  const pod = target.pods.find((one) => podNames.has(nameOf(one)) && !hasMovedGate(one.spec));
+  const foreign = target.claims.filter((one) => claimNames.has(nameOf(one)) && !isCopyOf(one, set));
+  const there = target.set;
+  const isEmpty =
+    there?.spec?.replicas === 0 ||
+    (there && annotationOf(there, STANDS_FOR) !== undefined && askedOf(there).length === 0) ||
+    hasMovedGate(there?.spec?.template.spec);
+  const templatesOf = (one: AnySet) => claimNamesOf(one, 0, { shared: [] }).toSorted().join();
+  const isUnknown = storageClass !== undefined && target.classes?.includes(storageClass) === false;
+  const remove = 'delete it there, or move to another cluster';
+  return [
+    !target.servesKind && [`${target.name} has no ${set.kind}s`, 'run `ordinal install` there'],
+    (target.hasNamesake || (there && !isEmpty)) && [
+      `${target.name} already has a set called ${name}`,
+      remove,
+    ],
+    there &&
+      !isOutdated(there, set) &&
+      templatesOf(there) !== templatesOf(set) && [
+        `the empty set ${name} in ${target.name} has different volumeClaimTemplates`,
+        'give them the same names, or delete it',
+      ],
+    pod && [`${target.name} already has a pod ${nameOf(pod)}`, remove],
+    foreign.length > 0 && [
+      `${target.name} has PVCs that contain other data: ${foreign.map(nameOf).join(', ')}`,
+      'delete them there; a move never overwrites them',
+    ],
+    isUnknown && [
+      `${target.name} has no StorageClass ${storageClass}`,
+      '`kubectl get storageclass` lists the available ones',
+    ],
+  ];
+}
+
+function ofSharing(survey: Survey): Found[] {
+  const { source, target } = survey;
+  const { set } = source;
+  const record = { own: heldFieldsOf(set), shared: sharedClaims(survey) };
+  const claims = membersOf(record).flatMap((ordinal) => claimNamesOf(set, ordinal, record));
+  const here = otherUserOf(claims, source);
+  const there = otherUserOf(claims, { set, pods: target.pods });
+  return [
+    here !== undefined && [
+      `${here} too, and the move would miss what that pod writes`,
+      'stop that pod first',
+    ],
+    there !== undefined && [
+      `in ${target.name}, ${there}, which the move would overwrite`,
+      'stop that pod first, and save what it has written',
+    ],
+  ];
+}
+
+function ofPace({ source, objects }: Survey, { isAtOnce }: Wishes): Found[] {
+  if (isAtOnce === true) return [];
+  const { set } = source;
+  const record = { own: heldFieldsOf(set) };
+  const counts = countsFor({ ...source, record }, set.spec?.template.metadata?.labels);
+  const tight = counts.find(({ needed, most }) => needed >= most && most > 0);
+  const role = objects.find((object) => mayElect(object, set));
+  return [
+    tight && [
+      `${tight.rule} requires all ${tight.most} pods, so no member may stop`,
+      'require fewer, or stop all members together with --at-once',
+    ],
+    role &&
+      isAtOnce === undefined &&
+      askedOf(set).length > 1 && [
+        `its members may elect their leader through the API (Role ${nameOf(role)}), as Patroni ` +
+          'does, and then each cluster would get its own leader',
+        'use --at-once, or --one-by-one if they do not elect that way',
+      ],
+  ];
+}
+
+/** A fenced member has a lease for itself. */
+function mayElect(object: KubernetesObject, { spec }: AnySet): boolean {
+  const locks = ['*', 'configmaps', 'endpoints', ...(spec?.fencing ? [] : ['leases'])];
+  const rules = object.kind === 'Role' ? ((object as Role).rules ?? []) : [];
+  return rules.some(
+    ({ resources = [], verbs }) =>
+      resources.some((resource) => locks.includes(resource)) &&
+      verbs.some((verb) => ['*', 'update', 'patch'].includes(verb)),
+  );
+}
+
+/** Warnings that do not prevent the move. */
+export function remarksOn(survey: Survey, { isAtOnce }: Wishes): string[] {
+  const { source, target } = survey;
+  const { set } = source;
+  const members = membersOf({ own: heldFieldsOf(set) });
+  const shared = sharedClaims(survey);
+  const moving = new Set(members.flatMap((ordinal) => claimNamesOf(set, ordinal, { shared })));
+  const isOfSet = (name: string) => {
+    const ordinal = Number(/\d+$/.exec(name)?.[0]);
+    return claimNamesOf(set, ordinal, { shared: [] }).includes(name);
+  };
+  const spareIn = ({ claims }: Pick<SideView, 'claims'>) =>
+    claims.map(nameOf).filter((name) => isOfSet(name) && !moving.has(name));
+  const [behind, outdated] = [spareIn(source), spareIn(target)];
+  const single = source.claims.filter((claim) => moving.has(nameOf(claim)) && isForOnePod(claim));
+  const keys = Object.keys({ ...set.metadata.labels, ...set.metadata.annotations });
+  const keeper = keys.find((key) => /^(argocd\.argoproj|\w+\.toolkit\.fluxcd)\.io\//.test(key));
+  const isApart = !survey.isLinked && isAtOnce !== true && askedOf(set).length > 1;
+  const release = releaseNameOf(set);
+  const hasPaths = set.spec?.template.spec?.volumes?.some(({ hostPath }) => hostPath);
+  return [
+    isApart &&
+      'members will not find each other by name while they are in both clusters; run ' +
+        '`ordinal link` first, or use --at-once',
+    keeper !== undefined &&
+      `suspend the GitOps tool that syncs the set (${keeper}), or it undoes each step`,
+    release !== undefined &&
+      (survey.objects.some(isReleaseOf(set))
+        ? `the Helm release ${release} moves too; \`helm upgrade\` then creates its other workloads`
+        : `the Helm release ${release} is not stored in this namespace and is not moved`),
+    behind.length > 0 && `these PVCs belong to no member and are not moved: ${behind.join(', ')}`,
+    outdated.length > 0 &&
+      `these PVCs in ${target.name} belong to no member; delete them, or a scale-up starts ` +
+        `members on their old data: ${outdated.join(', ')}`,
+    single.length > 0 &&
+      'PVCs with ReadWriteOncePod are copied only after their member has stopped',
+    hasPaths && 'the contents of hostPath volumes are not moved',
+    ...survey.named
+      .filter((name) => !shared.includes(name))
+      .map((name) => `the existing PVC ${name} in ${target.name} is used as it is`),
+  ].filter((remark) => typeof remark === 'string');
+}

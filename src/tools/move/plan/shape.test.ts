@@ -1,0 +1,33 @@
+import { expect, test } from 'vitest';
+import type { Json } from '../../../core/api/meta/object.ts';
+import { applyMergePatch } from '../../../core/api/meta/patch/merge-patch.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { askedOf, heldFieldsOf } from '../../../core/api/ordinal/move-record.ts';
+import { hasShape, patchTo, shapeOf } from './shape.ts';
+import { setWith } from './views.fixture.ts';
+
+const own = {
+  replicas: 3,
+  ordinals: { start: 5 },
+  minAvailable: 2,
+  persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' },
+} as const;
+const patched = (set: AnySet, spec: object) =>
+  applyMergePatch(set as unknown as Json, { spec } as Json) as unknown as AnySet;
+
+test.each(['StatefulSet', 'OrdinalSet'])('a %s runs exactly the members of its shape', (kind) => {
+  for (const running of [[], [5], [6, 7], [5, 6, 7]]) {
+    expect(askedOf(setWith(shapeOf(kind, own, running)))).toEqual(running);
+  }
+});
+
+test('an OrdinalSet keeps its replicas, so that no member leaves, and updates nothing', () => {
+  expect(shapeOf('OrdinalSet', own, [5])).toMatchObject({ replicas: 3, paused: true });
+});
+
+test("the user's fields come back exactly as they were", () => {
+  const shape = shapeOf('OrdinalSet', own, [5]);
+  const during = patched(setWith(own), patchTo(setWith(own), shape));
+  expect(hasShape(during, shape)).toBe(true);
+  expect(heldFieldsOf(patched(during, patchTo(during, own)))).toEqual(own);
+});

@@ -1,0 +1,70 @@
+// What the spec of each set is while they share their members, and the patch that makes it so.
+import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { formatOrdinals } from '../../../core/api/ordinal/ordinal-ranges.ts';
+import {
+  HELD_FIELDS,
+  heldFieldsOf,
+  membersOf,
+  type HeldFields,
+} from '../../../core/api/ordinal/move-record.ts';
+
+/** A claim stays, whatever becomes of pod and set: it may have the only data. */
+const RETAIN = { whenDeleted: 'Retain', whenScaled: 'Retain' };
+
+/**
+ * The fields of a set that runs just these members, which follow each other.
+ *
+ * A StatefulSet has only them. For an OrdinalSet the others are offline, so they neither leave nor
+ * join. It can count neither a quorum nor heirs alone, so the move does; and it updates nothing.
+ *
+ * Applying the old manifest resets `replicas`, but not `ordinals.start`. An empty StatefulSet
+ * therefore starts at its first member if placeholders hold the names (`areNamesHeld`), so that
+ * nothing is created. Otherwise it starts behind its last one, so that no member runs twice.
+ */
+export function shapeOf(
+  kind: string,
+  own: HeldFields,
+  running: readonly number[],
+  areNamesHeld = false,
+): HeldFields {
+  const members = membersOf({ own });
+  const persistentVolumeClaimRetentionPolicy = RETAIN;
+  if (kind === 'StatefulSet') {
+    const start = running[0] ?? (areNamesHeld ? (members[0] ?? 0) : (members.at(-1) ?? 0) + 1);
+    return { replicas: running.length, ordinals: { start }, persistentVolumeClaimRetentionPolicy };
+  }
+  const runs = new Set(running);
+  const resting = formatOrdinals(members.filter((ordinal) => !runs.has(ordinal)));
+  const ordinals = { ...own.ordinals, offline: resting === '' ? [] : resting.split(',') };
+  const replicas = members.length;
+  return { replicas, ordinals, persistentVolumeClaimRetentionPolicy, paused: true };
+}
+
+/** Servers leave out what is 0, or keep it. */
+const plain = ({ ordinals, ...rest }: HeldFields) => {
+  const { start = 0, removed = [], offline = [] } = ordinals ?? {};
+  return { ...rest, ordinals: { start, removed, offline } };
+};
+
+export const hasShape = (set: AnySet, shape: HeldFields) =>
+  semanticEqual(plain(heldFieldsOf(set)), plain(shape));
+
+/** A merge patch of the spec after which the set has these held fields, and no others. */
+export const patchTo = (set: AnySet, shape: HeldFields) => patchOfFields(set, shape, HELD_FIELDS);
+
+/** A merge patch of the spec after which the named fields are as in `wanted`. */
+export function patchOfFields(set: AnySet, wanted: object, fields: readonly string[]): object {
+  const [before, after] = [{ ...set.spec }, wanted] as Record<string, unknown>[];
+  const given = fields.filter((field) => (before?.[field] ?? after?.[field]) !== undefined);
+  return Object.fromEntries(given.map((one) => [one, replacing(before?.[one], after?.[one])]));
+}
+
+const isMap = (value: unknown): value is Record<string, unknown> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+function replacing(old: unknown, wanted: unknown): unknown {
+  if (!isMap(old) || !isMap(wanted)) return wanted ?? null;
+  const keys = new Set([...Object.keys(old), ...Object.keys(wanted)]);
+  return Object.fromEntries([...keys].map((key) => [key, replacing(old[key], wanted[key])]));
+}

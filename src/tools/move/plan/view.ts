@@ -1,0 +1,65 @@
+// What a move sees of both clusters, and the steps that it can take.
+import type { Node, PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
+import type { PodDisruptionBudget } from '../../../core/api/generated/types.ts';
+import type { AnySet, SetHook } from '../../../core/api/ordinal/any-set.ts';
+import type { HeldFields, MoveRecord, Side } from '../../../core/api/ordinal/move-record.ts';
+
+/** What one cluster shows of the namespace. */
+export interface SideView {
+  /** Read before the pods. */
+  readonly set: AnySet;
+  /** While members are stopped: only theirs. */
+  readonly pods: readonly Pod[];
+  /** They are not among the pods. */
+  readonly placeholders: readonly Pod[];
+  readonly claims: readonly PersistentVolumeClaim[];
+  readonly budgets: readonly PodDisruptionBudget[];
+  /** Those that ran the stopped members, as far as they are there and may be seen. */
+  readonly nodes: readonly Node[];
+}
+
+export interface View extends Readonly<Record<Side, SideView>> {
+  readonly record: MoveRecord;
+}
+
+/** What this command has done since the record was last written. A new one does it again. */
+export interface Progress {
+  /** `open`: both ends run. `close`: the copy is nearly as the volumes. `whole`: it is. */
+  readonly copy: 'none' | 'open' | 'close' | 'whole';
+  /** The names of the PVCs that the copy was opened with. */
+  readonly copiedClaims: readonly string[];
+  /** For volumes that cannot be opened before the stop: their helper pods have been seen to run. */
+  readonly isTriedOut?: boolean;
+  /** The uid of the pod that has handed over a moment ago. */
+  readonly handedOver?: string | undefined;
+  /** A cluster has refused the owner reference that protects PVCs. */
+  readonly cannotKeepClaims?: boolean;
+  /** The ordinals whose placeholders a cluster has refused. */
+  readonly refusedPlaceholders?: readonly number[];
+}
+
+/** Members on their way. */
+export interface Passage {
+  readonly from: Side;
+  readonly ordinals: readonly number[];
+}
+
+export type Step =
+  | { type: 'wait'; what: string }
+  | { type: 'refuse'; message: string; action: string }
+  | { type: 'shape'; side: Side; shape: HeldFields; warning?: string | undefined }
+  | { type: 'create-placeholder'; side: Side; ordinal: number }
+  | { type: 'copy-update'; fields: readonly string[] }
+  | { type: 'hold-drains'; side: Side }
+  | { type: 'keep-claims'; side: Side; claims: readonly PersistentVolumeClaim[] }
+  | { type: 'tell-joined'; members: string }
+  | { type: 'open-copy'; passage: Passage }
+  | { type: 'try-out'; passage: Passage }
+  | { type: 'copy'; passage: Passage; isLast: boolean }
+  | { type: 'hand-over'; side: Side; pod: Pod; hook: SetHook }
+  | { type: 'delete-pod'; side: Side; pod: Pod }
+  | { type: 'stop' | 'restart'; record: MoveRecord; passage?: Passage }
+  | { type: 'give'; record: MoveRecord; passage: Passage; warning?: string | undefined }
+  | { type: 'note'; record: MoveRecord; warning?: string | undefined }
+  | { type: 'end' }
+  | { type: 'rest' };

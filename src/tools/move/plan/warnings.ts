@@ -1,0 +1,31 @@
+// What a move cannot repair, and has to tell the user.
+import { nameOf } from '../../../core/api/meta/object.ts';
+import { claimNamesOf, membersAt, otherSide } from '../../../core/api/ordinal/move-record.ts';
+import { podNameOf, type Side } from '../../../core/api/ordinal/move-record.ts';
+import type { Passage, View } from './view.ts';
+
+/** An earlier copy, if there is one, is all that is left, so the member still gets it. */
+export function warnOfDeletedClaims(view: View, { from, ordinals }: Passage): string | undefined {
+  const has = (side: Side, name: string) => view[side].claims.some((one) => nameOf(one) === name);
+  // A member that never ran may never have had a PVC.
+  const hasRun = ordinals.length === 1 && !!view.record.stopped?.nodes.length;
+  const deleted = ordinals
+    .flatMap((ordinal) => claimNamesOf(view[from].set, ordinal, view.record))
+    .filter((name) => !has(from, name) && (hasRun || has(otherSide(from), name)));
+  if (deleted.length === 0) return undefined;
+  const lost = 'so its member gets an earlier copy or an empty volume';
+  return `the PVC ${deleted.join(', ')} was deleted before its last copy, ${lost}`;
+}
+
+/** A sentence for each member that was started on this side although its data is on the other. */
+export function secondPods(view: View, side: Side): string[] {
+  const { set, pods } = view[side];
+  const others = membersAt(view.record, otherSide(side)).map((one) => podNameOf(set, one));
+  const where = side === 'home' ? 'the cluster where the move began' : view.record.to;
+  return pods
+    .filter((pod) => pod.spec?.nodeName && others.includes(nameOf(pod)))
+    .map(
+      (pod) =>
+        `${nameOf(pod)} was started in both clusters; what it has written in ${where} is not moved`,
+    );
+}

@@ -1,0 +1,41 @@
+// The operations that a move performs inside pods. The simulation replaces them.
+import type { PersistentVolumeClaim } from '../../core/api/generated/types.ts';
+import type { PassResult } from '../../core/volume-copy/agent/frames.ts';
+import type { Member } from '../../core/volume-copy/plan/member.ts';
+import type { HookRun } from '../../core/workload/run-hook.ts';
+import type { Site } from './site.ts';
+
+export interface CopyEnd {
+  readonly site: Site;
+  /** As the set on that side has it. */
+  readonly member: Member;
+  /** False for a member that is offline. */
+  readonly isActive: boolean;
+}
+
+/** The volumes of one member. They have the same names at both ends. */
+export interface CopyOrder {
+  readonly claims: readonly PersistentVolumeClaim[];
+  readonly from: CopyEnd;
+  readonly to: CopyEnd;
+}
+
+export interface Copy {
+  /** Sends what differs; resolves when that is on the disks. After a failure it is of no use. */
+  pass(isLast: boolean): Promise<PassResult>;
+  /** Nothing is written after the call. Resolves when its pods are gone; never throws. */
+  close(): Promise<void>;
+}
+
+export interface PodOperations {
+  /** Ends the copies of all earlier commands. False: one may still write. */
+  fence(site: Site): Promise<boolean>;
+  /** Asks by dry runs whether both clusters admit the pods. Throws with the server's reason. */
+  checkAdmission(order: CopyOrder): Promise<void>;
+  /** Starts the pods without their volumes, for a copy that can begin only after the stop. */
+  tryOut(order: CopyOrder): Promise<void>;
+  /** Nothing is written before the first pass. */
+  open(order: CopyOrder): Promise<Copy>;
+  /** Throws with what it says if it fails. */
+  runHook(site: Site, run: HookRun): Promise<void>;
+}

@@ -1,0 +1,67 @@
+// What a move has still to do, without doing any of it.
+import { nameOf } from '../../core/api/meta/object.ts';
+import { checkAdmission, refuseObstacles } from './begin.ts';
+import { copyOrderOf } from './copy-order.ts';
+import type { PodOperations } from './pod-operations.ts';
+import type { ForecastFacts } from './plan/forecast.ts';
+import { remarksOn, sharedClaims, type Wishes } from './plan/obstacles.ts';
+import {
+  heldFieldsOf,
+  membersAt,
+  membersOf,
+  otherSide,
+} from '../../core/api/ordinal/move-record.ts';
+import { readSide } from './site.ts';
+import { situationOf, type Journey } from './situation.ts';
+import { surveyOf } from './survey.ts';
+
+export interface Preview extends Pick<ForecastFacts, 'side' | 'record' | 'ordinals'> {
+  /** As `Service/nginx`: they come first. None when the move is under way. */
+  readonly objects: readonly string[];
+  readonly remarks: readonly string[];
+}
+
+/** Undefined: no member has to move. Throws what the move itself would refuse with. */
+export async function preview(
+  journey: Journey,
+  wishes: Wishes,
+  operations: PodOperations,
+): Promise<Preview | undefined> {
+  const situation = await situationOf(journey);
+  if (situation.type === 'under-way') {
+    const { sites, sets, record, goal } = situation;
+    const from = otherSide(goal);
+    const left = membersAt(record, from);
+    const side = await readSide(sites[from], sets[from]);
+    const to = { site: sites[goal], set: sets[goal] };
+    for (const ordinal of left) {
+      await operations.checkAdmission(
+        copyOrderOf({ from: { ...side, site: sites[from] }, to, record }, ordinal),
+      );
+    }
+    return {
+      side,
+      record: { ...record, isAtOnce: wishes.isAtOnce ?? record.isAtOnce },
+      ordinals: goal === 'away' ? left.toReversed() : left,
+      objects: [],
+      remarks: [],
+    };
+  }
+  if (situation.type !== 'not-begun') return undefined;
+  const { set } = situation;
+  const survey = await surveyOf(journey, set);
+  refuseObstacles(survey, wishes);
+  await checkAdmission(journey, survey, operations);
+  const own = heldFieldsOf(set);
+  const record = { own, shared: sharedClaims(survey), isAtOnce: wishes.isAtOnce === true };
+  const service = survey.canExport && set.spec?.serviceName;
+  const objects = survey.objects.map((object) => `${object.kind}/${nameOf(object)}`);
+  const exported = objects.includes(`Service/${service}`) ? [`ServiceExport/${service}`] : [];
+  return {
+    side: survey.source,
+    record,
+    ordinals: membersOf(record).toReversed(),
+    objects: [...objects, ...exported, `${set.kind}/${nameOf(set)}`],
+    remarks: remarksOn(survey, wishes),
+  };
+}

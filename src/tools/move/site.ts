@@ -1,0 +1,126 @@
+// One of the two clusters of a move, and what is read there.
+import type { ManagedFieldsEntry, Node, Pod } from '../../core/api/generated/types.ts';
+import { semanticEqual } from '../../core/api/meta/json-equal.ts';
+import { nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
+import { conflict, ignoring, isHidden, isNotFound } from '../../core/api/meta/status-error.ts';
+import { ordinalSets, type AnySet } from '../../core/api/ordinal/any-set.ts';
+import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
+import { nodes, persistentVolumeClaims, podDisruptionBudgets } from '../../core/api/resources.ts';
+import { pods, statefulSets } from '../../core/api/resources.ts';
+import type { SetName } from '../backup/objects/set-name.ts';
+import type { Client } from '../../core/client/client.ts';
+import { listAll } from '../../core/client/list-all.ts';
+import { isPlaceholder } from './plan/placeholders.ts';
+import type { SideView } from './plan/view.ts';
+import { podNameOf, type MoveRecord } from '../../core/api/ordinal/move-record.ts';
+
+export interface Site {
+  /** What people call it: its context. */
+  readonly name: string;
+  readonly client: Client;
+}
+
+const definitionOf = ({ kind }: Pick<SetName, 'kind'>) =>
+  kind === 'OrdinalSet' ? ordinalSets : (statefulSets as ResourceDefinition<AnySet>);
+
+export const setsAt = ({ client }: Site, set: Pick<SetName, 'kind'>) =>
+  client.resource(definitionOf(set));
+
+export const placeOf = ({ namespace, name }: SetName) => ({ namespace, name });
+
+export async function readSet(site: Site, name: SetName): Promise<AnySet | undefined> {
+  return await setsAt(site, name).get(placeOf(name)).catch(ignoring(isNotFound));
+}
+
+interface SetChange {
+  readonly annotations?: Record<string, string | null>;
+  readonly spec?: object;
+  readonly managedFields?: readonly ManagedFieldsEntry[];
+}
+
+/**
+ * Changes the set only if it is still as it was read: what was decided on an older one, or by a
+ * command that another has taken over from, has no effect.
+ */
+export async function changeSet(site: Site, set: AnySet, change: SetChange): Promise<AnySet> {
+  const { annotations = {}, spec = {}, managedFields = [] } = change;
+  const { uid, resourceVersion } = set.metadata;
+  const managers = managedFields.length > 0 && { managedFields };
+  const body = { metadata: { uid, resourceVersion, annotations, ...managers }, spec };
+  return await patchSet(site, set, { body });
+}
+
+/** Only its status may differ. */
+export const isSameSet = (one: AnySet, other: AnySet) =>
+  uidOf(one) === uidOf(other) &&
+  one.metadata.generation === other.metadata.generation &&
+  semanticEqual(one.metadata.annotations, other.metadata.annotations);
+
+/**
+ * Throws a conflict if the set has changed since it was read. A command can be suspended between
+ * its reads of the set and of the pods, and would then judge its successor's pods by an old record.
+ */
+export async function confirmSet(site: Site, set: AnySet): Promise<void> {
+  const name = { kind: set.kind, namespace: namespaceOf(set), name: nameOf(set) };
+  const now = await readSet(site, name);
+  if (now && isSameSet(now, set)) return;
+  throw conflict(definitionOf(set), name.name, 'the object has been modified');
+}
+
+/**
+ * A set that was deleted since it was read is reported as a conflict, like any other change, so
+ * that the move reads both clusters again.
+ */
+export async function patchSet(
+  site: Site,
+  set: AnySet,
+  { body, subresource }: { body: object; subresource?: 'status' },
+): Promise<AnySet> {
+  const name = { namespace: namespaceOf(set), name: nameOf(set) };
+  const target = subresource ? { ...name, subresource } : name;
+  try {
+    return await setsAt(site, set).patch(target, { type: 'merge', body });
+  } catch (error) {
+    if (!isNotFound(error)) throw error;
+    throw conflict(definitionOf(set), name.name, 'the object has been deleted');
+  }
+}
+
+export async function deletePod({ client }: Site, pod: Pod): Promise<void> {
+  const name = { namespace: namespaceOf(pod), name: nameOf(pod) };
+  const preconditions = { uid: uidOf(pod) };
+  await client.resource(pods).delete(name, { preconditions }).catch(ignoring(isNotFound));
+}
+
+/** While members are stopped it is asked for often, and for no more than they need. */
+export async function readSide(
+  { client }: Site,
+  set: AnySet,
+  stopped?: MoveRecord['stopped'],
+): Promise<SideView> {
+  const { namespace = '' } = set.metadata;
+  const podOf = (ordinal: number) =>
+    client
+      .resource(pods)
+      .get({ namespace, name: podNameOf(set, ordinal) })
+      .catch(ignoring(isNotFound));
+  const nodeOf = (name: string) => client.resource(nodes).get({ name }).catch(ignoring(isHidden));
+  const [found, claims, budgets, known] = await Promise.all([
+    stopped
+      ? Promise.all(stopped.ordinals.map(podOf))
+      : listAll(client.resource(pods), { namespace }).then(({ items }) => items),
+    listAll(client.resource(persistentVolumeClaims), { namespace }),
+    stopped ? undefined : listAll(client.resource(podDisruptionBudgets), { namespace }),
+    Promise.all((stopped?.nodes ?? []).map(nodeOf)),
+  ]);
+  const all = found.filter((pod): pod is Pod => pod !== undefined);
+  const isOfSet = (pod: Pod) => nameOf(pod).replace(/-\d+$/, '') === nameOf(set);
+  return {
+    set,
+    pods: all.filter((pod) => !isPlaceholder(pod)),
+    placeholders: all.filter((pod) => isPlaceholder(pod) && isOfSet(pod)),
+    claims: claims.items,
+    budgets: budgets?.items ?? [],
+    nodes: known.filter((node): node is Node => node !== undefined),
+  };
+}

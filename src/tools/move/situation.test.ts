@@ -1,0 +1,49 @@
+import { expect, test } from 'vitest';
+import type { AnySet } from '../../core/api/ordinal/any-set.ts';
+import { MOVE } from '../../core/api/ordinal/move-record.ts';
+import { notFound } from '../../core/api/meta/status-error.ts';
+import { statefulSets } from '../../core/api/resources.ts';
+import { createClient } from '../../core/client/create-client.ts';
+import type { Transport } from '../../core/client/transport.ts';
+import { setWith } from './plan/views.fixture.ts';
+import { situationOf } from './situation.ts';
+
+function siteWith(name: string, set: AnySet | undefined) {
+  const request = async () => set ?? Promise.reject(notFound(statefulSets, 'web'));
+  return { name, client: createClient({ request } as unknown as Transport) };
+}
+
+function between(source: AnySet | undefined, target: AnySet | undefined, isBack = false) {
+  const name = { kind: 'StatefulSet', namespace: 'default', name: 'web' };
+  return situationOf({ from: siteWith('a', source), to: siteWith('b', target), name, isBack });
+}
+
+function homeWith(atHome: number) {
+  const record = { to: 'b', awayUid: 'away', own: { replicas: 3 }, shared: [], atHome };
+  return setWith({}, { annotations: { [MOVE]: JSON.stringify(record) } });
+}
+const away = setWith({}, { uid: 'away' });
+
+test('a move in progress is found from either end', async () => {
+  expect(await between(homeWith(2), away)).toMatchObject({ type: 'under-way', goal: 'away' });
+  expect(await between(away, homeWith(2), true)).toMatchObject({ type: 'under-way', goal: 'home' });
+});
+
+test('without its target set a move is given up only if no member has left', async () => {
+  expect(await between(undefined, homeWith(3), true)).toMatchObject({ type: 'deserted' });
+  await expect(between(undefined, homeWith(2), true)).rejects.toThrow(
+    'does not have the target set',
+  );
+});
+
+test('a set that only has the name of the target is not taken for it', async () => {
+  await expect(between(homeWith(2), setWith({}, { uid: 'other' }))).rejects.toThrow(
+    'does not have the target set',
+  );
+});
+
+test('a damaged record, one cluster twice, and the reversal of no move are refused', async () => {
+  await expect(between(homeWith(4), away)).rejects.toThrow('is damaged');
+  await expect(between(away, away)).rejects.toThrow('the same cluster');
+  await expect(between(away, undefined, true)).rejects.toThrow('no move to reverse');
+});

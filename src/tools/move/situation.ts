@@ -1,0 +1,91 @@
+// Where a move stands, by its two sets.
+import { otherKindHint } from '../backup/objects/set-name.ts';
+import { uidOf } from '../../core/api/meta/object.ts';
+import type { AnySet } from '../../core/api/ordinal/any-set.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
+import {
+  annotationOf,
+  isStandIn,
+  membersAt,
+  MOVE,
+  MOVED_FROM,
+  recordOf,
+} from '../../core/api/ordinal/move-record.ts';
+import type { MoveRecord, Side } from '../../core/api/ordinal/move-record.ts';
+import { readSet, type Site } from './site.ts';
+import type { Route } from './survey.ts';
+
+export interface UnderWay {
+  readonly type: 'under-way';
+  readonly record: MoveRecord;
+  readonly sites: Readonly<Record<Side, Site>>;
+  readonly sets: Readonly<Record<Side, AnySet>>;
+  readonly goal: Side;
+}
+
+export type Situation =
+  | { readonly type: 'not-begun'; readonly set: AnySet }
+  | UnderWay
+  /** No member has left, and the set that was to get them is gone. */
+  | { readonly type: 'deserted'; readonly set: AnySet; readonly record: MoveRecord }
+  /** `left`: the set at the other end. */
+  | { readonly type: 'arrived'; readonly set: AnySet; readonly left: AnySet | undefined };
+
+export interface Journey extends Route {
+  /** It was asked for as the way back: that begins no move of a set that has never moved. */
+  readonly isBack: boolean;
+}
+
+const refusal = (message: string, action: string) =>
+  new OrdinalError('ORD_MOVE_REFUSED', message, { action });
+
+/** Throws OrdinalError `ORD_MOVE_REFUSED`. */
+export async function situationOf({ from, to, name, isBack }: Journey): Promise<Situation> {
+  const [source, target] = await Promise.all([readSet(from, name), readSet(to, name)]);
+  if (source && target && uidOf(source) === uidOf(target)) {
+    throw refusal(
+      `${from.name} and ${to.name} are the same cluster`,
+      'choose another context with --to',
+    );
+  }
+  const ends = [
+    { sites: { home: from, away: to }, home: source, away: target, goal: 'away' },
+    { sites: { home: to, away: from }, home: target, away: source, goal: 'home' },
+  ] as const;
+  for (const { sites, home, away, goal } of ends) {
+    const record = recordOf(home);
+    if (!home || !record) continue;
+    if (record === 'unreadable') {
+      throw refusal(`the annotation ${MOVE} of ${name.name} is damaged`, 'see docs/guides/move.md');
+    }
+    if (away && uidOf(away) === record.awayUid) {
+      return { type: 'under-way', record, sites, sets: { home, away }, goal };
+    }
+    if (goal === 'home' && membersAt(record, 'away').length === 0) {
+      return { type: 'deserted', set: home, record };
+    }
+    throw refusal(
+      `${name.name} in ${sites.home.name} is being moved to ${record.to}, but ` +
+        `${sites.away.name} does not have the target set of that move`,
+      'choose that cluster with --to; if its set was deleted, see docs/guides/move.md',
+    );
+  }
+  if (target && (isStandIn(source, target) || (isBack && !source))) {
+    return { type: 'arrived', set: target, left: source };
+  }
+  // The set that it has left may be deleted, also by a move that recreates it.
+  const hasCome = annotationOf(source, MOVED_FROM) !== undefined;
+  if (source && (!isBack || hasCome)) return { type: 'not-begun', set: source };
+  if (isBack && source) {
+    throw refusal(
+      `${name.name} was not moved to ${from.name}, so there is no move to reverse`,
+      `move it with --context ${from.name} --to ${to.name}`,
+    );
+  }
+  const where = `namespace ${name.namespace} of ${isBack ? to.name : from.name}`;
+  const hint = await otherKindHint((isBack ? to : from).client, name);
+  throw refusal(
+    `there is no ${name.kind} ${name.name} in ${where}`,
+    hint ?? 'check -n and --context',
+  );
+}

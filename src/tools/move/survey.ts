@@ -1,0 +1,119 @@
+// Reads both clusters before a move.
+import { podReferences } from '../../core/api/core/pod/pod-references.ts';
+import { define } from '../../core/api/define-resource.ts';
+import type { Pod } from '../../core/api/generated/types.ts';
+import { nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
+import { ignoring, isHidden, isNotFound } from '../../core/api/meta/status-error.ts';
+import { LINK_SECRETS, readLink } from '../../core/api/multicluster/link-secret.ts';
+import { serviceExports } from '../../core/api/multicluster/service-resources.ts';
+import type { AnySet } from '../../core/api/ordinal/any-set.ts';
+import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
+import { secrets, storageClasses } from '../../core/api/resources.ts';
+import { readObjects } from '../backup/objects/read-objects.ts';
+import type { SetName } from '../backup/objects/set-name.ts';
+import { isSet, setObjects, variantsOf } from '../backup/objects/set-objects.ts';
+import { isOrdinalCluster } from '../../core/client/is-ordinal-cluster.ts';
+import { listAll } from '../../core/client/list-all.ts';
+import { holdNameOf } from './plan/budgets.ts';
+import { isReleaseOf } from './plan/helm-release.ts';
+import type { Survey } from './plan/obstacles.ts';
+import { placeOf, readSide, setsAt, type Site } from './site.ts';
+
+interface Autoscaler extends KubernetesObject {
+  readonly spec?: { readonly scaleTargetRef?: { readonly kind: string; readonly name: string } };
+}
+
+const autoscalers = define<Autoscaler>('autoscaling/v2', [
+  'horizontalpodautoscalers',
+  'HorizontalPodAutoscaler',
+]);
+
+export interface Route {
+  readonly from: Site;
+  readonly to: Site;
+  readonly name: SetName;
+}
+
+/** Undefined: there is no such kind, or it may not be seen. */
+async function visible<T extends KubernetesObject>(
+  { client }: Site,
+  kind: ResourceDefinition<T>,
+  namespace?: string,
+): Promise<readonly T[] | undefined> {
+  const selection = namespace === undefined ? {} : { namespace };
+  return (await listAll(client.resource(kind), selection).catch(ignoring(isHidden)))?.items;
+}
+
+export const classesAt = async (site: Site) => (await visible(site, storageClasses))?.map(nameOf);
+
+export async function surveyOf({ from, to, name }: Route, set: AnySet): Promise<Survey> {
+  const { namespace } = name;
+  const otherKind = { kind: name.kind === 'OrdinalSet' ? 'StatefulSet' : 'OrdinalSet' };
+  const [source, all, scalers, exported] = await Promise.all([
+    readSide(from, set),
+    readObjects(from.client, name),
+    visible(from, autoscalers, namespace),
+    Promise.all([from, to].map((site) => visible(site, serviceExports, namespace))),
+  ]);
+  const [sets, namesake, { pods, claims }, classes] = await Promise.all([
+    setsAt(to, name)
+      .list({ namespace, fieldSelector: `metadata.name=${name.name}` })
+      .catch(ignoring(isNotFound)),
+    setsAt(to, otherKind).get(placeOf(name)).catch(ignoring(isHidden)),
+    readSide(to, set),
+    classesAt(to),
+  ]);
+  const comesAlong = (object: KubernetesObject) =>
+    !isSet(object) &&
+    !['PersistentVolumeClaim', 'ControllerRevision'].includes(object.kind) &&
+    nameOf(object) !== holdNameOf(set);
+  const named = variantsOf(set).flatMap(({ spec }) => [
+    ...podReferences({ metadata: {}, spec: spec?.template.spec } as Pod).claims,
+  ]);
+  const templates = set.spec?.volumeClaimTemplates?.map(nameOf) ?? [];
+  // A template of claims takes the place of a volume of its name.
+  const replaced = (set.spec?.template.spec?.volumes ?? [])
+    .filter((volume) => templates.includes(volume.name))
+    .map(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName);
+  const isOfSet = ({ spec }: Autoscaler) =>
+    spec?.scaleTargetRef?.kind === set.kind && spec.scaleTargetRef.name === name.name;
+  const canExport = exported.every((list) => list !== undefined);
+  return {
+    source,
+    objects: [...new Set([...setObjects(all, name), ...all.filter(isReleaseOf(set))])].filter(
+      comesAlong,
+    ),
+    named: [...new Set(named)].filter((claim) => !replaced.includes(claim)),
+    autoscalers: (scalers ?? []).filter(isOfSet).map(nameOf),
+    target: {
+      name: to.name,
+      servesKind: sets !== undefined,
+      set: sets?.items[0],
+      hasNamesake: namesake !== undefined,
+      pods,
+      claims,
+      classes,
+    },
+    canExport,
+    isLinked: canExport && (await areLinked(from, to)),
+  };
+}
+
+/**
+ * Our clusters always serve the API, and need a link for it. Any other cluster that has it
+ * installed is linked.
+ */
+async function areLinked(...sites: readonly [Site, Site]): Promise<boolean> {
+  if (!(await Promise.all(sites.map(({ client }) => isOrdinalCluster(client)))).includes(true))
+    return true;
+  const [here, there] = await Promise.all(
+    sites.map(async ({ client }) => {
+      const list = await client.resource(secrets).list(LINK_SECRETS).catch(ignoring(isHidden));
+      return list?.items.flatMap((secret) => readLink(secret) ?? []);
+    }),
+  );
+  if (!here || !there) return true;
+  return here.some(({ name, ownName, tunnel }) =>
+    there.some((other) => tunnel && other.name === ownName && other.ownName === name),
+  );
+}

@@ -1,0 +1,65 @@
+// Asks the target cluster whether it admits a member and its helper pod, before anything is
+// changed.
+import type { PodTemplateSpec } from '../../core/api/generated/types.ts';
+import { ignoring, isForbidden, isNotFound } from '../../core/api/meta/status-error.ts';
+import { priorityClasses } from '../../core/api/other-resources.ts';
+import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
+import { refusalOf } from '../../core/volume-copy/admission.ts';
+import { planHelper, type HelperRequest } from '../../core/volume-copy/helper-job.ts';
+import { newJobName } from '../../core/volume-copy/leased-job.ts';
+import type { Work } from '../../core/volume-copy/work.ts';
+import type { CopyEnd } from './pod-operations.ts';
+
+/** The move brings the ServiceAccount along. */
+const LACKS_ACCOUNT = /serviceaccount ".*" not found/;
+
+/** Throws OrdinalError `ORD_MOVE_REFUSED` with the server's reason. */
+export async function checkTarget(
+  { site, member, isActive }: CopyEnd,
+  { namespace, helper }: { namespace: string; helper: HelperRequest | undefined },
+  work: Work,
+): Promise<void> {
+  const { client } = site;
+  const refuse = (reason: string, cause?: unknown) => {
+    const action =
+      (cause instanceof OrdinalError && cause.action) ||
+      'prepare the target, or create the set there yourself with replicas: 0 and another template';
+    const message = `${site.name} cannot run ${member.name}: ${reason}`;
+    return new OrdinalError('ORD_MOVE_REFUSED', message, { action, cause });
+  };
+  const name = member.template.spec?.priorityClassName;
+  // A dry run would find this too, but it needs the namespace, which may not exist yet.
+  if (name) {
+    await client
+      .resource(priorityClasses)
+      .get({ name })
+      .catch(ignoring(isForbidden))
+      .catch((error: unknown) => {
+        throw isNotFound(error) ? refuse(`it has no PriorityClass ${name}`) : error;
+      });
+  }
+  try {
+    const target = { namespace, name: newJobName() };
+    const refusal = isActive && (await refusalOf(client, withVolumes(member.template), target));
+    if (refusal && !LACKS_ACCOUNT.test(refusal.message)) throw refuse(refusal.message, refusal);
+    if (helper) await planHelper(client, helper, work);
+  } catch (error) {
+    if (error instanceof OrdinalError && error.code === 'ORD_HELPER_POD') {
+      throw refuse(errorMessage(error), error);
+    }
+    // A namespace that does not exist yet has no policies.
+    if (!isNotFound(error)) throw error;
+  }
+}
+
+/** The volumes of claim templates are not in the pod template, although containers mount them. */
+function withVolumes({ metadata, spec }: PodTemplateSpec): PodTemplateSpec {
+  const { containers = [], initContainers = [], volumes = [] } = spec ?? {};
+  const mounted = [...containers, ...initContainers]
+    .flatMap(({ volumeMounts = [], volumeDevices = [] }) => [...volumeMounts, ...volumeDevices])
+    .map(({ name }) => name);
+  const claims = [...new Set(mounted)]
+    .filter((name) => !volumes.some((volume) => volume.name === name))
+    .map((name) => ({ name, persistentVolumeClaim: { claimName: name } }));
+  return { metadata, spec: { ...spec, containers, volumes: [...volumes, ...claims] } };
+}

@@ -1,0 +1,60 @@
+// The pauses of a move between its looks at the clusters, and its time-out.
+import { humanDuration } from '../../core/api/meta/duration.ts';
+import { sleep, steadyMs, type Clock } from '../../core/base/clock.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
+
+/** While a member is down, each look counts. */
+const LOOK_MS = 20;
+const STOPPED_LOOK_MS_MAX = 100;
+const LOOK_MS_MAX = 500;
+/** What comes sooner is not worth a word. */
+const QUIET_WAIT_MS = 3000;
+
+export interface WaiterOptions {
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+  readonly timeoutMs: number;
+  /** Called once for each thing that takes long. */
+  readonly onLongWait: (what: string) => void;
+  /** Called at each pause of a long wait during which all members run. */
+  readonly onIdle: () => void;
+}
+
+export class Waiter {
+  readonly signal: AbortSignal;
+  readonly #options: WaiterOptions;
+  #waiting: { what: string; sinceMs: number; isTold: boolean } | undefined;
+
+  constructor(options: WaiterOptions) {
+    this.#options = options;
+    this.signal = options.signal;
+  }
+
+  /** The move has taken a step, so the time-out begins again. */
+  reset(): void {
+    this.#waiting = undefined;
+  }
+
+  /** Pauses once. Throws OrdinalError `ORD_TIMEOUT` if there has been no step for too long. */
+  async pause(what: string, how: { isUrgent?: boolean; pauseMs?: number } = {}): Promise<void> {
+    const { clock, timeoutMs, onLongWait, onIdle } = this.#options;
+    const nowMs = steadyMs(clock);
+    // Since the last step: a pod that flaps changes what is waited for, and gets nowhere.
+    const waiting = (this.#waiting ??= { what, sinceMs: nowMs, isTold: false });
+    if (waiting.what !== what) [waiting.what, waiting.isTold] = [what, false];
+    const waitedMs = nowMs - waiting.sinceMs;
+    if (waitedMs > timeoutMs) {
+      const message = `timed out after ${humanDuration(timeoutMs)} waiting until ${what}`;
+      const action =
+        'run `ordinal why` for the cause; the same command resumes the move, and --back reverses it';
+      throw new OrdinalError('ORD_TIMEOUT', message, { action });
+    }
+    if (waitedMs >= QUIET_WAIT_MS) {
+      if (!waiting.isTold) onLongWait(what);
+      waiting.isTold = true;
+      if (!how.isUrgent) onIdle();
+    }
+    const mostMs = how.isUrgent ? STOPPED_LOOK_MS_MAX : LOOK_MS_MAX;
+    await sleep(clock, how.pauseMs ?? Math.min(LOOK_MS + waitedMs / 10, mostMs), this.signal);
+  }
+}

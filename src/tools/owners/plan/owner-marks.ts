@@ -1,0 +1,55 @@
+// Reads from an object's labels, annotations and owner references who else keeps it as it is.
+import { controllerOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+
+export interface OwnerMark {
+  /** `Flux`, `Argo CD` or `operator`. */
+  readonly tool: string;
+  readonly group: string;
+  readonly kind: string;
+  /** Argo CD omits it for the Applications in its own namespace. */
+  readonly namespace: string | undefined;
+  readonly name: string;
+  /** Other tools set the same label, so it counts only if the owner exists. */
+  readonly isGuess?: boolean;
+}
+
+const FLUX_KINDS = {
+  'kustomize.toolkit.fluxcd.io': 'Kustomization',
+  'helm.toolkit.fluxcd.io': 'HelmRelease',
+};
+const ARGO_CD = { tool: 'Argo CD', group: 'argoproj.io', kind: 'Application' };
+/** Anybody who can edit the object can write its marks, and they end up in printed commands. */
+const NAME = /^[a-z0-9][a-z0-9.-]{0,252}$/;
+
+export function ownerMarksOf(object: KubernetesObject): OwnerMark[] {
+  return [...fluxMarks(object), ...argoMarks(object), ...operatorMarks(object)].filter(
+    ({ name, namespace }) => NAME.test(name) && NAME.test(namespace ?? name),
+  );
+}
+
+function fluxMarks({ metadata: { labels = {} } }: KubernetesObject): OwnerMark[] {
+  return Object.entries(FLUX_KINDS).flatMap(([group, kind]) => {
+    const [name, namespace] = [labels[`${group}/name`], labels[`${group}/namespace`]];
+    return name ? { tool: 'Flux', group, kind, namespace, name } : [];
+  });
+}
+
+function argoMarks({ metadata }: KubernetesObject): OwnerMark[] {
+  const { labels = {}, annotations = {}, managedFields = [] } = metadata;
+  const tracked =
+    annotations['argocd.argoproj.io/tracking-id']?.split(':')[0] ??
+    labels['argocd.argoproj.io/instance'];
+  const instance = tracked ?? labels['app.kubernetes.io/instance'];
+  if (!instance) return [];
+  // An Application outside Argo CD's own namespace is called `NAMESPACE_NAME`.
+  const [name = '', namespace] = instance.split('_').toReversed();
+  const isGuess = !tracked && !managedFields.some(({ manager }) => manager === 'argocd-controller');
+  return [{ ...ARGO_CD, namespace, name, isGuess }];
+}
+
+function operatorMarks(object: KubernetesObject): OwnerMark[] {
+  const { apiVersion = '', kind = '', name = '' } = controllerOf(object) ?? {};
+  const [group = ''] = apiVersion.split('/');
+  if (!group.includes('.') || group.endsWith('.k8s.io')) return [];
+  return [{ tool: 'operator', group, kind, namespace: namespaceOf(object), name }];
+}

@@ -1,0 +1,162 @@
+// The field that suspends each kind of owner, and the patches and commands that set it. An
+// annotation records that Ordinal has set it, so that a repeated command resumes the owner.
+import { fnv32 } from '../../../core/api/meta/fnv.ts';
+import { isJsonObject, type Json, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { shellQuote } from '../../../core/base/pure/shell-words.ts';
+
+/** Something that creates or changes an application's objects by itself. */
+export interface Owner {
+  /** `Argo CD Application argocd/shop`. */
+  readonly title: string;
+  readonly role: 'deployer' | 'operator' | 'workload';
+  readonly group: string;
+  readonly version: string;
+  readonly kind: string;
+  /** Its plural, as in paths. */
+  readonly resource: string;
+  readonly namespace: string;
+  readonly name: string;
+  /** Undefined if the user may not read it. */
+  readonly live: KubernetesObject | undefined;
+  /** Only a mark on the application names it, and the application's users can write that. */
+  readonly isUnconfirmed?: boolean;
+}
+
+interface Switch {
+  readonly path: readonly string[];
+  readonly value: Json;
+}
+
+const inSpec = (field: string, value: Json = true): Switch => ({ path: ['spec', field], value });
+const annotation = (key: string, value: string): Switch => ({
+  path: ['metadata', 'annotations', key],
+  value,
+});
+const NO_REPLICAS = inSpec('replicas', 0);
+
+/** By group and kind. A HorizontalPodAutoscaler needs none: it leaves zero replicas alone. */
+const SWITCHES: Readonly<Record<string, Switch>> = {
+  'kustomize.toolkit.fluxcd.io/Kustomization': inSpec('suspend'),
+  'helm.toolkit.fluxcd.io/HelmRelease': inSpec('suspend'),
+  // A parent Application would put a changed sync policy back, but keeps an added annotation.
+  'argoproj.io/Application': annotation('argocd.argoproj.io/skip-reconcile', 'true'),
+  'keda.sh/ScaledObject': annotation('autoscaling.keda.sh/paused', 'true'),
+  'postgresql.cnpg.io/Cluster': annotation('cnpg.io/reconciliationLoop', 'disabled'),
+  'elasticsearch.k8s.elastic.co/Elasticsearch': annotation('eck.k8s.elastic.co/managed', 'false'),
+  'postgres-operator.crunchydata.com/PostgresCluster': inSpec('paused'),
+  'monitoring.coreos.com/Prometheus': inSpec('paused'),
+  'k8s.mariadb.com/MariaDB': inSpec('suspend'),
+  'apps.ordinal.dev/OrdinalSet': NO_REPLICAS,
+  'apps/StatefulSet': NO_REPLICAS,
+  'apps/Deployment': NO_REPLICAS,
+  'batch/CronJob': inSpec('suspend'),
+  'batch/Job': inSpec('suspend'),
+};
+
+/** Flux reverts the changes of kubectl's own field managers, but not those of this one. */
+export const FIELD_MANAGER = 'flux-client-side-apply';
+/** A purpose follows. Its value is the earlier `replicas`, if the owner has any. */
+const SUSPENDED_FOR = 'suspended-for.ordinal.dev/';
+const NAME_LENGTH_MAX = 63;
+
+/** Why an owner is suspended. One owner may have many PVCs, each with a command of its own. */
+export interface Purpose {
+  readonly command: 'restore' | 'reassign';
+  readonly namespace: string;
+  readonly claims: readonly string[];
+}
+
+function keysOf({ command, namespace, claims }: Purpose): string[] {
+  return claims.map((claim) => {
+    const name = `${command}.${namespace}.${claim}`;
+    const digest = fnv32(name).toString(16);
+    const short = `${name.slice(0, NAME_LENGTH_MAX - digest.length)}${digest}`;
+    return SUSPENDED_FOR + (name.length > NAME_LENGTH_MAX ? short : name);
+  });
+}
+
+const switchOf = ({ group, kind }: Owner) => SWITCHES[`${group}/${kind}`];
+const annotationsOf = ({ live }: Owner) => live?.metadata.annotations ?? {};
+
+function valueOf(owner: Owner): Json | undefined {
+  const descend = (value: unknown, key: string) => (isJsonObject(value) ? value[key] : undefined);
+  return switchOf(owner)?.path.reduce(descend, owner.live as unknown as Json | undefined);
+}
+
+export const canSuspend = (owner: Owner) => switchOf(owner) !== undefined;
+export const isSuspended = (owner: Owner) =>
+  canSuspend(owner) && valueOf(owner) === switchOf(owner)?.value;
+export const isSuspendedFor = (owner: Owner, purpose: Purpose) =>
+  keysOf(purpose).some((key) => key in annotationsOf(owner));
+
+const recordsOf = (owner: Owner) =>
+  Object.keys(annotationsOf(owner)).filter((key) => key.startsWith(SUSPENDED_FOR));
+const removalOf = (keys: readonly string[]) => Object.fromEntries(keys.map((key) => [key, null]));
+
+/** True if a command of Ordinal has suspended it, and may resume it. */
+export const isSuspendedByOrdinal = (owner: Owner) =>
+  isSuspended(owner) && recordsOf(owner).length > 0;
+
+/** Only a number of replicas is taken from the record, which others can edit. */
+function earlierValue(owner: Owner): Json {
+  if (switchOf(owner) !== NO_REPLICAS) return null;
+  const recorded = isSuspended(owner) ? annotationsOf(owner)[recordsOf(owner)[0] ?? ''] : undefined;
+  const replicas = Number(recorded ?? valueOf(owner));
+  return Number.isSafeInteger(replicas) && replicas > 0 ? replicas : 1;
+}
+
+type Patch = { metadata?: { annotations?: object } };
+
+function patchOf(owner: Owner, value: Json | undefined, annotations?: object): Patch {
+  const wrap = (inner: Json, key: string): Json => ({ [key]: inner });
+  const patch = (
+    value === undefined ? {} : switchOf(owner)!.path.reduceRight(wrap, value)
+  ) as Patch;
+  if (!annotations) return patch;
+  return {
+    ...patch,
+    metadata: { annotations: { ...patch.metadata?.annotations, ...annotations } },
+  };
+}
+
+export function suspendPatch(owner: Owner, purpose: Purpose): Patch {
+  const record = JSON.stringify(earlierValue(owner) ?? true);
+  // Somebody has resumed the owner by hand, so the records that it still has mean nothing.
+  const stale = isSuspended(owner) ? {} : removalOf(recordsOf(owner));
+  const own = Object.fromEntries(keysOf(purpose).map((key) => [key, record]));
+  return patchOf(owner, switchOf(owner)!.value, { ...stale, ...own });
+}
+
+/** The other PVCs for which it has to stay suspended. */
+export const otherPurposesOf = (owner: Owner, purpose: Purpose) =>
+  recordsOf(owner)
+    .filter((key) => !keysOf(purpose).includes(key))
+    .map((key) => key.slice(SUSPENDED_FOR.length));
+
+export function resumePatch(owner: Owner, purpose: Purpose): Patch {
+  const own = keysOf(purpose).filter((key) => key in annotationsOf(owner));
+  const resumes = isSuspended(owner) && own.length > 0 && own.length === recordsOf(owner).length;
+  return patchOf(owner, resumes ? earlierValue(owner) : undefined, removalOf(own));
+}
+
+function commandOf({ resource, group, namespace, name }: Owner, patch: object): string {
+  const manager = group.endsWith('.fluxcd.io') ? ` --field-manager ${FIELD_MANAGER}` : '';
+  const body = shellQuote(JSON.stringify(patch));
+  return `kubectl patch ${resource}.${group} ${name} -n ${namespace} --type merge${manager} -p ${body}`;
+}
+
+const suspendCommand = (owner: Owner) => commandOf(owner, patchOf(owner, switchOf(owner)!.value));
+
+function resumeCommand(owner: Owner): string {
+  const annotations = recordsOf(owner).length > 0 ? removalOf(recordsOf(owner)) : undefined;
+  return commandOf(owner, patchOf(owner, earlierValue(owner), annotations));
+}
+
+/** Each command has a line of its own, so that it can be pasted. */
+const lines = (commands: readonly string[]) => `\n${commands.map((one) => `  ${one}\n`).join('')}`;
+
+export const suspendCommands = (owners: readonly Owner[]) => lines(owners.map(suspendCommand));
+
+/** In the reverse order, so that a workload is scaled up before its owner looks at it. */
+export const resumeCommands = (owners: readonly Owner[]) =>
+  lines(owners.toReversed().map(resumeCommand));

@@ -1,0 +1,84 @@
+// Suspends and resumes owners. What was suspended is recorded on the owners, not in this process.
+import { ignoring, isConflict, isNotFound } from '../../core/api/meta/status-error.ts';
+import type { KubernetesObject } from '../../core/api/meta/object.ts';
+import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
+import type { Client } from '../../core/client/client.ts';
+import { apiOf } from './find-owners.ts';
+import { FIELD_MANAGER, isSuspendedFor, resumeCommands, resumePatch } from './plan/suspension.ts';
+import { suspendCommands, suspendPatch, type Owner, type Purpose } from './plan/suspension.ts';
+import { isSuspended, otherPurposesOf } from './plan/suspension.ts';
+
+/** An owner's controller writes its status often, but not all the time. */
+const CONFLICTS_MAX = 10;
+
+export interface Suspension {
+  readonly purpose: Purpose;
+  readonly owners: readonly Owner[];
+  readonly report: (message: string) => void;
+}
+
+/** Returns the owners as they are afterwards. Throws OrdinalError `ORD_OWNER`. */
+export async function suspendOwners(
+  client: Client,
+  { purpose, owners, report }: Suspension,
+): Promise<Owner[]> {
+  const unconfirmed = owners.filter((owner) => owner.isUnconfirmed && !isSuspended(owner));
+  if (unconfirmed[0]) {
+    const message = `the application's marks name ${unconfirmed[0].title}, but that object does not name namespace ${purpose.namespace}`;
+    const action = `if it does own the application, run${suspendCommands(unconfirmed)}and run this command again`;
+    throw new OrdinalError('ORD_OWNER', message, { action });
+  }
+  const suspended: Owner[] = [];
+  for (const owner of owners) {
+    const live = await patch(client, owner, (now) => suspendPatch(now, purpose)).catch(
+      (cause: unknown) => {
+        const message = `${owner.title} could not be suspended: ${errorMessage(cause)}`;
+        const action = `ask somebody who has the permission to run${suspendCommands([owner])}and run this command again`;
+        throw new OrdinalError('ORD_OWNER', message, { action, cause });
+      },
+    );
+    if (!isSuspended(owner)) report(`suspended ${owner.title}`);
+    suspended.push({ ...owner, live });
+  }
+  return suspended;
+}
+
+/** Resumes those that Ordinal has suspended, also in a run that was killed. */
+export async function resumeOwners(client: Client, { purpose, owners, report }: Suspension) {
+  const left = owners.filter((owner) => isSuspendedFor(owner, purpose));
+  for (const owner of left.toReversed()) {
+    const live = await patch(client, owner, (now) => resumePatch(now, purpose))
+      .catch(ignoring(isNotFound))
+      .catch((cause: unknown) => {
+        const message = `${owner.title} could not be resumed: ${errorMessage(cause)}`;
+        throw new OrdinalError('ORD_OWNER', message, {
+          action: `run${resumeCommands(left)}or run this command again`,
+          cause,
+        });
+      });
+    const others = otherPurposesOf({ ...owner, live }, purpose).join(', ');
+    report(others ? `${owner.title} stays suspended for ${others}` : `resumed ${owner.title}`);
+    left.pop();
+  }
+}
+
+/** Another command may add or remove its own record at the same time, which changes the patch. */
+async function patch(
+  client: Client,
+  owner: Owner,
+  patchOf: (owner: Owner) => { metadata?: object },
+): Promise<KubernetesObject> {
+  const api = apiOf(client, owner);
+  const place = { namespace: owner.namespace, name: owner.name };
+  for (let [{ live }, conflicts] = [owner, 0]; ; conflicts++) {
+    const change = patchOf({ ...owner, live });
+    const resourceVersion = live?.metadata.resourceVersion;
+    const body = { ...change, metadata: { ...change.metadata, resourceVersion } };
+    try {
+      return await api.patch(place, { type: 'merge', body }, { fieldManager: FIELD_MANAGER });
+    } catch (error) {
+      if (!isConflict(error) || conflicts === CONFLICTS_MAX) throw error;
+      live = await api.get(place);
+    }
+  }
+}

@@ -1,0 +1,78 @@
+// Flux, Argo CD or an operator would create the old PVC again, empty, and start the application on
+// it. So they are suspended first, and stay so until their source names the new PVC.
+import { claimNames } from '../../core/api/core/volume/claims-of-pod.ts';
+import type { PersistentVolumeClaim, StatefulSet } from '../../core/api/generated/types.ts';
+import { nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
+import { ignoring, isHidden } from '../../core/api/meta/status-error.ts';
+import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
+import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
+import { deployments, statefulSets } from '../../core/api/resources.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
+import type { Client } from '../../core/client/client.ts';
+import { listAll } from '../../core/client/list-all.ts';
+import { findOwners } from '../owners/find-owners.ts';
+import { canSuspend, isSuspended, resumeCommands } from '../owners/plan/suspension.ts';
+import { isSuspendedByOrdinal, suspendCommands } from '../owners/plan/suspension.ts';
+import { suspendOwners } from '../owners/suspend-owners.ts';
+import type { Request } from './plan/next-step.ts';
+
+export interface OwnerOptions {
+  readonly client: Client;
+  /** Suspend the owners of the old PVC, instead of refusing. */
+  readonly suspend?: boolean | undefined;
+  readonly warn?: (message: string) => void;
+}
+
+const KINDS: readonly ResourceDefinition[] = [deployments, statefulSets, ordinalSets];
+
+/** `claim` is the PVC that has the marks. Throws OrdinalError `ORD_OWNER`. */
+export async function suspendClaimOwners(
+  claim: PersistentVolumeClaim,
+  { namespace, from, to }: Request,
+  { client, suspend, warn = () => {} }: OwnerOptions,
+): Promise<void> {
+  const lists = await Promise.all(
+    KINDS.map((kind) => listAll(client.resource(kind), { namespace }).catch(ignoring(isHidden))),
+  );
+  const users = lists.flatMap((list) => list?.items ?? []).filter((one) => uses(one, from));
+  const { owners, absent } = await findOwners(client, [claim, ...users]);
+  const danger = `would create PVC ${from} again, empty, and start the application on it`;
+  const change = `its source has PVC ${to} in place of ${from}`;
+  for (const { tool, kind, name } of absent) {
+    warn(
+      `the marks of ${tool} name ${kind} ${name}, which was not found in this cluster. If it runs elsewhere, suspend it until ${change}: it ${danger}`,
+    );
+  }
+  for (const { title } of owners.filter((one) => !canSuspend(one))) {
+    warn(`${title} may create PVC ${from} again, empty; stop it until its object names PVC ${to}`);
+  }
+  const known = owners.filter(canSuspend);
+  const active = known.filter((one) => !isSuspended(one));
+  if (active.length > 0 && !suspend) {
+    const action = `run${suspendCommands(active)}or add --suspend. When ${change}, resume it with${resumeCommands(active)}but not before`;
+    const message = `${active.map(({ title }) => title).join(' and ')} ${danger}`;
+    throw new OrdinalError('ORD_OWNER', message, { action });
+  }
+  // Its own record keeps a restore that has suspended the same owner from resuming it.
+  const recorded = await suspendOwners(client, {
+    purpose: { command: 'reassign', namespace, claims: [from] },
+    owners: [...active, ...known.filter(isSuspendedByOrdinal)],
+    report: warn,
+  });
+  const all = [
+    ...recorded,
+    ...known.filter((one) => isSuspended(one) && !isSuspendedByOrdinal(one)),
+  ];
+  if (all.length === 0) return;
+  const titles = all.map(({ title }) => title).join(' and ');
+  warn(
+    `${titles} stays suspended, also if this command fails. Once the volume is reassigned, do not resume it until ${change}. To resume it, run${resumeCommands(all).trimEnd()}`,
+  );
+}
+
+function uses(workload: KubernetesObject, claim: string): boolean {
+  const { template, volumeClaimTemplates = [] } = (workload as StatefulSet).spec ?? {};
+  const prefixes = volumeClaimTemplates.map((one) => `${nameOf(one)}-${nameOf(workload)}`);
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: {}, spec: template?.spec };
+  return claimNames(pod).includes(claim) || prefixes.includes(claim.replace(/-\d+$/, ''));
+}

@@ -1,0 +1,231 @@
+// What giving a volume to another PVC needs next. The progress is kept on the PersistentVolume,
+// whose reclaim policy is Retain from before the old PVC is deleted until the new one is bound.
+import type {
+  PersistentVolume,
+  PersistentVolumeClaim,
+  Pod,
+} from '../../../core/api/generated/types.ts';
+import { nameOf, uidOf } from '../../../core/api/meta/object.ts';
+import { originMark } from '../../../core/api/ordinal/data-origin.ts';
+
+export interface Request {
+  readonly namespace: string;
+  readonly from: string;
+  readonly to: string;
+  /** The volume that PVC `from` had. A later PVC of that name is then left alone. */
+  readonly volume?: string | undefined;
+  /** The Helm release that is to adopt the new PVC. */
+  readonly release?: string | undefined;
+  /** The reclaim policy stays Retain, so the volume outlives the new PVC. */
+  readonly retain?: boolean | undefined;
+}
+
+export interface Snapshot {
+  readonly old: PersistentVolumeClaim | undefined;
+  readonly next: PersistentVolumeClaim | undefined;
+  readonly volume: PersistentVolume | undefined;
+  /** The pods that mount the old PVC. */
+  readonly users: readonly Pod[];
+}
+
+export type Step =
+  | {
+      readonly do: 'refuse';
+      readonly problem: string;
+      readonly action: string;
+      readonly isOfPod?: true;
+    }
+  | { readonly do: 'wait'; readonly until: string }
+  | { readonly do: 'retain'; readonly patch: object; readonly claim: PersistentVolumeClaim }
+  | { readonly do: 'delete'; readonly uid: string }
+  | { readonly do: 'reserve' | 'restore'; readonly patch: object }
+  | { readonly do: 'create'; readonly claim: PersistentVolumeClaim }
+  | { readonly do: 'nothing' };
+
+interface Progress {
+  readonly from: string;
+  readonly uid: string;
+  readonly policy: string;
+  readonly claim: PersistentVolumeClaim;
+}
+
+const PROGRESS = 'apps.ordinal.dev/reassignment';
+/** On the new PVC. It shows a repeated command that its work is done. */
+const ORIGIN = 'apps.ordinal.dev/reassigned-from';
+/** These describe the old binding or the old owner. */
+const OF_OLD_CLAIM = /^((pv|volume|kubectl)\.kubernetes\.io|meta\.helm\.sh)\/|provisioner$/;
+const MANAGED_BY = 'app.kubernetes.io/managed-by';
+
+function progressOf({ metadata }: PersistentVolume): Progress | undefined {
+  const text = metadata.annotations?.[PROGRESS];
+  return text === undefined ? undefined : (JSON.parse(text) as Progress);
+}
+
+export function isBeingReassigned(volume: PersistentVolume, request: Request): boolean {
+  const progress = progressOf(volume);
+  return progress?.from === request.from && progress.claim.metadata.namespace === request.namespace;
+}
+
+/** The PVC that a volume has or had, also while it is being given to another one. */
+export function claimOfVolume(volume: PersistentVolume): { namespace: string; name: string } {
+  const { namespace = '', name = '' } = volume.spec?.claimRef ?? {};
+  return { namespace, name: progressOf(volume)?.from ?? name };
+}
+
+/** The PVC from which a retained volume was released, as far as the volume tells. */
+export function formerClaimOf(
+  { spec = {}, status }: PersistentVolume,
+  { namespace, from: name }: Request,
+): PersistentVolumeClaim | undefined {
+  const { claimRef, accessModes = [], capacity = {}, volumeMode = 'Filesystem' } = spec;
+  const isRetained =
+    status?.phase === 'Released' && spec.persistentVolumeReclaimPolicy === 'Retain';
+  if (!isRetained || claimRef?.name !== name || claimRef.namespace !== namespace) return undefined;
+  return {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name, namespace, uid: claimRef.uid ?? '' },
+    spec: { accessModes, volumeMode, resources: { requests: capacity } },
+  };
+}
+
+/** The old PVC or, once that is deleted, the copy of its labels and annotations. */
+export const markedClaim = ({ old, volume }: Snapshot) =>
+  old ?? (volume && progressOf(volume)?.claim);
+
+const refuse = (problem: string, action: string): Step => ({ do: 'refuse', problem, action });
+
+export function nextStep(snapshot: Snapshot, request: Request): Step {
+  const { next, volume } = snapshot;
+  const old = snapshot.old ?? (volume && formerClaimOf(volume, request));
+  const { from, namespace } = request;
+  const progress = volume && progressOf(volume);
+  if (volume && progress) return continuation({ ...snapshot, volume }, progress, request);
+  const isDone = next?.metadata.annotations?.[ORIGIN] === from && next.status?.phase === 'Bound';
+  if (!snapshot.old && isDone) return { do: 'nothing' };
+  if (request.volume !== undefined && next && volume?.spec?.claimRef?.uid === uidOf(next)) {
+    return { do: 'nothing' };
+  }
+  if (!old && request.volume !== undefined) {
+    const problem = `PersistentVolume ${request.volume} is neither bound, nor Released with the reclaim policy Retain`;
+    return refuse(problem, `see \`kubectl get pv ${request.volume}\``);
+  }
+  if (!old) return refuse(`PVC ${from} does not exist in ${namespace}`, 'check its name and -n');
+  if (!volume || volume.spec?.claimRef?.uid !== uidOf(old)) {
+    return refuse(`PVC ${from} is not bound to a volume`, 'name the PVC that has the data');
+  }
+  // Kubernetes does not bind a PVC to the Released volume that it names.
+  const isWaiting = next?.spec?.volumeName === nameOf(volume) && next.status?.phase === 'Pending';
+  if (next && !isWaiting) return nameTaken(request);
+  const claim = newClaim(old, volume, request);
+  const present = volume.spec.persistentVolumeReclaimPolicy;
+  const policy = request.retain ? 'Retain' : (present ?? 'Retain');
+  const text = JSON.stringify({ from, uid: uidOf(old), policy, claim } satisfies Progress);
+  const patch = patchOf(volume, { persistentVolumeReclaimPolicy: 'Retain' }, text);
+  return whileInUse(snapshot, request) ?? { do: 'retain', patch, claim };
+}
+
+const nameTaken = ({ from, to, volume }: Request) =>
+  refuse(
+    `PVC ${to} already exists, and may have the only copy of your data`,
+    volume === undefined
+      ? `look at the files in both PVCs. Only if the data is in ${from} and you need nothing in ${to}, delete ${to} and run this again`
+      : `stop its pods, keep its data with \`ordinal reassign pvc/${to} --to ${to}-newer\`, and run this again`,
+  );
+
+const isFinished = ({ status }: Pod) => status?.phase === 'Succeeded' || status?.phase === 'Failed';
+
+function whileInUse({ users }: Snapshot, { from, namespace }: Request): Step | undefined {
+  if (users.length === 0) return undefined;
+  const staying = users.filter(({ metadata }) => !metadata.deletionTimestamp);
+  const namesOf = (pods: readonly Pod[], separator = ', ') => pods.map(nameOf).join(separator);
+  if (staying.length === 0) return { do: 'wait', until: `pod ${namesOf(users)} is gone` };
+  const active = staying.filter((pod) => !isFinished(pod));
+  const [problem, action] =
+    active.length > 0
+      ? [`pod ${namesOf(active)} uses PVC ${from}`, 'delete its workload, or scale it to zero']
+      : [
+          `pod ${namesOf(staying)} has finished, but keeps PVC ${from} from being deleted`,
+          `run \`kubectl delete pod ${namesOf(staying, ' ')} -n ${namespace}\`, and then this again`,
+        ];
+  return { do: 'refuse', problem, action, isOfPod: true };
+}
+
+function continuation(
+  snapshot: Snapshot & { readonly volume: PersistentVolume },
+  { from, uid, policy, claim }: Progress,
+  request: Request,
+): Step {
+  const { old, next, volume } = snapshot;
+  const { claimRef, persistentVolumeReclaimPolicy } = volume.spec ?? {};
+  const to = nameOf(claim);
+  if (to !== request.to || from !== request.from) {
+    const action = `finish that with \`ordinal reassign pvc/${from} --to ${to}\``;
+    return refuse(`the volume of PVC ${from} is already on its way to ${to}`, action);
+  }
+  if (persistentVolumeReclaimPolicy !== 'Retain') {
+    const problem = `the reclaim policy of PersistentVolume ${nameOf(volume)} was changed`;
+    return refuse(problem, 'set it to Retain, and run this again');
+  }
+  if (next?.spec?.volumeName && next.spec.volumeName !== nameOf(volume)) return nameTaken(request);
+  if (old && uidOf(old) === uid) {
+    const deletion: Step = old.metadata.deletionTimestamp
+      ? { do: 'wait', until: `PVC ${from} is gone` }
+      : { do: 'delete', uid };
+    return whileInUse(snapshot, request) ?? deletion;
+  }
+  if (claimRef?.uid === uid || !claimRef) {
+    const reference = { namespace: request.namespace, name: to, uid: null, resourceVersion: null };
+    return { do: 'reserve', patch: patchOf(volume, { claimRef: reference }) };
+  }
+  if (claimRef.name !== to || claimRef.namespace !== request.namespace) {
+    const problem = `PersistentVolume ${nameOf(volume)} was given to PVC ${claimRef.name}`;
+    return refuse(problem, 'find out who did that; the volume is retained');
+  }
+  if (!next) return { do: 'create', claim };
+  const isBound = next.status?.phase === 'Bound' && volume.status?.phase === 'Bound';
+  if (!isBound || claimRef.uid !== uidOf(next) || next.metadata.deletionTimestamp) {
+    return { do: 'wait', until: `PVC ${to} is bound` };
+  }
+  return { do: 'restore', patch: patchOf(volume, { persistentVolumeReclaimPolicy: policy }, null) };
+}
+
+/** It applies only to the volume as it was judged. */
+function patchOf({ metadata }: PersistentVolume, spec: object, progress?: string | null): object {
+  const annotations = progress === undefined ? {} : { [PROGRESS]: progress };
+  return { metadata: { resourceVersion: metadata.resourceVersion, annotations }, spec };
+}
+
+function newClaim(
+  old: PersistentVolumeClaim,
+  volume: PersistentVolume,
+  { namespace, from, to, release }: Request,
+): PersistentVolumeClaim {
+  const { metadata, spec = {} } = old;
+  const { [MANAGED_BY]: _manager, ...labels } = metadata.labels ?? {};
+  const kept = Object.entries(metadata.annotations ?? {}).filter(
+    ([key]) => !OF_OLD_CLAIM.test(key),
+  );
+  // The chart brings its own labels and annotations, with which the old ones would conflict.
+  const own =
+    release === undefined
+      ? { labels, annotations: Object.fromEntries(kept) }
+      : {
+          labels: { [MANAGED_BY]: 'Helm' },
+          annotations: {
+            'meta.helm.sh/release-name': release,
+            'meta.helm.sh/release-namespace': namespace,
+            // The previous revision does not have this PVC, so a rollback would delete it.
+            'helm.sh/resource-policy': 'keep',
+          },
+        };
+  const { dataSource: _source, dataSourceRef: _reference, selector: _selector, ...rest } = spec;
+  const annotations = { ...own.annotations, [ORIGIN]: from, ...originMark(old, nameOf(volume)) };
+  const storageClassName = volume.spec?.storageClassName ?? '';
+  return {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name: to, namespace, labels: own.labels, annotations },
+    spec: { ...rest, storageClassName, volumeName: nameOf(volume) },
+  };
+}
