@@ -5,6 +5,7 @@ import {
   bannedCallsAllowed,
   builtInRules,
   entryModules,
+  groups,
   isIn,
   mayImport,
   moduleOf,
@@ -42,10 +43,16 @@ test('modules import only what their rules allow', () => {
   expect(violations(product, mayUse)).toEqual([]);
 });
 
+test('each folder of src imports only the folders before it', () => {
+  const rank = (path: string) => groups.findIndex((group) => isIn(path, [group]));
+  const grouped = product.filter(({ path }) => !isIn(path, entryModules));
+  expect(violations(grouped, (file, target) => rank(target) <= rank(file))).toEqual([]);
+});
+
 test('no module imports an entry point or a file outside src', () => {
   const inside = (file: string, target: string) =>
     isIn(file, entryModules) ||
-    (target === 'package.json' && isIn(file, ['base', 'host/project'])) ||
+    (target === 'package.json' && isIn(file, ['core/base', 'operator/scaffold'])) ||
     (target.startsWith('src/') && !isIn(target, entryModules));
   expect(violations(source, inside)).toEqual([]);
 });
@@ -59,22 +66,24 @@ test('operators import the built package only', () => {
 });
 
 test('controllers never import each other', () => {
-  const folder = (path: string) => path.split('/').slice(0, 3).join('/');
-  const controllers = product.filter(({ path }) => path.startsWith('src/controllers/'));
+  const folder = (path: string) => path.split('/').slice(0, 4).join('/');
+  const controllers = product.filter(({ path }) => path.startsWith('src/cluster/controllers/'));
   const apart = (file: string, target: string) =>
-    !target.startsWith('src/controllers/') || folder(file) === folder(target);
+    !target.startsWith('src/cluster/controllers/') || folder(file) === folder(target);
   expect(violations(controllers, apart)).toEqual([]);
 });
 
 test('plans import only api and pure parts of base', () => {
   const plans = product.filter(({ path }) => planFiles.test(path));
   const pure = (_file: string, target: string) =>
-    planFiles.test(target) || isIn(target, ['api', 'base/pure']);
+    planFiles.test(target) || isIn(target, ['core/api', 'core/base/pure']);
   expect(violations(plans, pure)).toEqual([]);
 });
 
 test('plans and api are synchronous and import no built-in modules', () => {
-  const pure = product.filter(({ path }) => planFiles.test(path) || path.startsWith('src/api/'));
+  const pure = product.filter(
+    ({ path }) => planFiles.test(path) || path.startsWith('src/core/api/'),
+  );
   const asynchronous = pure.flatMap((file) =>
     file.lines
       .filter((line) => /\basync\b|\bawait\b|\bPromise\b/.test(codeOf(line)))
@@ -105,7 +114,7 @@ test.each(builtInRules)('$modules are imported only in their folders', ({ module
   expect(found).toEqual([]);
 });
 
-test.each(bannedCalls)('$what is used only in base, host and cmd', ({ pattern }) => {
+test.each(bannedCalls)('$what is used only in the folders that provide it', ({ pattern }) => {
   const strangers = product.filter(({ path }) => !isIn(path, bannedCallsAllowed));
   const found = strangers.flatMap((file) =>
     file.lines

@@ -1,84 +1,107 @@
 // The import rules of src/. Every rule names folders, never files. Widening a rule needs a decision
 // record (docs/decisions).
 
-const CLIENT_LAYER = ['base', 'api', 'client'];
+/** The folders of src/. Each imports only those before it. */
+export const groups = ['core', 'statefulset', 'cluster', 'operator', 'tools', 'cmd'];
+
+const within =
+  (group: string) =>
+  (...folders: string[]) =>
+    folders.map((folder) => `${group}/${folder}`);
+const core = within('core');
+const cluster = within('cluster');
+const operator = within('operator');
+const tools = within('tools');
+
+const CLIENT = core('base', 'api', 'client');
+const WORKLOAD = [...CLIENT, 'core/workload'];
 const SERVER_PARTS = [
-  ...CLIENT_LAYER,
-  'apiserver',
-  'controllers',
-  'faults',
-  'multicluster/link',
-  'multicluster/serviceimport',
-  'net',
-  'node',
-  'pki',
-  'storage',
-  'workload',
+  ...WORKLOAD,
+  'core/pki',
+  'statefulset/controller',
+  ...cluster('apiserver', 'controllers', 'faults', 'multicluster', 'net', 'node', 'storage'),
 ];
-const EXPLAINERS = [...CLIENT_LAYER, 'workload', 'controllers'];
+const LINT_INPUT = [
+  ...CLIENT,
+  ...core('archive', 'shell', 'user-files'),
+  ...tools('catalog', 'lint'),
+];
 
 /** The entry points and the command line. They may import everything, and nothing imports them. */
 export const entryModules = ['cmd', 'index', 'testing'];
 
 /** What each folder may import besides itself. The rule of the innermost folder applies. */
 export const mayImport: Readonly<Record<string, readonly string[]>> = {
-  base: ['base/pure'],
-  'base/pure': [],
-  api: ['base/pure'],
-  archive: ['base'],
-  pki: ['base', 'api'],
-  storage: ['base'],
-  client: ['base', 'api'],
-  apiserver: ['base', 'api', 'archive', 'pki', 'storage'],
-  workload: CLIENT_LAYER,
-  faults: CLIENT_LAYER,
-  'volume-copy': [...CLIENT_LAYER, 'archive'],
-  node: [...CLIENT_LAYER, 'archive'],
-  net: [...CLIENT_LAYER, 'net/transport', 'node/runtime'],
-  'net/transport': ['base', 'api'],
-  controllers: [...CLIENT_LAYER, 'workload', 'volume-copy'],
-  owners: CLIENT_LAYER,
-  backup: [...CLIENT_LAYER, 'archive', 'owners', 'workload', 'volume-copy'],
-  'multicluster/link': [...CLIENT_LAYER, 'net', 'pki'],
-  'multicluster/serviceimport': CLIENT_LAYER,
-  'multicluster/move': [...CLIENT_LAYER, 'workload', 'volume-copy', 'backup'],
-  reassign: [...CLIENT_LAYER, 'owners'],
-  catalog: ['base/pure', 'api'],
-  lint: ['base', 'api', 'apiserver', 'catalog'],
-  audit: [...CLIENT_LAYER, 'catalog', 'lint', 'owners/plan'],
-  explain: [...EXPLAINERS, 'catalog', 'net/policy/plan'],
-  rollout: EXPLAINERS,
-  lesson: [...CLIENT_LAYER, 'workload', 'explain'],
-  dashboard: [...EXPLAINERS, 'audit', 'explain', 'lesson', 'rollout'],
-  operator: [...CLIENT_LAYER, 'workload', 'pki'],
-  'operator/harness': [...CLIENT_LAYER, 'operator', 'apiserver'],
-  embedded: SERVER_PARTS,
-  host: [
-    ...SERVER_PARTS,
-    'archive',
-    'catalog',
-    'embedded',
-    'dashboard',
-    'explain',
-    'lesson',
-    'lint',
+  'core/base': core('base/pure'),
+  'core/base/pure': [],
+  'core/api': core('base/pure'),
+  'core/archive': core('base'),
+  'core/shell': core('base'),
+  'core/pki': core('base', 'api'),
+  'core/client': core('base', 'api'),
+  'core/user-files': CLIENT,
+  'core/workload': CLIENT,
+  'core/volume-copy': [...CLIENT, 'core/archive'],
+
+  'statefulset/controller': [...WORKLOAD, 'core/volume-copy'],
+  'statefulset/rollout': [...WORKLOAD, 'statefulset/controller'],
+
+  'cluster/storage': core('base'),
+  'cluster/apiserver': [...core('base', 'api', 'archive', 'pki'), 'cluster/storage'],
+  'cluster/faults': CLIENT,
+  'cluster/node': [...CLIENT, 'core/archive'],
+  'cluster/net': [...CLIENT, ...cluster('net/transport', 'node/runtime')],
+  'cluster/net/transport': core('base', 'api'),
+  'cluster/controllers': WORKLOAD,
+  'cluster/multicluster/link': [...CLIENT, 'core/pki', 'cluster/net'],
+  'cluster/multicluster/serviceimport': CLIENT,
+  'cluster/embedded': SERVER_PARTS,
+  'cluster/host': [...SERVER_PARTS, ...core('archive', 'shell', 'user-files'), 'cluster/embedded'],
+  'cluster/envtest': [
+    ...core('base', 'api', 'pki', 'shell'),
+    ...cluster('apiserver', 'embedded', 'host', 'storage'),
   ],
-  envtest: ['base', 'api', 'apiserver', 'embedded', 'host', 'pki', 'storage'],
-  checkpoint: ['base', 'api', 'apiserver', 'archive', 'storage', 'node', 'host'],
-  check: [
-    ...CLIENT_LAYER,
-    'workload',
-    'backup',
-    'catalog',
-    'checkpoint',
-    'explain',
-    'faults',
-    'host',
-    'lint',
-    'volume-copy',
+  'cluster/checkpoint': [
+    ...core('base', 'api', 'archive', 'shell'),
+    ...cluster('apiserver', 'storage', 'node', 'host'),
   ],
-  'set-controller': [...CLIENT_LAYER, 'workload', 'controllers', 'operator', 'host'],
-  integrations: [...CLIENT_LAYER, 'apiserver', 'operator', 'set-controller'],
+
+  'operator/framework': [...WORKLOAD, 'core/pki'],
+  'operator/framework/harness': [...CLIENT, 'cluster/apiserver', 'operator/framework'],
+  'operator/install': [...WORKLOAD, 'statefulset/controller', 'cluster/host', 'operator/framework'],
+  'operator/integrations': [...CLIENT, 'cluster/apiserver', ...operator('framework', 'install')],
+  'operator/scaffold': [...core('base', 'api', 'shell'), 'cluster/host/image'],
+
+  'tools/catalog': core('base/pure', 'api'),
+  'tools/owners': CLIENT,
+  'tools/backup': [...WORKLOAD, ...core('archive', 'volume-copy'), 'tools/owners'],
+  'tools/move': [...WORKLOAD, 'core/volume-copy', 'tools/backup'],
+  'tools/reassign': [...CLIENT, 'tools/owners'],
+  'tools/lint': [...core('base', 'api'), 'cluster/apiserver', 'tools/catalog'],
+  'tools/lint/render': LINT_INPUT,
+  'tools/lint/repository': [...LINT_INPUT, ...cluster('host/directory', 'node/image/registry')],
+  'tools/lint/github': LINT_INPUT,
+  'tools/audit': [...CLIENT, ...tools('catalog', 'lint', 'owners/plan')],
+  'tools/explain': [
+    ...WORKLOAD,
+    'core/shell',
+    'statefulset/controller',
+    ...cluster('controllers', 'net/policy/plan'),
+    'tools/catalog',
+  ],
+  'tools/lesson': [...WORKLOAD, ...cluster('faults', 'host/lifecycle'), 'tools/explain'],
+  'tools/dashboard': [
+    ...WORKLOAD,
+    'core/shell',
+    'statefulset',
+    ...tools('audit', 'explain', 'lesson'),
+  ],
+  'tools/check': [
+    ...WORKLOAD,
+    ...core('shell', 'user-files', 'volume-copy'),
+    ...cluster('checkpoint', 'faults', 'host'),
+    ...tools('backup', 'catalog', 'explain', 'lint'),
+  ],
 };
 
 /** Whether a file is in one of the folders of src/, or is the top-level file of that name. */
@@ -93,7 +116,7 @@ export function moduleOf(path: string): string | undefined {
 }
 
 /** Planners are pure and synchronous. They import only other planners, `api` and `base/pure`. */
-export const planFiles = /^src\/(?!dashboard\/page\/).*\/plan\//;
+export const planFiles = /^src\/(?!tools\/dashboard\/page\/).*\/plan\//;
 
 export interface BuiltInRule {
   readonly modules: readonly string[];
@@ -101,42 +124,45 @@ export interface BuiltInRule {
   readonly folders: readonly string[];
 }
 
+/** A feature keeps its own input and output, beside its pure `plan/`. These folders have it. */
+const INPUT_AND_OUTPUT = [
+  'core/shell',
+  'cluster/host',
+  'operator/scaffold',
+  ...tools('lint/render', 'lint/repository', 'lint/github', 'dashboard/host'),
+];
+
 export const builtInRules: readonly BuiltInRule[] = [
   {
     modules: ['node:child_process', 'node:worker_threads', 'node:cluster'],
-    folders: ['node', 'host', 'volume-copy/agent', 'backup/storage/cleanup'],
+    folders: [
+      ...INPUT_AND_OUTPUT,
+      'core/volume-copy/agent',
+      'cluster/node',
+      'tools/backup/storage/cleanup',
+    ],
   },
   {
     modules: ['node:fs', 'node:fs/promises'],
     folders: [
-      'base',
-      'storage',
-      'node',
-      'host',
-      'backup',
-      'checkpoint',
+      ...INPUT_AND_OUTPUT,
+      ...core('base', 'client/connection', 'user-files', 'volume-copy/agent'),
+      ...cluster('storage', 'node', 'checkpoint', 'envtest', 'net/policy'),
+      'operator/install/fencing',
+      ...tools('backup', 'check/observe', 'lesson'),
       'cmd',
-      'envtest',
       'testing',
-      'client/connection',
-      'net/policy',
-      'set-controller/fencing',
-      'volume-copy/agent',
     ],
   },
   {
     modules: ['node:net', 'node:dgram'],
     folders: [
-      'apiserver',
-      'check/agent',
-      'client',
-      'net',
-      'node',
-      'host',
+      ...INPUT_AND_OUTPUT,
+      'core/client',
+      ...cluster('apiserver', 'net', 'node', 'envtest', 'multicluster/link/tunnel'),
+      'operator/install/fencing',
+      'tools/check/agent',
       'cmd',
-      'envtest',
-      'multicluster/link/tunnel',
-      'set-controller/fencing',
     ],
   },
 ];
@@ -161,10 +187,10 @@ export const bannedCalls: readonly BannedCall[] = [
 
 /** The folders that provide them to the others. */
 export const bannedCallsAllowed = [
-  'base',
-  'host',
+  ...INPUT_AND_OUTPUT,
+  'core/base',
+  'cluster/envtest',
+  'operator/install/fencing',
+  'tools/dashboard/page/browser',
   'cmd',
-  'envtest',
-  'set-controller/fencing',
-  'dashboard/page/browser',
 ];
