@@ -112,10 +112,15 @@ test('relative links in documents lead to files and headings that exist', () => 
   expect(broken).toEqual([]);
 });
 
-test('the index of the manual links to every guide and reference page', () => {
+test('the index of the manual, or else CONTRIBUTING, links to every page', () => {
   const index = readFileSync(at('docs/README.md'), 'utf8');
+  const contributing = readFileSync(at('CONTRIBUTING.md'), 'utf8');
+  const isLinked = (path: string) =>
+    /^docs\/(contributing|semantics\/proofs)/.test(path)
+      ? contributing.includes(`(${path})`)
+      : index.includes(`(${path.slice('docs/'.length)})`);
   const pages = documents.filter((path) => /^docs\/(?!decisions|README)/.test(path));
-  expect(pages.filter((path) => !index.includes(`(${path.slice('docs/'.length)})`))).toEqual([]);
+  expect(pages.filter((path) => !isLinked(path))).toEqual([]);
 });
 
 test('documents name only scripts that exist', () => {

@@ -1,6 +1,7 @@
 // The package as users get it: packed, installed in a folder elsewhere, compiled against its types.
 import {
   cpSync,
+  existsSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -53,6 +54,21 @@ beforeAll(async () => {
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 test('it is light', () => expectLightInstall(join(modules, 'ordinalset')));
+
+test('the relative links of its pages lead to its own files', () => {
+  const own = join(modules, 'ordinalset');
+  const pages = readdirSync(own, { recursive: true, encoding: 'utf8' }).filter(
+    (path) => path.endsWith('.md') && !path.startsWith('node_modules'),
+  );
+  expect(pages).toContain('docs/README.md');
+  const dead = pages.flatMap((page) =>
+    [...readFileSync(join(own, page), 'utf8').matchAll(/(?:\]\(|\bsrc(?:set)?=")([^)"#\s]+)/g)]
+      .map(([, link = '']) => link)
+      .filter((link) => !/^\w+:/.test(link) && !existsSync(join(own, dirname(page), link)))
+      .map((link) => `${page}: ${link}`),
+  );
+  expect(dead).toEqual([]);
+});
 
 test('it has the licence of each package in its bundles', () => {
   const dist = join(modules, 'ordinalset/dist');
