@@ -71,7 +71,11 @@ export default defineConfig({
     experimental: { viteModuleRunner: needsVite, nodeLoader: false },
     setupFiles: ['test/seed-properties.ts'],
     // Servers of tests leave the images of whoever runs the tests alone.
-    env: { XDG_DATA_HOME: join(tmpdir(), 'ordinal-tests') },
+    env: {
+      XDG_DATA_HOME: join(tmpdir(), 'ordinal-tests'),
+      // Only the tests of this period wait for it.
+      ORDINAL_MIN_READY: '1ms',
+    },
     // `npm test` runs `unit*` and `paths`, and `npm run test:all` also `long*`.
     projects: [
       project(

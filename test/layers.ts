@@ -81,7 +81,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   'tools/lint/render': LINT_INPUT,
   'tools/lint/repository': [...LINT_INPUT, ...cluster('host/directory', 'node/image/registry')],
   'tools/lint/github': LINT_INPUT,
-  'tools/audit': [...CLIENT, ...tools('catalog', 'lint', 'owners/plan')],
+  'tools/audit': [...CLIENT, ...tools('catalog', 'lint', 'owners/plan', 'backup/plan')],
   'tools/explain': [
     ...WORKLOAD,
     'core/shell',

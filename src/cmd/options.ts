@@ -16,16 +16,25 @@ export function wholeNumber(max: number) {
   };
 }
 
-/** Milliseconds of a duration as Go writes it: `1m30s`, `1.5s`; not zero. */
+/** Milliseconds of a duration as Go writes it, or with days: `1m30s`, `7d`; not zero. */
 export function duration(text: string): number {
-  const ms = goDurationMs(text) ?? 0;
+  const ms =
+    goDurationMs(text.replace(/^(\d+(?:\.\d+)?)d/, (_, days: string) => `${Number(days) * 24}h`)) ??
+    0;
   if (ms > 0) return ms;
-  throw new InvalidArgumentError('must be a duration such as 15s, 1m30s or 500ms');
+  throw new InvalidArgumentError('must be a duration such as 15s, 1m30s or 7d');
 }
 
 export function durationOption(flag: string, description: string, value: string): Option {
   const option = new Option(`${flag} <duration>`, description);
   return option.argParser(duration).default(duration(value), value);
+}
+
+/** `--plan` is its earlier name. */
+export function addDryRunOption(command: Command, description: string): Command {
+  return command
+    .option('--dry-run', description)
+    .addOption(new Option('--plan').implies({ dryRun: true }).hideHelp());
 }
 
 /** For the commands that reach volumes through helper pods. */

@@ -11,6 +11,7 @@ const WORDS: Readonly<Record<string, readonly string[]>> = {
   plan: ['diff', 'preview'],
   heal: ['fix', 'repair'],
   example: ['examples', 'sample', 'samples', 'template'],
+  'backup list': ['backups'],
   'image ls': ['images'],
   'image load': ['load'],
   'image pull': ['pull'],

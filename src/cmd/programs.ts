@@ -19,7 +19,9 @@ async function ordinal(host: ProgramHost): Promise<void> {
     case 'lint':
       return await runCommandLine([(await import('./commands/lint.ts')).lintCommand()]);
     case 'backup':
-      return await runCommandLine([(await import('./commands/backup.ts')).backupCommand()]);
+      return await runCommandLine([
+        (await import('./commands/backup.ts')).backupCommand(process.argv.slice(3)),
+      ]);
     case 'ui':
       return await runCommandLine([(await import('./commands/ui.ts')).uiCommand()]);
     default:

@@ -1,14 +1,13 @@
-// Ctrl-C and SIGTERM let a command put away what it has begun; a second one ends it at once.
+// Ctrl-C, SIGTERM and SIGHUP let a command clean up. A second Ctrl-C or SIGTERM ends it at once.
 import { OrdinalError } from '../core/base/errors.ts';
 
 export function untilInterrupted(): AbortSignal {
   const controller = new AbortController();
   const action = 'its work is incomplete; run the same command again';
-  for (const name of ['SIGINT', 'SIGTERM'] as const) {
-    process.once(name, () => {
-      controller.abort(new OrdinalError('ORD_INTERRUPTED', 'interrupted', { action }));
-    });
-  }
+  const interrupt = () =>
+    controller.abort(new OrdinalError('ORD_INTERRUPTED', 'interrupted', { action }));
+  // When a terminal is closed, both the shell and the kernel may send SIGHUP.
+  process.once('SIGINT', interrupt).once('SIGTERM', interrupt).on('SIGHUP', interrupt);
   return controller.signal;
 }
 

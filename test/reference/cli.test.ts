@@ -43,12 +43,11 @@ function sectionOf(command: Command, path = command.name()): string[] {
   const subcommands = help.visibleCommands(command).filter((each) => each.name() !== 'help');
   const heading = `${path.includes(' ') ? '####' : '###'} \`ordinal ${path}\``;
   const summary = [sentence(command.description()), NOTES[path]].filter(Boolean).join(' ');
-  if (subcommands.length > 0) {
-    const below = subcommands.flatMap((each) => sectionOf(each, `${path} ${each.name()}`));
+  const below = subcommands.flatMap((each) => sectionOf(each, `${path} ${each.name()}`));
+  if (below.length > 0 && command.registeredArguments.length === 0)
     return [heading, summary, ...below];
-  }
   const examples = ['```console', ...(EXAMPLES[path] ?? []), '```'].join('\n');
-  return [heading, summary, examples, ...parametersOf(command)];
+  return [heading, summary, examples, ...parametersOf(command), ...below];
 }
 
 test('the command-line reference is current (else: npm run docs)', () => {

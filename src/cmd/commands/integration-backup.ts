@@ -2,7 +2,7 @@
 import { Command, Option } from 'commander';
 import type { BackupSchedule } from '../../operator/integrations/backup-schedule.ts';
 import { duration, nonEmpty } from '../options.ts';
-import { addRetentionOptions } from './backup.ts';
+import { addRetentionOptions } from './backup-options.ts';
 
 type Options = Omit<BackupSchedule, 'target' | 'set' | 'flags'> & Readonly<Record<string, unknown>>;
 

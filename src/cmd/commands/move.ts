@@ -1,20 +1,20 @@
 // Declares the arguments and options of `ordinal move`.
 import { Command, Option } from 'commander';
 import type { MoveCommandOptions } from '../move/move.ts';
-import { addClusterOptions, durationOption, nonEmpty } from '../options.ts';
+import { addClusterOptions, durationOption, nonEmpty, addDryRunOption } from '../options.ts';
 
 export function moveCommand(): Command {
   const command = new Command('move')
     .description('move a running set with its data to another cluster')
     .argument('<set>', 'the set to move, such as sts/web or oset/web')
     .requiredOption('--to <context>', 'context of the target cluster', nonEmpty);
+  addDryRunOption(command, 'show the steps, sizes and estimated downtime, and change nothing');
   return addClusterOptions(command)
     .option(
       '--other-kubeconfig <file>',
       'kubeconfig file of the target cluster (default: the same file)',
       nonEmpty,
     )
-    .option('--plan', 'show the steps, sizes and estimated downtime, and change nothing')
     .option('--back', 'reverse the move; the members return with their current data')
     .option('--at-once', 'stop all members together, so that they never run in both clusters')
     .addOption(

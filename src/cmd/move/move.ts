@@ -27,7 +27,7 @@ import { answeringClient } from '../../tools/move/answering-client.ts';
 export interface MoveCommandOptions extends ClusterOptions {
   readonly to: string;
   readonly otherKubeconfig?: string;
-  readonly plan?: boolean;
+  readonly dryRun?: boolean;
   readonly back?: boolean;
   readonly atOnce?: boolean;
   readonly oneByOne?: boolean;
@@ -53,7 +53,7 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
   const here = open(options, options.context ?? 'this cluster');
   const other = { context: options.to, ...(kubeconfig ? { kubeconfig } : {}) };
   const there = open(other, options.to);
-  if (!options.plan)
+  if (!options.dryRun)
     printFirstLine(`moving ${words} ${options.back ? 'back from' : 'to'} ${options.to}`);
   const name = await readSetName(words, here).catch((error: unknown) => {
     if (!(error instanceof OrdinalError) || error.code !== 'ORD_BACKUP_WHAT') throw error;
@@ -82,7 +82,7 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
   const agent = readFileSync(programPath('move-agent'));
   const clusterOf = (site: Site) => (site === first ? here : there);
   const operations = helperPodOperations({ ...work, clusterOf, set: name, agent, onPassed });
-  if (options.plan) return await printPlan(journey, wishes, operations);
+  if (options.dryRun) return await printPlan(journey, wishes, operations);
 
   // It also keeps the process alive, which timers of the system clock do not.
   setInterval(() => {

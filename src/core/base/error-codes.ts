@@ -348,18 +348,18 @@ export const ERRORS_BY_TOPIC = {
       cause:
         'The location contains backups of several other clusters, so Ordinal cannot choose the latest one.',
       remedy:
-        'Append the name of a backup to the source. `ordinal restore SOURCE --list` shows the names.',
+        'Append the name of a backup to the source. `ordinal backup list SOURCE` shows the names.',
     },
     ORD_BACKUP_BREAK: {
       cause:
         'The volumes in the last backup were replaced or have lost their data since an earlier backup.',
       remedy:
-        'Append the name of one of the two backups to the source. If the new data is right, release the earlier one with `--release-hold`.',
+        'Append the name of one of the two backups to the source. If the new data is right, release the earlier one with `backup release`.',
     },
     ORD_BACKUP_DAMAGED: {
       cause: 'A file of the backup is missing or malformed, or it does not match its checksum.',
       remedy:
-        'Choose another backup from `ordinal restore SOURCE --list`. Backups in one folder share unchanged files, so others may be damaged too.',
+        'Choose another backup from `ordinal backup list SOURCE`. Backups in one folder share unchanged files, so others may be damaged too.',
     },
     ORD_BACKUP_FOREIGN: {
       cause: 'The file exists but is not an Ordinal backup archive.',
@@ -377,15 +377,17 @@ export const ERRORS_BY_TOPIC = {
     },
     ORD_BACKUP_MISSING: {
       cause: 'The location contains no backup with this name, or none of this set.',
-      remedy: 'Check the location with `ordinal restore SOURCE --list`.',
+      remedy: 'Check the location with `ordinal backup list SOURCE`.',
     },
     ORD_BACKUP_MOVED: {
       cause: 'The set is being moved, or has been moved, to another cluster.',
       remedy: 'Finish the move, and back up the set in the cluster where it runs.',
     },
     ORD_BACKUP_NAME: {
-      cause: 'The target of a new backup is the name of a backup.',
-      remedy: 'Specify the directory or bucket that contains it. Each backup gets its own name.',
+      cause:
+        'The target of a new backup is the name of a backup, or looks like an object or a remote location.',
+      remedy:
+        'Specify a folder or an S3 bucket first. Begin the path with `./` if you mean a new folder with such a name.',
     },
     ORD_BACKUP_STOP: {
       cause:
@@ -490,12 +492,12 @@ export const ERRORS_BY_TOPIC = {
     },
     ORD_VERIFY: {
       cause:
-        'The restored backup failed a check, the scratch namespace cannot be used, or an option of `--verify` was given without it.',
+        'The restored backup failed a check, the scratch namespace cannot be used, or an option of `backup verify` was given without it.',
       remedy:
         'Fix the cause in the message. Do not rely on the backup until a verification succeeds.',
     },
     ORD_VERIFY_ISOLATION: {
-      cause: 'The copy that `--verify` starts would not be isolated from the original.',
+      cause: 'The copy that `backup verify` starts would not be isolated from the original.',
       remedy:
         'Verify in a cluster that enforces NetworkPolicies. Add `--without-isolation` only if the copy cannot reach the original or never connects to it.',
     },

@@ -9,6 +9,8 @@ export interface Work {
   readonly image?: string | undefined;
   /** The limit of each single wait. Default: 10 minutes, and a day for snapshots. */
   readonly timeoutMs?: number | undefined;
+  /** How long restored pods must stay ready without a restart. Default: 30 seconds. */
+  readonly minReadyMs?: number | undefined;
   /** Called while the data of a volume is transferred, and with undefined when that has ended. */
   readonly onProgress?: ((progress: Progress | undefined) => void) | undefined;
 }
@@ -28,5 +30,12 @@ export const timeoutOf = ({ timeoutMs }: Work) => timeoutMs ?? DEFAULT_TIMEOUT_M
 /** Picks the fields from the options of a call, and fills in the defaults. */
 export function workOf(options: Partial<Work>): Work {
   const { signal = new AbortController().signal, warn = () => {}, image, timeoutMs } = options;
-  return { signal, warn, image, timeoutMs, onProgress: options.onProgress };
+  return {
+    signal,
+    warn,
+    image,
+    timeoutMs,
+    minReadyMs: options.minReadyMs,
+    onProgress: options.onProgress,
+  };
 }

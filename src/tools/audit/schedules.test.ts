@@ -145,7 +145,7 @@ describe('a schedule that writes to a PVC', () => {
   const pod = (line: string) => object('v1 Pod', 'p', template(line, mounting('backups')));
   test.each([
     ['nothing else', [], /^not-needed/],
-    ['the check of its age', [pod('restore /b --list')], /^not-needed/],
+    ['the check of its age', [pod('backup list /b')], /^not-needed/],
     [
       'a reader',
       [deployment(template('serve', mounting('backups', { readOnly: true })))],

@@ -1,4 +1,4 @@
-// Recognizes the temporary copies that `ordinal restore --verify` starts.
+// Recognizes the temporary copies that `ordinal backup verify` starts.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { SCRATCH_LABEL } from '../../../core/api/ordinal/restore-marks.ts';
 import type { AuditFinding, Facts } from './finding.ts';
@@ -23,6 +23,6 @@ export function scratchAcceptor({ inventory, volumes, nowMs }: Facts) {
   }
   return ({ object }: AuditFinding): string | undefined =>
     scratch.has(namespaceOf(object)) && !isOld(object)
-      ? `It is taken for a copy of \`ordinal restore --verify\`, because it is less than a day old and its namespace has the label ${SCRATCH_LABEL}.`
+      ? `It is taken for a copy of \`ordinal backup verify\`, because it is less than a day old and its namespace has the label ${SCRATCH_LABEL}.`
       : undefined;
 }

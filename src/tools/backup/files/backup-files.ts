@@ -91,7 +91,7 @@ export async function visitSelected(files: BackupFiles, source: FileSource, visi
   const unmatched = await files.visit(paths, visitor);
   if (unmatched.length === 0) return;
   const message = `the backup ${files.backup} does not contain ${listOf(unmatched.map(textOf))}`;
-  const action = 'a path begins with the name of its PVC; --list-files without --path shows all';
+  const action = 'a path begins with the name of its PVC; `backup files` without --path shows all';
   throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
 }
 

@@ -1,4 +1,4 @@
-// `restore --extract-to`: copies files from a backup into a folder of this machine.
+// `backup extract --to`: copies files from a backup into a folder of this machine.
 import { errorMessage, OrdinalError, systemErrorCode } from '../../../core/base/errors.ts';
 import type { Work } from '../../../core/volume-copy/work.ts';
 import { openFiles, visitSelected } from './backup-files.ts';

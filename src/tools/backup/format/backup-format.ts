@@ -219,7 +219,7 @@ export function damaged(
 ): OrdinalError {
   const message = `the backup ${name} is damaged: ${file} ${fault}`;
   const action =
-    'choose another backup from `ordinal restore SOURCE --list`; in a folder, older ones may share the damaged file';
+    'choose another backup from `ordinal backup list SOURCE`; in a folder, older ones may share the damaged file';
   return new OrdinalError('ORD_BACKUP_DAMAGED', message, { action });
 }
 

@@ -60,7 +60,7 @@ it('a set that was backed up in another namespace is found there', async () => {
     message: 'there is no backup of default.web',
     action: 'use -n shop if you mean the set in that namespace',
   });
-  const action = 'see `ordinal restore SOURCE --list`';
+  const action = 'see `ordinal backup list SOURCE`';
   await expect(readBackup({ place }, 'default.eb')).rejects.toMatchObject({ action });
 });
 

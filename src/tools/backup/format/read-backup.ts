@@ -208,6 +208,6 @@ async function lastName(
   throw missing(`there is no backup of ${scope}`, action);
 }
 
-function missing(message: string, action = 'see `ordinal restore SOURCE --list`'): OrdinalError {
+function missing(message: string, action = 'see `ordinal backup list SOURCE`'): OrdinalError {
   return new OrdinalError('ORD_BACKUP_MISSING', message, { action });
 }

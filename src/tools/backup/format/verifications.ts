@@ -1,4 +1,4 @@
-// The results of `restore --verify`, which are stored with the backup that they are about.
+// The results of `backup verify`, which are stored with the backup that they are about.
 import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Work } from '../../../core/volume-copy/work.ts';

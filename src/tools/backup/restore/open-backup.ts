@@ -112,7 +112,7 @@ async function scopeWithClaim({ place, backup }: OpenPlace, { namespace, name }:
     if (volumes.some((volume) => volume.namespace === namespace && volume.claim === name))
       return scopeOf(one);
   }
-  const action = 'check the name and -n; see `ordinal restore SOURCE --list`';
+  const action = 'check the name and -n; see `ordinal backup list SOURCE`';
   throw new OrdinalError(
     'ORD_BACKUP_MISSING',
     `no backup has the data of PVC ${namespace}/${name}`,

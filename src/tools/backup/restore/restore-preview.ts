@@ -1,4 +1,4 @@
-// `ordinal restore --plan`: what a restore would do with each object. It changes nothing.
+// `ordinal restore --dry-run`: what a restore would do with each object. It changes nothing.
 import {
   keyOf,
   nameOf,

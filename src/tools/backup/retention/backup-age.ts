@@ -1,4 +1,4 @@
-// `restore --list --max-age`: whether each application has a good backup that is recent. Pure.
+// `backup list --max-age`: whether each application has a good backup that is recent. Pure.
 import { humanDuration } from '../../../core/api/meta/duration.ts';
 import { failureOf, isPartial, type DescribedBackup } from '../format/backup-description.ts';
 import { scopeOf, timeOfName } from '../format/backup-format.ts';

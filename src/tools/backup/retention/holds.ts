@@ -19,8 +19,7 @@ const CAUSES: Readonly<Record<Loss['cause'], readonly [string, string]>> = {
   unknown: ['may have received other data', 'may have received other data'],
 };
 
-export const releaseCommand = (backup: string) =>
-  `\`ordinal restore SOURCE/${backup} --release-hold\``;
+export const releaseCommand = (backup: string) => `\`ordinal backup release SOURCE/${backup}\``;
 
 /** For example, `PVC shop/data-web-0 has lost most of its data`. */
 export function lossText({ losses }: Break): string {

@@ -97,7 +97,7 @@ function unreadable(last: DescribedBackup, complete: DescribedBackup | undefined
   const message = `the last backup, ${last.name}, is ${state}: its description cannot be read`;
   const action = complete
     ? `to restore an older one, add /${complete.name} to the source`
-    : 'see `ordinal restore SOURCE --list`';
+    : 'see `ordinal backup list SOURCE`';
   return new OrdinalError(code, message, { action });
 }
 

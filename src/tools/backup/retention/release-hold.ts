@@ -1,4 +1,4 @@
-// `restore --release-hold`: lets retention delete the last backup before a break.
+// `backup release`: lets retention delete the last backup before a break.
 import { systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { RELEASE_FILE, scopeOf } from '../format/backup-format.ts';
@@ -8,9 +8,9 @@ import { describeRelated } from './read-history.ts';
 
 /** Deletes nothing. Returns the name of the backup. Throws OrdinalError unless it is held. */
 export async function releaseHold({ place, backup }: OpenPlace): Promise<string> {
-  const action = '`ordinal restore SOURCE --list` shows which backups are held';
+  const action = '`ordinal backup list SOURCE` shows which backups are held';
   if (backup === undefined) {
-    const message = '--release-hold needs the name of a backup at the end of the source';
+    const message = '`backup release` needs the name of a backup at the end of the source';
     throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
   }
   const all = await describeRelated(place, scopeOf(backup), await place.list());

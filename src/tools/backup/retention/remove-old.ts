@@ -1,5 +1,6 @@
 // Removes the backups that a retention policy does not keep, but only those that are known to be of
 // the same set and cluster, and never the last good one or one that a break holds.
+import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
 import type { Work } from '../../../core/volume-copy/work.ts';
@@ -10,7 +11,13 @@ import { readIntact, type BackupPlace } from '../storage/backup-place.ts';
 import { originOf } from '../format/cluster-id.ts';
 import { heldBackups, lossText, releaseCommand } from './holds.ts';
 import { describeRelated } from './read-history.ts';
-import { expiredBackups, hasRules, type RetentionPolicy } from './retention.ts';
+import {
+  expiredBackups,
+  hasRules,
+  type RetentionPolicy,
+  PREVIOUS_DAYS,
+  expiredPrevious,
+} from './retention.ts';
 
 export interface Retention {
   /** The backup that was just written or verified, each part of which was stored or checked. */
@@ -18,14 +25,41 @@ export interface Retention {
   readonly info: BackupInfo;
   readonly here: ClusterIdentity;
   readonly policy: RetentionPolicy;
+  readonly isDryRun?: boolean | undefined;
 }
 
-export async function removeOld(
+export const isOfSameLine = (
+  info: BackupInfo | undefined,
+  own: BackupInfo,
+  here: ClusterIdentity,
+) => originOf(info, here) === 'own' && info?.set === own.set && info?.setKind === own.setKind;
+
+/** `refused` are those that a bucket protects for longer than the policy keeps them. */
+export async function removeOld(place: BackupPlace, retention: Retention, work: Work) {
+  const [deleted, refused]: [string[], string[]] = [[], []];
+  const { policy, isDryRun } = retention;
+  for (const { name, info } of hasRules(policy) ? await removable(place, retention, work) : []) {
+    try {
+      if (!isDryRun) await place.remove(name);
+      deleted.push(name);
+      const reason = info?.previous
+        ? `whose data a restore replaced more than ${PREVIOUS_DAYS} days ago`
+        : 'which no --keep option keeps';
+      work.warn(`${isDryRun ? 'would delete' : 'deleted'} the backup ${name}, ${reason}`);
+    } catch (error) {
+      if (!(error instanceof OrdinalError) || error.code !== 'ORD_S3') throw error;
+      refused.push(name);
+      work.warn(`the old backup ${name} could not be deleted: ${errorMessage(error)}`);
+    }
+  }
+  return { deleted, refused };
+}
+
+async function removable(
   place: BackupPlace,
   { name: newest, info: own, here, policy }: Retention,
   { warn, signal }: Work,
-): Promise<void> {
-  if (!hasRules(policy)) return;
+): Promise<DescribedBackup[]> {
   const related = await describeRelated(place, scopeOf(newest), await place.list());
   const all = related.filter(
     ({ name, info }) => name <= newest && scopeOf(name) === scopeOf(newest) && !info?.previous,
@@ -39,12 +73,10 @@ export async function removeOld(
       `--keep cannot tell which cluster these backups are from, so delete them yourself when you no longer need them: ${listOf(unknown)}`,
     );
   }
-  const ours = all.filter(
-    ({ info }) =>
-      originOf(info, here) === 'own' && info?.set === own.set && info?.setKind === own.setKind,
-  );
+  const ours = all.filter(({ info }) => isOfSameLine(info, own, here));
   const expired = expiredBackups(ours, policy);
-  if (expired.length === 0) return;
+  const found = expiredPrevious(related, { newest, here, policy, nowMs: systemClock.now() });
+  if (expired.length === 0) return found;
   const lastVerified = ours.findLast((one) => isGood(one) && one.verifications?.length);
   const lastComplete = isPartial(own) ? await lastIntact(place, ours, signal) : undefined;
   for (const backup of expired) {
@@ -61,15 +93,13 @@ export async function removeOld(
       warn(`the backup ${name} is kept, because it is the last ${which} one`);
       continue;
     }
-    try {
-      await place.remove(name);
-      warn(`deleted the backup ${name}, which no --keep option keeps`);
-    } catch (error) {
-      // A bucket may protect its objects for longer than the policy keeps them.
-      if (!(error instanceof OrdinalError) || error.code !== 'ORD_S3') throw error;
-      warn(`the old backup ${name} could not be deleted: ${errorMessage(error)}`);
+    if (related.some((one) => one.name > newest && one.info?.previous?.replacedBy === name)) {
+      warn(`the backup ${name} is kept, because no backup has followed its restore yet`);
+      continue;
     }
+    found.push(backup);
   }
+  return found;
 }
 
 async function lastIntact(place: BackupPlace, backups: DescribedBackup[], signal: AbortSignal) {
@@ -79,7 +109,11 @@ async function lastIntact(place: BackupPlace, backups: DescribedBackup[], signal
   return undefined;
 }
 
-async function isIntact(place: BackupPlace, backup: string, signal: AbortSignal): Promise<boolean> {
+export async function isIntact(
+  place: BackupPlace,
+  backup: string,
+  signal: AbortSignal,
+): Promise<boolean> {
   const description = await readDescription(place, backup);
   for (const [file, digest] of description?.sums ?? []) {
     signal.throwIfAborted();

@@ -1,6 +1,8 @@
 // Which backups of one set a retention policy keeps. Pure.
 import { failureOf, isGood, type DescribedBackup } from '../format/backup-description.ts';
-import { timeOfName } from '../format/backup-format.ts';
+import { timeOfName, type ClusterIdentity, scopeOf } from '../format/backup-format.ts';
+import { originOf } from '../format/cluster-id.ts';
+import { openBreaks } from './holds.ts';
 
 /** A backup stays if any rule keeps it. Without a rule, all stay. Periods are in UTC. */
 export interface RetentionPolicy {
@@ -56,4 +58,38 @@ export function expiredBackups(
     }
   }
   return backups.filter((backup) => !kept.has(backup));
+}
+
+/** A wrong restore may be noticed only after a week. */
+export const PREVIOUS_DAYS = 7;
+
+interface Moment {
+  /** The name of a backup that is known to be intact. */
+  readonly newest: string;
+  readonly here: ClusterIdentity;
+  readonly policy: RetentionPolicy;
+  readonly nowMs: number;
+}
+
+/** The data that restores have replaced, if it is old enough and a good backup has followed it. */
+export function expiredPrevious(
+  all: readonly DescribedBackup[],
+  { newest, here, policy, nowMs }: Moment,
+): DescribedBackup[] {
+  const later = all.find(({ name }) => name === newest);
+  if (!later || !isGood(later) || openBreaks(later, all, undefined).length > 0) return [];
+  const scopes = [
+    scopeOf(newest),
+    ...(later.info?.covers ?? []),
+    ...(later.info?.volumes ?? []).flatMap((one) => one.scopes),
+  ];
+  const beforeMs = nowMs - Math.max(PREVIOUS_DAYS * DAY_MS, policy.keepWithin ?? 0);
+  return all.filter(
+    ({ name, info }) =>
+      info?.previous?.isKept === false &&
+      originOf(info, here) === 'own' &&
+      scopes.includes(scopeOf(name)) &&
+      name < newest &&
+      timeOfName(name) < beforeMs,
+  );
 }

@@ -10,7 +10,7 @@ export function explainFullTarget(error: unknown, target: string): unknown {
   const { reason = '' } = (error ?? {}) as { reason?: string };
   if (isBucket ? !FULL_BUCKET.test(reason) : !isDiskFull(error)) return error;
   const message = `the backup target ${target} is full, so no backup was stored: ${errorMessage(error)}`;
-  const action = `enlarge it, or delete old backups there that \`ordinal restore ${target} --list\` does not show as held; a lower --keep does not help, because nothing is deleted or replaced before the new backup is complete`;
+  const action = `enlarge it, or delete old backups there that \`ordinal backup list ${target}\` does not show as held; a lower --keep does not help, because nothing is deleted or replaced before the new backup is complete`;
   return new OrdinalError(isBucket ? 'ORD_S3' : 'ORD_BACKUP_FULL', message, {
     action,
     cause: error,

@@ -1,4 +1,4 @@
-// `ordinal restore --verify`: restores a set into an isolated scratch namespace, checks that its
+// `ordinal backup verify`: restores a set into an isolated scratch namespace, checks that its
 // members start, runs a command in them, and deletes the copy.
 import type { PersistentVolume } from '../../../core/api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
@@ -71,8 +71,8 @@ export async function verifyBackup(
   const { name, info } = backup;
   const set = named ?? (await onlySetOf(cluster, backup));
   if (!isSetName(set) && !set.custom) {
-    const action = 'name one of its sets: ordinal restore SOURCE sts/web --verify';
-    const message = `--verify starts a copy of one set, and cannot verify a ${set.kind}`;
+    const action = 'name one of its sets: ordinal backup verify SOURCE sts/web';
+    const message = `backup verify starts a copy of one set, and cannot verify a ${set.kind}`;
     throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
   }
   // A success for one set says nothing about the other sets in the same backup.
@@ -162,10 +162,8 @@ async function onlySetOf({ client }: OpenCluster, backup: ReadBackup): Promise<S
   }
   const message = owner
     ? `this cluster does not serve the kind of ${owner.kind} ${keyOf(owner)}`
-    : `--verify checks one set, and the backup ${backup.name} contains ${sets.length}`;
-  const action = owner
-    ? 'install its operator'
-    : 'name one: ordinal restore SOURCE sts/web --verify';
+    : `backup verify checks one set, and the backup ${backup.name} contains ${sets.length}`;
+  const action = owner ? 'install its operator' : 'name one: ordinal backup verify SOURCE sts/web';
   throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
 }
 

@@ -1,4 +1,4 @@
-// What a move would do, with sizes and times: for `--plan`.
+// What a move would do, with sizes and times: for `--dry-run`.
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { matches } from '../../../core/api/meta/labels.ts';

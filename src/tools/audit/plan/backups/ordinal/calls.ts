@@ -1,5 +1,6 @@
 // Reads the call of `ordinal backup` from a container.
 import type { Container, PodSpec } from '../../../../../core/api/generated/types.ts';
+import { readBackupArguments, looksLikeObject } from '../../../../backup/plan/backup-arguments.ts';
 
 const KINDS: readonly (readonly [RegExp, string])[] = [
   [/^(sts|statefulsets?)$/, 'statefulset'],
@@ -9,8 +10,6 @@ const KINDS: readonly (readonly [RegExp, string])[] = [
   [/^(ns|namespaces?)$/, 'namespace'],
 ];
 export const EVERYTHING = '*';
-/** The options of `ordinal backup` that take no value. */
-const SWITCH = /^(--(without-|no-|ignore-|help$)|-h$)/;
 const PROGRAM = /(^|\/)ordinal(set|\.js)?$/;
 /** They run the program among their arguments, and exit as it does. */
 const LAUNCHER = /(^|\/)(node|npx|env|nice|ionice|timeout|tini|dumb-init)$/;
@@ -55,17 +54,17 @@ function argumentsOf({ command = [], args = [], env = [] }: Container, own: stri
 
 function callOf(pod: PodSpec, container: Container, own: string): BackupCall | undefined {
   const { command = [], env = [], image = '' } = container;
-  const [verb, ...words] = argumentsOf(container, own);
-  const { operands, options } = parse(words);
-  const [target, named] = operands;
-  if (verb !== 'backup' || target === undefined) return undefined;
-  if (options.has('--help') || options.has('-h')) return undefined;
+  const [name, ...words] = argumentsOf(container, own);
+  const call = name === 'backup' ? readBackupArguments(words) : undefined;
+  const [target, named] = call?.operands ?? [];
+  if (!call || target === undefined) return undefined;
+  // `backup list sts/db` can succeed only as a backup into a folder that is named `list`.
+  if (call.verb && named !== undefined && !looksLikeObject(named)) return undefined;
+  const { namespace = own, kubeconfig, context } = call.options;
   const isOurs = command.length > 0 || /ordinal/.test(image);
-  const scope = scopeOf(named, options.get('--namespace') ?? own, isOurs);
+  const scope = scopeOf(named, namespace, isOurs);
   const hasKubeconfig =
-    options.has('--kubeconfig') ||
-    options.has('--context') ||
-    env.some(({ name }) => name === 'KUBECONFIG');
+    (kubeconfig ?? context) !== undefined || env.some(({ name }) => name === 'KUBECONFIG');
   return scope && { pod, container, target, ...scope, hasKubeconfig };
 }
 
@@ -79,20 +78,4 @@ function scopeOf(named: string | undefined, namespace: string, isOurs: boolean) 
   const kind = KINDS.find(([words]) => words.test(type))?.[1] ?? (isOurs ? type : undefined);
   if (kind === 'namespace') return { namespace: name, subject: EVERYTHING };
   return kind === undefined ? undefined : { namespace, subject: `${kind}/${name}` };
-}
-
-function parse(all: readonly string[]) {
-  const words = all.map((word) => word.replace(/^-n$/, '--namespace'));
-  const operands: string[] = [];
-  const options = new Map<string, string | undefined>();
-  for (let word = words.shift(); word !== undefined; word = words.shift()) {
-    if (!word.startsWith('-')) operands.push(word);
-    else if (SWITCH.test(word)) options.set(word, undefined);
-    else if (word.startsWith('-n')) options.set('--namespace', word.slice(2));
-    else {
-      const [flag = '', value = words.shift()] = word.split('=');
-      options.set(flag, value);
-    }
-  }
-  return { operands, options };
 }

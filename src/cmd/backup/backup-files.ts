@@ -1,0 +1,88 @@
+// `ordinal backup files` and `extract`, which need no cluster.
+import {
+  openFiles,
+  visitSelected,
+  type StoredEntry,
+} from '../../tools/backup/files/backup-files.ts';
+import { extractFiles } from '../../tools/backup/files/extract-files.ts';
+import { textOf } from '../../tools/backup/files/file-paths.ts';
+import { workOf } from '../../core/volume-copy/work.ts';
+import {
+  counted,
+  printJson,
+  printUntrusted as print,
+  type OutputOption,
+} from '../print-untrusted.ts';
+import { untilInterrupted, warn } from '../until-interrupted.ts';
+
+export interface FileOptions extends OutputOption {
+  readonly path?: readonly string[];
+  readonly namespace?: string | undefined;
+  readonly identity?: readonly string[];
+  readonly allowFailed?: boolean | undefined;
+}
+
+const sourceOf = (from: string, set: string | undefined, options: FileOptions) => ({
+  ...options,
+  from,
+  set,
+  paths: options.path,
+  identityFiles: options.identity,
+  environment: process.env,
+});
+
+const newWork = () => workOf({ signal: untilInterrupted(), warn });
+
+export async function extract(
+  from: string,
+  set: string | undefined,
+  { to, ...options }: FileOptions & { readonly to: string },
+) {
+  const { backup, files } = await extractFiles(sourceOf(from, set, options), to, newWork());
+  if (options.output === 'json') printJson({ backup, files, to });
+  else print(`extracted ${counted(files, 'file')} of ${backup} to ${to}\n`);
+}
+
+/** A volume may have millions of files, so each is printed at once. */
+export async function printFiles(from: string, set: string | undefined, options: FileOptions) {
+  const source = sourceOf(from, set, options);
+  const files = await openFiles(source, newWork());
+  const isJson = options.output === 'json';
+  print(
+    isJson
+      ? `{"backup":${JSON.stringify(files.backup)},"files":[`
+      : `The files of ${files.backup}:\n`,
+  );
+  let separator = '\n';
+  await visitSelected(files, source, (entry) => {
+    print(isJson ? separator + jsonOf(entry) : lineOf(entry));
+    separator = ',\n';
+    return undefined;
+  });
+  if (isJson) print('\n]}\n');
+}
+
+function modifiedOf({ attributes }: StoredEntry): string {
+  const modified = new Date(Number.parseFloat(attributes.mtime) * 1000);
+  return Number.isNaN(modified.getTime()) ? '' : modified.toISOString().replace(/\.\d+/, '');
+}
+
+const targetOf = ({ type, root, linkName }: StoredEntry) =>
+  type === 'link' ? linkName.replace(/^\./, () => root) : linkName;
+
+function jsonOf(entry: StoredEntry): string {
+  const { path, type, bytes } = entry;
+  const target = textOf(targetOf(entry)) || undefined;
+  return JSON.stringify({ path: textOf(path), type, bytes, modified: modifiedOf(entry), target });
+}
+
+function lineOf(entry: StoredEntry): string {
+  const { path, type, bytes } = entry;
+  const endings: Partial<Record<typeof type, string>> = {
+    directory: '/',
+    symlink: ` -> ${targetOf(entry)}`,
+    link: ` (a hard link to ${targetOf(entry)})`,
+  };
+  const size = type === 'file' ? `${bytes ?? ''}` : '';
+  return `${size.padStart(13)}  ${modifiedOf(entry).padEnd(20)}  ${textOf(path + (endings[type] ?? ''))}\n`;
+}

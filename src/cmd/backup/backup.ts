@@ -1,0 +1,77 @@
+// `ordinal backup`: prints what was stored.
+import { formatBytes } from '../../core/api/meta/byte-size.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
+import { findCustomKind } from '../../core/client/served-kinds.ts';
+import { backup, type BackupOptions } from '../../tools/backup/create/backup.ts';
+import type { BackupHooks } from '../../tools/backup/create/plan-hooks.ts';
+import type { RetentionPolicy } from '../../tools/backup/retention/retention.ts';
+import type { ClusterOptions } from '../../core/client/open-cluster.ts';
+import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
+import {
+  refuseRemoteTarget,
+  refuseObjectAsTarget,
+} from '../../tools/backup/storage/mistaken-target.ts';
+import { printFirstLine } from '../first-line.ts';
+import { printJson, type OutputOption } from '../print-untrusted.ts';
+import { progressLine } from '../progress-line.ts';
+import { untilInterrupted, warn } from '../until-interrupted.ts';
+
+export interface BackupCommandOptions
+  extends
+    ClusterOptions,
+    RetentionPolicy,
+    BackupHooks,
+    OutputOption,
+    Pick<BackupOptions, 'image' | 'withoutSnapshots'> {
+  readonly allNamespaces?: boolean;
+  readonly timeout?: number;
+  readonly recipient?: readonly string[];
+  readonly recipientsFile?: readonly string[];
+}
+
+/** The backup was stored, but it lacks something that could not be read. */
+const PARTIAL_EXIT_CODE = 3;
+
+/** Returns the exit code. */
+export async function backupTo(
+  to: string,
+  set: string | undefined,
+  options: BackupCommandOptions,
+): Promise<number> {
+  refuseRemoteTarget(to, warn);
+  const isCustomKind = async (type: string) =>
+    !!(await findCustomKind(openCluster(options).client, type));
+  await refuseObjectAsTarget({ target: to, set }, isCustomKind);
+  checkScope(set, options);
+  printFirstLine(`backing up ${set ?? 'the cluster'}`);
+  const work = {
+    signal: untilInterrupted(),
+    warn,
+    onProgress: progressLine(),
+    environment: process.env,
+  };
+  const wanted = { ...options, to, set, timeoutMs: options.timeout };
+  const keys = { recipients: options.recipient, recipientsFiles: options.recipientsFile };
+  const done = await backup(openCluster(options), { ...wanted, ...keys, ...work });
+  const amount = `${formatBytes(done.bytes)} of data (${formatBytes(done.newBytes)} new)`;
+  const seconds = done.seconds.toFixed(1);
+  if (options.output === 'json') printJson(done);
+  else
+    process.stdout.write(`${done.name}: ${done.objects} objects and ${amount} in ${seconds} s\n`);
+  if (done.leftOut.length === 0) return 0;
+  warn(`the backup is partial; it lacks: ${done.leftOut.map(({ what }) => what).join(', ')}`);
+  return PARTIAL_EXIT_CODE;
+}
+
+function checkScope(set: string | undefined, { namespace, allNamespaces }: BackupCommandOptions) {
+  if (set !== undefined && allNamespaces) {
+    const message = `--all-namespaces backs up the whole cluster, and cannot be used with ${set}`;
+    throw new OrdinalError('ORD_BACKUP_WHAT', message, { action: 'remove one of the two' });
+  }
+  // Schedules may rely on this, so it is not narrowed.
+  if (set === undefined && namespace !== undefined && !allNamespaces) {
+    warn(
+      `-n ${namespace} does not limit this backup, which takes the whole cluster with all its Secrets; add namespace/${namespace} for that namespace only, or --all-namespaces to confirm`,
+    );
+  }
+}

@@ -1,0 +1,42 @@
+// `ordinal backup prune` and `release`, which need no cluster.
+import { OrdinalError } from '../../core/base/errors.ts';
+import { listOf } from '../../core/volume-copy/plan/tar-messages.ts';
+import { workOf } from '../../core/volume-copy/work.ts';
+import { type PruneOptions, pruneBackups } from '../../tools/backup/retention/prune-backups.ts';
+import { releaseHold } from '../../tools/backup/retention/release-hold.ts';
+import { openPlace } from '../../tools/backup/storage/open-place.ts';
+import {
+  counted,
+  printJson,
+  printUntrusted as print,
+  type OutputOption,
+} from '../print-untrusted.ts';
+import { untilInterrupted, warn } from '../until-interrupted.ts';
+
+export async function prune(
+  from: string,
+  set: string | undefined,
+  options: PruneOptions & OutputOption,
+) {
+  const work = workOf({ signal: untilInterrupted(), warn });
+  const result = await pruneBackups(await openPlace(from, process.env), { ...options, set }, work);
+  const { dryRun = false } = options;
+  if (options.output === 'json') printJson({ dryRun, ...result });
+  else {
+    const [deleted, kept] = [counted(result.deleted.length, 'backup'), result.kept.length];
+    print(
+      dryRun
+        ? `would delete ${deleted} and keep ${kept}\n`
+        : `deleted ${deleted} and kept ${kept}\n`,
+    );
+  }
+  if (result.refused.length === 0) return;
+  const action = 'check the permissions and the object lock of the bucket';
+  throw new OrdinalError('ORD_S3', `${listOf(result.refused)} could not be deleted`, { action });
+}
+
+export async function release(from: string, _set: unknown, { output }: OutputOption) {
+  const released = await releaseHold(await openPlace(from, process.env));
+  if (output === 'json') printJson({ released });
+  else print(`released ${released}; --keep may now delete it\n`);
+}

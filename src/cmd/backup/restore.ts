@@ -1,0 +1,99 @@
+// `ordinal restore`: prints what was restored, or what would be.
+import { keyOf } from '../../core/api/meta/object.ts';
+import type { PreviousOptions } from '../../tools/backup/restore/in-place/previous-data.ts';
+import { previewRestore, type PlannedObject } from '../../tools/backup/restore/restore-preview.ts';
+import { restore, type RestoreOptions } from '../../tools/backup/restore/restore.ts';
+import { refuseRemoteTarget } from '../../tools/backup/storage/mistaken-target.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
+import type { OpenCluster } from '../../core/client/open-cluster.ts';
+import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
+import { printFirstLine } from '../first-line.ts';
+import { withSource, type SourceOptions } from './source-options.ts';
+import {
+  counted,
+  printJson,
+  printUntrusted as print,
+  type OutputOption,
+} from '../print-untrusted.ts';
+import { textTable } from '../text-table.ts';
+import { warn } from '../until-interrupted.ts';
+
+export interface RestoreCommandOptions
+  extends
+    SourceOptions,
+    Pick<RestoreOptions, 'newName' | 'newNamespace' | 'ordinal' | 'image' | 'ignorePlacement'>,
+    Pick<RestoreOptions, 'inPlace' | 'allowFailed' | 'suspend' | 'storageClass'>,
+    PreviousOptions {
+  readonly dryRun?: boolean;
+}
+
+export async function restoreFrom(
+  from: string,
+  set: string | undefined,
+  options: RestoreCommandOptions,
+): Promise<void> {
+  if (!options.inPlace && (options.previousTo || options.keepPrevious || options.discardPrevious)) {
+    const message =
+      '--previous-to, --keep-previous and --discard-previous are options of --in-place';
+    throw new OrdinalError('ORD_RESTORE_IN_PLACE', message);
+  }
+  if (options.previousTo) refuseRemoteTarget(options.previousTo, warn);
+  const [cluster, wanted] = [openCluster(options), withSource(from, set, options)];
+  if (options.dryRun) return await printPlan(cluster, wanted);
+  printFirstLine(`restoring ${set ?? 'the backup'}`);
+  const result = await restore(cluster, wanted);
+  const { backup, member, made, kept, volumes } = result;
+  if (!result.hasWritten) {
+    const message = `nothing was restored from ${backup}: all its objects and PVCs already exist`;
+    const isCopy = options.newName !== undefined || options.newNamespace !== undefined;
+    const action = isCopy
+      ? 'for a fresh copy, delete this one or choose another name'
+      : 'to replace the data of a running application, use --in-place';
+    throw new OrdinalError('ORD_RESTORE_NOTHING', message, { action });
+  }
+  if (options.output === 'json') return printJson(result);
+  const existing = kept === 0 ? '' : `; ${kept} already existed`;
+  const what =
+    member === undefined
+      ? `${made} objects and ${counted(volumes, 'volume')}`
+      : `the data of ${member}${made === 0 ? '' : ` and ${counted(made, 'missing object')}`}`;
+  print(`restored ${what} from backup ${backup}${existing}\n`);
+  if (result.toApplyAgain.length === 0) return;
+  print(
+    'The namespace also had these, which were not restored. Apply them again, with the Secrets and permissions that they need:\n',
+  );
+  for (const one of result.toApplyAgain) print(`  ${one}\n`);
+}
+
+async function printPlan(
+  cluster: OpenCluster,
+  options: RestoreOptions & OutputOption,
+): Promise<void> {
+  const { backup, objects } = await previewRestore(cluster, options);
+  if (options.output === 'json') {
+    // Only names are printed, because the objects include Secrets.
+    const named = objects.map(({ object: { kind, metadata }, ...rest }) => ({
+      kind,
+      namespace: metadata.namespace,
+      name: metadata.name,
+      ...rest,
+    }));
+    return printJson({ backup, objects: named });
+  }
+  const row = ({ object, action, isClusterScoped, remark }: PlannedObject) => {
+    const scope = isClusterScoped ? 'cluster-scoped' : 'namespaced';
+    return [action, object.kind, keyOf(object), scope, remark];
+  };
+  print(textTable([['ACTION', 'KIND', 'NAME', 'SCOPE', 'REMARK'], ...objects.map(row)]));
+  const created = objects.filter(({ action }) => action === 'create');
+  const wide = created.filter(({ isClusterScoped }) => isClusterScoped);
+  if (objects.some(({ action }) => action === 'conflict')) {
+    print(`\nA restore of ${backup} would be refused, because it never overwrites a PVC.\n`);
+  } else if (options.ordinal !== undefined || options.inPlace) {
+    const volumes = counted(objects.length - created.length, 'volume');
+    print(`\nA restore of ${backup} would overwrite ${volumes}.\n`);
+  } else print(`\nA restore of ${backup} would create ${counted(created.length, 'object')}.\n`);
+  if (wide.length === 0) return;
+  print('These are cluster-scoped, and affect the whole cluster:\n');
+  for (const { object } of wide) print(`  ${object.kind} ${keyOf(object)}\n`);
+}

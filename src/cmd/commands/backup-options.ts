@@ -1,0 +1,72 @@
+// The options that `ordinal backup`, its subcommands and `ordinal restore` share.
+import { InvalidArgumentError, Option, type Command } from 'commander';
+import { MIN_READY_MS } from '../../core/workload/plan/working-pods.ts';
+import { duration, durationOption, nonEmpty, repeatable } from '../options.ts';
+
+export const SOURCE_HELP =
+  'a target of `ordinal backup`, for its latest backup, or one backup in it';
+export const SUBJECTS =
+  'sts/web, oset/web, mongodb/shop, deploy/web, release/shop (Helm) or namespace/shop';
+
+export const identityOption = () =>
+  new Option(
+    '--identity <file>',
+    'decrypt the backup with the age private keys in this file; can be repeated',
+  ).argParser(repeatable);
+
+export const allowFailedOption = () =>
+  new Option('--allow-failed', 'take the newest backup even if it has failed its verification');
+
+export const minReadyOption = () =>
+  durationOption(
+    '--min-ready',
+    'how long the restored pods must stay ready without a restart',
+    `${MIN_READY_MS / 1000}s`,
+  ).env('ORDINAL_MIN_READY');
+
+export const maxAgeOption = () =>
+  new Option(
+    '--max-age <duration>',
+    'exit with 1 unless there is a good backup this recent, such as 26h',
+  ).argParser(duration);
+
+export const pathOption = () =>
+  new Option(
+    '--path <path>',
+    'only this file or directory, such as data-web-0/uploads; can be repeated',
+  ).argParser(repeatable);
+
+export function addVerificationOptions(command: Command): Command {
+  command
+    .option('--run <command>', 'a shell command that must succeed in every member', nonEmpty)
+    .option('--without-isolation', 'start the copy even if it could reach the original');
+  return addRetentionOptions(command, 'if the backup passes');
+}
+
+/** `when` begins each description. */
+export function addRetentionOptions(command: Command, when: string): Command {
+  command.option(
+    '--keep <n>',
+    `${when}, keep the last n backups of the same set and cluster, and delete those that no --keep option keeps`,
+    backupCount,
+  );
+  command.option(
+    '--keep-within <duration>',
+    `${when}, keep all backups that are at most this much older than the newest, such as 48h or 30d`,
+    duration,
+  );
+  for (const [rule, periods] of Object.entries({
+    daily: 'days',
+    weekly: 'weeks',
+    monthly: 'months',
+  })) {
+    const description = `${when}, keep the last good backup of each of the last n ${periods} that have one`;
+    command.option(`--keep-${rule} <n>`, description, backupCount);
+  }
+  return command;
+}
+
+function backupCount(text: string): number {
+  if (/^[1-9]\d{0,5}$/.test(text)) return Number(text);
+  throw new InvalidArgumentError('must be a whole number of at least 1');
+}

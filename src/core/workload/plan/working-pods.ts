@@ -1,0 +1,65 @@
+// Decides whether an application works: its pods are ready, and stay so without a restart. One
+// moment of readiness proves nothing, because a container without a probe is ready while it runs.
+import type { Pod } from '../../api/generated/types.ts';
+import { uidOf } from '../../api/meta/object.ts';
+import { isRunningReady, isTerminating, readySinceMs } from './pod-state.ts';
+
+/** Servers that reject their files do so within seconds. This also spans three default probes. */
+export const MIN_READY_MS = 30_000;
+/** With the kubelet's back-off, this many restarts take about half a minute. */
+const RESTARTS_MAX = 3;
+
+export const isUp = (pod: Pod) => isRunningReady(pod) && !isTerminating(pod);
+
+const restartsOf = ({ status }: Pod) =>
+  [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].reduce(
+    (sum, { restartCount }) => sum + restartCount,
+    0,
+  );
+
+/** What a command has learnt from looking at the pods again and again, by its own clock. */
+export interface Probation {
+  /** `ready` becomes `works` after the period. With `crashing`, waiting longer is of no use. */
+  readonly state: 'starting' | 'crashing' | 'ready' | 'works';
+  readonly sinceMs: number;
+  /** It changes if a pod was replaced, restarted or unready, even between two looks. */
+  readonly mark: string;
+  /** By UID, from when a pod was last starting. A client may crash until its server is ready. */
+  readonly excusedRestarts: ReadonlyMap<string, number>;
+}
+
+export interface Look {
+  readonly pods: readonly Pod[];
+  /** False while something else is missing, such as a further pod or a leader. */
+  readonly isComplete: boolean;
+  readonly nowMs: number;
+  readonly minReadyMs?: number | undefined;
+}
+
+export function nextProbation(before: Probation | undefined, look: Look): Probation {
+  const { pods, nowMs, minReadyMs = MIN_READY_MS } = look;
+  const down = pods.filter((pod) => !isUp(pod));
+  const excusedRestarts =
+    before && down.every((pod) => restartsOf(pod) > 0)
+      ? before.excusedRestarts
+      : new Map(pods.map((pod) => [uidOf(pod), restartsOf(pod)]));
+  if (down.length > 0 || !look.isComplete) {
+    const crashes = (pod: Pod) =>
+      restartsOf(pod) - (excusedRestarts.get(uidOf(pod)) ?? 0) >= RESTARTS_MAX &&
+      !isRunningAgain(pod);
+    const state = down.length > 0 && down.every(crashes) ? 'crashing' : 'starting';
+    return { state, sinceMs: nowMs, mark: '', excusedRestarts };
+  }
+  const marks = pods.map((pod) => `${uidOf(pod)} ${restartsOf(pod)} ${readySinceMs(pod)}`);
+  const mark = JSON.stringify(marks.toSorted());
+  const sinceMs = before?.mark === mark ? before.sinceMs : nowMs;
+  return {
+    state: nowMs - sinceMs >= minReadyMs ? 'works' : 'ready',
+    sinceMs,
+    mark,
+    excusedRestarts,
+  };
+}
+
+const isRunningAgain = ({ status }: Pod) =>
+  !!status?.containerStatuses?.every(({ state }) => state?.running);

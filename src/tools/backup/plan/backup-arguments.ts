@@ -1,0 +1,56 @@
+// How `ordinal backup` reads its words. `ordinal audit` reads those of a CronJob in the same way.
+import { Command } from 'commander';
+
+export const BACKUP_VERBS = ['list', 'verify', 'files', 'extract', 'release', 'prune'] as const;
+export type BackupVerb = (typeof BACKUP_VERBS)[number];
+
+/** A test compares these with the options in the help. */
+export const BACKUP_FLAGS = [
+  '--kubeconfig <file>',
+  '--context <name>',
+  '-n, --namespace <name>',
+  '--image <name>',
+  '--timeout <duration>',
+  '-A, --all-namespaces',
+  '--without-snapshots',
+  '--before <command>',
+  '--after <command>',
+  '--container <name>',
+  '--ignore-hook-annotations',
+  '--keep <n>',
+  '--keep-within <duration>',
+  '--keep-daily <n>',
+  '--keep-weekly <n>',
+  '--keep-monthly <n>',
+  '--recipient <key>',
+  '--recipients-file <file>',
+  '-o, --output <format>',
+];
+
+const KIND =
+  /^(sts|statefulsets?|oset|ordinalsets?|deploy|deployments?|release|helm|ns|namespaces?|pvc?|persistentvolumeclaims?|pods?|ds|daemonsets?|svc)(\.[a-z0-9.-]+)?\/[^/]+$/i;
+
+/** True for `sts/db`. Only a cluster can tell whether `kafka/main` is an object or a path. */
+export const looksLikeObject = (word: string) => KIND.test(word);
+
+export interface BackupArguments {
+  /** Present if the first operand is the name of a subcommand. */
+  readonly verb: BackupVerb | undefined;
+  readonly operands: readonly string[];
+  readonly options: { namespace?: string; kubeconfig?: string; context?: string };
+}
+
+/** Undefined if these words cannot take a backup, as with `--help` or an unknown option. */
+export function readBackupArguments(words: readonly string[]): BackupArguments | undefined {
+  const parser = new Command().exitOverride().configureOutput({ writeErr: () => {} });
+  for (const flags of BACKUP_FLAGS) parser.option(flags);
+  try {
+    const { operands, unknown } = parser.parseOptions([...words]);
+    if (unknown.length > 0 || operands.length > 2) return undefined;
+    const verb = BACKUP_VERBS.find((one) => one === operands[0]);
+    return { verb, operands, options: parser.opts() };
+  } catch {
+    // An option lacks its value.
+    return undefined;
+  }
+}

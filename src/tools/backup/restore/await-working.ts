@@ -1,0 +1,123 @@
+// Waits until a restored application works, and reports what is in the way.
+import type { Pod, Condition } from '../../../core/api/generated/types.ts';
+import { humanDuration } from '../../../core/api/meta/duration.ts';
+import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { steadyMs, systemClock } from '../../../core/base/clock.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import type { Client } from '../../../core/client/client.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { poll } from '../../../core/client/until-seen.ts';
+import { dataContainerOf } from '../../../core/volume-copy/plan/member.ts';
+import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
+import { type Work, timeoutOf } from '../../../core/volume-copy/work.ts';
+import {
+  isUp,
+  MIN_READY_MS,
+  nextProbation,
+  type Probation,
+} from '../../../core/workload/plan/working-pods.ts';
+import { listPods } from '../objects/list-pods.ts';
+import type { SetName } from '../objects/set-name.ts';
+
+/** An ordinary start takes less, and then prints nothing. */
+const REPORT_INTERVAL_MS = 10_000;
+
+/** A pod that has to work, or a clause that says what is missing. */
+export type Expected = Pod | string;
+
+interface Awaited {
+  readonly subject: SetName;
+  /** Receives all pods of the namespace. */
+  readonly find: (pods: readonly Pod[]) => Promise<Expected[]>;
+}
+
+/** Returns the pods. Throws OrdinalError `ORD_TIMEOUT`, also early if they keep crashing. */
+export async function awaitWorking(
+  { client }: OpenCluster,
+  { subject, find }: Awaited,
+  work: Work,
+): Promise<readonly Pod[]> {
+  const { minReadyMs = MIN_READY_MS, signal } = work;
+  const deadlineMs = steadyMs(systemClock) + timeoutOf(work);
+  const report = obstacleReporter(work);
+  let probation: Probation | undefined;
+  const look = async () => {
+    const expected = await find(await listPods(client, subject.namespace));
+    const pods = expected.filter((one) => typeof one !== 'string');
+    const obstacles = [
+      ...pods.filter((pod) => !isUp(pod)).map((pod) => `${nameOf(pod)} ${stateOf(pod)}`),
+      ...expected.filter((one) => typeof one === 'string'),
+      ...(await ownerObstacles(client, subject)),
+    ].join('; ');
+    const nowMs = steadyMs(systemClock);
+    probation = nextProbation(probation, { pods, isComplete: !obstacles, nowMs, minReadyMs });
+    const { state, sinceMs } = probation;
+    if (state === 'ready' && sinceMs === nowMs)
+      work.warn(`the pods are ready; checking that they stay so for ${humanDuration(minReadyMs)}`);
+    if (obstacles) report(obstacles, nowMs);
+    // A period that has begun in time may end after the deadline.
+    return {
+      state,
+      pods,
+      obstacles,
+      isOver: state === 'works' || state === 'crashing' || sinceMs > deadlineMs,
+    };
+  };
+  const { last } = await poll(look, ({ isOver }) => isOver, { timeoutMs: Infinity, signal });
+  if (last.state === 'works') return last.pods;
+  const what =
+    last.state === 'crashing'
+      ? 'the restored pods keep crashing'
+      : `timed out after ${humanDuration(timeoutOf(work))} waiting until the restored members are ready`;
+  throw new OrdinalError('ORD_TIMEOUT', `${what}: ${last.obstacles || 'they did not stay ready'}`);
+}
+
+/** Undefined if each container that has the data is probed. */
+export function weakProofOf(pods: readonly Pod[]): string | undefined {
+  const names = pods
+    .filter((pod) => {
+      const container = dataContainerOf({ name: nameOf(pod), template: pod });
+      return !container?.readinessProbe && !container?.startupProbe;
+    })
+    .map(nameOf);
+  if (names.length === 0) return undefined;
+  return `there is no readiness probe in ${listOf(names)}, so this shows only that the process keeps running, not that it can read the data`;
+}
+
+function obstacleReporter({ warn }: Work) {
+  let last = { obstacles: '', atMs: steadyMs(systemClock) };
+  return (obstacles: string, atMs: number) => {
+    if (obstacles === last.obstacles || atMs - last.atMs < REPORT_INTERVAL_MS) return;
+    warn(`waiting, because ${obstacles}`);
+    last = { obstacles, atMs };
+  };
+}
+
+async function ownerObstacles(client: Client, { kind, custom, namespace, name }: SetName) {
+  const api = custom && client.resource(custom);
+  const owner = await api?.get({ namespace, name }).catch(ignoring(isNotFound));
+  const ready = owner && readyConditionOf(owner);
+  return ready && ready.status !== 'True' ? [`${kind} ${name}: ${ready.message}`] : [];
+}
+
+function readyConditionOf(object: KubernetesObject): Condition | undefined {
+  const { status } = object as { status?: { conditions?: Condition[] } };
+  return status?.conditions?.find(({ type }) => type === 'Ready');
+}
+
+function stateOf(pod: Pod): string {
+  const { conditions = [], initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
+  for (const { name, state, lastState, ready } of [
+    ...initContainerStatuses,
+    ...containerStatuses,
+  ]) {
+    const ended = state?.terminated ?? lastState?.terminated;
+    if (ready || ended?.exitCode === 0) continue;
+    if (ended)
+      return `has a container ${name} that exited with ${ended.exitCode} ${ended.message ?? ''}`.trim();
+    if (state?.waiting?.message) return `cannot start ${name}: ${state.waiting.message}`;
+  }
+  const cause = conditions.find(({ status, message }) => status === 'False' && message)?.message;
+  return cause ? `is not ready: ${cause}` : 'is not ready';
+}

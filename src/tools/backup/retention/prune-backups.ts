@@ -1,0 +1,77 @@
+// Applies a retention policy to a location, for each application and cluster separately.
+import { OrdinalError } from '../../../core/base/errors.ts';
+import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
+import type { Work } from '../../../core/volume-copy/work.ts';
+import { describeBackups, isGood } from '../format/backup-description.ts';
+import { type BackupInfo, scopeOf } from '../format/backup-format.ts';
+import { recordedIdentity } from '../format/cluster-id.ts';
+import { otherSubject, setKeyOf } from '../objects/set-name.ts';
+import type { OpenPlace } from '../storage/open-place.ts';
+import { isOfSameLine, isIntact, removeOld } from './remove-old.ts';
+import { type RetentionPolicy, hasRules } from './retention.ts';
+import { scopeFilter } from './scope-filter.ts';
+
+export interface PruneOptions extends RetentionPolicy {
+  readonly set?: string | undefined;
+  readonly namespace?: string | undefined;
+  readonly dryRun?: boolean | undefined;
+}
+
+export async function pruneBackups(
+  { place, backup }: OpenPlace,
+  options: PruneOptions,
+  work: Work,
+) {
+  if (backup !== undefined || !hasRules(options)) {
+    const message = 'prune needs a whole folder or bucket, and at least one --keep option';
+    const action = 'for example: ordinal backup prune SOURCE --keep 7 --dry-run';
+    throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
+  }
+  const names = selectedNames(await place.list(), options);
+  const [deleted, refused] = [new Set<string>(), new Set<string>()];
+  const done: BackupInfo[] = [];
+  for (const { name, info } of (await describeBackups(place, names)).filter(isGood).toReversed()) {
+    if (!info || done.some((own) => isOfSameLine(info, own, recordedIdentity(own)))) continue;
+    // No backup was just written, so nothing else shows that the one that stays can be read.
+    if (!(await isIntact(place, name, work.signal))) {
+      work.warn(`the backup ${name} is damaged, so it does not count`);
+      continue;
+    }
+    done.push(info);
+    const retention = { name, info, here: recordedIdentity(info), policy: options };
+    const removal = await removeOld(place, { ...retention, isDryRun: options.dryRun }, work);
+    for (const one of removal.deleted) deleted.add(one);
+    for (const one of removal.refused) refused.add(one);
+  }
+  return {
+    deleted: [...deleted],
+    kept: names.filter((name) => !deleted.has(name)),
+    refused: [...refused],
+  };
+}
+
+function selectedNames(all: readonly string[], { set, namespace }: PruneOptions): string[] {
+  const isListed = scopeFilter(set, namespace);
+  // A listing of `sts/db` may show `mongodb/db` too, but a deletion has to be exact.
+  const other = set && otherSubject(set, '');
+  const exact = other
+    ? setKeyOf(other).split('/')[1]
+    : set?.replace(/^(sts|statefulsets?|oset|ordinalsets?)(\.[^/]+)?\//, '').replace('/', '.');
+  const isWanted = (scope: string) =>
+    isListed(scope) && (!exact || scope.slice(scope.indexOf('.') + 1) === exact);
+  const names = all.filter((name) => isWanted(scopeOf(name)));
+  if (names.length === 0) {
+    const action = 'see `ordinal backup list SOURCE`';
+    throw new OrdinalError(
+      'ORD_BACKUP_MISSING',
+      `there is no backup${set ? ` of ${set}` : ''} to prune`,
+      { action },
+    );
+  }
+  const scopes = [...new Set(names.map(scopeOf))];
+  if (set === undefined || scopes.length === 1) return names;
+  const action = 'name its namespace with -n';
+  throw new OrdinalError('ORD_BACKUP_AMBIGUOUS', `${set} may mean ${listOf(scopes, ' or ')}`, {
+    action,
+  });
+}
