@@ -1,4 +1,5 @@
 // `ordinal audit`: prints which data in a cluster is at risk.
+import type { Command } from 'commander';
 import { auditCluster } from '../tools/audit/audit-cluster.ts';
 import { auditMarkdown, auditSarif } from '../tools/audit/report/formats.ts';
 import { exitCodeOf } from '../tools/audit/report/report.ts';
@@ -10,13 +11,12 @@ import { openCluster } from '../cluster/host/connection/open-cluster.ts';
 import { stepWriter } from '../tools/explain/write-step.ts';
 import { stepLines } from '../tools/lint/report/text.ts';
 import { errorText } from './command-line.ts';
-import { readOptionsFile } from './options-file.ts';
+import { applyOptionsFile } from './options-file.ts';
 import { textTable } from './text-table.ts';
 import { untilInterrupted, warn } from './until-interrupted.ts';
 
-export interface AuditFlags extends ClusterOptions {
+interface AuditFlags extends ClusterOptions {
   readonly maxAge: number;
-  readonly config?: string;
   readonly all?: boolean;
   readonly output: 'text' | 'json' | 'markdown' | 'sarif';
 }
@@ -24,11 +24,12 @@ export interface AuditFlags extends ClusterOptions {
 const LIMITS = { rows: 40, soundRows: 15, groupsOfRule: 5, hint: 'See --all.' };
 
 /** Returns the exit code. */
-export async function audit(flags: AuditFlags): Promise<number> {
+export async function audit(command: Command): Promise<number> {
   const signal = untilInterrupted();
   try {
-    const file = readOptionsFile(flags.config);
-    if (file) warn(`using the accepted findings in ${file.file}`);
+    const file = applyOptionsFile(command);
+    if (file) warn(`using the options in ${file.file}`);
+    const flags = command.opts<AuditFlags>();
     const { client, namespace: ownNamespace } = openCluster(flags);
     const options = {
       namespace: flags.namespace,

@@ -1,23 +1,21 @@
-// Reads the options of `ordinal check` and `ordinal lint` from a file. Its keys are the names of
-// the flags, and each value passes through the flag's own parser.
+// Applies the options file to a command. Its keys are the names of the flags, and each value passes
+// through the flag's own parser.
 import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
 import type { Command, Option } from 'commander';
 import type { Json } from '../core/api/meta/object.ts';
-import { errorMessage, type OrdinalError } from '../core/base/errors.ts';
+import { errorMessage } from '../core/base/errors.ts';
 import { inputError } from '../tools/lint/render/application-source.ts';
-import { OPTIONS_FILE } from '../tools/lint/render/resolve-sources.ts';
-import { readYamlMapping } from '../core/user-files/user-file.ts';
+import { optionsFileIn } from '../tools/lint/render/options-file-names.ts';
 import { isUrl } from '../tools/lint/render/values-files.ts';
 import { acceptancesOf, type Acceptances } from './acceptances.ts';
+import { readSections, warnAbout } from './options-file-sections.ts';
 
 export interface OptionsFile extends Acceptances {
   readonly file: string;
   /** The workloads over HTTP of `check`, which reads them itself. */
   readonly http: Json;
 }
-
-const FILE_MIB_MAX = 1;
 
 const PATHS = new Set([
   'filename',
@@ -51,72 +49,98 @@ const LISTS = new Set([
 const FILE_SETTINGS = new Set(['setFile', 'previousSetFile']);
 /** A file of a repository must not lead to a user's cluster, allow programs, or choose the base. */
 const ONLY_AS_FLAG = new Set(['context', 'kubeconfig', 'allowClusterScoped', 'allowExec', 'since']);
-/** `check` reads the same file, and does not have this option. */
-const ONLY_OF_LINT = 'all';
 const VERSIONS = new Set(['version', 'previousVersion', 'kubeVersion']);
-/** A flag of one of these groups replaces the whole group in the file. */
+/** A flag replaces its whole group in the file, and a key in a section its group at the top. */
 const ALTERNATIVES = [
   ['filename', 'kustomize', 'chart', 'app'],
   ['workload', 'write'],
   ['workload', 'read'],
   ['only', 'skip', 'explore', 'replay'],
+  ['namespace', 'allNamespaces'],
 ];
 
-/**
- * Sets the options that the command line has not given. Keys that are only options of `other`, a
- * command that reads the same file, are ignored. Returns undefined if there is no file.
- * `ofRepository` is the file at the root of a repository, which cannot name another input.
- */
-export function applyOptionsFile(
-  command: Command,
-  other?: Command,
-  ofRepository?: string,
-): OptionsFile | undefined {
-  const content = readOptionsFile(
-    ofRepository ?? (command.getOptionValue('config') as string | undefined),
-  );
-  if (!content) return undefined;
-  const { options, ...entries } = content;
-  const { file } = entries;
-  const isOnCommandLine = (name: string) => command.getOptionValueSource(name) === 'cli';
-  for (const [key, value] of Object.entries(options)) {
-    const option = optionNamed(key, command);
-    if (!option && other && optionNamed(key, other)) continue;
-    if (!option) throw invalid(file, `unknown option "${key}"`);
-    const name = option.attributeName();
-    if (ONLY_AS_FLAG.has(name) || name === ONLY_OF_LINT)
-      throw invalid(file, `${key} must be given on the command line`);
-    const group = [name, ...ALTERNATIVES.filter((names) => names.includes(name)).flat()];
-    // --since asks for the repository, whatever input the file names.
-    if (name !== 'app' && group.includes('app')) group.push('since');
-    if (ofRepository !== undefined && group.includes('app')) continue;
-    if (value === null || group.some(isOnCommandLine)) continue;
-    try {
-      command.setOptionValueWithSource(name, parse(option, value, dirname(file)), 'config');
-    } catch (error) {
-      const problem = errorMessage(error).replace(/^Allowed choices are/, 'must be one of');
-      throw invalid(file, `${key} ${problem}`);
-    }
-  }
-  return entries;
+type Entry = [key: string, value: Json];
+
+interface Reading {
+  /**
+   * The command with which this one shares the options at the top. `audit` and `plan` have none and
+   * do not use those options, because the `namespace` of a chart must not narrow an audit.
+   */
+  readonly partner?: Command | undefined;
+  /** The file at the root of a repository, which cannot name another input. */
+  readonly ofRepository?: string | undefined;
 }
 
-export const readAcceptances = (given?: string) => readOptionsFile(given)?.accepted ?? [];
-
-export function readOptionsFile(given: string | undefined) {
-  const file = given ?? (existsSync(OPTIONS_FILE) ? OPTIONS_FILE : undefined);
+/** Sets the options that the command line has not given. Returns undefined if there is no file. */
+export function applyOptionsFile(command: Command, reading: Reading = {}): OptionsFile | undefined {
+  const given = reading.ofRepository ?? (command.getOptionValue('config') as string | undefined);
+  const file = given ?? optionsFileIn('.');
   if (file === undefined) return undefined;
-  const {
-    accept = null,
-    http = null,
-    ...options
-  } = readYamlMapping({
-    path: file,
-    name: file,
-    mibMax: FILE_MIB_MAX,
-    code: 'ORD_CHECK_INPUT',
-  });
-  return { file, options, http, ...acceptancesOf(accept, file) };
+  const { top, own } = readSections(file, command.name());
+  const isOption = ([key]: Entry) =>
+    key !== 'accept' && !(key === 'http' && command.name() === 'check');
+  const shared = Object.entries(top).filter(isOption);
+  const unused = shared.filter((entry) => isForOthers(entry, command, reading.partner));
+  if (unused.length > 0) {
+    const keys = unused.map(([key]) => key).join(', ');
+    warnAbout(
+      file,
+      `${command.name()} does not use these keys at the top: ${keys}; move each into the section of its command`,
+    );
+  }
+  const levels = [
+    Object.entries(own).filter(isOption),
+    shared.filter((one) => !unused.includes(one)),
+  ];
+  setOptions(command, levels, { ...reading, file });
+  const accept = [own['accept'] ?? [], top['accept'] ?? []].flat();
+  return { file, http: own['http'] ?? top['http'] ?? null, ...acceptancesOf(accept, file) };
+}
+
+/** Whether only another command knows the key, or its value, as with `output: sarif`. */
+function isForOthers([key, value]: Entry, command: Command, partner: Command | undefined): boolean {
+  if (!partner || key === 'http') return true;
+  const [own, other] = [optionNamed(key, command), optionNamed(key, partner)];
+  const offers = ({ argChoices = [] }: Option) => argChoices.some((one) => one === value);
+  return other !== undefined && (!own || (offers(other) && !offers(own)));
+}
+
+/** The command line takes precedence over the first level, and that over the next. */
+function setOptions(
+  command: Command,
+  levels: readonly Entry[][],
+  { file, ofRepository }: Reading & { readonly file: string },
+): void {
+  const invalid = (problem: string) =>
+    inputError(
+      `${file}: ${problem}`,
+      `see \`ordinal ${command.name()} --help\`; an option of another command belongs in its section: lint, check, audit or plan`,
+    );
+  const taken = new Set<string | undefined>();
+  const isTaken = (name: string) => taken.has(name) || command.getOptionValueSource(name) === 'cli';
+  for (const entries of levels) {
+    for (const [key, value] of entries) {
+      const option = optionNamed(key, command);
+      if (!option) throw invalid(`unknown option "${key}"`);
+      const name = option.attributeName();
+      if (ONLY_AS_FLAG.has(name)) throw invalid(`${key} must be given on the command line`);
+      const group = [name, ...ALTERNATIVES.filter((names) => names.includes(name)).flat()];
+      // --since asks for the repository, whatever input the file names.
+      if (name !== 'app' && group.includes('app')) group.push('since');
+      if (value === null || group.some(isTaken)) continue;
+      if (ofRepository !== undefined && group.includes('app')) {
+        warnAbout(file, `${key} is used only in the folder of this file`);
+        continue;
+      }
+      try {
+        command.setOptionValueWithSource(name, parse(option, value, dirname(file)), 'config');
+      } catch (error) {
+        const problem = errorMessage(error).replace(/^Allowed choices are/, 'must be one of');
+        throw invalid(`${key} ${problem}`);
+      }
+    }
+    for (const [key] of entries) taken.add(optionNamed(key, command)?.attributeName());
+  }
 }
 
 function optionNamed(key: string, { options }: Command): Option | undefined {
@@ -143,11 +167,7 @@ function parse(option: Option, value: Json, folder: string): unknown {
     const isPath = PATHS.has(name) || (MAYBE_PATHS.has(name) && existsSync(placed(text)));
     const other = FILE_SETTINGS.has(name) ? text.replaceAll(/(?<==)[^,]+/g, placed) : text;
     const argument = isPath ? placed(text) : other;
+    if (option.variadic) return [earlier ?? [], argument].flat();
     return option.parseArg ? option.parseArg(argument, earlier) : argument;
   }, undefined);
-}
-
-function invalid(file: string, problem: string): OrdinalError {
-  const action = 'its keys are `accept`, `http` and the options in `ordinal check --help`';
-  return inputError(`${file}: ${problem}`, action);
 }

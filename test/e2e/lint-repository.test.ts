@@ -55,7 +55,7 @@ test('a subfolder uses the options file at the root, unless it has its own', asy
   const files = {
     'db/pvc.yaml': pvc('db'),
     'docs/README.md': '',
-    'ordinal-check.yaml': { accept, chart: 'other' },
+    '.ordinal.yaml': { lint: { accept, chart: 'other' } },
   };
   const { cwd, edit } = repositoryWorkshop(context, files, []);
   const lint = () => ordinal(['lint'], { cwd: `${cwd}/docs`, env: { GITHUB_BASE_REF: '' } });
@@ -63,4 +63,9 @@ test('a subfolder uses the options file at the root, unless it has its own', asy
   expect(await lint()).toMatchObject({ code: 0 });
   edit({ 'docs/ordinal-check.yaml': { offline: true } });
   expect(await lint()).toMatchObject({ code: 1 });
+  edit({ 'docs/.ordinal.yaml': { accept } });
+  expect(await lint()).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining('two options files'),
+  });
 });

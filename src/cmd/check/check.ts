@@ -72,7 +72,8 @@ export async function check(command: Command): Promise<number> {
   let folder: ReturnType<typeof tiedFolder> | undefined;
   try {
     refuseArguments(command.args);
-    const optionsFile = applyOptionsFile(command);
+    const partner = command.parent?.commands.find((one) => one.name() === 'lint');
+    const optionsFile = applyOptionsFile(command, { partner });
     const { file, accepted = [], acceptedInCheck = [] } = optionsFile ?? {};
     if (file !== undefined) warn(`using the options in ${file}`);
     const flags = command.opts<CheckFlags>();

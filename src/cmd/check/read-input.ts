@@ -14,6 +14,7 @@ import type { WorkloadChoice } from '../../tools/check/plan/workloads/find-datab
 import { httpEntriesOf, type HttpEntry } from '../../tools/check/plan/workloads/http-entries.ts';
 import type { CheckWork } from '../../tools/check/run-check.ts';
 import { inputError, type ToolsWithFolder } from '../../tools/lint/render/application-source.ts';
+import { OPTIONS_FILES } from '../../tools/lint/render/options-file-names.ts';
 import { buildKustomization } from '../../tools/lint/render/resolve-sources.ts';
 import { readManifests } from '../../core/user-files/read-manifests.ts';
 import type { OptionsFile } from '../options-file.ts';
@@ -76,7 +77,7 @@ export async function setupOf(
   const isKustomization = isFolder && existsSync(join(setup, 'kustomization.yaml'));
   const objects = isKustomization
     ? await buildKustomization(setup, tools)
-    : readManifests([setup], flags.recursive ?? false, (name) => name === 'ordinal-check.yaml');
+    : readManifests([setup], flags.recursive ?? false, (name) => OPTIONS_FILES.includes(name));
   return installerOf({ kind: 'manifests', objects, namespace: flags.namespace ?? 'default' })
     .install;
 }

@@ -1,7 +1,6 @@
 // Declares the options of `ordinal audit`.
 import { Command, Option } from 'commander';
 import { MAX_AGE_HOURS } from '../../tools/audit/plan/max-age.ts';
-import type { AuditFlags } from '../audit.ts';
 import { durationOption, KUBECONFIG_HELP, nonEmpty } from '../options.ts';
 
 export function auditCommand(): Command {
@@ -14,7 +13,7 @@ export function auditCommand(): Command {
     .addOption(durationOption('--max-age', 'how old the last backup may be', `${MAX_AGE_HOURS}h`))
     .option(
       '--config <file>',
-      'a file with accepted findings (default: ordinal-check.yaml, if it exists)',
+      'a file with options and accepted findings (default: .ordinal.yaml, if it exists)',
       nonEmpty,
     )
     .option('--all', 'print all volumes and findings, also the accepted ones')
@@ -28,9 +27,9 @@ export function auditCommand(): Command {
       '\nExits with 1 if it finds an error, and otherwise with 2 if something could not be read.',
     )
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2))
-    .action(async (flags: AuditFlags) => {
+    .action(async (_: unknown, command: Command) => {
       const { audit } = await import('../audit.ts');
-      const exitCode = await audit(flags);
+      const exitCode = await audit(command);
       process.stdout.write('', () => process.exit(exitCode));
     });
 }

@@ -191,7 +191,7 @@ export function checkCommand(): Command {
     .optionsGroup('Options:')
     .option(
       '--config <file>',
-      'a file with options (default: ordinal-check.yaml, if it exists)',
+      'a file with options and accepted findings (default: .ordinal.yaml, if it exists)',
       nonEmpty,
     )
     .addOption(outputOption())

@@ -13,7 +13,7 @@ export function lintCommand(): Command {
     .optionsGroup('Options:')
     .option(
       '--config <file>',
-      'a file with options and accepted findings (default: ordinal-check.yaml, if it exists)',
+      'a file with options and accepted findings (default: .ordinal.yaml, if it exists)',
       nonEmpty,
     )
     .option('--all', 'also print the warnings that the upgrade does not change')

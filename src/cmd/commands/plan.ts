@@ -2,7 +2,6 @@
 import { Command } from 'commander';
 import { addChartOptions } from '../application-options.ts';
 import { addClusterOptions, formatOption, nonEmpty } from '../options.ts';
-import type { PlanCommandOptions } from '../explain/plan.ts';
 
 export function planCommand(): Command {
   const command = new Command('plan').description(
@@ -16,7 +15,7 @@ export function planCommand(): Command {
   return addChartOptions(command)
     .option(
       '--config <file>',
-      'a file with accepted findings (default: ordinal-check.yaml, if it exists)',
+      'a file with options and accepted findings (default: .ordinal.yaml, if it exists)',
       nonEmpty,
     )
     .addOption(formatOption())
@@ -24,8 +23,8 @@ export function planCommand(): Command {
       'after',
       '\nExits with 2 if the manifests would change anything, and with 1 if they are not valid.',
     )
-    .action(async (options: PlanCommandOptions) => {
+    .action(async () => {
       const { plan } = await import('../explain/plan.ts');
-      process.exit(await plan(options));
+      process.exit(await plan(command));
     });
 }

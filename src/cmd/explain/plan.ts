@@ -1,4 +1,5 @@
 // `ordinal plan`: says what applying manifests would do, before anything is applied.
+import type { Command } from 'commander';
 import { stringify } from 'yaml';
 import { DATABASES_GROUP } from '../../core/api/ordinal/operator-names.ts';
 import { systemClock } from '../../core/base/clock.ts';
@@ -21,14 +22,14 @@ import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { tiedFolder } from '../../cluster/host/lifecycle/tied-folder.ts';
 import { unreadDeclarations } from '../../tools/lint/repository/unread-declarations.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
-import type { Finding } from '../../tools/lint/plan/finding.ts';
+import type { Acceptance, Finding } from '../../tools/lint/plan/finding.ts';
 import type { WrittenFinding } from '../../tools/lint/report/report.ts';
 import { lintText } from '../../tools/lint/report/text.ts';
-import { readAcceptances } from '../options-file.ts';
+import { applyOptionsFile } from '../options-file.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 import { leavingLine, planRelease, type Leaving } from './plan-release.ts';
 
-export interface PlanCommandOptions extends ClusterOptions, Omit<ApplicationFlags, 'namespace'> {
+interface PlanCommandOptions extends ClusterOptions, Omit<ApplicationFlags, 'namespace'> {
   readonly output: 'text' | 'json' | 'yaml';
 }
 
@@ -42,8 +43,11 @@ const foresee: NonNullable<Foresight['foresee']> = (wanted, live) => {
 };
 
 /** Resolves with the exit code: 0 nothing would change, 2 something would, 1 it is not valid. */
-export async function plan(flags: PlanCommandOptions): Promise<number> {
-  const { forecasts, leaving, result, namespace } = await planOf(flags);
+export async function plan(command: Command): Promise<number> {
+  const file = applyOptionsFile(command);
+  if (file) warn(`using the options in ${file.file}`);
+  const flags = command.opts<PlanCommandOptions>();
+  const { forecasts, leaving, result, namespace } = await planOf(flags, file?.accepted ?? []);
   const reusesValues = flags.release !== undefined;
   const report = result && writeFindings(result, { ...flags, namespace, reusesValues });
   const entries = withFindings([...forecasts, ...leaving], report?.findings ?? []);
@@ -66,12 +70,11 @@ export async function plan(flags: PlanCommandOptions): Promise<number> {
 const isInvalid = ({ change, immutable = [] }: Forecast) =>
   change === 'refused' && immutable.length === 0;
 
-async function planOf(flags: PlanCommandOptions) {
+async function planOf(flags: PlanCommandOptions, accepted: readonly Acceptance[]) {
   const manifests = await manifestsOf(flags);
   for (const { name, reason } of unreadDeclarations(manifests ?? [])) {
     warn(terminalLine(`${name} is not examined: ${reason}`));
   }
-  const accepted = readAcceptances(flags.config);
   const cluster = openCluster(flags);
   const { client, namespace } = cluster;
   const options = { clock: systemClock, namespace, writeStep: stepWriter(flags), foresee };

@@ -5,8 +5,8 @@ import { terminalLine } from '../../core/base/terminal-text.ts';
 import type { ToolsWithFolder } from '../../tools/lint/render/application-source.ts';
 import { placesOf } from '../../tools/lint/render/finding-places.ts';
 import { lintSources } from '../../tools/lint/render/lint-sources.ts';
+import { optionsFileIn } from '../../tools/lint/render/options-file-names.ts';
 import {
-  OPTIONS_FILE,
   refuseArguments,
   resolveSources,
   type Sources,
@@ -39,7 +39,10 @@ export async function lint(command: Command): Promise<number> {
   try {
     if (command.getOptionValue('since') === undefined)
       refuseArguments(command.args, 'in a repository, paths follow --since REVISION');
-    const options = applyOptionsFile(command, checkCommand(), await fileAtRoot(command, signal));
+    const options = applyOptionsFile(command, {
+      partner: checkCommand(),
+      ofRepository: await fileAtRoot(command, signal),
+    });
     if (options) warn(`using the options in ${options.file}`);
     const flags = command.opts<LintFlags>();
     const isRepository = usesRepository(command);
@@ -71,10 +74,9 @@ async function fileAtRoot(command: Command, signal: AbortSignal): Promise<string
   const isGiven = ['config', 'filename', 'kustomize', 'chart'].some(
     (name) => command.getOptionValueSource(name) === 'cli',
   );
-  if (isGiven || existsSync(OPTIONS_FILE) || existsSync('.git')) return undefined;
+  if (isGiven || optionsFileIn('.') || existsSync('.git')) return undefined;
   const git = { signal, environment: process.env, cwd: process.cwd() };
-  const file = `${(await askGit(['rev-parse', '--show-cdup'], git)) ?? ''}${OPTIONS_FILE}`;
-  return existsSync(file) ? file : undefined;
+  return optionsFileIn((await askGit(['rev-parse', '--show-cdup'], git)) ?? '.');
 }
 
 async function ofRepository(invocation: RepositoryInvocation, tools: ToolsWithFolder) {

@@ -15,7 +15,7 @@ export interface EvidenceGap {
 }
 
 const SUPPLY_WRITES =
-  'Supply writes with an `http` entry in ordinal-check.yaml, or with --write and --read.';
+  'Supply writes with an `http` entry in the options file (.ordinal.yaml), or with --write and --read.';
 
 /** Why the workload that was detected for the store could not run. */
 export function refusalFor({ layout }: History, store: string): string | undefined {

@@ -74,7 +74,7 @@ function acceptanceLines({ scenarios, stores, hasWorkload }: CheckReport): strin
     );
   const flag = comparesAny ? '' : 'pass --workload none, or ';
   return [
-    `To accept a store without verified data, ${flag}add this to ordinal-check.yaml:`,
+    `To accept a store without verified data, ${flag}add this to the options file (.ordinal.yaml):`,
     `accept: [${entries.join(', ')}]`,
   ];
 }

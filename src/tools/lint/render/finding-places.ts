@@ -7,7 +7,8 @@ import type { Finding } from '../plan/finding.ts';
 import { identityOf } from '../plan/object-names.ts';
 import type { Place } from '../plan/repository/rendered-application.ts';
 import type { LintResult } from './lint-sources.ts';
-import { OPTIONS_FILE, type ApplicationFlags } from './resolve-sources.ts';
+import { OPTIONS_FILE, optionsFileIn } from './options-file-names.ts';
+import type { ApplicationFlags } from './resolve-sources.ts';
 import { readUserFile } from '../../../core/user-files/user-file.ts';
 
 type Finder = (object: KubernetesObject) => Place | undefined;
@@ -25,7 +26,7 @@ export function placesOf(result: LintResult, flags: ApplicationFlags): Place[] {
   const rank = ({ accepted }: Finding) => Number(accepted !== undefined);
   return result.findings
     .toSorted((left, right) => rank(left) - rank(right))
-    .map(({ object }) => find(object) ?? { file: flags.config ?? OPTIONS_FILE, line: 1 })
+    .map(({ object }) => find(object) ?? { file: optionsFileOf(flags), line: 1 })
     .map(({ file, line }) => ({ file: relative(root, file), line }));
 }
 
@@ -33,6 +34,9 @@ function repositoryRoot(folder: string): string | undefined {
   if (existsSync(join(folder, '.git'))) return folder;
   return dirname(folder) === folder ? undefined : repositoryRoot(dirname(folder));
 }
+
+const optionsFileOf = ({ config }: ApplicationFlags) =>
+  config ?? optionsFileIn('.') ?? OPTIONS_FILE;
 
 const isFile = (path: string) => existsSync(path) && statSync(path).isFile();
 
@@ -46,7 +50,7 @@ const kindPattern = ({ kind }: KubernetesObject) =>
   new RegExp(`^[ \\t{-]*"?kind"?: *["']?${kind.replaceAll(/\W/g, '.')}\\b`, 'gm');
 
 function inChart({ releases = [] }: LintResult, flags: ApplicationFlags): Finder {
-  const { chart = '', values = [], config = OPTIONS_FILE } = flags;
+  const { chart = '', values = [] } = flags;
   const templates = releases.map((release) => release.templates());
   const definition = join(chart, 'Chart.yaml');
   return (object) => {
@@ -63,7 +67,7 @@ function inChart({ releases = [] }: LintResult, flags: ApplicationFlags): Finder
         line: lineOf(textOf(definition), textOf(definition).search(pattern)),
       };
     }
-    const file = [...values.toReversed(), config, chart].find(isFile) ?? template;
+    const file = [...values.toReversed(), optionsFileOf(flags), chart].find(isFile) ?? template;
     return file === undefined ? undefined : { file, line: 1 };
   };
 }

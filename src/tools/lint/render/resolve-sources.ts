@@ -18,9 +18,8 @@ import {
 } from './application-source.ts';
 import { servedKindsOf } from './cluster-apis.ts';
 import { identityOf, isLocalChart, locateChart } from './locate-chart.ts';
+import { OPTIONS_FILE, OPTIONS_FILES } from './options-file-names.ts';
 import { settleSetFile, settleValues } from './values-files.ts';
-
-export const OPTIONS_FILE = 'ordinal-check.yaml';
 
 export interface ValueFlags {
   readonly values?: readonly string[] | undefined;
@@ -182,7 +181,7 @@ export function readManifestsBesideOptions(
   paths: readonly string[],
   { recursive = false, config }: Pick<ApplicationFlags, 'recursive' | 'config'>,
 ): KubernetesObject[] {
-  const optionFiles = [OPTIONS_FILE, basename(config ?? OPTIONS_FILE)];
+  const optionFiles = [...OPTIONS_FILES, basename(config ?? OPTIONS_FILE)];
   const met = new Set<string>();
   try {
     return readManifests(paths, recursive, (name) => met.add(name) && optionFiles.includes(name));

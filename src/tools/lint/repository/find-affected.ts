@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
-import { OPTIONS_FILE } from '../render/resolve-sources.ts';
+import { OPTIONS_FILES } from '../render/options-file-names.ts';
 import { expand } from './deployment.ts';
 import {
   ancestorsOf,
@@ -244,7 +244,7 @@ function withUnread(
   const rootFiles = new Set(all.flatMap(({ roots }) => roots.map(({ file }) => file)));
   const unread = changedFiles
     .filter((file) => /\.(ya?ml|gotmpl)$/.test(file) && !/(^|\/)\./.test(file))
-    .filter((file) => posix.basename(file) !== OPTIONS_FILE)
+    .filter((file) => !OPTIONS_FILES.includes(posix.basename(file)))
     .filter((file) => !rootFiles.has(file) && !all.some(({ readers }) => readers.has(file)));
   const parents = new Set(pairs.map(({ current }) => current?.parent));
   const isUnclaimed = unread.length > 0 || [...changed].flatMap(sidesOf).some(isUndeclared);
