@@ -12,7 +12,7 @@ import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import { discoverKinds } from '../../core/client/served-kinds.ts';
 import { BACKUP_SOURCES } from './plan/backups/find-backups.ts';
-import { WORKLOAD_RESOURCES, type Gap, type Inventory } from './plan/inventory.ts';
+import { RULE_RESOURCES, type Gap, type Inventory } from './plan/inventory.ts';
 import { gapOf, readUsage, type Reading } from './read-usage.ts';
 
 export interface Scope {
@@ -24,12 +24,7 @@ export interface Scope {
 
 const CLAIMS = 'persistentvolumeclaims';
 const WANTED = new Set([
-  'persistentvolumes',
-  'storageclasses.storage.k8s.io',
-  'pods',
-  'configmaps',
-  'poddisruptionbudgets.policy',
-  ...WORKLOAD_RESOURCES,
+  ...RULE_RESOURCES,
   ...BACKUP_SOURCES.flatMap(({ resources }) => resources),
 ]);
 const CENTRAL = new Set(BACKUP_SOURCES.flatMap((one) => (one.isCentral ? one.resources : [])));

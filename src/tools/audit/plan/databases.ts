@@ -14,7 +14,7 @@ import {
   type Server,
 } from '../../lint/plan/database-files.ts';
 import { labelOf } from '../../lint/plan/object-names.ts';
-import { objectsOf, WORKLOAD_RESOURCES, type Inventory } from './inventory.ts';
+import { listOf, WORKLOAD_RESOURCES, type Inventory } from './inventory.ts';
 import { isActive, type Volume } from './volume.ts';
 
 export interface Store extends Server {
@@ -33,8 +33,8 @@ export interface HostDirectory {
 /** The objects of a cluster, as the rules of `lint` take them. */
 export const manifestsOf = (inventory: Inventory, volumes: readonly Volume[]) =>
   [
-    ...objectsOf(inventory, ...WORKLOAD_RESOURCES, 'poddisruptionbudgets.policy', 'configmaps'),
-    ...objectsOf<Pod>(inventory, 'pods').filter((pod) => isActive(pod) && isUnowned(pod)),
+    ...listOf(inventory, ...WORKLOAD_RESOURCES, 'poddisruptionbudgets.policy', 'configmaps'),
+    ...listOf<Pod>(inventory, 'pods').filter((pod) => isActive(pod) && isUnowned(pod)),
     // The rules know the PVCs of a set from its templates.
     ...volumes.flatMap(({ claim, set }) => (set ? [] : claim)),
   ].map(asManifest);

@@ -1,6 +1,7 @@
 // What the rules of `ordinal audit` get and report.
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import { RULES, type Problem } from '../../lint/plan/finding.ts';
+import { RULES, type Problem, type RuleName } from '../../lint/plan/finding.ts';
+import { TRAITS } from '../../lint/plan/rule-traits.ts';
 import type { Backups, Search } from './backups/find-backups.ts';
 import type { Store } from './databases.ts';
 import type { Inventory } from './inventory.ts';
@@ -19,22 +20,12 @@ export const OWN_RULES = {
   'pvc-unused': 'No pod or workload uses a PVC.',
 } as const;
 
-/** The rules of `lint` that need neither another version nor a Secret. */
-export const STANDING_RULES = [
-  'data-not-on-pvc',
-  'mode-rejected',
-  'rolling-update-on-rwo',
-  'eviction-blocked',
-  'no-readiness-probe',
-  'name-too-long',
-  'version-in-immutable-field',
-] as const;
+const STANDING_RULES = (Object.keys(TRAITS) as RuleName[]).filter(
+  (rule) => TRAITS[rule].isStanding,
+);
 
 export type OwnRuleName = keyof typeof OWN_RULES;
-export type AuditRuleName =
-  | OwnRuleName
-  | (typeof STANDING_RULES)[number]
-  | 'pvc-deleted-on-uninstall';
+export type AuditRuleName = OwnRuleName | RuleName;
 
 export const OWN_RULE_NAMES = Object.keys(OWN_RULES) as OwnRuleName[];
 

@@ -23,8 +23,28 @@ export const WORKLOAD_RESOURCES = [
   'ordinalsets.apps.ordinal.dev',
   'deployments.apps',
   'daemonsets.apps',
-];
+] as const;
 
+/** What is read for the rules, besides the PVCs and the scratch namespaces. */
+export const RULE_RESOURCES = [
+  'persistentvolumes',
+  'storageclasses.storage.k8s.io',
+  'pods',
+  'configmaps',
+  'poddisruptionbudgets.policy',
+  'cronjobs.batch',
+  ...WORKLOAD_RESOURCES,
+] as const;
+
+type RuleResource = (typeof RULE_RESOURCES)[number] | 'persistentvolumeclaims' | 'namespaces';
+
+/** For a rule, which would get an empty list for a resource that is never read. */
+export const listOf = <T extends KubernetesObject>(
+  inventory: Inventory,
+  ...resources: readonly RuleResource[]
+) => objectsOf<T>(inventory, ...resources);
+
+/** For a source of backups, which declares its own resources. */
 export const objectsOf = <T extends KubernetesObject>(
   { objects }: Inventory,
   ...resources: readonly string[]

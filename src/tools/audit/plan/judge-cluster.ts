@@ -4,7 +4,13 @@ import { ACCEPT_ANNOTATION, isAbout, type Target } from '../../lint/plan/accepta
 import { backupFinder, searchOf } from './backups/find-backups.ts';
 import { ephemeralStoreFinder, manifestsOf, storesIn } from './databases.ts';
 import { deletersOf } from './deleters.ts';
-import { AUDIT_RULES, type AuditFinding, type Facts } from './finding.ts';
+import {
+  AUDIT_RULES,
+  type AuditFinding,
+  type AuditRule,
+  type Facts,
+  type OwnRuleName,
+} from './finding.ts';
 import type { Inventory } from './inventory.ts';
 import { backups } from './rules/backups.ts';
 import { filesOnNodes, persistenceOff } from './rules/databases.ts';
@@ -32,20 +38,19 @@ export interface Judgement {
   readonly findings: readonly AuditFinding[];
 }
 
-const RULES = [
-  terminatingClaims,
-  backups,
-  filesOnNodes,
-  suspendedBackups,
-  backupsBesideData,
-  persistenceOff,
-  nearlyFull,
-  membersOnOneNode,
-  releasedVolumes,
-  unusedClaims,
-  standingRules,
-  deletedOnUninstall,
-];
+const REPORTED_BY: Record<OwnRuleName, readonly AuditRule[]> = {
+  'pvc-terminating': [terminatingClaims],
+  'no-backup': [backups, filesOnNodes],
+  'backup-too-old': [backups],
+  'backup-suspended': [suspendedBackups],
+  'backup-beside-data': [backupsBesideData],
+  'persistence-off': [persistenceOff],
+  'volume-nearly-full': [nearlyFull],
+  'members-on-one-node': [membersOnOneNode],
+  'volume-released': [releasedVolumes],
+  'pvc-unused': [unusedClaims],
+};
+const RULES = [...new Set(Object.values(REPORTED_BY).flat()), standingRules, deletedOnUninstall];
 const ORDER = Object.keys(AUDIT_RULES);
 
 export function judgeCluster(inventory: Inventory, criteria: Criteria): Judgement {

@@ -2,7 +2,7 @@
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { SCRATCH_LABEL } from '../../../core/api/ordinal/restore-marks.ts';
 import type { AuditFinding, Facts } from './finding.ts';
-import { createdMsOf, objectsOf } from './inventory.ts';
+import { createdMsOf, listOf } from './inventory.ts';
 
 /** No verification takes longer, so older data was left behind or is no copy. */
 const COPY_MS_MAX = 24 * 3_600_000;
@@ -14,7 +14,7 @@ const COPY_MS_MAX = 24 * 3_600_000;
 export function scratchAcceptor({ inventory, volumes, nowMs }: Facts) {
   const isOld = (object: KubernetesObject) => nowMs - createdMsOf(object) > COPY_MS_MAX;
   const scratch = new Set(
-    objectsOf(inventory, 'namespaces')
+    listOf(inventory, 'namespaces')
       .filter(({ metadata }) => /^(true|temporary)$/.test(metadata.labels?.[SCRATCH_LABEL] ?? ''))
       .map(nameOf),
   );

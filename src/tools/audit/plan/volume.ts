@@ -16,7 +16,7 @@ import type { Usage } from '../../../core/api/storage/volume-usage.ts';
 import { append } from '../../lint/plan/application.ts';
 import { labelOf } from '../../lint/plan/object-names.ts';
 import { podsOf } from '../../lint/plan/workload.ts';
-import { createdMsOf, objectsOf, WORKLOAD_RESOURCES, type Inventory } from './inventory.ts';
+import { createdMsOf, listOf, WORKLOAD_RESOURCES, type Inventory } from './inventory.ts';
 
 export interface Volume {
   readonly claim: PersistentVolumeClaim;
@@ -41,14 +41,14 @@ export const claimNamesOf = (pod: Pod) =>
 
 export function volumesOf(inventory: Inventory): Volume[] {
   const persistent = new Map(
-    objectsOf<PersistentVolume>(inventory, 'persistentvolumes').map((one) => [nameOf(one), one]),
+    listOf<PersistentVolume>(inventory, 'persistentvolumes').map((one) => [nameOf(one), one]),
   );
   const pods = new Map<string, Pod[]>();
-  for (const pod of objectsOf<Pod>(inventory, 'pods').filter(isActive)) {
+  for (const pod of listOf<Pod>(inventory, 'pods').filter(isActive)) {
     for (const name of claimNamesOf(pod)) append(pods, `${namespaceOf(pod)}/${name}`, pod);
   }
   const { workloads, sets } = referencesIn(inventory);
-  return objectsOf<PersistentVolumeClaim>(inventory, 'persistentvolumeclaims').map((claim) => {
+  return listOf<PersistentVolumeClaim>(inventory, 'persistentvolumeclaims').map((claim) => {
     const key = keyOf(claim);
     const { object: set, replicas } = sets.get(/^(.*)-\d+$/.exec(key)?.[1] ?? '') ?? {};
     return {
@@ -66,14 +66,14 @@ export function volumesOf(inventory: Inventory): Volume[] {
 function referencesIn(inventory: Inventory) {
   const workloads = new Map<string, KubernetesObject[]>();
   const sets = new Map<string, ReturnType<typeof podsOf>>();
-  for (const workload of objectsOf(inventory, ...WORKLOAD_RESOURCES).map(podsOf)) {
+  for (const workload of listOf(inventory, ...WORKLOAD_RESOURCES).map(podsOf)) {
     const { object, namespace } = workload;
     for (const { claims, template, volume } of workload.disks) {
       for (const name of claims) append(workloads, `${namespace}/${name}`, object);
       if (template) sets.set(`${namespace}/${volume}-${nameOf(object)}`, workload);
     }
   }
-  for (const cronJob of objectsOf<CronJob>(inventory, 'cronjobs.batch')) {
+  for (const cronJob of listOf<CronJob>(inventory, 'cronjobs.batch')) {
     for (const volume of cronJob.spec?.jobTemplate.spec?.template.spec?.volumes ?? []) {
       const name = volume.persistentVolumeClaim?.claimName;
       if (name !== undefined) append(workloads, `${namespaceOf(cronJob)}/${name}`, cronJob);
@@ -108,7 +108,7 @@ export const usersOf = ({ workloads, pods }: Volume) =>
 
 /** The Released and Failed PersistentVolumes whose PVCs were in the examined namespaces. */
 export const releasedIn = (inventory: Inventory) =>
-  objectsOf<PersistentVolume>(inventory, 'persistentvolumes').filter(
+  listOf<PersistentVolume>(inventory, 'persistentvolumes').filter(
     ({ spec, status }) =>
       (status?.phase === 'Released' || status?.phase === 'Failed') &&
       (inventory.namespace === undefined || inventory.namespace === spec?.claimRef?.namespace),

@@ -2,6 +2,7 @@
 import { allMembers } from '../plan/application-state.ts';
 import { isReplicated, targetsOf } from '../plan/layout.ts';
 import { lastRolesOf } from '../plan/run-state.ts';
+import { FAULT_TRAITS } from '../plan/schedules/fault-traits.ts';
 import type { FaultName, Injection, Schedule, Target } from '../plan/schedules/schedule.ts';
 import { stepText } from '../plan/schedules/schedule.ts';
 import type { Member, Subject } from '../plan/subject.ts';
@@ -38,22 +39,10 @@ const FAULTS: Readonly<Record<FaultName, Fault>> = {
   reinstall,
 };
 
-const WITHIN_NAMESPACE: readonly FaultName[] = [
-  'restart',
-  'stop-all',
-  'upgrade',
-  'rolling-restart',
-  'scale-down',
-  'snapshot',
-  'empty-disk',
-  'old-disk',
-  'reinstall',
-];
-
 /** Why a schedule cannot run on a user's own cluster, if it cannot. */
 export function beyondNamespace(schedule: Schedule): string | undefined {
   const step = schedule.find(
-    (one): one is Injection => one.do === 'inject' && !WITHIN_NAMESPACE.includes(one.fault),
+    (one): one is Injection => one.do === 'inject' && !FAULT_TRAITS[one.fault].isWithinNamespace,
   );
   if (!step) return undefined;
   const need =

@@ -2,6 +2,7 @@
 import type { WrittenFile } from '../../../core/api/ordinal/written-files.ts';
 import { mountFinder, storedFiles } from './data-files.ts';
 import { faultsOf, filesAt, type ClaimMount, type History, type MemberFiles } from './history.ts';
+import { destroyedBy } from './schedules/fault-traits.ts';
 import { writeOutcomes } from './write-outcome.ts';
 
 export interface StoredFile extends WrittenFile {
@@ -33,9 +34,6 @@ function placed(files: readonly WrittenFile[], { mounts }: MemberFiles): StoredF
   });
 }
 
-/** These faults take the member's files away on purpose. */
-const DESTRUCTIVE = new Set(['empty-disk', 'old-disk', 'truncate', 'flip-bit']);
-
 /** Several rules ask, and a member may have a million files. */
 const known = new WeakMap<History, readonly FileChange[]>();
 
@@ -52,8 +50,8 @@ export const storedCountOf = ({ before, stored }: FileChange): number =>
 function pairFiles(history: History): FileChange[] {
   const [first, last] = [filesAt(history, 'before'), filesAt(history, 'after')];
   if (!first || !last || !history.comparesFiles) return [];
-  const damaged = faultsOf(history).flatMap(({ fault = '', members = [] }) =>
-    DESTRUCTIVE.has(fault) ? members : [],
+  const damaged = faultsOf(history).flatMap(({ fault, members = [] }) =>
+    destroyedBy(fault) === 'nothing' ? [] : members,
   );
   const outcomes = writeOutcomes(history);
   return first.members

@@ -1,7 +1,7 @@
 // Compares what the clients of one database have written with what its members have at the end.
 import { eventsOf, excusedIn, faultsOf, type EventOf, type History } from './history.ts';
 import { commonTo, countOf, unionOf, without, type Ids } from './id-ranges.ts';
-import type { FaultName } from './schedules/schedule.ts';
+import { destroyedBy } from './schedules/fault-traits.ts';
 import type { MemberRead, Role, WriteRun } from './traffic.ts';
 
 export interface MemberIds {
@@ -86,9 +86,6 @@ function joinedRuns(runs: readonly WriteRun[]): WriteRun[] {
   return joined;
 }
 
-/** What they destroy depends on the size of a file or the age of a snapshot, and not on time. */
-const DAMAGING_FAULTS = new Set<FaultName | undefined>(['truncate', 'flip-bit', 'old-disk']);
-
 export interface Loss {
   readonly runs: readonly WriteRun[];
   readonly count: number;
@@ -114,7 +111,7 @@ export function lossOf(history: History, { runs, final }: WriteOutcome): Loss | 
   });
   const known = windows.filter((window) => window !== undefined);
   const longest = known.toSorted((left, right) => right.ms - left.ms)[0];
-  const isDamaged = faults.some(({ fault }) => DAMAGING_FAULTS.has(fault));
+  const isDamaged = faults.some(({ fault }) => destroyedBy(fault) === 'old-writes');
   return {
     runs: lost,
     count: countOf(final.lost),

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { appendFileSync, readFileSync } from 'node:fs';
-import type { RuleName } from '../plan/finding.ts';
+import { TRAITS } from '../plan/rule-traits.ts';
 import { failureMarkdown, lintMarkdown } from '../report/markdown.ts';
 import type { LintReport } from '../report/report.ts';
 import { lintText } from '../report/text.ts';
@@ -17,15 +17,6 @@ interface Step {
   readonly print: (text: string) => void;
 }
 
-/** Most new applications get one of these warnings, and adding an application is harmless. */
-const LASTING = new Set<RuleName>([
-  'pvc-deleted-on-uninstall',
-  'secret-needs-lookup',
-  'rolling-update-on-rwo',
-  'eviction-blocked',
-  'no-readiness-probe',
-  'version-in-immutable-field',
-]);
 const VIEW = { folds: true };
 const REPORT_BYTES_MAX = 256 * 1024 * 1024;
 
@@ -39,7 +30,8 @@ export async function lintPullRequest(step: Step): Promise<number> {
   const news = report && {
     ...report,
     findings: report.findings.filter(
-      ({ severity, rule, unchanged }) => severity === 'error' || !(unchanged || LASTING.has(rule)),
+      ({ severity, rule, unchanged }) =>
+        severity === 'error' || !(unchanged || TRAITS[rule].isCommon),
     ),
   };
   print(news ? annotationsOf(news) : workflowCommand('error', messages.trim()));

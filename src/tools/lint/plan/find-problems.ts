@@ -10,6 +10,7 @@ import {
 } from './finding.ts';
 import { doubtsPrevious, withoutCommands } from './doubts.ts';
 import { identityOf } from './object-names.ts';
+import { TRAITS } from './rule-traits.ts';
 import { crdDeleted } from './rules/crd-deleted.ts';
 import { dataLeftBehind } from './rules/data-left-behind.ts';
 import { dataNotOnPvc } from './rules/data-not-on-pvc.ts';
@@ -64,15 +65,6 @@ const IMPLEMENTATIONS: Record<RuleName, Rule> = {
   'version-in-immutable-field': versionInImmutableField,
 };
 
-/** These find what a chart does in each upgrade, when it is upgraded to itself. */
-const OF_EACH_UPGRADE = new Set<RuleName>([
-  'pvc-deleted',
-  'namespace-deleted',
-  'crd-deleted',
-  'upgrade-rejected',
-  'object-missing',
-]);
-
 type Rules = Partial<Record<RuleName, Rule>>;
 
 function problemsOf(
@@ -81,7 +73,7 @@ function problemsOf(
   { toItself, rules }: { toItself: Change | undefined; rules: Rules },
 ): Problem[] {
   const find = rules[rule] ?? IMPLEMENTATIONS[rule];
-  if (toItself && OF_EACH_UPGRADE.has(rule)) {
+  if (toItself && TRAITS[rule].isOfEachUpgrade) {
     return find(toItself).map(({ object, message, steps }) => ({
       severity: 'warning',
       object,

@@ -6,6 +6,7 @@ import { identityOf, isBuiltIn, listText } from '../plan/object-names.ts';
 import { inputError, type ApplicationSource } from '../render/application-source.ts';
 import { renderSource } from '../render/render-source.ts';
 import type { Sources } from '../render/resolve-sources.ts';
+import type { ControllerName } from '../plan/repository/rendered-application.ts';
 import { isRelease } from './application.ts';
 import { expand } from './deployment.ts';
 import { ancestorsOf, nodesOf, objectsOf, type Deployment, type Node } from './node.ts';
@@ -116,9 +117,14 @@ async function resultOf(node: Node) {
   throw inputError(`cannot render the application ${node.application.name}: ${result.message}`);
 }
 
+const OWN_GROUPS: Record<ControllerName, RegExp> = {
+  argocd: /^argoproj\.io$/,
+  flux: /\bfluxcd(\.controlplane)?\.io$/,
+};
+
 /** Neither Flux nor Argo CD runs in the cluster of a check. */
 const isOfDeployer = (object: KubernetesObject) =>
-  /(^argoproj|\bfluxcd(\.controlplane)?)\.io$/.test(groupOf(object));
+  Object.values(OWN_GROUPS).some((pattern) => pattern.test(groupOf(object)));
 
 /** Helm installs a release itself, unless it needs other objects or a post-renderer. */
 async function sourceOf(version: Version, leftOut: Set<string>): Promise<ApplicationSource> {

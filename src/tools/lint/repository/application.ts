@@ -10,6 +10,7 @@ import type {
 import type { ChartSource } from '../render/application-source.ts';
 import type { Kustomization } from './render/kustomization-file.ts';
 import type { RenderMode, Revision } from './revision.ts';
+import type { DeclaringKind } from './unread-declarations.ts';
 
 type Objects = readonly KubernetesObject[];
 
@@ -94,7 +95,7 @@ export interface Scope extends Revision {
 export interface DeclaredSource {
   readonly deployer: DeployerName;
   readonly group: string;
-  readonly kind: string;
+  readonly kind: DeclaringKind;
   /** For a declaration in a file that names none. */
   readonly namespace: string;
   /** The fields of `spec` of which a complete declaration has one, as a patch need not. */

@@ -8,11 +8,21 @@ export interface UnexaminedAcceptance {
 }
 
 /** This file is loaded for each `lint`, so it does not import the sources. */
-const DECLARATION =
-  /^(argoproj\.io\/\w+ Application(Set)?|\w+\.toolkit\.fluxcd\.io\/\w+ (HelmRelease|Kustomization)|fluxcd\.controlplane\.io\/\w+ ResourceSet)$/;
+const DECLARATIONS = {
+  Application: { deployer: 'argocd', api: /^argoproj\.io\/\w+$/ },
+  ApplicationSet: { deployer: 'argocd', api: /^argoproj\.io\/\w+$/ },
+  Kustomization: { deployer: 'flux', api: /^\w+\.toolkit\.fluxcd\.io\/\w+$/ },
+  HelmRelease: { deployer: 'flux', api: /^\w+\.toolkit\.fluxcd\.io\/\w+$/ },
+  ResourceSet: { deployer: 'flux', api: /^fluxcd\.controlplane\.io\/\w+$/ },
+} as const;
 
-const declaresApplication = ({ apiVersion, kind }: KubernetesObject) =>
-  DECLARATION.test(`${apiVersion} ${kind}`);
+export type DeclaringKind = keyof typeof DECLARATIONS;
+
+const declaresApplication = (
+  one: KubernetesObject,
+): one is KubernetesObject & { kind: DeclaringKind } =>
+  Object.hasOwn(DECLARATIONS, one.kind) &&
+  DECLARATIONS[one.kind as DeclaringKind].api.test(one.apiVersion);
 
 export function unreadDeclarations(
   objects: readonly KubernetesObject[],
@@ -26,7 +36,7 @@ export function unreadDeclarations(
     const entry = accepted.find(({ application }) => application === name);
     return {
       name,
-      deployer: object.apiVersion.startsWith('argoproj.io/') ? 'argocd' : 'flux',
+      deployer: DECLARATIONS[object.kind].deployer,
       examined: false,
       reason: `what this ${object.kind} installs was not read; run \`ordinal lint\` without -f, -k and --chart in its repository`,
       ...(entry && { accepted: entry.reason }),

@@ -5,7 +5,7 @@ import { bytesOf, capacityOf, percentagesOf } from '../../../../core/api/storage
 import { kubectlNear } from '../../../lint/plan/commands.ts';
 import type { Step } from '../../../lint/plan/finding.ts';
 import type { AuditRule } from '../finding.ts';
-import { objectsOf, type Inventory } from '../inventory.ts';
+import { listOf, type Inventory } from '../inventory.ts';
 import type { Volume } from '../volume.ts';
 
 const [WARNING_PERCENT, ERROR_PERCENT] = [85, 95];
@@ -29,7 +29,7 @@ export const nearlyFull: AuditRule = ({ volumes, inventory }) =>
 function remedy(volume: Volume, inventory: Inventory): Step {
   const { claim } = volume;
   const classes = 'storageclasses.storage.k8s.io';
-  const ofClaim = objectsOf<StorageClass>(inventory, classes).find(
+  const ofClaim = listOf<StorageClass>(inventory, classes).find(
     (one) => nameOf(one) === claim.spec?.storageClassName,
   );
   if (inventory.objects.has(classes) && !ofClaim?.allowVolumeExpansion) {

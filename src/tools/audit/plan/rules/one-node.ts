@@ -5,7 +5,7 @@ import { databaseOf } from '../../../catalog/plan/catalog.ts';
 import { append } from '../../../lint/plan/application.ts';
 import { nodeOf } from '../deleters.ts';
 import type { AuditRule } from '../finding.ts';
-import { objectsOf, WORKLOAD_RESOURCES } from '../inventory.ts';
+import { listOf, WORKLOAD_RESOURCES } from '../inventory.ts';
 import { claimNamesOf, isActive } from '../volume.ts';
 
 const SPREAD =
@@ -15,13 +15,13 @@ const PINNED =
 
 export const membersOnOneNode: AuditRule = ({ inventory, volumes }) => {
   const workloads = new Map(
-    objectsOf(inventory, ...WORKLOAD_RESOURCES).map((one) => [uidOf(one), one]),
+    listOf(inventory, ...WORKLOAD_RESOURCES).map((one) => [uidOf(one), one]),
   );
   const pinned = new Set(
     volumes.flatMap(({ persistent, pods }) => (nodeOf(persistent) ? pods : [])),
   );
   const byOwner = new Map<string, Pod[]>();
-  for (const pod of objectsOf<Pod>(inventory, 'pods')) {
+  for (const pod of listOf<Pod>(inventory, 'pods')) {
     const owner = controllerOf(pod);
     // The pods of these kinds are no members with data of their own.
     if (!owner || /^(ReplicaSet|Job|DaemonSet|Node)$/.test(owner.kind)) continue;

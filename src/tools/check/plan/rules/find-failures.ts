@@ -1,6 +1,6 @@
 // Applies all rules to a history.
 import type { History } from '../history.ts';
-import type { Finding } from '../report.ts';
+import type { FailureReason, Finding } from '../report.ts';
 import { dataLeftBehind } from './data-left-behind.ts';
 import { dataOutsidePvc } from './data-outside-pvc.ts';
 import { databaseDamaged } from './database-damaged.ts';
@@ -12,7 +12,7 @@ import { notReady } from './not-ready.ts';
 import { passwordRegenerated } from './password-regenerated.ts';
 import { readFails } from './read-fails.ts';
 import { refusals } from './refusals.ts';
-import { joined } from './rule.ts';
+import { joined, type Rule } from './rule.ts';
 import { separateServers } from './separate-servers.ts';
 import { sigtermIgnored } from './sigterm-ignored.ts';
 import { uncleanShutdown } from './unclean-shutdown.ts';
@@ -20,24 +20,28 @@ import { vanishedWrites } from './vanished-writes.ts';
 import { writesFail } from './writes-fail.ts';
 
 /** Causes come before their effects. */
-const RULES = [
-  separateServers,
-  dataOutsidePvc,
-  sigtermIgnored,
-  uncleanShutdown,
-  refusals,
-  passwordRegenerated,
-  dataLeftBehind,
-  notReady,
-  writesFail,
-  readFails,
-  lostWrites,
-  vanishedWrites,
-  membersDisagree,
-  filesLost,
-  databaseDamaged,
-  downtime,
-];
+const REPORTED_BY: Record<FailureReason, Rule> = {
+  'separate-servers': separateServers,
+  'data-outside-pvc': dataOutsidePvc,
+  'sigterm-ignored': sigtermIgnored,
+  'unclean-shutdown': uncleanShutdown,
+  'upgrade-rejected': refusals,
+  'eviction-blocked': refusals,
+  'cannot-expand': refusals,
+  'restore-failed': refusals,
+  'password-regenerated': passwordRegenerated,
+  'data-left-behind': dataLeftBehind,
+  'not-ready': notReady,
+  'writes-fail': writesFail,
+  'read-fails': readFails,
+  'lost-writes': lostWrites,
+  'vanished-writes': vanishedWrites,
+  'members-disagree': membersDisagree,
+  'files-lost': filesLost,
+  'database-damaged': databaseDamaged,
+  downtime: downtime,
+};
+const RULES = [...new Set(Object.values(REPORTED_BY))];
 
 export const applyRules = (history: History) => joined(RULES.map((rule) => rule(history)));
 

@@ -5,12 +5,14 @@ import { applicationOf } from '../application.ts';
 import type { Change } from '../change.ts';
 import { originOf } from '../deletions.ts';
 import { destroys, type Outcome } from '../effect/outcome.ts';
-import type { Finding, RuleName } from '../finding.ts';
+import type { Finding } from '../finding.ts';
 import { identityOf } from '../object-names.ts';
 import { rejectedFields } from '../rejected-fields.ts';
+import { TRAITS } from '../rule-traits.ts';
 import { templateClaimsOf } from '../workload.ts';
 import { isJudged, upgradedObjects, type Pair } from './pairs.ts';
 import type { Removal } from './removals.ts';
+import type { ControllerName } from './rendered-application.ts';
 
 export interface Case {
   readonly finding: Finding;
@@ -49,19 +51,14 @@ const LISTS: readonly ((pair: Pair) => readonly KubernetesObject[])[] = [
   upgradedObjects,
 ];
 
-const ABOUT_DELETION = new Set<RuleName>([
-  'pvc-deleted',
-  'namespace-deleted',
-  'crd-deleted',
-  'database-removed',
-  'object-missing',
-  'secret-regenerated',
-]);
+const OWN_KINDS = Object.values({
+  argocd: /^argoproj\.io\/\S* App/,
+  flux: /^(\w+\.toolkit\.fluxcd\.io|fluxcd\.controlplane\.io)\//,
+} satisfies Record<ControllerName, RegExp>);
 
 /** An object of Argo CD or Flux themselves. What it stands for is judged as an application. */
 export const isOfDeployer = ({ apiVersion, kind }: KubernetesObject) =>
-  /^(\w+\.toolkit\.fluxcd\.io|fluxcd\.controlplane\.io)\//.test(apiVersion) ||
-  (apiVersion.startsWith('argoproj.io/') && kind.startsWith('App'));
+  OWN_KINDS.some((pattern) => pattern.test(`${apiVersion} ${kind}`));
 
 interface Surroundings {
   readonly change: Change;
@@ -73,7 +70,7 @@ interface Surroundings {
 export function caseOf(finding: Finding, surroundings: Surroundings): Case | undefined {
   const { change, ownerOf, removed } = surroundings;
   if (isOfDeployer(finding.object)) return undefined;
-  const outcome = ABOUT_DELETION.has(finding.rule) && change.effect.outcomeOf(finding.object);
+  const outcome = TRAITS[finding.rule].isAboutDeletion && change.effect.outcomeOf(finding.object);
   // Keeping a Secret that is created anew does not keep its values.
   const isChanged = finding.rule === 'secret-regenerated' && outcome && outcome.action !== 'delete';
   const deletion =

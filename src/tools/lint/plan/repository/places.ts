@@ -2,6 +2,7 @@
 // written. Renders do not record either, so both are searched for by their text.
 import { changedFields, type FieldChange } from '../../../../core/api/meta/changed-fields.ts';
 import { isJsonObject, nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { TRAITS } from '../rule-traits.ts';
 import { manifestsOf, type Case } from './case.ts';
 import { changedLines, linesOf, type ChangedLine } from './changed-lines.ts';
 import type { Pair } from './pairs.ts';
@@ -104,18 +105,6 @@ function wordsOfChanges(changes: readonly FieldChange[]): [added: string[], remo
   return [only(to, new Set(from)), only(from, new Set(to))];
 }
 
-/** The fields that may be behind a finding of a rule that does not name them. */
-const TELLING: Readonly<Record<string, RegExp>> = {
-  'major-version': /image|version|tag/i,
-  'image-replaced': /image/,
-  'user-changed': /runAs/,
-  'members-removed': /replicas|instances|members|size/i,
-  'operator-storage': /storage|volume|persistence/i,
-  'data-left-behind': /volume|ordinals|\.env\b/i,
-  'pvc-deleted': /replicas|ordinals/,
-  'secret-regenerated': /^(stringD|d)ata|\.env\b/,
-};
-
 function cluesOf(found: Case): [added: string[], removed: string[]] {
   const { finding, fields, removal } = found;
   if (removal?.reason.is === 'retargeted') {
@@ -125,7 +114,7 @@ function cluesOf(found: Case): [added: string[], removed: string[]] {
   if (fields.length > 0) return wordsOfChanges(fields);
   const [old, next] = manifestsOf(found);
   if (!old || !next) return [[nameOf(finding.object)], [nameOf(finding.object)]];
-  const pattern = TELLING[finding.rule];
+  const pattern = TRAITS[finding.rule].fields;
   return wordsOfChanges(changedFields(old, next).filter(({ field }) => pattern?.test(field)));
 }
 

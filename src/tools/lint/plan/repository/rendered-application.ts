@@ -4,6 +4,8 @@ import type { Renders } from '../renders.ts';
 
 /** `helm` is a chart that nothing declares, and `kubectl` such a kustomization or folder. */
 export type DeployerName = 'argocd' | 'flux' | 'helmfile' | 'helm' | 'kubectl';
+/** The deployers that run in the cluster, and have kinds of their own. */
+export type ControllerName = Exclude<DeployerName, 'helmfile' | 'helm' | 'kubectl'>;
 
 export interface Place {
   /** From the root of the repository, with forward slashes. */

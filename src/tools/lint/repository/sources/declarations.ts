@@ -4,19 +4,20 @@ import type { DeclaredSource } from '../application.ts';
 import { at } from '../fields.ts';
 import { groupOf } from '../manifest-index.ts';
 import type { Revision } from '../revision.ts';
+import type { DeclaringKind } from '../unread-declarations.ts';
 import { argoApplicationSet } from './argo-application-set.ts';
 import { argoApplication } from './argo-application.ts';
 import { fluxHelmRelease } from './flux-helm-release.ts';
 import { fluxKustomization } from './flux-kustomization.ts';
 import { fluxResourceSet } from './flux-resource-set.ts';
 
-const DECLARED_SOURCES: readonly DeclaredSource[] = [
-  argoApplication,
-  argoApplicationSet,
-  fluxKustomization,
-  fluxHelmRelease,
-  fluxResourceSet,
-];
+const DECLARED_SOURCES = Object.values({
+  Application: argoApplication,
+  ApplicationSet: argoApplicationSet,
+  Kustomization: fluxKustomization,
+  HelmRelease: fluxHelmRelease,
+  ResourceSet: fluxResourceSet,
+} satisfies Record<DeclaringKind, DeclaredSource>);
 
 export const sourceOf = (object: KubernetesObject) =>
   DECLARED_SOURCES.find(({ kind, group }) => kind === object.kind && group === groupOf(object));

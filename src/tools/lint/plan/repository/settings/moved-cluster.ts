@@ -38,25 +38,31 @@ const addressOf = ({ destination = '' }: RenderedApplication) =>
   destination.replace(/(:443)?\/*$/, '');
 
 function clusterText({ deployer, destination }: RenderedApplication): string {
-  if (deployer === 'helmfile')
-    return `the ${destination ? `context ${destination}` : 'current context'}`;
-  if (deployer === 'argocd') return destination ?? "Argo CD's own cluster";
-  return destination ? `the cluster of the kubeconfig ${destination}` : "Flux's own cluster";
+  const context = `the ${destination ? `context ${destination}` : 'current context'}`;
+  return {
+    argocd: destination ?? "Argo CD's own cluster",
+    flux: destination ? `the cluster of the kubeconfig ${destination}` : "Flux's own cluster",
+    helmfile: context,
+    helm: context,
+    kubectl: context,
+  }[deployer];
 }
 
-function mayBeSame(...both: readonly RenderedApplication[]): boolean {
+function mayBeSame(...both: [RenderedApplication, RenderedApplication]): boolean {
   const isUnknown = ({ unknown = [], destination = '' }: RenderedApplication) =>
     unknown.some((one) => standsIn(one, destination));
   if (both.some(isUnknown)) return true;
   const named = both.flatMap(({ destination }) => destination ?? []);
-  switch (both[0]?.deployer) {
+  switch (both[0].deployer) {
     case 'argocd':
       // A name in place of a URL.
       return named.filter((one) => !one.includes('://')).length === 1;
     case 'flux':
       // Two Secrets may have credentials for one cluster.
       return named.length === 2;
-    default:
+    case 'helmfile':
+    case 'helm':
+    case 'kubectl':
       // The current context may be any.
       return named.length === 1;
   }
