@@ -5,7 +5,8 @@ available as a kubectl plugin, such as \`kubectl ordinal why\`.
 
 A command that fails prints one line with the cause, the next step, and a stable
 [error code](errors.md) that begins with \`ORD_\`. Most commands then exit with 1. \`lint\`, \`audit\` and \`check\`
-exit with 2, because for them 1 means that they have found a problem. Other exit codes are listed with their commands.
+exit with 2, because for them 1 means that they have found a problem.
+Other exit codes are listed with their commands.
 
 Durations are written as in Go, such as \`90s\` or \`1h30m\`.`;
 
