@@ -11,6 +11,8 @@
 #   cluster.sh heal DIR NODE              connect it again
 #   cluster.sh stop-kubelet DIR NODE      stop a node's kubelet; its containers keep running
 #   cluster.sh start-kubelet DIR NODE     start the kubelet again
+#   cluster.sh stop-apiserver DIR         kill the API server; everything else keeps running
+#   cluster.sh start-apiserver DIR        start the API server again
 #   cluster.sh run DIR NODE COMMAND...    run a command on a node, or on `control`
 #   cluster.sh argo-cd DIR                start Argo CD (see ../argo-cd.sh); its repositories must be below DIR
 #   cluster.sh forward DIR PORT           let pods reach an API server on this machine's 127.0.0.1:PORT; prints its URL
@@ -185,6 +187,12 @@ argo-cd() {
   grep -qx ready "$log" || fail "Argo CD did not start: $(cat "$log")"
 }
 
+stop-apiserver() {
+  [ ! -e "$dir/pid/apiserver.stopped" ] || return 0
+  touch "$dir/pid/apiserver.stopped"
+  run control sh -c 'kill -KILL "$0"' "$(cat "$dir/pid/apiserver")"
+}
+
 down() {
   local file pid group
   for file in "$dir"/pid/{forwarder*,control}; do
@@ -200,10 +208,11 @@ case $verb in
   cut | heal | stop-kubelet | start-kubelet) [ -n "${1:-}" ] && [ -d "$dir/nodes/$1" ] || fail "$verb needs one of: $(nodes | xargs)" ;;
 esac
 case $verb in
-  up | down | load | image | run | forward | argo-cd) "$verb" "$@" ;;
+  up | down | load | image | run | forward | argo-cd | stop-apiserver) "$verb" "$@" ;;
   cut) run control ip link set "$1" nomaster ;;
   heal) run control ip link set "$1" master lan ;;
   stop-kubelet) run "$1" "$here/node.sh" stop-kubelet "$dir" "$1" ;;
-  start-kubelet) rm -f "$dir/nodes/$1/kubelet-stopped" ;;
+  start-kubelet) rm -f "$dir/pid/$1-kubelet.stopped" ;;
+  start-apiserver) rm -f "$dir/pid/apiserver.stopped" ;;
   *) fail "unknown command $verb" ;;
 esac

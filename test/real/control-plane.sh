@@ -21,13 +21,14 @@ daemon etcd etcd --data-dir "$dir/etcd" --unsafe-no-fsync \
   --listen-peer-urls http://127.0.0.1:2380 --initial-advertise-peer-urls http://127.0.0.1:2380 \
   --initial-cluster default=http://127.0.0.1:2380
 # MutatingAdmissionPolicy injects the sidecar of the meshed profile.
-daemon apiserver kube-apiserver --etcd-servers http://127.0.0.1:2379 --advertise-address $net.1 --allow-privileged \
-  --tls-cert-file "$dir/api.crt" --tls-private-key-file "$dir/api.key" --client-ca-file "$dir/ca.crt" \
-  --kubelet-client-certificate "$dir/api.crt" --kubelet-client-key "$dir/api.key" --kubelet-preferred-address-types InternalIP \
-  --token-auth-file "$dir/tokens.csv" --authorization-mode Node,RBAC --enable-admission-plugins NodeRestriction \
-  --service-account-key-file "$dir/accounts.key" --service-account-signing-key-file "$dir/accounts.key" \
-  --service-account-issuer https://kubernetes.default.svc --service-cluster-ip-range 10.96.0.0/16 \
-  --feature-gates MutatingAdmissionPolicy=true --runtime-config admissionregistration.k8s.io/v1beta1=true $APISERVER_FLAGS
+apiserver=(kube-apiserver --etcd-servers http://127.0.0.1:2379 --advertise-address $net.1 --allow-privileged
+  --tls-cert-file "$dir/api.crt" --tls-private-key-file "$dir/api.key" --client-ca-file "$dir/ca.crt"
+  --kubelet-client-certificate "$dir/api.crt" --kubelet-client-key "$dir/api.key" --kubelet-preferred-address-types InternalIP
+  --token-auth-file "$dir/tokens.csv" --authorization-mode Node,RBAC --enable-admission-plugins NodeRestriction
+  --service-account-key-file "$dir/accounts.key" --service-account-signing-key-file "$dir/accounts.key"
+  --service-account-issuer https://kubernetes.default.svc --service-cluster-ip-range 10.96.0.0/16
+  --feature-gates MutatingAdmissionPolicy=true --runtime-config admissionregistration.k8s.io/v1beta1=true $APISERVER_FLAGS)
+keep_running apiserver "${apiserver[@]}" &
 daemon socket socat "UNIX-LISTEN:$dir/api.sock,fork,backlog=128" TCP:127.0.0.1:6443,nodelay
 retry kubectl get --raw /readyz --kubeconfig "$dir/admin.conf" --cache-dir /run/kubectl
 

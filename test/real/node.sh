@@ -134,21 +134,14 @@ boot() {
     --conntrack-max-per-core 0
   daemon "$node-csi" node "$dir/csi-node-plugin.mjs" "$dir" "$node"
   retry ctr version
-  # Restart the kubelet whenever it exits, as systemd would.
-  while :; do
-    if [ ! -e "$home/kubelet-stopped" ]; then
-      daemon "$node-kubelet" kubelet --config "$home/kubelet.yaml" --kubeconfig "$home/kubelet.conf" \
-        --node-ip "$net.1$n" --node-labels "topology.kubernetes.io/zone=zone-$n"
-      wait $! || true
-    fi
-    sleep 0.5
-  done
+  keep_running "$node-kubelet" kubelet --config "$home/kubelet.yaml" --kubeconfig "$home/kubelet.conf" \
+    --node-ip "$net.1$n" --node-labels "topology.kubernetes.io/zone=zone-$n"
 }
 
 stop_kubelet() {
   local pid
-  [ ! -e "$home/kubelet-stopped" ] || return 0
-  touch "$home/kubelet-stopped"
+  [ ! -e "$dir/pid/$node-kubelet.stopped" ] || return 0
+  touch "$dir/pid/$node-kubelet.stopped"
   pid=$(cat "$dir/pid/$node-kubelet")
   kill "$pid"
   retry test ! -e "/proc/$pid"

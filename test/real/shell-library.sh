@@ -24,6 +24,17 @@ daemon() { # NAME COMMAND...
   echo $! >"$dir/pid/$1"
 }
 
+# Restarts a daemon whenever it exits, as systemd would, except while DIR/pid/NAME.stopped exists.
+keep_running() { # NAME COMMAND...
+  while :; do
+    if [ ! -e "$dir/pid/$1.stopped" ]; then
+      daemon "$@"
+      wait $! || true
+    fi
+    sleep 0.5
+  done
+}
+
 # DIR/pid has the PID of `unshare`, as seen from where it was started. Its child is process 1 of the namespaces.
 init_of() {
   local pid

@@ -32,6 +32,12 @@ export interface ExecOutcome {
 /** The server reported that it could not run the command. */
 export class ExecFailure extends Error {}
 
+/** The connection could not be opened, or broke. */
+export class StreamFailure extends Error {
+  /** The server has refused the user's credentials or permissions. */
+  readonly isDenied = /\(HTTP 40[13]\)$/.test(this.message);
+}
+
 /**
  * With v5 the API server translates the stream, and reports `Success` when its connection to the
  * kubelet breaks. With v4 it passes the container runtime's own status through, or none. But only
@@ -98,15 +104,15 @@ export async function execStream(
         if (stderrBytes > STDERR_BYTES_MAX) fail(new Error('the command printed too many errors'));
       }
     });
-    socket.on('error', reject);
+    // A caller that tries again must get no more output from this try.
+    const end = (error: Error) => void stdout.end().then(() => reject(error), reject);
+    socket.on('error', (cause) => end(new StreamFailure(cause.message, { cause })));
     socket.on('close', () => {
       transfer.end();
       command.signal?.removeEventListener('abort', abort);
       const exitCode = status && exitCodeOf(status);
-      if (exitCode === undefined) {
-        reject(status ? new ExecFailure(status.message) : brokenStream());
-        return;
-      }
+      if (exitCode === undefined)
+        return end(status ? new ExecFailure(status.message) : brokenStream());
       const done = () => {
         const [all, stderr] = [Buffer.concat(output.stdout), Buffer.concat(output.stderr)];
         resolve({ exitCode, stdout: all, stderr });
@@ -117,7 +123,7 @@ export async function execStream(
 }
 
 export const brokenStream = () =>
-  new Error('the connection to the container broke before the command had finished');
+  new StreamFailure('the connection to the container broke before the command had finished');
 
 /** Load balancers end a connection that is silent for a minute; a command may be so for hours. */
 const PING_MS = 20_000;

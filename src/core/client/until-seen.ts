@@ -7,6 +7,8 @@ const POLLS = { firstMs: 50, growth: 1.2 };
 const EAGER_POLLS = { firstMs: 15, growth: 1.05 };
 /** A long wait polls less often. */
 const POLL_MS_MAX = 1000;
+/** A look that takes longer has waited for the API server. The first such look does not count. */
+const STALLED_MS = 30_000;
 
 export interface Polling {
   readonly timeoutMs: number;
@@ -47,12 +49,16 @@ export async function poll<T>(
   { timeoutMs, clock = systemClock, signal, isEager, intervalMs }: Polling,
 ): Promise<{ readonly last: T; readonly timedOut: boolean }> {
   const deadlineMs = steadyMs(clock) + timeoutMs;
+  let stalledMs = 0;
   const { firstMs, growth } = isEager ? EAGER_POLLS : POLLS;
   for (let pauseMs = firstMs; ; pauseMs = Math.min(pauseMs * growth, POLL_MS_MAX)) {
     signal?.throwIfAborted();
+    const startMs = steadyMs(clock);
     const last = await look();
     if (isDone(last)) return { last, timedOut: false };
-    if (steadyMs(clock) > deadlineMs) return { last, timedOut: true };
+    const lookMs = steadyMs(clock) - startMs;
+    if (lookMs > STALLED_MS) stalledMs ||= lookMs;
+    if (steadyMs(clock) > deadlineMs + stalledMs) return { last, timedOut: true };
     await sleep(clock, intervalMs ?? pauseMs, signal);
   }
 }

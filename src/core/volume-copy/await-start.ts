@@ -6,8 +6,9 @@ import { configMaps, events, nodes, persistentVolumeClaims, pods } from '../api/
 import { steadyMs, systemClock } from '../base/clock.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
+import { OUTAGE_MS_MAX } from '../client/outage.ts';
 import { untilSeen } from '../client/until-seen.ts';
-import { progressOf } from './plan/pod-progress.ts';
+import { progressOf, waitsForKubelet } from './plan/pod-progress.ts';
 import { timeoutOf, type Work } from './work.ts';
 
 /** Holds the pod until its PVCs exist: they are created after the Job, which owns them. */
@@ -97,6 +98,8 @@ class HelperWatch {
     this.obstacle = reason;
     this.#unschedulableSinceMs ??= nowMs;
     if (nowMs - this.#unschedulableSinceMs < UNSCHEDULABLE_MS_MAX) return;
+    if (waitsForKubelet(reason) && nowMs - this.#unschedulableSinceMs < OUTAGE_MS_MAX)
+      return this.#report(`waits for a node that is not ready: ${reason}`);
     this.#mayGrow ??= !this.#helper.isPinned && (await mayAddNodes(this.#client));
     if (!this.#mayGrow) throw this.#failure(`cannot be scheduled: ${reason}`);
     this.#report(`cannot be scheduled yet, and waits for a new node: ${reason}`);

@@ -1,16 +1,17 @@
 // A helper pod in which a command runs programs: it idles with the volumes mounted, in a leased
 // Job.
 import type { OwnerReference, Pod, PodTemplateSpec } from '../api/generated/types.ts';
-import { nameOf } from '../api/meta/object.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
 import { loadWebSocket } from '../client/connection/open-socket.ts';
-import { execInPod, type ExecCommand, type ExecOutcome } from '../client/exec.ts';
+import type { ExecOutcome } from '../client/exec.ts';
 import { isOrdinalCluster } from '../client/is-ordinal-cluster.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
 import { untilSeen } from '../client/until-seen.ts';
 import { admitHelper, type Admission } from './admission.ts';
 import { awaitHelper, CLAIMS_GATE } from './await-start.ts';
+import { repeatIfBroken } from './broken-script.ts';
+import { HELPER_CONTAINER, HelperShell, type Streams } from './helper-shell.ts';
 import { createLeasedJob, newJobName, type LeasedJob } from './leased-job.ts';
 import { dropMemberLabels } from './member-labels.ts';
 import { DEFAULT_HELPER_IMAGE, type HelperVolume } from './plan/helper-pod.ts';
@@ -22,11 +23,9 @@ export interface HelperRequest extends Omit<Admission, 'name' | 'container'> {
   readonly owner?: OwnerReference;
 }
 
-export type Streams = Pick<ExecCommand, 'stdin' | 'onStdout' | 'onStderr' | 'signal'>;
-
 /** Runs shell scripts where volumes are mounted. */
 export interface Shell {
-  /** Throws OrdinalError `ORD_VOLUME_DATA` if the connection breaks. */
+  /** Throws BrokenScript if the connection breaks; see `repeatIfBroken`. */
   exec(script: string, streams?: Streams): Promise<ExecOutcome>;
 }
 
@@ -39,7 +38,6 @@ export interface Helper extends LeasedJob, Shell {
   readonly uninterruptible: Shell;
 }
 
-const CONTAINER = 'volumes';
 /** A shell that waits ends at once on SIGTERM; `sleep` as process 1 would not. */
 const IDLE = ['sh', '-c', 'trap "exit 0" TERM; while :; do sleep 3600 & wait $!; done'];
 /** In a new namespace, the default ServiceAccount and the usage of quotas take a moment. */
@@ -66,7 +64,7 @@ export async function planHelper(
 ): Promise<PodTemplateSpec> {
   // Ordinal's nodes have the programs of their machine, and need no registry.
   const image = work.image ?? ((await isOrdinalCluster(client)) ? 'host' : DEFAULT_HELPER_IMAGE);
-  const container = { name: CONTAINER, image, command: IDLE };
+  const container = { name: HELPER_CONTAINER, image, command: IDLE };
   const admission = { ...request, name: newJobName(), container };
   let refusal: string | undefined;
   const admit = async () =>
@@ -85,10 +83,11 @@ export async function planHelper(
 
 /** Creates the Job after a dry run. The caller must `remove()` it. */
 export async function createHelper(
-  { client, connection, exec = (call) => execInPod(connection, call) }: OpenCluster,
+  cluster: OpenCluster,
   request: HelperRequest,
   work: Work,
 ): Promise<Helper> {
+  const { client } = cluster;
   const { namespace, name = newJobName(), member, labels, owner } = request;
   const { metadata, spec } = await planHelper(client, request, work);
   const gated = { containers: [], ...spec, schedulingGates: [{ name: CLAIMS_GATE }] };
@@ -96,26 +95,18 @@ export async function createHelper(
   const job = await createLeasedJob(client, { namespace, name, template, labels, owner }, work);
   void loadWebSocket();
   let pod: Pod | undefined;
-  const shellUntil = (signals: readonly AbortSignal[]): Shell => ({
-    async exec(script, streams) {
-      const signal = AbortSignal.any([...signals, ...(streams?.signal ? [streams.signal] : [])]);
-      const target = { namespace, pod: nameOf(pod ?? {}), container: CONTAINER };
-      const call = { ...streams, ...target, command: ['sh', '-c', script], signal };
-      return await exec(call).catch((cause: unknown) => {
-        signal.throwIfAborted();
-        if (cause instanceof OrdinalError) throw cause;
-        const message = `helper pod ${namespace}/${target.pod}: ${errorMessage(cause)}`;
-        throw new OrdinalError('ORD_VOLUME_DATA', message, { cause });
-      });
-    },
+  let shell: HelperShell | undefined;
+  const shellUntil = (signals: AbortSignal[]): Shell => ({
+    exec: (script, streams = {}) => shell!.exec(script, streams, signals),
   });
   return {
     ...job,
     async start() {
       const claims = request.volumes.map(({ claim }) => claim);
       const isPinned = request.placement === 'beside-member' && !!member.pod?.spec?.nodeName;
-      const awaited = { namespace, job: name, container: CONTAINER, member: member.name };
+      const awaited = { namespace, job: name, container: HELPER_CONTAINER, member: member.name };
       pod = await awaitHelper(client, { ...awaited, claims, isPinned }, work);
+      shell = new HelperShell(cluster, pod, work);
     },
     async dropMemberLabels() {
       if (pod) await dropMemberLabels(client, pod, request);
@@ -140,9 +131,13 @@ export async function withHelper<T>(
   }
 }
 
-/** The standard output of a script. Throws OrdinalError `ORD_VOLUME_DATA` unless it succeeds. */
-export async function outputOf(shell: Shell, script: string, streams?: Streams): Promise<string> {
-  const { exitCode, stdout, stderr } = await shell.exec(script, streams);
+/** The standard output of a script that may run more than once. Throws as `successOf`. */
+export async function outputOf(shell: Shell, script: string): Promise<string> {
+  return successOf(await repeatIfBroken(() => shell.exec(script)));
+}
+
+/** Returns the standard output. Throws OrdinalError `ORD_VOLUME_DATA` if the script has failed. */
+export function successOf({ exitCode, stdout, stderr }: ExecOutcome): string {
   if (exitCode === 0) return stdout.toString();
   const message = stderr.toString().trim().slice(0, 2000) || `exit code ${exitCode}`;
   throw new OrdinalError('ORD_VOLUME_DATA', message);

@@ -7,6 +7,7 @@ import { jobs } from '../api/other-resources.ts';
 import { steadyMs, systemClock } from '../base/clock.ts';
 import { nameSuffix, systemRandom } from '../base/random.ts';
 import type { Client } from '../client/client.ts';
+import { OUTAGE_MS_MAX } from '../client/outage.ts';
 import { untilSeen } from '../client/until-seen.ts';
 import { timeoutOf, type Work } from './work.ts';
 
@@ -15,6 +16,10 @@ export const BACKUP_MANAGER = 'ordinal-backup';
 
 /** How long a Job outlives a command that was killed. */
 const LEASE_SECONDS = 60;
+/** An old Job has much work to lose, so its lease grows until it outlasts any outage. */
+const LEASE_GROWTH = { shareOfAge: 0.25, secondsMax: LEASE_SECONDS + OUTAGE_MS_MAX / 1000 };
+/** Tells our Job from another command's of the same name, if the answer to its creation is lost. */
+const LEASE_ID = 'ordinal.dev/lease-id';
 const RENEWAL_MS = 15_000;
 const REMOVAL_MS_MAX = 60_000;
 
@@ -46,13 +51,20 @@ export async function createLeasedJob(
 ): Promise<LeasedJob> {
   const { namespace, name } = request;
   const api = client.resource(jobs);
+  const startMs = steadyMs(systemClock);
   const job = await api.create(jobFor(request));
-  const endLease = keepLease(async (activeDeadlineSeconds) => {
-    const body = { spec: { activeDeadlineSeconds } };
-    await api.patch({ namespace, name }, { type: 'merge', body });
+  const endLease = keepLease({
+    startMs,
+    async renew(activeDeadlineSeconds, signal) {
+      const body = { spec: { activeDeadlineSeconds } };
+      await api.patch({ namespace, name }, { type: 'merge', body }, { signal });
+    },
+    onExpiry: () =>
+      work.onHelperLost?.(`the deadline of Job ${namespace}/${name} could not be extended in time`),
   });
   const remove = async () => {
-    await api.delete({ namespace, name }, { propagationPolicy: 'Foreground' });
+    const preconditions = { uid: uidOf(job) };
+    await api.delete({ namespace, name }, { propagationPolicy: 'Foreground', preconditions });
     const timeoutMs = Math.min(timeoutOf(work), REMOVAL_MS_MAX);
     // The wait ends with NotFound.
     const look = async () => void (await api.get({ namespace, name }));
@@ -76,17 +88,41 @@ export async function createLeasedJob(
   };
 }
 
-function keepLease(renew: (seconds: number) => Promise<void>): () => void {
-  const startMs = steadyMs(systemClock);
-  const next = () =>
-    systemClock.schedule(RENEWAL_MS, () => {
-      const seconds = Math.ceil((steadyMs(systemClock) - startMs) / 1000) + LEASE_SECONDS;
-      // The next renewal makes up for one that fails.
-      renew(seconds).catch(() => {});
-      timer = next();
-    });
-  let timer = next();
-  return () => timer.cancel();
+interface Lease {
+  /** Not later than the start of the Job, so the lease expires here before it does there. */
+  readonly startMs: number;
+  readonly renew: (seconds: number, signal: AbortSignal) => Promise<void>;
+  readonly onExpiry: () => void;
+}
+
+function keepLease({ startMs, renew, onExpiry }: Lease): () => void {
+  const ageMs = () => steadyMs(systemClock) - startMs;
+  const expireAt = (seconds: number) =>
+    systemClock.schedule(Math.max(seconds * 1000 - ageMs(), 0), onExpiry);
+  let expiry = expireAt(LEASE_SECONDS);
+  let renewal = new AbortController();
+  const extend = () => {
+    // A renewal that is still being repeated would shorten the deadline again.
+    renewal.abort();
+    const { signal } = (renewal = new AbortController());
+    const age = ageMs() / 1000;
+    const grown = Math.min(age * LEASE_GROWTH.shareOfAge, LEASE_GROWTH.secondsMax);
+    const seconds = Math.ceil(age + Math.max(grown, LEASE_SECONDS));
+    const onRenewed = () => {
+      if (signal.aborted) return;
+      expiry.cancel();
+      expiry = expireAt(seconds);
+    };
+    // The next renewal makes up for one that fails.
+    renew(seconds, signal).then(onRenewed, () => {});
+    timer = systemClock.schedule(RENEWAL_MS, extend);
+  };
+  let timer = systemClock.schedule(Math.max(RENEWAL_MS - ageMs(), 0), extend);
+  return () => {
+    renewal.abort();
+    timer.cancel();
+    expiry.cancel();
+  };
 }
 
 function jobFor(request: LeasedJobRequest): Job {
@@ -98,6 +134,7 @@ function jobFor(request: LeasedJobRequest): Job {
       name,
       namespace,
       labels: { ...labels, [MANAGED_BY]: BACKUP_MANAGER },
+      annotations: { [LEASE_ID]: systemRandom.uuid() },
       ...(owner && { ownerReferences: [owner] }),
     },
     spec: {

@@ -1,7 +1,8 @@
 // Replaces the contents of a volume with an archive. The old contents are deleted only after the
 // new ones were unpacked beside them or, where both do not fit, after a trial without writing.
 import { OrdinalError } from '../base/errors.ts';
-import { outputOf, type Shell } from './helper-job.ts';
+import { repeatIfBroken } from './broken-script.ts';
+import { outputOf, successOf, type Shell } from './helper-job.ts';
 import { ArchiveSize } from './plan/archive-size.ts';
 import { freeSpaceScript, stagedPathOf, stageScript, swapScript } from './replace-scripts.ts';
 import { unstageScript, usedSpaceScript } from './replace-scripts.ts';
@@ -31,9 +32,13 @@ export async function checkReplacement(
 ): Promise<CheckedReplacement> {
   if (volume.kind === 'raw') return await checkRaw(shell, volume, work);
   if (!volume.tools.isRoot) await checkDeletable(shell, volume);
-  const size = new ArchiveSize((await freeSpaceOf(shell, volume)).blockBytes);
-  const onStdout = (piece: Buffer) => size.push(piece.toString('latin1'));
-  await inspectArchive(shell, { ...volume, data: volume.open(), onStdout }, work);
+  const { blockBytes } = await freeSpaceOf(shell, volume);
+  const size = await repeatIfBroken(async () => {
+    const sum = new ArchiveSize(blockBytes);
+    const onStdout = (piece: Buffer) => sum.push(piece.toString('latin1'));
+    await inspectArchive(shell, { ...volume, data: volume.open(), onStdout }, work);
+    return sum;
+  });
   const usedBytes = Number.parseInt(await outputOf(shell, usedSpaceScript(volume.path))) * 1024;
   const free = await freeSpaceOf(shell, volume);
   refuseUnlessFits(volume, size.bytes * OVERHEAD, free.bytes + usedBytes);
@@ -46,7 +51,10 @@ export async function checkReplacement(
 async function checkRaw(shell: Shell, volume: Replacement, work: Work) {
   let printed = '';
   const onStdout = (piece: Buffer) => void (printed += piece.toString());
-  await inspectArchive(shell, { ...volume, data: volume.open(), onStdout }, work);
+  await repeatIfBroken(async () => {
+    printed = '';
+    await inspectArchive(shell, { ...volume, data: volume.open(), onStdout }, work);
+  });
   const deviceBytes = Number(await outputOf(shell, `blockdev --getsize64 ${volume.path}`));
   refuseUnlessFits(volume, Number(printed), deviceBytes);
   return { ...volume, needed: { bytes: Number(printed), inodes: 0 } };
@@ -64,8 +72,11 @@ export async function stage(
   const free = await freeSpaceOf(shell, volume);
   const fits = (amount: number, available: number) => amount * STAGING_OVERHEAD <= available;
   if (!fits(needed.bytes, free.bytes) || !fits(needed.inodes, free.inodes)) return false;
-  await outputOf(shell, stageScript(path));
-  await writeArchive(shell, { ...volume, path: stagedPathOf(path), data: volume.open() }, work);
+  await repeatIfBroken(async (isRepeated) => {
+    if (isRepeated) await unstage(shell, volume);
+    await outputOf(shell, stageScript(path));
+    await writeArchive(shell, { ...volume, path: stagedPathOf(path), data: volume.open() }, work);
+  });
   return true;
 }
 
@@ -80,9 +91,13 @@ export async function replace(
   volume: CheckedReplacement & { readonly isStaged: boolean },
   work: Work,
 ): Promise<void> {
-  if (volume.isStaged) return void (await outputOf(shell, swapScript(volume.path)));
-  await emptyVolume(shell, volume);
-  await writeArchive(shell, { ...volume, data: volume.open() }, work);
+  await repeatIfBroken(async (isRepeated) => {
+    // A second swap would delete the files that the first one has moved into place.
+    if (isRepeated) await unstage(shell, volume);
+    else if (volume.isStaged) return void successOf(await shell.exec(swapScript(volume.path)));
+    await emptyVolume(shell, volume);
+    await writeArchive(shell, { ...volume, data: volume.open() }, work);
+  });
 }
 
 async function freeSpaceOf(shell: Shell, { path }: Replacement) {

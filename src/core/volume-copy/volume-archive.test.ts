@@ -11,7 +11,8 @@ import { noGnuPrograms, skipWithout } from '../../cluster/node/runtime/needs-too
 import { ENDED, type Packing } from './archive-scripts.ts';
 import { CHECK_COPY, COPY_VOLUME } from './copy-scripts.ts';
 import { decompress } from './decompress.ts';
-import type { Shell, Streams } from './helper-job.ts';
+import type { Shell } from './helper-job.ts';
+import type { Streams } from './helper-shell.ts';
 import { localShell } from './local-shell.fixture.ts';
 import { checkReplacement, replace, stage, unstage } from './replace-volume.ts';
 import { checkDeletable, checkTools, emptyVolume, readArchive } from './volume-archive.ts';

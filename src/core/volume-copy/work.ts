@@ -13,6 +13,8 @@ export interface Work {
   readonly minReadyMs?: number | undefined;
   /** Called while the data of a volume is transferred, and with undefined when that has ended. */
   readonly onProgress?: ((progress: Progress | undefined) => void) | undefined;
+  /** Set by `startingAgain`, not by callers: a leased Job has expired, or its pod has ended. */
+  readonly onHelperLost?: ((message: string) => void) | undefined;
 }
 
 export interface Progress {
@@ -30,12 +32,6 @@ export const timeoutOf = ({ timeoutMs }: Work) => timeoutMs ?? DEFAULT_TIMEOUT_M
 /** Picks the fields from the options of a call, and fills in the defaults. */
 export function workOf(options: Partial<Work>): Work {
   const { signal = new AbortController().signal, warn = () => {}, image, timeoutMs } = options;
-  return {
-    signal,
-    warn,
-    image,
-    timeoutMs,
-    minReadyMs: options.minReadyMs,
-    onProgress: options.onProgress,
-  };
+  const { minReadyMs, onProgress, onHelperLost } = options;
+  return { signal, warn, image, timeoutMs, minReadyMs, onProgress, onHelperLost };
 }

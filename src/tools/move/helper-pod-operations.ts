@@ -14,7 +14,7 @@ import { encodeFrame, readFrames, type PassResult } from '../../core/volume-copy
 import {
   createHelper,
   mountAll,
-  outputOf,
+  successOf,
   planHelper,
   withHelper,
 } from '../../core/volume-copy/helper-job.ts';
@@ -199,10 +199,10 @@ function connect(
   toReceiver.write(agent);
   const run = async (helper: Helper, role: Role, [stdin, output]: [PassThrough, PassThrough]) => {
     const streams = { stdin, onStdout: into(output) };
-    const why = await outputOf(helper, agentScript(role, agent), streams).then(
-      () => 'the copy program exited',
-      errorMessage,
-    );
+    const why = await helper
+      .exec(agentScript(role, agent), streams)
+      .then(successOf)
+      .then(() => 'the copy program exited', errorMessage);
     const what = role === 'send' ? 'reading' : 'writing';
     throw new OrdinalError('ORD_VOLUME_DATA', `${what} ${ends.claims.join(', ')} failed: ${why}`);
   };

@@ -11,6 +11,8 @@ import { podsUsing } from '../objects/claim-users.ts';
 import { isOfBackup } from '../objects/stored-objects.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { hasReplacedHooks, hookOf, type BackupHooks, type PodHook } from './plan-hooks.ts';
+import { StreamFailure } from '../../../core/client/exec-stream.ts';
+import { Outages, Unavailable } from '../../../core/client/outage.ts';
 
 export interface HookedClaims {
   readonly claims: readonly PersistentVolumeClaim[];
@@ -41,13 +43,13 @@ export async function withHooks<T>(
       return hook ? { pod, hook, phase } : [];
     });
   const [before, after] = [callsOf('before'), callsOf('after')];
-  const runAll = async (calls: readonly Call[], own: Work) =>
-    void (await allOrFirstError(calls.map((call) => run(cluster, call, own))));
+  const runAll = async (calls: readonly Call[]) =>
+    void (await allOrFirstError(calls.map((call) => run(cluster, call, work))));
   let ending: Promise<void> | undefined;
-  const end = () => (ending ??= runAll(after, { ...work, signal: new AbortController().signal }));
+  const end = () => (ending ??= runAll(after));
   let result: T;
   try {
-    await runAll(before, work);
+    await runAll(before);
     result = await action(after.length > 0 ? end : undefined);
   } catch (error) {
     await end().catch((later: unknown) => later !== error && work.warn(errorMessage(later)));
@@ -63,20 +65,38 @@ interface Call {
   readonly phase: 'before' | 'after';
 }
 
-async function run({ connection }: OpenCluster, { pod, hook, phase }: Call, work: Work) {
-  const { command, container, timeoutMs = timeoutOf(work) } = hook;
-  const deadline = AbortSignal.timeout(timeoutMs);
-  const signal = AbortSignal.any([work.signal, deadline]);
-  const failure = await runOver(connection)(pod, { command: [...command], container }, signal).then(
-    ({ exitCode, output }) => exitCode !== 0 && `exit code ${exitCode}: ${output.trim()}`,
-    (error: unknown) =>
-      deadline.aborted ? `timed out after ${humanDuration(timeoutMs)}` : errorMessage(error),
-  );
-  work.signal.throwIfAborted();
+async function run(cluster: OpenCluster, call: Call, work: Work) {
+  const { pod, hook, phase } = call;
+  const failure = await new Outages(`the kubelet of node ${pod.spec?.nodeName}`, work)
+    .outlast(() => tryHook(cluster, call, work))
+    .catch(errorMessage);
+  if (phase === 'before') work.signal.throwIfAborted();
   if (failure === false) return;
   const message = `the command ${phase} the backup failed in pod ${keyOf(pod)}: ${failure}`;
   if (hook.mayFail) return work.warn(message);
   const action =
     phase === 'after' ? 'check that the application accepts writes' : 'correct the command';
   throw new OrdinalError('ORD_BACKUP_HOOK', message, { action });
+}
+
+/** Only these failures prove that the hook has not started, so that it may be tried again. */
+const NOT_STARTED = /\(HTTP 50[03]\)$|pod does not exist|^connect E|before secure TLS connection/;
+
+/** Returns why the hook has failed, or false. */
+async function tryHook({ client, connection }: OpenCluster, call: Call, work: Work) {
+  const { command, container, timeoutMs = timeoutOf(work) } = call.hook;
+  // This request waits for an API server that is down, and is safe to repeat.
+  await client.transport.request({ method: 'GET', path: '/version' }).catch(() => {});
+  const deadline = AbortSignal.timeout(timeoutMs);
+  const signal = call.phase === 'before' ? AbortSignal.any([work.signal, deadline]) : deadline;
+  try {
+    signal.throwIfAborted();
+    const hook = { command: [...command], container };
+    const { exitCode, output } = await runOver(connection)(call.pod, hook, signal);
+    return exitCode !== 0 && `exit code ${exitCode}: ${output.trim()}`;
+  } catch (error) {
+    if (deadline.aborted) return `timed out after ${humanDuration(timeoutMs)}`;
+    const isUnsent = error instanceof StreamFailure && NOT_STARTED.test(error.message);
+    throw isUnsent ? new Unavailable(error) : error;
+  }
 }

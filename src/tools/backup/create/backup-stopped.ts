@@ -15,6 +15,7 @@ import {
 import { BACKUP_MANAGER } from '../../../core/volume-copy/leased-job.ts';
 import { isForOnePod } from '../../../core/volume-copy/plan/helper-pod.ts';
 import { runningUserOf } from '../../../core/volume-copy/running-user.ts';
+import { HelperLost } from '../../../core/volume-copy/start-again.ts';
 import { checkTools } from '../../../core/volume-copy/volume-archive.ts';
 import type { Work } from '../../../core/volume-copy/work.ts';
 import { withHooks } from './backup-hooks.ts';
@@ -158,7 +159,13 @@ async function copyMember(
   // Annotations usually freeze a file system, on which the member could not stop.
   const hooks = { ...copying.hooks, ignoreHookAnnotations: true };
   await withHooks(cluster, { claims, hooks, work }, async () => {
-    await stoppable.whileMarked(copy);
+    try {
+      await stoppable.whileMarked(copy);
+    } finally {
+      // The next attempt has to find the application as this one did.
+      const reason: unknown = work.signal.reason;
+      if (reason instanceof HelperLost) await stoppable.awaitReturn(reason.signal);
+    }
     await stoppable.awaitReturn();
   });
 }

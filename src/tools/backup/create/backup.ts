@@ -3,6 +3,7 @@ import { steadyMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
+import { patientCluster } from '../../../core/client/patient-cluster.ts';
 import { workOf, type Work } from '../../../core/volume-copy/work.ts';
 import { backUpClaims } from './backup-claims.ts';
 import type { LeftOut } from '../format/backup-format.ts';
@@ -20,6 +21,7 @@ import type { RetentionPolicy } from '../retention/retention.ts';
 import { isSetName, readSubject, setKeyOf } from '../objects/set-name.ts';
 import { coveredScopes } from '../objects/named-objects.ts';
 import { writeBackup, type BackupContent } from './write-backup.ts';
+import { startingAgain } from '../../../core/volume-copy/start-again.ts';
 
 export interface BackupOptions
   extends Partial<Work>, EncryptionOptions, RetentionPolicy, BackupHooks {
@@ -46,11 +48,16 @@ export interface BackupResult {
 }
 
 /** Throws OrdinalError, and then leaves nothing behind. A partial backup does not throw. */
-export async function backup(cluster: OpenCluster, options: BackupOptions): Promise<BackupResult> {
-  const { to: target, set: words, environment = {} } = options;
+export async function backup(given: OpenCluster, options: BackupOptions): Promise<BackupResult> {
   const work = withoutRepeatedWarnings(workOf(options));
+  const cluster = patientCluster(given, workOf(options));
+  return await startingAgain(work, (attempt) => backUpOnce(cluster, options, attempt));
+}
+
+async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: Work) {
+  const { to: target, set: words, environment = {} } = options;
   const set = words === undefined ? undefined : await readSubject(words, cluster);
-  const { place, backup: named } = await openPlace(target, environment);
+  const { place, backup: named } = await openPlace(target, environment, workOf(options));
   if (named !== undefined) {
     const action =
       'name the folder or bucket that contains it; a new backup gets a name of its own';

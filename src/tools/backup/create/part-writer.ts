@@ -60,7 +60,8 @@ export class PartWriter {
   readonly #digests: string[] = [];
   #segmentParts: IndexedPart[] = [];
   #count = 0;
-  #newBytes = 0;
+  /** The size of each part that had to be written. */
+  readonly #newBytes: number[] = [];
   #failed: { readonly error: unknown } | undefined;
 
   constructor(source: PartSource, output: PartWriterOptions) {
@@ -78,6 +79,13 @@ export class PartWriter {
   async endSegment(): Promise<IndexedPart[]> {
     for (const part of this.#cutter.end()) await this.#add(part);
     return this.#segmentParts.splice(0);
+  }
+
+  /** Takes back what was pushed since the last segment. */
+  async discardSegment(): Promise<void> {
+    await this.#drain();
+    this.#cutter.end();
+    await this.#discardFrom(this.#count - this.#segmentParts.splice(0).length);
   }
 
   /** Takes all parts of a segment from the last backup, or none if one of them is damaged. */
@@ -106,7 +114,7 @@ export class PartWriter {
     for (const [at, digest] of this.#digests.entries()) sums.set(this.#fileOf(at), digest);
     const bytes = segments.flatMap(({ parts }) => parts).reduce((sum, one) => sum + one.bytes, 0);
     written.bytes += bytes;
-    written.newBytes += this.#newBytes;
+    written.newBytes += this.#newBytes.reduce((sum, one) => sum + one, 0);
     return bytes;
   }
 
@@ -131,7 +139,7 @@ export class PartWriter {
       const content = encryption ? await encryption.encrypt(part) : part;
       await draft.write(this.#fileOf(index), content);
       this.#digests[index] = encryption ? sha256(content) : digest;
-      this.#newBytes += part.length;
+      this.#newBytes[index] = part.length;
     });
   }
 
@@ -160,6 +168,7 @@ export class PartWriter {
   async #discardFrom(first: number): Promise<void> {
     while (this.#count > first) await this.#output.draft.discard(this.#fileOf(--this.#count));
     this.#digests.length = first;
+    this.#newBytes.length = first;
   }
 
   #fileOf(index: number): string {

@@ -87,3 +87,22 @@ export function stopVerdict({ set, pod, isLeader, pods, budgets }: StopView): St
     obstacle: isBlocked ? `${unready.join(', ')} must be ready first` : undefined,
   };
 }
+
+/**
+ * True if a budget forbids the eviction although its status counts every ready pod. Any other
+ * refusal comes from a controller that is late. The set's own budgets follow `stopVerdict`.
+ */
+export function isRefusalFinal({ set, pod, pods, budgets }: StopView): boolean {
+  return budgets.some((budget) => {
+    const selector = parsedSelector(budget.spec?.selector);
+    const selects = ({ metadata }: Pod) => !!selector && matches(selector, metadata.labels);
+    const { status, metadata } = budget;
+    if (!status || !selects(pod) || isControlledBy(budget, set)) return false;
+    return (
+      !status.disruptionsAllowed &&
+      status.observedGeneration === metadata.generation &&
+      Object.keys(status.disruptedPods ?? {}).length === 0 &&
+      status.currentHealthy === pods.filter(selects).filter(works).length
+    );
+  });
+}

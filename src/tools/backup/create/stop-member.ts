@@ -15,15 +15,16 @@ import { steadyMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { OUTAGE_MS_MAX } from '../../../core/client/outage.ts';
 import { untilSeen } from '../../../core/client/until-seen.ts';
 import type { Member } from '../../../core/volume-copy/plan/member.ts';
 import { OUTGOING } from '../../../core/volume-copy/plan/placement.ts';
 import { timeoutOf, type Work } from '../../../core/volume-copy/work.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { LeaderChanged, type Leadership } from './leadership.ts';
-import { stopVerdict, works } from './plan-stop.ts';
+import { isRefusalFinal, stopVerdict, works } from './plan-stop.ts';
 
-/** The status of a budget follows the pods within seconds. */
+/** Even a refusal that looks final may end, as when an operator changes its budget. */
 const REFUSED_MS_MAX = 8000;
 const REPORT_AFTER_MS = 3000;
 
@@ -79,13 +80,13 @@ export function stoppableMember(
       await checkStillStopped();
     },
     checkStillStopped,
-    async awaitReturn() {
+    async awaitReturn(signal = work.signal) {
       if (!member.pod || !works(member.pod)) return;
       const isBack = async () => {
         const pod = await read();
         return pod && works(pod) ? true : undefined;
       };
-      await untilSeen(isBack, { ...waiting, what: `pod ${member.name} is ready again` });
+      await untilSeen(isBack, { ...waiting, signal, what: `pod ${member.name} is ready again` });
     },
   };
 }
@@ -110,7 +111,8 @@ async function evict(
     if (!pod && leads && !isSteady) throw new LeaderChanged(`${name} has ceased to be the leader`);
     if (!pod) return true;
     const budgets = (await client.resource(podDisruptionBudgets).list({ namespace })).items;
-    const verdict = stopVerdict({ set, pod, isLeader: leads, pods: all, budgets });
+    const view = { set, pod, isLeader: leads, pods: all, budgets };
+    const verdict = stopVerdict(view);
     obstacle = isSteady ? verdict.obstacle : 'the application has no leader';
     if (!obstacle && !isUnprotected) {
       await liftProtection(cluster, set, pod);
@@ -124,7 +126,8 @@ async function evict(
     if (obstacle === undefined) return true;
     const nowMs = steadyMs(systemClock);
     if (!verdict.areOthersReady || !isSteady) hopefulMs = nowMs;
-    if (nowMs - hopefulMs > REFUSED_MS_MAX) {
+    const isFinal = verdict.obstacle !== undefined || isRefusalFinal(view);
+    if (nowMs - hopefulMs > (isFinal ? REFUSED_MS_MAX : OUTAGE_MS_MAX)) {
       const message = `cannot stop ${name} for the backup, although no other member is down: ${obstacle}`;
       const action = 'let the PodDisruptionBudget and minAvailable allow one member to be down';
       throw new OrdinalError('ORD_BACKUP_STOP', message, { action });

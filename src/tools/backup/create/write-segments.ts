@@ -12,6 +12,7 @@ import type { PartWriter } from './part-writer.ts';
 import type { EarlierSegment, Fingerprint, IndexedSegment } from '../format/volume-index.ts';
 import type { VolumeContents } from './volume-contents.ts';
 import { SegmentPlanner, settledSecondsAt, type Segment } from './volume-segments.ts';
+import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
 
 /** The script of the next segment is started when this much of a segment is left to read. */
 const PREPARE_BYTES = 48 * 2 ** 20;
@@ -83,8 +84,12 @@ export async function writeSegments(source: VolumeSource, work: Work): Promise<W
       let stored = await reuseSegment(source, readerOf(index), work);
       if (!stored) {
         if (segment.isOmitted) throw new OmittedFileNeeded();
-        const digest = await prepare(index).read();
-        prepared.delete(segment);
+        const digest = await repeatIfBroken(async (isRepeated) => {
+          if (isRepeated) await source.writer.discardSegment();
+          return await prepare(index)
+            .read()
+            .finally(() => prepared.delete(segment));
+        });
         const content = digest ? source.fingerprint(digest) : undefined;
         stored = { content, parts: await source.writer.endSegment() };
       }
@@ -106,9 +111,11 @@ export async function listVolume(
   volume: MountedVolume,
   work: Work,
 ): Promise<SegmentPlanner> {
-  const planner = new SegmentPlanner();
-  await listFiles(shell, { ...volume, onData: (piece) => planner.push(piece) }, work);
-  return planner;
+  return await repeatIfBroken(async () => {
+    const planner = new SegmentPlanner();
+    await listFiles(shell, { ...volume, onData: (piece) => planner.push(piece) }, work);
+    return planner;
+  });
 }
 
 async function planSegments(source: VolumeSource, work: Work) {
@@ -140,7 +147,7 @@ async function reuseSegment(
   if (!earlier || isCertainToBeRead(reader)) return undefined;
   if (!reader.isUnchanged) {
     const digestOnly = { ...reader, compression: undefined, withContentDigest: true };
-    const digest = await prepareSelection(shell, digestOnly, work).read();
+    const digest = await repeatIfBroken(() => prepareSelection(shell, digestOnly, work).read());
     if (digest === undefined || fingerprint(digest) !== earlier.content) return undefined;
   }
   const parts = await writer.reuseSegment(earlier);

@@ -17,6 +17,7 @@ import {
   type VolumeSource,
   type WrittenVolume,
 } from './write-segments.ts';
+import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
 
 export interface MountedClaims {
   /** In the order of their mounts. */
@@ -114,6 +115,10 @@ async function writeWhole(
     work.onProgress?.({ what: `reading PVC ${mounted.claim}`, bytes, totalBytes: undefined });
     await writer.push(piece);
   };
-  await readArchive(shell, { ...mounted, onData }, work);
+  await repeatIfBroken(async (isRepeated) => {
+    if (isRepeated) await writer.discardSegment();
+    bytes = 0;
+    await readArchive(shell, { ...mounted, onData }, work);
+  });
   return { segments: [{ parts: await writer.endSegment() }] };
 }

@@ -57,7 +57,7 @@ export async function openFiles(source: FileSource, work: Work): Promise<BackupF
       action,
     });
   }
-  const open = await openPlace(source.from, source.environment ?? {});
+  const open = await openPlace(source.from, source.environment ?? {}, work);
   const scope = source.set === undefined ? undefined : await scopeFor(source.set, source, open);
   const backup = await readBackup(open, scope, { ...source, warn: work.warn });
   for (const { what, reason } of backup.info.leftOut ?? []) {

@@ -5,7 +5,7 @@ import { secrets } from '../../../core/api/resources.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import type { Work } from '../../../core/volume-copy/work.ts';
+import { workOf, type Work } from '../../../core/volume-copy/work.ts';
 import { readDescription, type DescribedBackup } from '../format/backup-description.ts';
 import { scopeName, scopeOf, unlessDamaged, volumesOf } from '../format/backup-format.ts';
 import type { DecryptionOptions } from '../format/encryption.ts';
@@ -45,7 +45,7 @@ export async function openBackup(
   source: BackupSource & { readonly isRehearsal?: boolean; readonly mayContinue?: boolean },
 ): Promise<OpenBackup> {
   const set = source.set === undefined ? undefined : await readSubject(source.set, cluster);
-  const open = await openPlace(source.from, source.environment ?? {});
+  const open = await openPlace(source.from, source.environment ?? {}, workOf(source));
   const isOfClaim = set?.kind === CLAIM_SUBJECT;
   const scope = set && (await (isOfClaim ? scopeWithClaim(open, set) : scopeIn(open, set)));
   const begun = source.mayContinue ? await begunBackup(cluster, open, { set, scope }) : undefined;

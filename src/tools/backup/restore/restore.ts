@@ -2,6 +2,7 @@
 import { keyOf, nameOf } from '../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { patientCluster } from '../../../core/client/patient-cluster.ts';
 import { workOf, type Work } from '../../../core/volume-copy/work.ts';
 import { isClaim } from '../objects/stored-objects.ts';
 import { missingFrom } from '../objects/namespace-facts.ts';
@@ -21,6 +22,7 @@ import { restoreObjects } from './objects/restore-objects.ts';
 import { selectObjects } from './objects/restore-selection.ts';
 import { CLAIM_SUBJECT, otherSubject, type SetName } from '../objects/set-name.ts';
 import { isSet, memberClaimParts } from '../objects/set-objects.ts';
+import { startingAgain } from '../../../core/volume-copy/start-again.ts';
 
 export interface RestoreOptions extends BackupSource, PreviousOptions, BlockerOptions {
   readonly newName?: string | undefined;
@@ -56,11 +58,9 @@ export interface RestoreResult {
  * Restores all that it can. If anything is left, it reports each object to `warn` and throws
  * OrdinalError. Calling it again continues with what is missing.
  */
-export async function restore(
-  cluster: OpenCluster,
-  options: RestoreOptions,
-): Promise<RestoreResult> {
+export async function restore(given: OpenCluster, options: RestoreOptions): Promise<RestoreResult> {
   const work = workOf(options);
+  const cluster = patientCluster(given, work);
   const { ordinal, suspend } = options;
   const { backup, set } = await openForRestore(cluster, options);
   const inPlace = {
@@ -72,10 +72,8 @@ export async function restore(
     toApplyAgain: [],
   };
   if (set && options.inPlace) {
-    const { members, made } = await restoreInPlace(
-      cluster,
-      { backup, subject: set, options },
-      work,
+    const { members, made } = await startingAgain(work, (attempt) =>
+      restoreInPlace(cluster, { backup, subject: set, options }, attempt),
     );
     return { ...inPlace, made, member: members.join(', ') };
   }
@@ -83,10 +81,14 @@ export async function restore(
     const own = setOfMember(backup, set, ordinal);
     return {
       ...inPlace,
-      member: await restoreMember(cluster, backup, { set: own, ordinal, suspend, ...work }),
+      member: await startingAgain(work, (attempt) =>
+        restoreMember(cluster, backup, { set: own, ordinal, suspend, ...attempt }),
+      ),
     };
   }
-  return await restoreMissing(cluster, { backup, set, options }, work);
+  return await startingAgain(work, (attempt) =>
+    restoreMissing(cluster, { backup, set, options }, attempt),
+  );
 }
 
 /** Checks the options, and reports what the user should know before anything is changed. */

@@ -4,6 +4,7 @@ import { basename, dirname, extname, resolve } from 'node:path';
 import { systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
+import type { Patience } from '../../../core/client/outage.ts';
 import { isBackupName } from '../format/backup-format.ts';
 import type { BackupPlace } from './backup-place.ts';
 import { folderPlace } from './folder-place.ts';
@@ -20,8 +21,12 @@ export interface OpenPlace {
 /**
  * `s3://bucket/prefix`, a folder, or a file; each may end with the name of a backup.
  */
-export async function openPlace(words: string, environment: Environment): Promise<OpenPlace> {
-  if (words.startsWith('s3:')) return await openBucket(words, environment);
+export async function openPlace(
+  words: string,
+  environment: Environment,
+  patience?: Patience,
+): Promise<OpenPlace> {
+  if (words.startsWith('s3:')) return await openBucket(words, environment, patience);
   const path = resolve(words);
   if (isBackupName(basename(path)) && !words.endsWith('.tar')) {
     const isInFile = statSync(dirname(path), { throwIfNoEntry: false })?.isFile();
@@ -37,7 +42,11 @@ export function isFolder(words: string): boolean {
   return stats?.isDirectory() ?? (words.endsWith('/') || extname(resolve(words)) === '');
 }
 
-async function openBucket(words: string, environment: Environment): Promise<OpenPlace> {
+async function openBucket(
+  words: string,
+  environment: Environment,
+  patience?: Patience,
+): Promise<OpenPlace> {
   // Google allows `_` in a name, Backblaze capitals, and Ceph has `tenant:bucket`.
   const match = /^s3:\/\/([A-Za-z0-9][\w.:-]+)(?:\/+(.*?))?\/*$/.exec(words);
   if (!match) {
@@ -50,6 +59,6 @@ async function openBucket(words: string, environment: Environment): Promise<Open
   const { s3Settings } = await import('./s3/s3-settings.ts');
   const last = basename(path);
   const prefix = isBackupName(last) ? path.slice(0, -last.length).replace(/\/+$/, '') : path;
-  const place = s3Place(s3Client(bucket, await s3Settings(environment)), prefix, nowMs);
+  const place = s3Place(s3Client(bucket, await s3Settings(environment), patience), prefix, nowMs);
   return isBackupName(last) ? { place, backup: last } : { place };
 }

@@ -12,6 +12,7 @@ import { createHelper, type Helper } from '../../../core/volume-copy/helper-job.
 import type { Member } from '../../../core/volume-copy/plan/member.ts';
 import type { Work } from '../../../core/volume-copy/work.ts';
 import type { Scratch } from './scratch-namespace.ts';
+import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
 
 /** The policy treats the probe that has this label as a pod of another namespace. */
 const OUTSIDE = 'ordinal.dev/outside';
@@ -130,7 +131,7 @@ async function addressOf(client: Client, namespace: string, { owner }: Helper): 
 
 /** The listener ends with its pod. */
 async function listen({ helper, port }: Probe): Promise<boolean> {
-  if ((await helper.exec('command -v node')).exitCode !== 0) return false;
+  if ((await repeatIfBroken(() => helper.exec('command -v node'))).exitCode !== 0) return false;
   const server = `require("net").createServer((one) => one.destroy()).listen(${port})`;
   helper.exec(`exec node -e '${server}'`).catch(() => {});
   return true;
@@ -140,7 +141,9 @@ async function connects({ helper }: Probe, { address, port }: Probe): Promise<bo
   const client = `const socket = require("net").connect({ port: ${port}, host: "${address}", timeout: ${CONNECT_MS_MAX} });
     socket.on("connect", () => require("fs").writeSync(1, "open"));
     for (const event of ["connect", "timeout", "error"]) socket.on(event, () => socket.destroy());`;
-  const { exitCode, stdout, stderr } = await helper.exec(`node -e '${client}'`);
+  const { exitCode, stdout, stderr } = await repeatIfBroken(() =>
+    helper.exec(`node -e '${client}'`),
+  );
   if (exitCode === 0) return stdout.toString() === 'open';
   const message = `the test of the isolation exited with ${exitCode}: ${stderr.toString().trim()}`;
   throw new OrdinalError('ORD_VERIFY', message);

@@ -6,9 +6,11 @@ import { persistentVolumeClaims } from '../../../core/api/resources.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { execInPod } from '../../../core/client/exec.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { patientCluster } from '../../../core/client/patient-cluster.ts';
 import { findCustomKind } from '../../../core/client/served-kinds.ts';
 import { dataContainerOf, memberOf, type Member } from '../../../core/volume-copy/plan/member.ts';
 import { withoutPlacement } from '../../../core/volume-copy/plan/placement.ts';
+import { startingAgain } from '../../../core/volume-copy/start-again.ts';
 import { timeoutOf, workOf, type Work } from '../../../core/volume-copy/work.ts';
 import { awaitMembers } from '../restore/await-members.ts';
 import { scopeName } from '../format/backup-format.ts';
@@ -62,10 +64,11 @@ export interface VerifyResult {
  * Throws OrdinalError unless the backup works: `ORD_VERIFY` if it was restored, but failed a check.
  */
 export async function verifyBackup(
-  cluster: OpenCluster,
+  given: OpenCluster,
   options: VerifyOptions,
 ): Promise<VerifyResult> {
   const work = workOf(options);
+  const cluster = patientCluster(given, work);
   const source = { ...options, allowFailed: true, isRehearsal: true };
   const { backup, set: named, place } = await openBackup(cluster, source);
   const { name, info } = backup;
@@ -83,14 +86,12 @@ export async function verifyBackup(
     throw new OrdinalError('ORD_VERIFY', message, { action });
   }
   const subject = { place, backup: name, scope: scopeName(setKeyOf(set)) };
-  const result = await verifySet(cluster, { ...options, backup, set }, work).catch(
-    async (error: unknown) => {
-      if (error instanceof FailedVerification)
-        throw await storeFailure(subject, error.reason, error);
-      const isDamaged = error instanceof OrdinalError && error.code === 'ORD_BACKUP_DAMAGED';
-      throw isDamaged ? await storeFailure(subject, 'it is damaged', error) : error;
-    },
-  );
+  const attempt = (own: Work) => verifySet(cluster, { ...options, backup, set }, own);
+  const result = await startingAgain(work, attempt).catch(async (error: unknown) => {
+    if (error instanceof FailedVerification) throw await storeFailure(subject, error.reason, error);
+    const isDamaged = error instanceof OrdinalError && error.code === 'ORD_BACKUP_DAMAGED';
+    throw isDamaged ? await storeFailure(subject, 'it is damaged', error) : error;
+  });
   await storeSuccess(subject, work);
   await removeOld(place, { name, info, here: recordedIdentity(info), policy: options }, work);
   return result;

@@ -23,10 +23,12 @@ import { pods } from '../../../../core/api/resources.ts';
 import { steadyMs, systemClock } from '../../../../core/base/clock.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
+import { OUTAGE_MS_MAX } from '../../../../core/client/outage.ts';
 import { untilSeen } from '../../../../core/client/until-seen.ts';
 import { planHelper } from '../../../../core/volume-copy/helper-job.ts';
 import { BACKUP_MANAGER, MANAGED_BY } from '../../../../core/volume-copy/leased-job.ts';
 import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts';
+import { waitsForKubelet } from '../../../../core/volume-copy/plan/pod-progress.ts';
 import { timeoutOf, type Work } from '../../../../core/volume-copy/work.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { sha256 } from '../../format/backup-format.ts';
@@ -94,8 +96,8 @@ export async function raiseBlocker(
     await exemptRunning(all);
     firstLookMs ??= steadyMs(systemClock);
     const { status, message } = findCondition(blocker.status?.conditions, 'PodScheduled') ?? {};
-    const isHopeless =
-      status === 'False' && steadyMs(systemClock) - firstLookMs > UNSCHEDULABLE_MS_MAX;
+    const limitMs = waitsForKubelet(message ?? '') ? OUTAGE_MS_MAX : UNSCHEDULABLE_MS_MAX;
+    const isHopeless = status === 'False' && steadyMs(systemClock) - firstLookMs > limitMs;
     if (!isHopeless) return undefined;
     await removeBlocker(client, blocker);
     throw new OrdinalError('ORD_HELPER_POD', `pod ${name} cannot be scheduled: ${message}`);

@@ -49,6 +49,7 @@ import { checkUndisturbed, patchClaim } from './claim-identity.ts';
 import type { Blockers } from '../blockers/blockers.ts';
 import { claimState } from '../plan/next-step.ts';
 import { bindableSpec } from './restore-class.ts';
+import { repeatIfBroken } from '../../../../core/volume-copy/broken-script.ts';
 
 export interface ClaimsRestore {
   /** With their new names, also those that an operator will create. */
@@ -221,8 +222,11 @@ async function fill(
     try {
       // The helper has mounted whichever PVC had the name when it started.
       await checkUndisturbed(client, { claims: [own], blockers });
-      if (volume.kind === 'raw') await emptyVolume(helper, mounted);
-      await writeArchive(helper, { ...mounted, data: backup.data(volume) }, work);
+      await repeatIfBroken(async (isRepeated) => {
+        if (isRepeated) await checkUndisturbed(client, { claims: [own], blockers });
+        if (isRepeated || volume.kind === 'raw') await emptyVolume(helper, mounted);
+        await writeArchive(helper, { ...mounted, data: backup.data(volume) }, work);
+      });
       await checkUndisturbed(client, { claims: [own], blockers });
       const ownerReferences = [{ $patch: 'delete', uid: helper.owner.uid }];
       await patchClaim(client, own, {

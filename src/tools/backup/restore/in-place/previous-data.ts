@@ -56,7 +56,7 @@ export async function previousData(
 ): Promise<PreviousData> {
   const { options, backup, subject } = replaced;
   const target = targetOf(options, backup.name);
-  const { place } = await openPlace(target, options.environment ?? {});
+  const { place } = await openPlace(target, options.environment ?? {}, work);
   const sourceOf = (name: string) =>
     target.startsWith('s3:') ? `${target.replace(/\/+$/, '')}/${name}` : join(target, name);
   const stored = () => storedFor(cluster, { place, subject });

@@ -1,14 +1,20 @@
 // The few requests of S3 that backups need, tried again where the server or the network fails.
 import { createHash } from 'node:crypto';
 import { unescape } from 'node:querystring';
-import { setTimeout as wait } from 'node:timers/promises';
 import { Agent, type Dispatcher } from 'undici';
 import { systemClock } from '../../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import { proxyFor, type Environment } from '../../../../core/client/connection/proxy.ts';
+import {
+  OUTAGE_MS_MAX,
+  Outages,
+  Unavailable,
+  type Patience,
+} from '../../../../core/client/outage.ts';
 import { readUpTo } from '../bounded-read.ts';
 import type { S3Settings } from './s3-settings.ts';
 import { encodeS3, signS3, type S3Credentials } from './s3-signature.ts';
+import { workOf } from '../../../../core/volume-copy/work.ts';
 
 export interface S3Object {
   readonly key: string;
@@ -39,8 +45,10 @@ export interface S3Client {
 /** The objects of other classes can be read at once, except in Intelligent-Tiering's archives. */
 export const ARCHIVE_CLASSES = ['GLACIER', 'DEEP_ARCHIVE'];
 
-const TRIES_MAX = 6;
-const PAUSE_MS = 200;
+/** For an address that may be wrong, and for a copy, which an upload can replace. */
+const IMPATIENT_MS_MAX = 10_000;
+/** A download without a stated length may have been cut off. */
+const DOWNLOADS_MAX = 3;
 const CONNECT_TIMEOUT_MS = 10_000;
 /** A page of a listing has 1,000 keys of at most 1 KiB each. */
 const RESPONSE_BYTES_MAX = 8 * 2 ** 20;
@@ -83,7 +91,12 @@ interface Answer {
   readonly headers: Dispatcher.ResponseData['headers'];
 }
 
-export function s3Client(bucket: string, settings: S3Settings): S3Client {
+/** The endpoints that have worked. A restore opens its bucket again for the previous data. */
+const reached = new Set<string>();
+
+/** With `patience`, requests outlast an outage once the bucket has answered. */
+export function s3Client(bucket: string, settings: S3Settings, patience?: Patience): S3Client {
+  const outages = new Outages(`the bucket ${bucket}`, patience ?? workOf({}));
   const { environment } = settings;
   let { region } = settings;
   let endpoint = endpointOf(bucket, settings);
@@ -109,30 +122,31 @@ export function s3Client(bucket: string, settings: S3Settings): S3Client {
     if (!content) throw new ResponseTooLarge(what, bytesMax);
     return { code: answer.statusCode, body: content, headers: answer.headers };
   };
-  const call = async (wanted: Call): Promise<Answer> => {
-    const what = `${wanted.method} s3://${bucket}/${wanted.key ?? ''}`;
-    for (let tries = 1; ; tries++) {
-      const keys = await settings.credentials();
-      const credentials = { ...keys, region };
-      const answer = await once(wanted, credentials, what).catch((error: unknown) =>
-        failure(what, error),
+  const attempt = async (wanted: Call, what: string): Promise<Answer> => {
+    const credentials = { ...(await settings.credentials()), region };
+    const answer = await once(wanted, credentials, what).catch((cause: unknown) => {
+      if (cause instanceof ResponseTooLarge) throw cause;
+      throw new Unavailable(
+        new OrdinalError('ORD_S3', `${what}: ${errorMessage(cause)}`, { cause }),
       );
-      const home = answer instanceof OrdinalError ? undefined : regionIn(answer);
-      if (home && home !== credentials.region && tries < TRIES_MAX) {
-        // Only the region is taken from the answer, so a request never goes to another service.
-        region = home;
-        endpoint = endpointOf(bucket, { ...settings, region });
-        continue;
-      }
-      const isFinal = !(answer instanceof OrdinalError) && !mayPass(answer);
-      if (isFinal && (answer.code < 300 || answer.code === 404)) return answer;
-      if (isFinal || tries === TRIES_MAX) {
-        throw answer instanceof OrdinalError ? answer : new S3Refusal(what, answer);
-      }
-      await wait(PAUSE_MS * 2 ** tries);
-    }
+    });
+    const home = regionIn(answer);
+    if (home && home !== credentials.region) {
+      // Only the region is taken from the answer, so a request never goes to another service.
+      region = home;
+      endpoint = endpointOf(bucket, { ...settings, region });
+    } else if (!mayPass(answer)) return answer;
+    throw new Unavailable(new S3Refusal(what, answer));
   };
-  return requestsWith(bucket, call);
+  return requestsWith(bucket, async (wanted) => {
+    const what = `${wanted.method} s3://${bucket}/${wanted.key ?? ''}`;
+    const waits = patience && reached.has(endpoint) && !wanted.headers?.['x-amz-copy-source'];
+    const limitMs = waits ? OUTAGE_MS_MAX : IMPATIENT_MS_MAX;
+    const answer = await outages.outlast(() => attempt(wanted, what), limitMs);
+    if (answer.code < 300) reached.add(endpoint);
+    else if (answer.code !== 404) throw new S3Refusal(what, answer);
+    return answer;
+  });
 }
 
 type Caller = (wanted: Call) => Promise<Answer>;
@@ -171,10 +185,7 @@ function requestsWith(bucket: string, call: Caller): S3Client {
       const answer = await call({ method: 'PUT', key, headers, body });
       if (answer.code === 404) throw new S3Refusal(`PUT ${key}`, answer);
     },
-    async get(key, bytesMax) {
-      const answer = await call({ method: 'GET', key, bytesMax });
-      return answer.code === 404 ? undefined : answer.body;
-    },
+    get: (key, bytesMax) => download(call, key, bytesMax),
     has: async (key) => (await call({ method: 'HEAD', key })).code !== 404,
     async isArchived(key) {
       const { headers } = await call({ method: 'HEAD', key });
@@ -206,6 +217,20 @@ function requestsWith(bucket: string, call: Caller): S3Client {
       return folders;
     },
   };
+}
+
+/** A missing or short object counts as damage, so neither may come from the connection. */
+async function download(call: Caller, key: string, bytesMax: number) {
+  for (let count = 0; count < DOWNLOADS_MAX; count++) {
+    const answer = await call({ method: 'GET', key, bytesMax });
+    const { code, body, headers } = answer;
+    if (code === 404 && body.includes('NoSuchBucket')) throw new S3Refusal(`GET ${key}`, answer);
+    if (code === 404) return undefined;
+    if ('content-length' in headers || 'transfer-encoding' in headers) return body;
+    const length = (await call({ method: 'HEAD', key })).headers['content-length'];
+    if (Number(length ?? body.length) === body.length) return body;
+  }
+  throw new OrdinalError('ORD_S3', `GET ${key}: the download was cut off ${DOWNLOADS_MAX} times`);
 }
 
 /** From the best method to the last resort. Not every service implements the first two. */
@@ -257,8 +282,11 @@ function valuesOf(xml: string, name: string): string[] {
 
 /** A slow connection and a concurrent write are reported as errors of the client. */
 function mayPass({ code, body }: Answer): boolean {
-  if (code >= 500) return code !== 501;
+  // Neither a missing feature nor a full disk passes.
+  if (code >= 500) return code !== 501 && code !== 507;
   const [reason = ''] = code >= 400 ? valuesOf(body.toString(), 'Code') : [];
+  // This is the page of an ingress whose service is down.
+  if (code === 404) return body.length > 0 && reason === '';
   return code === 408 || code === 429 || ['RequestTimeout', 'OperationAborted'].includes(reason);
 }
 
@@ -269,11 +297,6 @@ function regionIn({ code, body, headers }: Answer): string | undefined {
     headers['x-amz-bucket-region']?.toString() ?? valuesOf(body.toString(), 'Region')[0];
   // It becomes part of a host name.
   return /^[a-z0-9][a-z0-9-]{0,40}$/.exec(named ?? '')?.[0];
-}
-
-function failure(what: string, cause: unknown): OrdinalError {
-  if (cause instanceof ResponseTooLarge) throw cause;
-  return new OrdinalError('ORD_S3', `${what}: ${errorMessage(cause)}`, { cause });
 }
 
 async function createDispatcher(url: URL, environment: Environment): Promise<Dispatcher> {

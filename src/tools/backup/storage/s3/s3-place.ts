@@ -3,7 +3,8 @@
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import { bytesMaxOf, isBackupName, SUMS_FILE, tooLarge } from '../../format/backup-format.ts';
 import { readIntact, type BackupPlace } from '../backup-place.ts';
-import { ARCHIVE_CLASSES, ResponseTooLarge, S3Refusal, type S3Client } from './s3-client.ts';
+import { ARCHIVE_CLASSES, ResponseTooLarge, S3Refusal } from './s3-client.ts';
+import type { S3Client, S3Object } from './s3-client.ts';
 
 /** No part takes this long to write, so the command that began the draft has ended. */
 const DRAFT_MS_MAX = 24 * 3600 * 1000;
@@ -27,8 +28,7 @@ export function s3Place(s3: S3Client, prefix: string, nowMs: () => number): Back
     for (const { name, isWhole } of await all()) {
       if (isWhole) continue;
       const files = await s3.list(keyOf(name, ''));
-      const isLeft = files.every(({ modifiedMs }) => nowMs() - modifiedMs > DRAFT_MS_MAX);
-      if (!isLeft) continue;
+      if (!isAbandoned(files, nowMs())) continue;
       await removeFiles(name).catch((error: unknown) => {
         warn?.(`the files of the unfinished backup ${name} are left: ${errorMessage(error)}`);
       });
@@ -78,6 +78,12 @@ export function s3Place(s3: S3Client, prefix: string, nowMs: () => number): Back
   };
   return place;
 }
+
+/** During an outage, a proxy may have denied that a finished backup has its SHA256SUMS. */
+const isAbandoned = (files: readonly S3Object[], nowMs: number) =>
+  files.every(
+    ({ key, modifiedMs }) => nowMs - modifiedMs > DRAFT_MS_MAX && !key.endsWith(`/${SUMS_FILE}`),
+  );
 
 /**
  * Amazon leaves objects of less than 128 KB where they are, so the description of an archived

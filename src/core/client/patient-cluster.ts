@@ -1,0 +1,116 @@
+// A cluster whose requests outlast an outage of its API server. Watches are not repeated.
+import type { Json, KubernetesObject } from '../api/meta/object.ts';
+import { ignoring, isAlreadyExists, isForbidden, isHidden } from '../api/meta/status-error.ts';
+import { isNotFound, StatusError } from '../api/meta/status-error.ts';
+import { OrdinalError } from '../base/errors.ts';
+import { createClient } from './create-client.ts';
+import type { OpenCluster } from './open-cluster.ts';
+import { Outages, Unavailable, type Patience } from './outage.ts';
+import type { Transport, TransportRequest, WatchHandler } from './transport.ts';
+
+/** A server that drops packets must not hold up Ctrl-C. */
+const PROBE_MS_MAX = 5000;
+
+/** Until the server has answered once, errors are final, because the address may be wrong. */
+export function patientCluster(cluster: OpenCluster, patience: Patience): OpenCluster {
+  const transport = new PatientTransport(cluster.client.transport, patience);
+  return { ...cluster, client: createClient(transport) };
+}
+
+type Readiness = 'ready' | 'refused' | 'silent';
+
+class PatientTransport implements Transport {
+  readonly #inner: Transport;
+  readonly #outages: Outages;
+  /** What /readyz returned after the first answer. Some proxies always refuse that path. */
+  #usualReadiness: Promise<Readiness> | undefined;
+  #lastError: unknown;
+
+  constructor(inner: Transport, patience: Patience) {
+    this.#inner = inner;
+    this.#outages = new Outages('the API server', patience);
+  }
+
+  readonly watch = (request: TransportRequest, handler: WatchHandler) =>
+    this.#inner.watch(request, handler);
+
+  readonly close = () => this.#inner.close();
+
+  readonly request = async (request: TransportRequest): Promise<Json> => {
+    let tries = 0;
+    const outcome = await this.#outages.outlast(async () => {
+      request.signal?.throwIfAborted();
+      if (this.#outages.isOngoing && !(await this.#isReady()))
+        throw new Unavailable(this.#lastError);
+      try {
+        const reply = await (++tries > 1 ? this.#repeat(request) : this.#inner.request(request));
+        return { reply };
+      } catch (error) {
+        if (this.#usualReadiness && (await this.#isOfOutage(error))) {
+          this.#lastError = error;
+          throw new Unavailable(error);
+        }
+        if (!(error instanceof StatusError)) throw error;
+        return { refusal: error };
+      }
+    });
+    this.#usualReadiness ??= this.#readiness();
+    if (outcome.refusal) throw outcome.refusal;
+    return outcome.reply;
+  };
+
+  /** An earlier try may have taken effect although its answer was lost. */
+  async #repeat(request: TransportRequest): Promise<Json> {
+    const { method, path, body } = request;
+    try {
+      return await this.#inner.request(request);
+    } catch (error) {
+      if (method === 'DELETE' && isNotFound(error)) return { kind: 'Status', status: 'Success' };
+      const { metadata } = (body ?? {}) as Partial<KubernetesObject>;
+      // A quota is checked before the name is.
+      const mayExist = method === 'POST' && (isAlreadyExists(error) || isForbidden(error));
+      if (!mayExist || !metadata?.name) throw error;
+      const live = await this.#inner
+        .request({ method: 'GET', path: `${path}/${encodeURIComponent(metadata.name)}` })
+        .catch(ignoring(isHidden));
+      if (live && hasMarks(live as unknown as KubernetesObject, metadata)) return live;
+      throw error;
+    }
+  }
+
+  /** A server that is starting knows neither all roles nor all kinds yet. */
+  async #isOfOutage(error: unknown): Promise<boolean> {
+    if (!(error instanceof StatusError))
+      return error instanceof OrdinalError && error.code === 'ORD_CONNECTION';
+    const { code, status, message } = error;
+    if (code === 502 || (code >= 500 && message.includes('etcdserver:'))) return true;
+    const isDoubtful =
+      code >= 500 || [401, 403, 429].includes(code) || (code === 404 && !status.details?.name);
+    return isDoubtful && !(await this.#isReady());
+  }
+
+  async #isReady(): Promise<boolean> {
+    const [usual, now] = await Promise.all([this.#usualReadiness, this.#readiness()]);
+    return now === 'ready' || (now === 'refused' && usual === 'refused');
+  }
+
+  async #readiness(): Promise<Readiness> {
+    try {
+      const signal = AbortSignal.timeout(PROBE_MS_MAX);
+      await this.#inner.request({ method: 'GET', path: '/readyz', signal });
+      return 'ready';
+    } catch (error) {
+      // Higher codes come from a load balancer that has no server behind it.
+      return error instanceof StatusError && error.code <= 500 ? 'refused' : 'silent';
+    }
+  }
+}
+
+/** Tells the object that we have sent from one that somebody else has created with its name. */
+function hasMarks({ metadata: live }: KubernetesObject, sent: KubernetesObject['metadata']) {
+  const hasAll = (field: 'labels' | 'annotations') =>
+    Object.entries(sent[field] ?? {}).every(([key, value]) => live[field]?.[key] === value);
+  const owners = new Set(live.ownerReferences?.map(({ uid }) => uid));
+  const hasOwners = (sent.ownerReferences ?? []).every(({ uid }) => owners.has(uid));
+  return hasAll('labels') && hasAll('annotations') && hasOwners;
+}

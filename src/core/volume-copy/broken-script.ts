@@ -1,0 +1,44 @@
+// Repeats a step whose connection to the helper pod has broken.
+import { OrdinalError } from '../base/errors.ts';
+
+/** A proxy that cuts every long connection would otherwise keep a command busy for ever. */
+const TRIES_MAX = 5;
+
+/** The script may have run in part or completely, and may still be running. */
+export class BrokenScript extends OrdinalError {
+  /** Resolves when the pod can be reached again, and nothing of the script runs any more. */
+  readonly recover: () => Promise<void>;
+
+  constructor(message: string, recover: () => Promise<void>) {
+    super('ORD_VOLUME_DATA', message);
+    this.recover = recover;
+  }
+}
+
+/** When it is repeated, `step` must first take back what it has done. */
+export async function repeatIfBroken<T>(step: (isRepeated: boolean) => Promise<T>): Promise<T> {
+  for (let tries = 1; ; tries++) {
+    try {
+      return await step(tries > 1);
+    } catch (error) {
+      if (!(error instanceof BrokenScript) || tries === TRIES_MAX) throw error;
+      await error.recover();
+    }
+  }
+}
+
+/** Every process of the script inherits the ID, by which `stopScript` finds it. */
+export function markedCommand(id: string, script: string): string[] {
+  return ['sh', '-c', 'export ORDINAL_SCRIPT=$0; exec sh -c "$1"', id, script];
+}
+
+/** A container runtime does not end a command whose connection has broken. */
+export const stopScript = (id: string) => `while :; do
+  found=
+  for process in /proc/[0-9]*; do
+    case $(cat $process/environ) in *ORDINAL_SCRIPT=${id}*) found="$found \${process#/proc/}";; esac
+  done
+  [ -n "$found" ] || exit 0
+  kill -KILL $found
+  sleep 0.1
+done 2>/dev/null`;

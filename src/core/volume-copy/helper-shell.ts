@@ -1,0 +1,82 @@
+// Runs scripts in a helper pod, and waits for that pod after a connection to it has broken.
+import type { Pod } from '../api/generated/types.ts';
+import { isTerminating, keyOf, nameOf, namespaceOf } from '../api/meta/object.ts';
+import { errorMessage, OrdinalError } from '../base/errors.ts';
+import { pods } from '../api/resources.ts';
+import { systemRandom } from '../base/random.ts';
+import { ExecFailure, StreamFailure } from '../client/exec-stream.ts';
+import { execInPod, type ExecCommand, type ExecOutcome } from '../client/exec.ts';
+import type { OpenCluster } from '../client/open-cluster.ts';
+import { Outages, Unavailable } from '../client/outage.ts';
+import { BrokenScript, markedCommand, stopScript } from './broken-script.ts';
+import { progressOf } from './plan/pod-progress.ts';
+import type { Work } from './work.ts';
+
+export const HELPER_CONTAINER = 'volumes';
+/** A node that is cut off does not refuse a connection. */
+const STOP_MS_MAX = 30_000;
+
+export type Streams = Pick<ExecCommand, 'stdin' | 'onStdout' | 'onStderr' | 'signal'>;
+
+export class HelperShell {
+  readonly #cluster: OpenCluster;
+  readonly #pod: Pod;
+  readonly #work: Work;
+  readonly #outages: Outages;
+
+  constructor(cluster: OpenCluster, pod: Pod, work: Work) {
+    [this.#cluster, this.#pod, this.#work] = [cluster, pod, work];
+    this.#outages = new Outages(`the kubelet of node ${pod.spec?.nodeName}`, work);
+  }
+
+  async exec(script: string, streams: Streams, signals: AbortSignal[]): Promise<ExecOutcome> {
+    const id = systemRandom.uuid();
+    const signal = AbortSignal.any([...signals, ...(streams.signal ? [streams.signal] : [])]);
+    try {
+      return await this.#run(markedCommand(id, script), { ...streams, signal });
+    } catch (cause) {
+      signal.throwIfAborted();
+      if (cause instanceof OrdinalError) throw cause;
+      const failure = this.#failure(cause);
+      if (!(cause instanceof StreamFailure || cause instanceof ExecFailure)) throw failure;
+      throw new BrokenScript(failure.message, async () => {
+        await this.#outages.outlast(() => this.#stop(id, signals));
+        this.#work.warn(`${failure.message}; repeating that step`);
+      });
+    }
+  }
+
+  async #stop(id: string, signals: AbortSignal[]): Promise<void> {
+    await this.#checkRunning();
+    const signal = AbortSignal.any([...signals, AbortSignal.timeout(STOP_MS_MAX)]);
+    try {
+      const { exitCode } = await this.#run(['sh', '-c', stopScript(id)], { signal });
+      if (exitCode !== 0) throw new Error(`exit code ${exitCode}`);
+    } catch (cause) {
+      for (const one of signals) one.throwIfAborted();
+      const isDenied = cause instanceof StreamFailure && cause.isDenied;
+      throw isDenied ? this.#failure(cause) : new Unavailable(this.#failure(cause));
+    }
+  }
+
+  async #checkRunning(): Promise<void> {
+    const fieldSelector = `metadata.name=${nameOf(this.#pod)}`;
+    const selection = { namespace: namespaceOf(this.#pod), fieldSelector };
+    const [pod] = (await this.#cluster.client.resource(pods).list(selection)).items;
+    if (pod && !isTerminating(pod) && progressOf(pod, HELPER_CONTAINER).state === 'running') return;
+    const message = `helper pod ${keyOf(this.#pod)} has ended before its work was done`;
+    this.#work.onHelperLost?.(message);
+    throw new OrdinalError('ORD_VOLUME_DATA', message);
+  }
+
+  #run(command: readonly string[], streams: Streams): Promise<ExecOutcome> {
+    const { connection, exec = (call) => execInPod(connection, call) } = this.#cluster;
+    const target = { namespace: namespaceOf(this.#pod), pod: nameOf(this.#pod) };
+    return exec({ ...streams, ...target, container: HELPER_CONTAINER, command });
+  }
+
+  #failure(cause: unknown): OrdinalError {
+    const message = `helper pod ${keyOf(this.#pod)}: ${errorMessage(cause)}`;
+    return new OrdinalError('ORD_VOLUME_DATA', message, { cause });
+  }
+}
