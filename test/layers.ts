@@ -81,13 +81,16 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   'tools/lint/render': LINT_INPUT,
   'tools/lint/repository': [...LINT_INPUT, ...cluster('host/directory', 'node/image/registry')],
   'tools/lint/github': LINT_INPUT,
-  'tools/audit': [...CLIENT, ...tools('catalog', 'lint', 'owners/plan', 'backup/plan')],
+  'tools/audit': [
+    ...CLIENT,
+    ...tools('catalog', 'lint', 'owners/plan', 'backup/plan', 'backup/unfinished'),
+  ],
   'tools/explain': [
     ...WORKLOAD,
     'core/shell',
     'statefulset/controller',
     ...cluster('controllers', 'net/policy/plan'),
-    'tools/catalog',
+    ...tools('catalog', 'backup/plan', 'backup/unfinished'),
   ],
   'tools/lesson': [...WORKLOAD, ...cluster('faults', 'host/lifecycle'), 'tools/explain'],
   'tools/dashboard': [

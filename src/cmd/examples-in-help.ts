@@ -73,6 +73,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'ordinal restore /mnt/backups sts/web',
     'ordinal restore /mnt/backups sts/web --in-place --dry-run',
     'ordinal restore /mnt/backups sts/web --new-namespace copy',
+    'ordinal restore --abort sts/web',
   ],
   reassign: [
     'ordinal reassign pvc/data --to data-db-0',

@@ -20,10 +20,12 @@ import { twoClusterScenarios } from './two-clusters.ts';
 import { updateScenarios } from './updates.ts';
 import { verificationScenarios } from './verification.ts';
 import { volumeScenarios } from './volumes.ts';
+import { wayBackScenarios } from './ways-back.ts';
 
 /** Long ones come first, so that the short ones fill the gaps. */
 export const scenarios: readonly Scenario[] = [
   ...recoveryScenarios,
+  ...wayBackScenarios,
   ...installedApplicationScenarios,
   ...backupScenarios,
   ...verificationScenarios,

@@ -39,7 +39,12 @@ export async function restoreTwice(
   } finally {
     await first.stop();
   }
-  // Its Jobs would expire by themselves within a minute.
+  await expireJobs(namespace);
+  return await user.ordinal([...args, '-n', namespace.name]);
+}
+
+/** Those of a killed command would expire by themselves within a minute. */
+export async function expireJobs(namespace: TestNamespace): Promise<void> {
   const api = namespace.client.resource(jobs);
   for (const { metadata } of (await api.list({ namespace: namespace.name })).items) {
     const name = { namespace: namespace.name, name: metadata.name ?? '' };
@@ -47,7 +52,6 @@ export async function restoreTwice(
       .patch(name, { type: 'merge', body: { spec: { activeDeadlineSeconds: 1 } } })
       .catch(() => {});
   }
-  return await user.ordinal([...args, '-n', namespace.name]);
 }
 
 const annotationOf = ({ namespace, name }: Recoverable, ordinal: number, key: string) =>
@@ -61,7 +65,7 @@ export async function recoverDeletedRows(app: Recoverable): Promise<void> {
     !!namespace.pod(`${name}-2`)?.metadata.annotations?.['ordinal.dev/filled-from'];
   expect(await restoreTwice(app, ['--in-place'], isMarked)).toContain(`the data of ${name}-0, `);
   await app.expectBackedUp();
-  expect(await namespace.ordinal('restore', directory, '--list')).not.toContain('replaced data');
+  expect(await namespace.ordinal('restore', directory, '--list')).toContain('replaced data');
 }
 
 /** The member's volume is tied to a node that no longer exists. The node itself has to stay. */
@@ -163,15 +167,16 @@ export const recoveryScenarios: readonly Scenario[] = [
 
       // The data that a restore has replaced can be brought back.
       await damage();
-      const restore = (source: string, ...more: string[]) =>
-        namespace.ordinal('restore', source, 'oset/db', '--in-place', ...more, ...TIMEOUT);
-      await restore(directory, '--keep-previous');
-      await expectBackedUp();
-      const list = await namespace.ordinal('restore', directory, '--list');
-      await restore(
-        `${directory}/${/^(\S+) .*replaced data/m.exec(list)?.[1]}`,
-        '--discard-previous',
+      const output = await namespace.ordinal(
+        'restore',
+        directory,
+        'oset/db',
+        '--in-place',
+        ...TIMEOUT,
       );
+      await expectBackedUp();
+      const undo = /To undo this restore, run:\n.* (restore .*)/.exec(output)![1]!;
+      await namespace.ordinal(...undo.split(' '), '--discard-previous', ...TIMEOUT);
       await db.expectData(ALL);
     },
   },

@@ -1,6 +1,7 @@
 // `ordinal restore --list` and its like, which schedules and scripts still use.
 import { OrdinalError } from '../../core/base/errors.ts';
 import { hasRules } from '../../tools/backup/retention/retention.ts';
+import { abort } from './abort.ts';
 import { extract, printFiles, type FileOptions } from './backup-files.ts';
 import { printBackups, type ListOptions } from './list-backups.ts';
 import { release } from './prune.ts';
@@ -27,7 +28,7 @@ export function commandFor(options: EarlierOptions) {
   if (options.verify) return verify;
   if (options.listFiles) return printFiles;
   if (to) return (from: string, set: string | undefined) => extract(from, set, { ...options, to });
-  return restoreFrom;
+  return options.abort ? abort : restoreFrom;
 }
 
 function refuseStrayOptions(options: EarlierOptions): void {

@@ -1,12 +1,17 @@
 // `ordinal restore`: prints what was restored, or what would be.
 import { keyOf } from '../../core/api/meta/object.ts';
-import type { PreviousOptions } from '../../tools/backup/restore/in-place/previous-data.ts';
+import type {
+  PreviousOptions,
+  ReplacedData,
+} from '../../tools/backup/restore/in-place/previous-data.ts';
 import { previewRestore, type PlannedObject } from '../../tools/backup/restore/restore-preview.ts';
 import { restore, type RestoreOptions } from '../../tools/backup/restore/restore.ts';
 import { refuseRemoteTarget } from '../../tools/backup/storage/mistaken-target.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
+import { stepWriter } from '../../tools/explain/write-step.ts';
+import { errorText } from '../command-line.ts';
 import { printFirstLine } from '../first-line.ts';
 import { withSource, type SourceOptions } from './source-options.ts';
 import {
@@ -24,6 +29,7 @@ export interface RestoreCommandOptions
     Pick<RestoreOptions, 'newName' | 'newNamespace' | 'ordinal' | 'image' | 'ignorePlacement'>,
     Pick<RestoreOptions, 'inPlace' | 'allowFailed' | 'suspend' | 'storageClass'>,
     PreviousOptions {
+  readonly abort?: boolean;
   readonly dryRun?: boolean;
 }
 
@@ -32,16 +38,34 @@ export async function restoreFrom(
   set: string | undefined,
   options: RestoreCommandOptions,
 ): Promise<void> {
-  if (!options.inPlace && (options.previousTo || options.keepPrevious || options.discardPrevious)) {
+  if (
+    !options.inPlace &&
+    options.ordinal === undefined &&
+    (options.previousTo || options.keepPrevious || options.discardPrevious)
+  ) {
     const message =
-      '--previous-to, --keep-previous and --discard-previous are options of --in-place';
+      '--previous-to, --keep-previous and --discard-previous are options of --in-place and --ordinal';
     throw new OrdinalError('ORD_RESTORE_IN_PLACE', message);
   }
   if (options.previousTo) refuseRemoteTarget(options.previousTo, warn);
   const [cluster, wanted] = [openCluster(options), withSource(from, set, options)];
   if (options.dryRun) return await printPlan(cluster, wanted);
   printFirstLine(`restoring ${set ?? 'the backup'}`);
-  const result = await restore(cluster, wanted);
+  let replaced: { source: string; undo: readonly string[] } | undefined;
+  const onReplaced = ({ source, undo }: ReplacedData) => {
+    const commands = undo.map((args) => ({ program: 'ordinal', args }) as const);
+    replaced = { source, undo: stepWriter(options)({ how: '', commands }).commands };
+  };
+  const undoText = () =>
+    replaced
+      ? `The replaced data is kept. To undo this restore, run:\n  ${replaced.undo.join('\n  ')}\n`
+      : '';
+  const result = await restore(cluster, { ...wanted, onReplaced }).catch((error: unknown) => {
+    if (!replaced) throw error;
+    // The way back is what the user needs next, so it comes last.
+    process.stderr.write(errorText(error) + undoText());
+    return process.exit(1);
+  });
   const { backup, member, made, kept, volumes } = result;
   if (!result.hasWritten) {
     const message = `nothing was restored from ${backup}: all its objects and PVCs already exist`;
@@ -51,13 +75,13 @@ export async function restoreFrom(
       : 'to replace the data of a running application, use --in-place';
     throw new OrdinalError('ORD_RESTORE_NOTHING', message, { action });
   }
-  if (options.output === 'json') return printJson(result);
+  if (options.output === 'json') return printJson({ ...result, replaced });
   const existing = kept === 0 ? '' : `; ${kept} already existed`;
   const what =
     member === undefined
       ? `${made} objects and ${counted(volumes, 'volume')}`
       : `the data of ${member}${made === 0 ? '' : ` and ${counted(made, 'missing object')}`}`;
-  print(`restored ${what} from backup ${backup}${existing}\n`);
+  print(`restored ${what} from backup ${backup}${existing}\n${undoText()}`);
   if (result.toApplyAgain.length === 0) return;
   print(
     'The namespace also had these, which were not restored. Apply them again, with the Secrets and permissions that they need:\n',

@@ -31,6 +31,7 @@ const RESTORE_OPTIONS = [
   'suspend',
   'storageClass',
   'dryRun',
+  'abort',
 ];
 
 export function restoreCommand(): Command {
@@ -38,20 +39,30 @@ export function restoreCommand(): Command {
     .description(
       'restore missing objects and volumes from a backup, or the data of a running application',
     )
-    .argument('<source>', SOURCE_HELP)
+    .argument('[source]', SOURCE_HELP)
     .argument('[set]', `pvc/data, ${SUBJECTS} (default: everything in the backup)`);
   addRestoreOptions(addHelperOptions(addClusterOptions(command)));
   addDryRunOption(command, 'show what would be created or overwritten, and change nothing');
+  command.addOption(
+    new Option(
+      '--abort',
+      'call off an interrupted restore that has not changed any data; it needs no source',
+    ).conflicts('dryRun'),
+  );
   for (const option of earlierOptions()) command.addOption(option.hideHelp());
   return command
     .addOption(outputOption())
-    .action(async (source: string, set: string | undefined, options: EarlierOptions) => {
-      const { commandFor } = await import('../backup/earlier-spellings.ts');
-      const { explainForbidden } = await import('../forbidden.ts');
-      await commandFor(options)(source, set, options).catch(explainForbidden);
-      await outputWritten();
-      process.exit();
-    });
+    .action(
+      async (source: string | undefined, set: string | undefined, options: EarlierOptions) => {
+        if (source === undefined && !options.abort)
+          command.error("error: missing required argument 'source'");
+        const { commandFor } = await import('../backup/earlier-spellings.ts');
+        const { explainForbidden } = await import('../forbidden.ts');
+        await commandFor(options)(source ?? '', set, options).catch(explainForbidden);
+        await outputWritten();
+        process.exit();
+      },
+    );
 }
 
 function addRestoreOptions(command: Command): void {
@@ -66,17 +77,18 @@ function addRestoreOptions(command: Command): void {
     )
     .option(
       '--previous-to <target>',
-      'with --in-place: the folder or bucket for the replaced data (default: the source)',
+      'the folder or bucket for the data that --in-place or --ordinal replaces (default: the source)',
       nonEmpty,
     )
     .option(
       '--keep-previous',
-      'with --in-place: keep the replaced data after the application is ready',
+      'never let retention delete the replaced data (default: it may after seven days)',
     )
     .addOption(
-      new Option('--discard-previous', 'with --in-place: do not store the replaced data').conflicts(
-        ['previousTo', 'keepPrevious'],
-      ),
+      new Option(
+        '--discard-previous',
+        'do not store the replaced data, so that the restore cannot be undone',
+      ).conflicts(['previousTo', 'keepPrevious']),
     )
     .addOption(
       new Option(

@@ -455,6 +455,12 @@ export const ERRORS_BY_TOPIC = {
         'No good backup is as recent as `--max-age` requires, or the last one does not continue the earlier data.',
       remedy: 'Check the Jobs that take and verify the backups.',
     },
+    ORD_RESTORE_ABORT: {
+      cause:
+        '`--abort` has found no unfinished restore, one that is still running, or one that has already changed data.',
+      remedy:
+        'Finish the restore, or return to the replaced data, with the commands that are printed.',
+    },
     ORD_RESTORE_EXISTS: {
       cause: 'PVCs of the backup already exist, and a restore does not overwrite them.',
       remedy:

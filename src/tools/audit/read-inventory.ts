@@ -1,6 +1,6 @@
 // Reads what the rules need. It sends only GET requests, and never asks for a Secret.
 import { setMaxListeners } from 'node:events';
-import type { Pod } from '../../core/api/generated/types.ts';
+import type { Pod, PersistentVolumeClaim } from '../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
 import { ignoring, isForbidden } from '../../core/api/meta/status-error.ts';
 import { SCRATCH_LABEL } from '../../core/api/ordinal/restore-marks.ts';
@@ -11,6 +11,7 @@ import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import { discoverKinds } from '../../core/client/served-kinds.ts';
+import { readUnfinished } from '../backup/unfinished/read-unfinished.ts';
 import { BACKUP_SOURCES } from './plan/backups/find-backups.ts';
 import { RULE_RESOURCES, type Gap, type Inventory } from './plan/inventory.ts';
 import { gapOf, readUsage, type Reading } from './read-usage.ts';
@@ -82,6 +83,10 @@ export async function readInventory(scope: Scope, reading: Reading): Promise<Inv
   return {
     objects,
     usage,
+    restores: await readUnfinished(client, {
+      claims: claims as PersistentVolumeClaim[],
+      pods: (objects.get('pods') ?? []) as Pod[],
+    }),
     namespace,
     gaps: all.sort((a, b) => (a.resource < b.resource ? -1 : 1)),
   };

@@ -290,3 +290,17 @@ test('a schedule that has not run is to be run, if it may read the volume', () =
   const foreign = audit(unrun(schedule(template(`${OF_DB} -n shop`), 'ops')));
   expect(foreign.findings[0]!.fix).toMatch(/--image IMAGE.*IMAGE is .*ordinal image controller/);
 });
+
+test.each([
+  ['backup --all-namespaces s3://b', true],
+  ['backup -A -o json s3://b', true],
+  ['backup --namespace=shop --keep-within 30d s3://b sts/db', true],
+  ['backup list s3://b', false],
+  ['backup verify s3://b sts/db', false],
+  ['backup prune s3://b --keep 3', false],
+  ['restore s3://b sts/db --verify', false],
+])('`%s` takes a backup: %s', (line, isBackup) => {
+  expect(verdict([...DATABASE, schedule(template(line))])).toMatch(
+    isBackup ? /^found/ : /^not-found/,
+  );
+});

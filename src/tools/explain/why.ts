@@ -5,6 +5,8 @@ import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import type { Clock } from '../../core/base/clock.ts';
 import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
+import { concerns } from '../backup/plan/unfinished-restore.ts';
+import { readUnfinished } from '../backup/unfinished/read-unfinished.ts';
 import {
   EXPLAINED_KINDS,
   explainNamespace,
@@ -15,6 +17,7 @@ import {
   type ExplainedKind,
 } from './plan/explain-any.ts';
 import { explainMemberOf, setOfPod } from './plan/explain-object.ts';
+import { explainRestore } from './plan/explain-restore.ts';
 import type { Facts } from './plan/facts.ts';
 import { explainCustom } from './plan/kinds/explain-custom.ts';
 import type { Explained } from './plan/reason.ts';
@@ -49,7 +52,10 @@ export async function why(client: Client, options: WhyOptions): Promise<Explanat
   const asked = custom
     ? await explainCustoms(client, { ...custom, namespace }, facts)
     : explainAsked(options, facts);
-  return [...ofOwners, ...asked].map((one) => {
+  const restores = (
+    facts.claims ? await readUnfinished(client, { ...facts, claims: facts.claims }) : []
+  ).filter((one) => question.name === undefined || concerns(one, question.name));
+  return [...ofOwners, ...asked, ...restores.map(explainRestore)].map((one) => {
     const { object: name, namespace: place, severity, summary, waits, members, notes } = one;
     const told = { object: name, namespace: place, severity, summary, waits, members, unread };
     return writeExplanation(notes ? { ...told, notes } : told, write);

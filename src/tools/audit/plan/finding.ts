@@ -8,6 +8,7 @@ import type { Inventory } from './inventory.ts';
 import type { Volume } from './volume.ts';
 
 export const OWN_RULES = {
+  'restore-unfinished': 'A restore is running or was interrupted.',
   'pvc-terminating': 'A deleted PVC exists only as long as a pod holds it.',
   'no-backup': "No successful backup of a volume's data was found.",
   'backup-too-old': 'The last successful backup is older than the limit.',

@@ -1,6 +1,7 @@
 // What was read from a cluster, and what could not be read.
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { Usage } from '../../../core/api/storage/volume-usage.ts';
+import type { UnfinishedRestore } from '../../backup/plan/unfinished-restore.ts';
 
 export interface Gap {
   /** As in RBAC: `persistentvolumes`, `backups.velero.io` or `nodes/proxy`. */
@@ -13,6 +14,7 @@ export interface Inventory {
   readonly objects: ReadonlyMap<string, readonly KubernetesObject[]>;
   /** By the `NAMESPACE/NAME` of a PVC. */
   readonly usage: ReadonlyMap<string, Usage>;
+  readonly restores?: readonly UnfinishedRestore[];
   readonly gaps: readonly Gap[];
   /** Absent if all were read. */
   readonly namespace?: string | undefined;

@@ -19,6 +19,7 @@ import { backupsBesideData, suspendedBackups } from './rules/fragile-backups.ts'
 import { nearlyFull } from './rules/nearly-full.ts';
 import { membersOnOneNode } from './rules/one-node.ts';
 import { standingRules } from './rules/standing.ts';
+import { restoresUnfinished } from './rules/unfinished-restores.ts';
 import { releasedVolumes, unusedClaims } from './rules/unused.ts';
 import { scratchAcceptor } from './scratch.ts';
 import { volumesOf } from './volume.ts';
@@ -39,6 +40,7 @@ export interface Judgement {
 }
 
 const REPORTED_BY: Record<OwnRuleName, readonly AuditRule[]> = {
+  'restore-unfinished': [restoresUnfinished],
   'pvc-terminating': [terminatingClaims],
   'no-backup': [backups, filesOnNodes],
   'backup-too-old': [backups],

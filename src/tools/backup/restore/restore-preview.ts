@@ -10,20 +10,18 @@ import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { KindFinder, type ServedKind } from '../../../core/client/kind-finder.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { workOf } from '../../../core/volume-copy/work.ts';
+import { foreseeSpace, excessOf } from './in-place/foresee-space.ts';
 import { additionsTo, differs } from './objects/existing-objects.ts';
 import { groupKindOf, isClaim, titleOf } from '../objects/stored-objects.ts';
 import { collectionOf } from './objects/create-objects.ts';
 import { needs } from './objects/object-needs.ts';
 import { bindableSpec, withExistingClasses } from './claims/restore-class.ts';
-import type { ReadBackup } from '../format/read-backup.ts';
 import { planInPlace } from './in-place/in-place-plan.ts';
-import { missingMembers } from './in-place/restore-member.ts';
+import { missingMembers, planMember } from './in-place/restore-member.ts';
 import { conflictsOf } from './objects/restore-objects.ts';
 import { selectObjects, type Wanted } from './objects/restore-selection.ts';
 import { openForRestore, setOfMember, type RestoreOptions } from './restore.ts';
 import type { RestoredMember } from './in-place/restored-members.ts';
-import type { SetName } from '../objects/set-name.ts';
-import { isSet, memberClaimParts } from '../objects/set-objects.ts';
 
 export interface PlannedObject {
   readonly object: KubernetesObject;
@@ -46,10 +44,17 @@ export async function previewRestore(
   const work = workOf(options);
   const { backup, set } = await openForRestore(cluster, options);
   if (set && options.ordinal !== undefined) {
-    return { backup: backup.name, objects: memberClaims(backup, set, options.ordinal) };
+    const { ordinal } = options;
+    const { members } = await planMember(cluster, backup, {
+      set: setOfMember(backup, set, ordinal),
+      ordinal,
+    });
+    await foreseeSpace(cluster, { backup, members }, work);
+    return { backup: backup.name, objects: members.flatMap(replacedClaims) };
   }
   if (set && options.inPlace) {
     const { members, missing } = await planInPlace(cluster, { backup, subject: set }, work);
+    await foreseeSpace(cluster, { backup, members }, work);
     const remark = 'with its other missing objects';
     const created = missing.map(
       (object) => ({ object, action: 'create', isClusterScoped: false, remark }) as const,
@@ -69,7 +74,10 @@ export async function previewRestore(
   const planned: PlannedObject[] = [];
   for (const wanted of all) {
     work.signal.throwIfAborted();
-    const { object } = wanted;
+    const { object, volume } = wanted;
+    const excess =
+      volume && isClaim(object) && excessOf(backup, object, `${volume.namespace}/${volume.claim}`);
+    if (excess) work.warn(excess);
     const kind = await kinds.find(object).catch(() => undefined);
     const verdict: Verdict = conflicts.has(object)
       ? { action: 'conflict', remark: 'it exists, so the whole restore would be refused' }
@@ -136,21 +144,6 @@ async function newNamespaces(cluster: OpenCluster, planned: readonly PlannedObje
     if (verdict.action === 'create') added.push({ object, isClusterScoped: true, ...verdict });
   }
   return added;
-}
-
-function memberClaims(backup: ReadBackup, named: SetName, ordinal: number): PlannedObject[] {
-  const { namespace, name } = setOfMember(backup, named, ordinal);
-  const near = backup.objects.filter((object) => namespaceOf(object) === namespace);
-  const set = near.filter(isSet).find((one) => nameOf(one) === name);
-  const claims = near
-    .filter(isClaim)
-    .filter((claim) => set && memberClaimParts(nameOf(claim), set)?.ordinal === `${ordinal}`);
-  if (claims.length === 0) {
-    const message = `the backup ${backup.name} has no data of ${namespace}/${name}-${ordinal}`;
-    throw new OrdinalError('ORD_BACKUP_WHAT', message);
-  }
-  const remark = `${name}-${ordinal} is stopped, and its present data is lost`;
-  return claims.map((object) => ({ object, action: 'overwrite', isClusterScoped: false, remark }));
 }
 
 function replacedClaims({ member, volumes }: RestoredMember): PlannedObject[] {

@@ -6,14 +6,13 @@ import { patientCluster } from '../../../core/client/patient-cluster.ts';
 import { workOf, type Work } from '../../../core/volume-copy/work.ts';
 import { isClaim } from '../objects/stored-objects.ts';
 import { missingFrom } from '../objects/namespace-facts.ts';
-import { openBackup, warnOfGaps, type BackupSource } from './open-backup.ts';
+import { openBackup, warnOfGaps } from './open-backup.ts';
 import { namedObjects } from '../objects/operated-objects.ts';
-import type { PreviousOptions } from './in-place/previous-data.ts';
+import type { ReplaceOptions } from './in-place/previous-data.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import { warnOfMissingRelease } from './objects/release-hint.ts';
 import { replaceData } from './in-place/replace-data.ts';
 import { checkStillThere } from './claims/claim-identity.ts';
-import type { BlockerOptions } from './blockers/blockers.ts';
 import { reportOwners } from './report-owners.ts';
 import { withStorageClass } from './claims/restore-class.ts';
 import { restoreInPlace } from './in-place/restore-in-place.ts';
@@ -24,15 +23,13 @@ import { CLAIM_SUBJECT, otherSubject, type SetName } from '../objects/set-name.t
 import { isSet, memberClaimParts } from '../objects/set-objects.ts';
 import { startingAgain } from '../../../core/volume-copy/start-again.ts';
 
-export interface RestoreOptions extends BackupSource, PreviousOptions, BlockerOptions {
+export interface RestoreOptions extends ReplaceOptions {
   readonly newName?: string | undefined;
   readonly newNamespace?: string | undefined;
   /** The class of the PVCs that are created, and of the claim templates of their sets. */
   readonly storageClass?: string | undefined;
   /** Replace the data of the running application. */
   readonly inPlace?: boolean | undefined;
-  /** Only the data of this member, in place. */
-  readonly ordinal?: number | undefined;
   /** Fill volumes on any node, for a cluster that cannot meet the members' own constraints. */
   readonly ignorePlacement?: boolean | undefined;
 }
@@ -61,7 +58,7 @@ export interface RestoreResult {
 export async function restore(given: OpenCluster, options: RestoreOptions): Promise<RestoreResult> {
   const work = workOf(options);
   const cluster = patientCluster(given, work);
-  const { ordinal, suspend } = options;
+  const { ordinal } = options;
   const { backup, set } = await openForRestore(cluster, options);
   const inPlace = {
     backup: backup.name,
@@ -82,7 +79,7 @@ export async function restore(given: OpenCluster, options: RestoreOptions): Prom
     return {
       ...inPlace,
       member: await startingAgain(work, (attempt) =>
-        restoreMember(cluster, backup, { set: own, ordinal, suspend, ...attempt }),
+        restoreMember(cluster, { backup, set: own, ordinal, options }, attempt),
       ),
     };
   }

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { staleBackups } from './backup-age.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
 import type { BackupInfo } from '../format/backup-format.ts';
-import { expiredBackups } from './retention.ts';
+import { expiredBackups, expiredPrevious } from './retention.ts';
 
 const on = (day: string, failure?: string): DescribedBackup => ({
   name: `2026${day}T020000.000Z-shop.db`,
@@ -24,4 +24,25 @@ test('a backup that has failed does not count as recent', () => {
   };
   expect(staleBackups([on('1102'), on('1103')], limits)).toEqual([]);
   expect(staleBackups([on('1102'), on('1103', 'bad')], limits)).toHaveLength(1);
+});
+
+test('replaced data expires after seven days, and only behind a good backup of its cluster', () => {
+  const here = { system: 'here' };
+  const at = (day: string, more = {}) => ({
+    name: `202603${day}T000000Z-shop.db`,
+    info: { format: 4, created: '', ordinal: '', identity: here, ...more },
+  });
+  const previous = { replacedBy: 'earlier', isKept: false };
+  const expired = (
+    old: object,
+    later = at('09'),
+    { nowMs = Date.UTC(2026, 2, 9, 1), policy = {} } = {},
+  ) => expiredPrevious([at('02', old), later], { newest: later.name, here, policy, nowMs }).length;
+  expect(expired({ previous })).toBe(1);
+  expect(expired({ previous }, at('08'), { nowMs: Date.UTC(2026, 2, 8, 23) })).toBe(0);
+  expect(expired({ previous }, at('09'), { policy: { keepWithin: 30 * 86_400_000 } })).toBe(0);
+  expect(expired({ previous }, at('01'))).toBe(0);
+  expect(expired({ previous }, at('09', { leftOut: [{ what: 'data', reason: '' }] }))).toBe(0);
+  expect(expired({ previous, identity: { system: 'there' } })).toBe(0);
+  expect(expired({ previous: { ...previous, isKept: true } })).toBe(0);
 });

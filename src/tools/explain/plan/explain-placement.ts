@@ -21,7 +21,7 @@ import { blockerSelects, isBlocker } from '../../../core/api/ordinal/restore-blo
 import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
 import { explainClaim } from './explain-claim.ts';
 import type { Facts } from './facts.ts';
-import { kubectl, kubectlWords } from './command.ts';
+import { kubectl, kubectlWords, whyCommand } from './command.ts';
 import { recoveriesOf } from './lost-volume.ts';
 import { counted, makeReason, type Reason } from './reason.ts';
 import { explainUnfit } from './unfit-nodes.ts';
@@ -56,9 +56,8 @@ function explainBlocker(pod: Pod, { pods }: Facts): Reason | undefined {
   return makeReason('RestoreBlocker', {
     message: `\`ordinal restore\` keeps it from starting until its data is complete, with pod ${nameOf(blocker)}`,
     since: pod.metadata.creationTimestamp,
-    opens:
-      'if that command was interrupted, run it again. Delete that pod only if this one may start ' +
-      'without its data',
+    opens: 'finish that restore or call it off; this shows how:',
+    commands: [whyCommand(blocker)],
   });
 }
 

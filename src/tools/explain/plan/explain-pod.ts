@@ -3,6 +3,7 @@ import type { Pod } from '../../../core/api/generated/types.ts';
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
 import { controllerOf, nameOf } from '../../../core/api/meta/object.ts';
 import { secondsToMs } from '../../../core/api/meta/duration.ts';
+import { isBlocker } from '../../../core/api/ordinal/restore-blocker.ts';
 import { RESTORE_FINALIZER } from '../../../core/api/ordinal/restore-finalizer.ts';
 import { formatTime, parseTime } from '../../../core/base/pure/time.ts';
 import { databaseOf } from '../../catalog/plan/catalog.ts';
@@ -45,6 +46,8 @@ export function stateSince(pod: Pod): string | undefined {
 
 /** Empty for a pod that is ready, may go when it likes, and keeps its data. */
 export function explainPod(pod: Pod, facts: Facts): Reason[] {
+  // It is not meant to start. Its restore is explained instead.
+  if (isBlocker(pod) && pod.spec?.nodeName) return [];
   if (isTerminal(pod) && !isTerminating(pod)) return [explainEnd(pod, facts)];
   const broken = explainBrokenPlace(pod, facts);
   if ((pod.spec?.nodeName ?? '') === '') return [...broken, ...explainPlacement(pod, facts)];
@@ -84,8 +87,7 @@ function explainTermination(pod: Pod, facts: Facts): Reason {
         '`ordinal restore --ordinal` or `--in-place` keeps it down until its data has been replaced',
       since,
       opens:
-        'if that command was interrupted, run it again. Do not remove the finalizer, because ' +
-        'the data may be incomplete',
+        'finish that restore or call it off, as `ordinal why` shows. Do not remove the finalizer yourself',
     });
   }
   const [finalizer] = finalizers;

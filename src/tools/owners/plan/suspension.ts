@@ -2,7 +2,7 @@
 // annotation records that Ordinal has set it, so that a repeated command resumes the owner.
 import { fnv32 } from '../../../core/api/meta/fnv.ts';
 import { isJsonObject, type Json, type KubernetesObject } from '../../../core/api/meta/object.ts';
-import { shellQuote } from '../../../core/base/pure/shell-words.ts';
+import { shellWord } from '../../../core/base/pure/shell-words.ts';
 
 /** Something that creates or changes an application's objects by itself. */
 export interface Owner {
@@ -139,24 +139,27 @@ export function resumePatch(owner: Owner, purpose: Purpose): Patch {
   return patchOf(owner, resumes ? earlierValue(owner) : undefined, removalOf(own));
 }
 
-function commandOf({ resource, group, namespace, name }: Owner, patch: object): string {
-  const manager = group.endsWith('.fluxcd.io') ? ` --field-manager ${FIELD_MANAGER}` : '';
-  const body = shellQuote(JSON.stringify(patch));
-  return `kubectl patch ${resource}.${group} ${name} -n ${namespace} --type merge${manager} -p ${body}`;
+function argumentsOf({ resource, group, namespace, name }: Owner, patch: object): string[] {
+  const manager = group.endsWith('.fluxcd.io') ? ['--field-manager', FIELD_MANAGER] : [];
+  const object = [`${resource}.${group}`, name, '-n', namespace];
+  return ['patch', ...object, '--type', 'merge', ...manager, '-p', JSON.stringify(patch)];
 }
 
-const suspendCommand = (owner: Owner) => commandOf(owner, patchOf(owner, switchOf(owner)!.value));
+const suspendArguments = (owner: Owner) =>
+  argumentsOf(owner, patchOf(owner, switchOf(owner)!.value));
 
-function resumeCommand(owner: Owner): string {
+/** Those of kubectl. */
+export function resumeArguments(owner: Owner): string[] {
   const annotations = recordsOf(owner).length > 0 ? removalOf(recordsOf(owner)) : undefined;
-  return commandOf(owner, patchOf(owner, earlierValue(owner), annotations));
+  return argumentsOf(owner, patchOf(owner, earlierValue(owner), annotations));
 }
 
 /** Each command has a line of its own, so that it can be pasted. */
-const lines = (commands: readonly string[]) => `\n${commands.map((one) => `  ${one}\n`).join('')}`;
+const lines = (commands: readonly string[][]) =>
+  `\n${commands.map((args) => `  kubectl ${args.map(shellWord).join(' ')}\n`).join('')}`;
 
-export const suspendCommands = (owners: readonly Owner[]) => lines(owners.map(suspendCommand));
+export const suspendCommands = (owners: readonly Owner[]) => lines(owners.map(suspendArguments));
 
 /** In the reverse order, so that a workload is scaled up before its owner looks at it. */
 export const resumeCommands = (owners: readonly Owner[]) =>
-  lines(owners.toReversed().map(resumeCommand));
+  lines(owners.toReversed().map(resumeArguments));

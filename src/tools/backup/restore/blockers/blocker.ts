@@ -65,6 +65,7 @@ export interface WantedBlocker {
   readonly backup: string;
   /** The Job of a restore that replaces data. No other restore uses the blocker while it exists. */
   readonly holder: string | undefined;
+  readonly annotations?: Readonly<Record<string, string>> | undefined;
 }
 
 /**
@@ -129,6 +130,7 @@ async function takeBlocker(
   const annotationsOf = (blocker: Pod) => ({
     ...blocker.metadata.annotations,
     ...withClaims(blocker, workload),
+    ...wanted.annotations,
     [RESTORING]: wanted.backup,
     ...(holder && { [HELD_BY]: holder }),
   });

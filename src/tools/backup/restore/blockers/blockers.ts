@@ -36,6 +36,8 @@ export interface BlockerScope extends BlockerOptions {
   readonly objects: readonly KubernetesObject[];
   /** The Job of a restore that keeps the members of its sets stopped by their names. */
   readonly holder?: string | undefined;
+  /** Further annotations for the blockers. */
+  readonly annotations?: Readonly<Record<string, string>>;
   /** The PVCs that are not created again. Their stopped member needs no blocker. */
   readonly intact?: readonly string[];
 }
@@ -63,7 +65,7 @@ export class Blockers {
 
   /** Resolves when no further pod can start on these PVCs. Throws OrdinalError `ORD_OWNER`. */
   async raise(claims: readonly string[]): Promise<void> {
-    const { holder, backup, suspend = false } = this.#scope;
+    const { holder, backup, annotations, suspend = false } = this.#scope;
     const workloads = await this.#workloadsToBlock(claims);
     const byBlocker = new Map<string, ClaimWorkload[]>();
     // Even where it cannot block, a blocker tells backups and the next run that a restore began.
@@ -76,7 +78,9 @@ export class Blockers {
     const raise = async (same: readonly ClaimWorkload[]) => {
       const workload = { ...same[0]!, claims: same.flatMap((one) => one.claims) };
       try {
-        raised.push(await raiseBlocker(this.#client, { workload, holder, backup }, this.#work));
+        raised.push(
+          await raiseBlocker(this.#client, { workload, holder, backup, annotations }, this.#work),
+        );
       } catch (error) {
         if (!(error instanceof OrdinalError) || error.code !== 'ORD_HELPER_POD') throw error;
         for (const one of same) refusals.set(one, error.message);

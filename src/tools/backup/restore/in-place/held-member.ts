@@ -3,12 +3,7 @@
 // killed. A member that is offline has no pod, so it gets a placeholder that never runs.
 import type { Pod, PodSpec } from '../../../../core/api/generated/types.ts';
 import { isTerminating, uidOf } from '../../../../core/api/meta/object.ts';
-import {
-  ignoring,
-  isAlreadyExists,
-  isConflict,
-  isNotFound,
-} from '../../../../core/api/meta/status-error.ts';
+import { ignoring, isAlreadyExists, isNotFound } from '../../../../core/api/meta/status-error.ts';
 import { RESTORE_FINALIZER } from '../../../../core/api/ordinal/restore-finalizer.ts';
 import { RESTORING } from '../../../../core/api/ordinal/restore-marks.ts';
 import { pods } from '../../../../core/api/resources.ts';
@@ -17,11 +12,9 @@ import { untilSeen } from '../../../../core/client/until-seen.ts';
 import { BACKUP_MANAGER, MANAGED_BY } from '../../../../core/volume-copy/leased-job.ts';
 import { timeoutOf, type Work } from '../../../../core/volume-copy/work.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
-import { isHeldByOther } from '../blockers/blocker.ts';
-import { HELD_BY } from '../plan/blocker-pod.ts';
-
-/** On the pod: its volumes are incomplete until this backup has been written to them. */
-const FILLED_FROM = 'ordinal.dev/filled-from';
+import { FILLED_FROM, RESTORE_RECORD } from '../../plan/restore-record.ts';
+import { isHeldByOther, patchPod } from '../blockers/blocker.ts';
+import { HELD_BY, CLAIMS } from '../plan/blocker-pod.ts';
 
 const OTHER_MS_MAX = 24 * 3600 * 1000;
 const WRITE_MS_MAX = 60_000;
@@ -41,6 +34,7 @@ export interface Holder {
   /** The name of the Job that owns the helper pods which fill the volumes. */
   readonly job: string;
   readonly backup: string;
+  readonly annotations: Readonly<Record<string, string>>;
   /** A pod that the namespace admits, for a member that has none. */
   readonly placeholderSpec: () => Promise<PodSpec | undefined>;
 }
@@ -49,24 +43,7 @@ export function heldMember(client: Client, name: ObjectName, holder: Holder): He
   const { job } = holder;
   const api = client.resource(pods);
   const get = async () => await api.get(name).catch(ignoring(isNotFound));
-  /** Returns undefined if the pod was changed or deleted meanwhile. */
-  const write = async ({ metadata }: Pod, changed: object) => {
-    const { uid, resourceVersion } = metadata;
-    const body = { metadata: { uid, resourceVersion, ...changed } };
-    return await api
-      .patch(name, { type: 'merge', body })
-      .catch(ignoring((error) => isConflict(error) || isNotFound(error)));
-  };
-  const release = async () => {
-    const free = async () => {
-      const pod = await get();
-      if (!pod || heldBy(pod) !== job) return true;
-      const finalizers = (pod.metadata.finalizers ?? []).filter((one) => one !== RESTORE_FINALIZER);
-      const annotations = { [HELD_BY]: null, [RESTORING]: null, [FILLED_FROM]: null };
-      return (await write(pod, { finalizers, annotations })) && true;
-    };
-    await untilSeen(free, { timeoutMs: WRITE_MS_MAX, what: `pod ${name.name} is released` });
-  };
+  const write = (pod: Pod, changed: object) => writeUnlessChanged(client, pod, changed);
   const stopped: Pod[] = [];
   return {
     stopped,
@@ -110,11 +87,38 @@ export function heldMember(client: Client, name: ObjectName, holder: Holder): He
       };
       await untilSeen(mark, { timeoutMs: WRITE_MS_MAX, what: `pod ${name.name} is marked` });
     },
-    release,
+    release: () => releaseMember(client, name, job),
   };
 }
 
-const marksOf = ({ job, backup }: Holder) => ({ [HELD_BY]: job, [RESTORING]: backup });
+/** Returns undefined if the pod was changed or deleted meanwhile. */
+const writeUnlessChanged = (client: Client, pod: Pod, changed: object) =>
+  patchPod(client, pod, { resourceVersion: pod.metadata.resourceVersion, ...changed });
+
+/** Lets the member start again, if this Job holds it. */
+export async function releaseMember(client: Client, name: ObjectName, job: string): Promise<void> {
+  const api = client.resource(pods);
+  const free = async () => {
+    const pod = await api.get(name).catch(ignoring(isNotFound));
+    if (!pod || heldBy(pod) !== job) return true;
+    if (!isTerminating(pod) && pod.spec?.schedulingGates?.[0]?.name === RESTORE_FINALIZER) {
+      // This placeholder would keep the name of the member for good.
+      await api.delete(name, { preconditions: { uid: uidOf(pod) } });
+      return undefined;
+    }
+    const finalizers = (pod.metadata.finalizers ?? []).filter((one) => one !== RESTORE_FINALIZER);
+    const marks = [HELD_BY, RESTORING, FILLED_FROM, RESTORE_RECORD, CLAIMS];
+    const annotations = Object.fromEntries(marks.map((key) => [key, null]));
+    return (await writeUnlessChanged(client, pod, { finalizers, annotations })) && true;
+  };
+  await untilSeen(free, { timeoutMs: WRITE_MS_MAX, what: `pod ${name.name} is released` });
+}
+
+const marksOf = ({ job, backup, annotations }: Holder) => ({
+  ...annotations,
+  [HELD_BY]: job,
+  [RESTORING]: backup,
+});
 
 /** It is never scheduled. */
 async function placeholder({ namespace, name }: ObjectName, holder: Holder): Promise<Pod> {

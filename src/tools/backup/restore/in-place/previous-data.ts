@@ -1,16 +1,20 @@
-// The data that a restore in place replaces is stored as a backup until the set is ready.
-// No restore picks such a backup unless it is named.
-import { join } from 'node:path';
-import { uidOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+// The data that a restore replaces is stored as a backup, so that the restore can be undone. No
+// restore picks such a backup unless it is named.
+import { resolve } from 'node:path';
+import { uidOf, type KubernetesObject, nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
+import { listOf } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import type { Work } from '../../../../core/volume-copy/work.ts';
 import { describeBackups } from '../../format/backup-description.ts';
 import { scopeName, scopeOf } from '../../format/backup-format.ts';
 import { backupObjects } from '../../create/backup-objects.ts';
+import { type RestoreRecord, restoreArguments } from '../../plan/restore-record.ts';
+import { replacedDataOf } from '../../plan/unfinished-restore.ts';
 import type { BackupPlace } from '../../storage/backup-place.ts';
 import { identityOf, originOf } from '../../format/cluster-id.ts';
+import type { BlockerOptions } from '../blockers/blockers.ts';
 import { coordinationRecords } from './coordination-records.ts';
 import { isClaim } from '../../objects/stored-objects.ts';
 import type { BackupSource } from '../open-backup.ts';
@@ -22,26 +26,42 @@ import { subjectObjects } from '../../objects/named-objects.ts';
 import { storedSubject } from './in-place-plan.ts';
 import { isSetName, setKeyOf, type SetName } from '../../objects/set-name.ts';
 import { writeBackup } from '../../create/write-backup.ts';
+import type { RestoredMember } from './restored-members.ts';
 
 export interface PreviousOptions {
   /** The folder or bucket for the data that is replaced. Default: that of the backup. */
   readonly previousTo?: string | undefined;
-  /** Keep that data even when the set is ready. */
+  /** Retention never deletes that data. By default it may do so after seven days. */
   readonly keepPrevious?: boolean | undefined;
   /** Do not store that data at all. */
   readonly discardPrevious?: boolean | undefined;
 }
 
+export interface ReplacedData {
+  /** The source from which it can be restored. */
+  readonly source: string;
+  /** The arguments of each `ordinal` command that is needed to bring it back. */
+  readonly undo: readonly (readonly string[])[];
+}
+
 export interface PreviousData {
-  save(refills: readonly Refill[]): Promise<void>;
-  /** The sources of what is stored for this set, the oldest first. */
-  list(): Promise<string[]>;
-  /** Deletes what was stored only until the set is ready, also by runs that were killed. */
-  drop(): Promise<void>;
+  readonly record: RestoreRecord;
+  /** Absent with `discardPrevious`. */
+  readonly save?: (refills: readonly Refill[]) => Promise<string>;
+  /** What this run has stored, or else the run that it has continued. */
+  find(): Promise<ReplacedData | undefined>;
+}
+
+export interface ReplaceOptions extends BackupSource, PreviousOptions, BlockerOptions {
+  /** Only the data of this member, in place. */
+  readonly ordinal?: number | undefined;
+  /** Called when data has been replaced, also if the application then fails to start. */
+  readonly onReplaced?: (replaced: ReplacedData) => void;
 }
 
 interface Replaced {
-  readonly options: BackupSource & PreviousOptions;
+  readonly options: ReplaceOptions;
+  readonly members: readonly RestoredMember[];
   readonly backup: ReadBackup;
   readonly subject: SetName;
   readonly sets: readonly AnySet[];
@@ -54,13 +74,14 @@ export async function previousData(
   replaced: Replaced,
   work: Work,
 ): Promise<PreviousData> {
-  const { options, backup, subject } = replaced;
+  const { options, backup, subject, members } = replaced;
+  const record = recordFor(replaced);
+  if (options.discardPrevious) return { record, find: () => Promise.resolve(undefined) };
   const target = targetOf(options, backup.name);
   const { place } = await openPlace(target, options.environment ?? {}, work);
-  const sourceOf = (name: string) =>
-    target.startsWith('s3:') ? `${target.replace(/\/+$/, '')}/${name}` : join(target, name);
-  const stored = () => storedFor(cluster, { place, subject });
+  let saved: string | undefined;
   return {
+    record,
     async save(refills) {
       const collect = (output: PartWriterOptions) =>
         collectPrevious(cluster, { ...replaced, refills, output });
@@ -76,21 +97,68 @@ export async function previousData(
         const action = 'name another location with --previous-to, or add --discard-previous';
         throw new OrdinalError('ORD_RESTORE', message, { action, cause });
       });
-      const limit = options.keepPrevious ? '' : ', until the application is ready';
-      work.warn(`the previous data is stored as ${sourceOf(name)}${limit}`);
+      saved = sourceOf(target, name);
+      work.warn(`the previous data is stored as ${saved}`);
+      return saved;
     },
-    list: async () => (await stored()).map(({ name }) => sourceOf(name)),
-    async drop() {
-      for (const { name, info } of await stored()) {
-        if (info?.previous?.isKept || options.keepPrevious) continue;
-        await place.remove(name).catch((error: unknown) => {
-          work.warn(
-            `the previous data in ${sourceOf(name)} could not be deleted: ${errorMessage(error)}`,
-          );
-        });
-      }
+    async find() {
+      const unfinished = members.filter((one) => one.unfinished);
+      const source =
+        saved ??
+        replacedDataOf(
+          unfinished.flatMap(({ volumes }) => volumes.flatMap(({ live }) => live ?? [])),
+        );
+      // If a restore is repeated after it has written everything, it replaces only its own data.
+      const earlier = (await storedFor(cluster, { place, subject }))
+        .filter(
+          ({ name, info }) => info?.previous?.replacedBy === backup.name && !source?.endsWith(name),
+        )
+        .map(({ name }) => sourceOf(target, name));
+      if (earlier.length > 0)
+        work.warn(
+          `the data from before an earlier restore of this backup is in ${listOf(earlier)}`,
+        );
+      return source === undefined
+        ? undefined
+        : { source, undo: undoOf({ ...record, source }, replaced) };
     },
   };
+}
+
+function sourceOf(location: string, name: string): string {
+  const path = location.startsWith('s3:') ? location.replace(/\/+$/, '') : resolve(location);
+  return path.endsWith(name) ? path : `${path}/${name}`;
+}
+
+function recordFor({ options, backup }: Replaced): RestoreRecord {
+  const { from, set = '', ordinal, suspend, image, identityFiles = [] } = options;
+  const flags = [
+    ordinal === undefined ? '--in-place' : `--ordinal=${ordinal}`,
+    ...(suspend ? ['--suspend'] : []),
+    ...(image ? [`--image=${image}`] : []),
+    ...identityFiles.map((file) => `--identity=${resolve(file)}`),
+  ];
+  return { source: sourceOf(from, backup.name), set, flags };
+}
+
+/** `--in-place` needs the data of every member, and a lost volume has none that could be stored. */
+function undoOf(record: RestoreRecord, { members, subject, options }: Replaced): string[][] {
+  const isWhole = members.every(({ volumes }) => volumes.every(({ loss }) => !loss));
+  if (isWhole || options.ordinal !== undefined)
+    return [restoreArguments(record, subject.namespace)];
+  const command = (set: string, flag: string) =>
+    restoreArguments({ ...record, set, flags: record.flags.with(0, flag) }, subject.namespace);
+  return members.flatMap(({ set, member, volumes }) => {
+    const claims = volumes.filter(({ loss }) => !loss).map(({ stored }) => nameOf(stored));
+    if (!set || claims.length === 0)
+      return claims.map((claim) => command(`pvc/${claim}`, `--new-name=${claim}-previous`));
+    return [
+      command(
+        `${set.kind.toLowerCase()}/${nameOf(set)}`,
+        `--ordinal=${member.name.split('-').at(-1)}`,
+      ),
+    ];
+  });
 }
 
 /** A file holds only one backup, so the data goes into a folder beside it. */

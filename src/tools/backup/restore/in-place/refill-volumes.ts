@@ -47,7 +47,7 @@ interface RefillOptions {
   readonly backup: ReadBackup;
   readonly target: RestoredMember;
   /** The name and the owner of the helper's Job. */
-  readonly job: { readonly name: string; readonly owner: OwnerReference };
+  readonly job?: { readonly name: string; readonly owner: OwnerReference };
 }
 
 export class Refill {
@@ -70,7 +70,7 @@ export class Refill {
   /** Checks all that can be checked while the member runs. */
   async prepare(): Promise<void> {
     const { cluster, backup, target, job } = this.#options;
-    const request = { ...helperFor(target, backup), owner: job.owner };
+    const request = { ...helperFor(target, backup), ...(job && { owner: job.owner }) };
     // Such a volume can be mounted only after the member has stopped.
     const isExclusive = this.claims.some(isForOnePod);
     for (const { files } of target.volumes.filter(({ loss }) => isExclusive || loss)) {

@@ -1,7 +1,7 @@
 // Gives the PVCs of a running application the data of a backup. The backup, the helper pods and
 // their image are checked before any pod is stopped. Once data has been deleted, the application
 // stays down until a run has succeeded.
-import { nameOf, uidOf } from '../../../../core/api/meta/object.ts';
+import { nameOf, uidOf, isTerminating } from '../../../../core/api/meta/object.ts';
 import {
   INCOMPLETE,
   RESTORED_FROM,
@@ -9,6 +9,7 @@ import {
   RESTORING,
 } from '../../../../core/api/ordinal/restore-marks.ts';
 import { REPLACE } from '../../../../core/api/storage/lost-volume.ts';
+import type { Client } from '../../../../core/client/client.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { planHelper } from '../../../../core/volume-copy/helper-job.ts';
 import {
@@ -19,7 +20,18 @@ import {
 import type { Work } from '../../../../core/volume-copy/work.ts';
 import { allOrFirstError, transferAll } from '../../all-or-first-error.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
+import { listPods } from '../../objects/list-pods.ts';
+import { isOfBackup } from '../../objects/stored-objects.ts';
+import {
+  type RestoreRecord,
+  RESTORE_RECORD,
+  REPLACED_DATA,
+  UNPACKING,
+  FILLED_FROM,
+} from '../../plan/restore-record.ts';
+import { patchPod } from '../blockers/blocker.ts';
 import { checkUndisturbed, patchClaim } from '../claims/claim-identity.ts';
+import { CLAIMS, HELD_BY } from '../plan/blocker-pod.ts';
 import { heldMember } from './held-member.ts';
 import { Blockers, type BlockerOptions } from '../blockers/blockers.ts';
 import { refuseSilentNode, withLostNodeAdvice } from './lost-claims.ts';
@@ -31,8 +43,10 @@ export interface Replacement extends BlockerOptions {
   readonly backup: ReadBackup;
   /** Of one namespace. */
   readonly members: readonly RestoredMember[];
-  /** Runs when all have stopped, unless an earlier run has already changed their data. */
-  readonly beforeChange?: ((refills: readonly Refill[]) => Promise<void>) | undefined;
+  /** The command, for those who find it unfinished. */
+  readonly record?: RestoreRecord;
+  /** Stores the present data when all members have stopped. Returns its source. */
+  readonly save?: ((refills: readonly Refill[]) => Promise<string>) | undefined;
   /** Runs when all data is complete, before any member starts. */
   readonly beforeStart?: () => Promise<void>;
 }
@@ -40,6 +54,8 @@ export interface Replacement extends BlockerOptions {
 interface Run extends Replacement {
   readonly steps: readonly (StoppedMember & { readonly refill: Refill })[];
   readonly blockers: Blockers;
+  /** Annotates the stopped members and the blockers. */
+  readonly note: (annotations: Record<string, string>) => Promise<void>;
   /** True while the application must not start. */
   isIncomplete: boolean;
 }
@@ -57,14 +73,25 @@ export async function replaceData(cluster: OpenCluster, wanted: Replacement, wor
   const job = await createLeasedJob(client, lease, work);
   const placeholderSpec = () => Promise.resolve(template.spec);
   const holder = { job: lease.name, backup: backup.name, placeholderSpec };
+  const annotations = { [RESTORE_RECORD]: JSON.stringify(wanted.record ?? {}) };
   const steps = members.map((target, index) => {
+    const marks = {
+      ...annotations,
+      [CLAIMS]: target.volumes.map(({ stored }) => nameOf(stored)).join(),
+    };
     const own = { name: `${lease.name}-${index}`, owner: job.owner };
-    const held = target.set && heldMember(client, { namespace, name: target.member.name }, holder);
+    const held =
+      target.set &&
+      heldMember(
+        client,
+        { namespace, name: target.member.name },
+        { ...holder, annotations: marks },
+      );
     return { target, held, refill: new Refill({ cluster, backup, target, job: own }, work) };
   });
   const claims = members.flatMap(({ volumes }) => volumes.map(({ stored }) => nameOf(stored)));
   const intact = steps.flatMap(({ refill }) => refill.claims.map(nameOf));
-  const scope = { namespace, claims, intact, holder: lease.name, suspend };
+  const scope = { namespace, claims, intact, holder: lease.name, suspend, annotations };
   const blockers = new Blockers(
     client,
     { ...scope, backup: backup.name, objects: backup.objects },
@@ -74,6 +101,7 @@ export async function replaceData(cluster: OpenCluster, wanted: Replacement, wor
     ...wanted,
     steps,
     blockers,
+    note: (marks: object) => annotateHeld(client, lease, marks),
     isIncomplete: members.some(({ unfinished }) => unfinished),
   };
   try {
@@ -109,10 +137,15 @@ async function writeData(cluster: OpenCluster, run: Run, work: Work) {
   const claims = refills.flatMap((refill) => refill.claims);
   const checkClaims = () => checkUndisturbed(client, { claims, blockers });
   await checkClaims();
-  if (!run.isIncomplete) await run.beforeChange?.(refills);
+  if (run.members.some(hasUnsavedData)) {
+    const annotations = { [REPLACED_DATA]: (await run.save?.(refills)) ?? '' };
+    for (const claim of claims) await patchClaim(client, claim, { annotations });
+  }
+  await run.note({ [UNPACKING]: 'true' });
   await stageAll(refills, checkClaims, work);
   run.isIncomplete = true;
   for (const { held } of steps) await held?.fill(backup.name);
+  await run.note({ [FILLED_FROM]: backup.name });
   await replaceAll(cluster, { backup, refills }, work);
   await Promise.all(refills.map((refill) => refill.close()));
   const recreated = await recreateLost(cluster, run, work);
@@ -127,6 +160,23 @@ async function writeData(cluster: OpenCluster, run: Run, work: Work) {
   return all;
 }
 
+/** An earlier run has stored what it began to replace, unless the member has run again since. */
+function hasUnsavedData({ unfinished, volumes, member: { pod } }: RestoredMember): boolean {
+  const isRunning = pod?.status?.phase === 'Running' && !isTerminating(pod) && !isOfBackup(pod);
+  return volumes.some(({ loss }) => !loss) && (!unfinished || isRunning);
+}
+
+async function annotateHeld(
+  client: Client,
+  job: { namespace: string; name: string },
+  annotations: object,
+) {
+  for (const pod of await listPods(client, job.namespace)) {
+    if (pod.metadata.annotations?.[HELD_BY] === job.name)
+      await patchPod(client, pod, { annotations });
+  }
+}
+
 async function letStart(
   { isIncomplete, members, steps, blockers }: Run,
   job: LeasedJob,
@@ -134,7 +184,9 @@ async function letStart(
 ) {
   const names = members.map(({ member }) => member.name).join(', ');
   if (isIncomplete)
-    work.warn(`the data of ${names} is incomplete; it stays down until this command succeeds`);
+    work.warn(
+      `the data of ${names} is incomplete; it stays down until this command succeeds, or until you return to the replaced data as \`ordinal why\` shows`,
+    );
   try {
     if (isIncomplete) await blockers.report();
     else

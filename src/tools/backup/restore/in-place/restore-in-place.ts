@@ -7,13 +7,12 @@ import type { ReadBackup } from '../../format/read-backup.ts';
 import type { SetName } from '../../objects/set-name.ts';
 import { isSet } from '../../objects/set-objects.ts';
 import { awaitApplication } from '../await-members.ts';
+import { weakProofOf } from '../await-working.ts';
 import { checkStillThere } from '../claims/claim-identity.ts';
 import { resetRecords } from './coordination-records.ts';
-import type { BlockerOptions } from '../blockers/blockers.ts';
 import { planInPlace, storedSubject } from './in-place-plan.ts';
 import { awaitPodsOfDeletedNodes } from './lost-claims.ts';
-import type { BackupSource } from '../open-backup.ts';
-import { previousData, type PreviousOptions } from './previous-data.ts';
+import { previousData, type ReplaceOptions } from './previous-data.ts';
 import { replaceData } from './replace-data.ts';
 import { restoreObjects } from '../objects/restore-objects.ts';
 import { selectObjects } from '../objects/restore-selection.ts';
@@ -21,10 +20,10 @@ import { selectObjects } from '../objects/restore-selection.ts';
 interface InPlace {
   readonly backup: ReadBackup;
   readonly subject: SetName;
-  readonly options: BackupSource & PreviousOptions & BlockerOptions;
+  readonly options: ReplaceOptions;
 }
 
-/** Resolves when the application is ready with the data of the backup. */
+/** Resolves when the application works with the data of the backup. */
 export async function restoreInPlace(
   cluster: OpenCluster,
   { backup, subject, options }: InPlace,
@@ -38,21 +37,25 @@ export async function restoreInPlace(
   const { workloads, members, missing } = await planInPlace(cluster, { backup, subject }, work);
   refuseOtherBackup(members, { backup, options });
   const sets = workloads.filter(isSet);
-  const previous = options.discardPrevious
-    ? undefined
-    : await previousData(cluster, { options, backup, subject, sets, missing }, work);
+  const previous = await previousData(
+    cluster,
+    { options, backup, subject, members, sets, missing },
+    work,
+  );
   const beforeStart = async () => {
     const names = await resetRecords(client, { sets, stored: backup.objects });
     if (names.length > 0)
       work.warn(`the application's records in these ConfigMaps were reset: ${names.join(', ')}`);
   };
-  const beforeChange = previous && previous.save.bind(previous);
+  const { record, save } = previous;
   const { suspend } = options;
   const restored = await replaceData(
     cluster,
-    { backup, members, suspend, beforeChange, beforeStart },
+    { backup, members, suspend, record, save, beforeStart },
     work,
   );
+  const replaced = await previous.find();
+  if (replaced) options.onReplaced?.(replaced);
   const wanted = all.filter(({ volume }) => !volume);
   const { made } =
     missing.length === 0
@@ -62,19 +65,21 @@ export async function restoreInPlace(
           { backup, wanted, ignorePlacement: false, isOriginal: true },
           work,
         );
-  await awaitApplication(cluster, { subject, members }, work).catch(async (cause: unknown) => {
-    work.signal.throwIfAborted();
-    await checkStillThere(client, restored);
-    const [source] = (await previous?.list()) ?? [];
-    const message = `the data of ${backup.name} was restored, but the application is not ready: ${errorMessage(cause)}`;
-    const undo = source && `; to return to the previous data, restore ${source} with --in-place`;
-    throw new OrdinalError('ORD_RESTORE', message, {
-      action: `run \`ordinal why\`${undo ?? ''}`,
-      cause,
-    });
-  });
+  const pods = await awaitApplication(cluster, { subject, members }, work).catch(
+    async (cause: unknown) => {
+      work.signal.throwIfAborted();
+      await checkStillThere(client, restored);
+      const message = `the data of ${backup.name} was restored, but the application is not ready: ${errorMessage(cause)}`;
+      const undo = replaced && `; the previous data is kept as ${replaced.source}`;
+      throw new OrdinalError('ORD_RESTORE', message, {
+        action: `run \`ordinal why\`${undo ?? ''}`,
+        cause,
+      });
+    },
+  );
   await checkStillThere(client, restored);
-  await previous?.drop();
+  const doubt = weakProofOf(pods);
+  if (doubt) work.warn(`${doubt}; check the data yourself`);
   return { members: members.map(({ member }) => member.name), made };
 }
 

@@ -12,8 +12,8 @@ import {
 } from '../../../../core/api/ordinal/restore-marks.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { checkStillThere } from '../claims/claim-identity.ts';
-import type { BlockerOptions } from '../blockers/blockers.ts';
 import { awaitPodsOfDeletedNodes } from './lost-claims.ts';
+import { type ReplaceOptions, previousData } from './previous-data.ts';
 import { replaceData } from './replace-data.ts';
 import type { Wanted } from '../objects/restore-selection.ts';
 import {
@@ -30,12 +30,11 @@ export interface MemberName {
   readonly ordinal: number;
 }
 
-/** Resolves with the member's name when it may start with its data. */
-export async function restoreMember(
+export async function planMember(
   cluster: OpenCluster,
   backup: ReadBackup,
-  { set: named, ordinal, suspend, ...work }: MemberName & BlockerOptions & Work,
-): Promise<string> {
+  { set: named, ordinal }: MemberName,
+) {
   const name = `${named.name}-${ordinal}`;
   const kept = backup.objects
     .filter(isSet)
@@ -44,24 +43,53 @@ export async function restoreMember(
   const isWanted = (claim: string) =>
     !!set && memberClaimParts(claim, set)?.ordinal === `${ordinal}`;
   const { namespace } = named;
-  const claims = backup.volumes.map(({ claim }) => claim).filter(isWanted);
-  await awaitPodsOfDeletedNodes(cluster.client, { namespace, claims }, work);
   const members = set
     ? await restoredMembers(cluster.client, backup, { namespace, workloads: [set], isWanted })
     : [];
-  if (members.length === 0) {
+  if (!set || members.length === 0) {
     const message = `the backup ${backup.name} has no data of ${named.namespace}/${name}`;
     throw new OrdinalError('ORD_BACKUP_WHAT', message);
   }
-  if ((set?.spec?.replicas ?? 1) > 1) {
+  return { name, set, members };
+}
+
+/** Resolves with the member's name when it may start with its data. */
+export async function restoreMember(
+  cluster: OpenCluster,
+  { backup, options, ...member }: MemberName & { backup: ReadBackup; options: ReplaceOptions },
+  work: Work,
+): Promise<string> {
+  const { set: subject, ordinal } = member;
+  const claims = backup.volumes
+    .map(({ claim }) => claim)
+    .filter((claim) => claim.endsWith(`-${subject.name}-${ordinal}`));
+  await awaitPodsOfDeletedNodes(cluster.client, { namespace: subject.namespace, claims }, work);
+  const { name, set, members } = await planMember(cluster, backup, member);
+  if ((set.spec?.replicas ?? 1) > 1) {
     work.warn(
       `only ${name} is restored. If the members replicate, they undo this or diverge; to return the whole set to the backup, use --in-place`,
     );
   }
-  await checkStillThere(
-    cluster.client,
-    await replaceData(cluster, { backup, members, suspend }, work),
+  // The replaced data has only this set, even if the user has named an operator's object.
+  const ofSet = {
+    ...options,
+    set: `${set.kind === 'OrdinalSet' ? 'oset' : 'sts'}/${subject.name}`,
+  };
+  const previous = await previousData(
+    cluster,
+    { options: ofSet, backup, subject, members, sets: [set], missing: [] },
+    work,
   );
+  const { record, save } = previous;
+  const restored = await replaceData(
+    cluster,
+    { backup, members, record, save, suspend: options.suspend },
+    work,
+  );
+  const replaced = await previous.find();
+  if (replaced) options.onReplaced?.(replaced);
+  await checkStillThere(cluster.client, restored);
+  work.warn(`${name} may start now; this command does not check that it becomes ready`);
   return name;
 }
 

@@ -20,8 +20,8 @@ import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 
 /** On a pod that had a node before the blocker, which could otherwise never be scheduled itself. */
 export const BEFORE_BLOCKER = 'ordinal.dev/before-blocker';
-/** On a blocker: the PVCs for which it exists. */
-const CLAIMS = 'ordinal.dev/claims';
+/** On a blocker or a stopped member: the PVCs for which it exists. */
+export const CLAIMS = 'ordinal.dev/claims';
 /** On a blocker: those of them that had no data when it took effect, and so cannot have got any. */
 const UNUSED_CLAIMS = 'ordinal.dev/unused-claims';
 /** On a blocker or a stopped member: the Job of the restore that replaces its data. */

@@ -1,0 +1,45 @@
+// `ordinal restore --abort`: prints what was called off, or the ways on.
+import { existsSync } from 'node:fs';
+import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
+import { terminalLine } from '../../core/base/terminal-text.ts';
+import { workOf } from '../../core/volume-copy/work.ts';
+import { waysOn, unfinishedText } from '../../tools/backup/plan/unfinished-restore.ts';
+import { abortRestores } from '../../tools/backup/unfinished/abort-restore.ts';
+import { stepWriter } from '../../tools/explain/write-step.ts';
+import { printJson, printUntrusted as print } from '../print-untrusted.ts';
+import type { RestoreCommandOptions } from './restore.ts';
+import { withSource } from './source-options.ts';
+
+/** The option may be added to the interrupted command, so the first operand may be its source. */
+export async function abort(
+  first: string,
+  second: string | undefined,
+  options: RestoreCommandOptions,
+) {
+  const isSet = /^([a-z][a-z0-9.-]*\/)?[a-z0-9][a-z0-9.-]*$/.test(first) && !existsSync(first);
+  const set = options.newName ?? second ?? (isSet ? first : undefined);
+  const namespace = options.newNamespace ?? options.namespace;
+  const cluster = openCluster({ ...options, ...(namespace && { namespace }) });
+  const restores = await abortRestores(cluster, set, workOf(withSource(first, set, options)));
+  const results = restores.map((restore) => {
+    const aborted = restore.data === 'untouched';
+    const steps = (aborted ? [] : waysOn(restore)).map(stepWriter(options));
+    return { backup: restore.backup, aborted, data: restore.data, steps };
+  });
+  if (options.output === 'json') printJson({ restores: results });
+  else
+    for (const { backup, aborted, steps } of results) {
+      if (aborted)
+        print(
+          `called off the restore of ${backup}; the application is starting with its data untouched\n`,
+        );
+      for (const { how, commands } of steps) print(`${[how, ...commands].join('\n  ')}\n`);
+    }
+  const left = restores.filter(({ data }) => data !== 'untouched');
+  if (left.length === 0) return;
+  const action = 'it cannot be called off, so take one of the two ways above';
+  throw new OrdinalError('ORD_RESTORE_ABORT', terminalLine(left.map(unfinishedText).join('; ')), {
+    action,
+  });
+}

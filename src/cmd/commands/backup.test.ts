@@ -1,0 +1,20 @@
+import { expect, test } from 'vitest';
+import { BACKUP_FLAGS } from '../../tools/backup/plan/backup-arguments.ts';
+import { duration } from '../options.ts';
+import { backupCommand } from './backup.ts';
+import { restoreCommand } from './restore.ts';
+
+test('the parser that audit shares has exactly the options of the command', () => {
+  expect(backupCommand().options.map(({ flags }) => flags)).toEqual(BACKUP_FLAGS);
+});
+
+test('the help of restore hides the earlier spellings', () => {
+  expect(restoreCommand().helpInformation()).not.toMatch(
+    /--(list|verify|plan|run|keep |extract-to)/,
+  );
+});
+
+test('a duration may have days', () => {
+  expect(['30d', '1d12h', '0.5d'].map(duration)).toEqual(['720h', '36h', '12h'].map(duration));
+  for (const text of ['d', '0d', '-1d', '7days', '1d2']) expect(() => duration(text)).toThrow('7d');
+});

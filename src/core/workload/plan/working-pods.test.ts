@@ -1,0 +1,53 @@
+import { expect, test } from 'vitest';
+import type { Pod } from '../../api/generated/types.ts';
+import { nextProbation, type Probation } from './working-pods.ts';
+
+function pod(uid: string, state: 'up' | 'starting' | 'crashed', restartCount = 0): Pod {
+  const ready = state === 'up';
+  const container = { name: 'c', image: '', imageID: '', ready, restartCount };
+  const status = {
+    phase: 'Running',
+    conditions: [{ type: 'Ready', status: ready ? 'True' : 'False' }],
+    containerStatuses: [
+      { ...container, state: state === 'crashed' ? { waiting: {} } : { running: {} } },
+    ],
+  } as const;
+  return { apiVersion: 'v1', kind: 'Pod', metadata: { uid }, status };
+}
+
+/** The looks are 20 seconds apart. */
+function statesAfter(looks: Pod[][], isComplete = true) {
+  let probation: Probation | undefined;
+  return looks.map((pods, index) => {
+    probation = nextProbation(probation, { pods, isComplete, nowMs: index * 20_000 });
+    return probation.state;
+  });
+}
+
+const up = pod('a', 'up');
+
+test('pods work when they have stayed ready for 30 seconds, and nothing is missing', () => {
+  expect(statesAfter([[up], [up], [up]])).toEqual(['ready', 'ready', 'works']);
+  expect(statesAfter([[up], [up], [up]], false).at(-1)).toBe('starting');
+});
+
+test.each([
+  ['restart', pod('a', 'up', 1)],
+  ['replacement', pod('b', 'up')],
+])('a %s between two looks begins the period again', (_, next) => {
+  expect(statesAfter([[up], [next], [next], [next]])).toEqual(['ready', 'ready', 'ready', 'works']);
+});
+
+test('a pod that crashes after it was ready ends the wait at its third restart', () => {
+  const looks = [[up], [pod('a', 'crashed', 1)], [pod('a', 'up', 2)], [pod('a', 'crashed', 3)]];
+  expect(statesAfter(looks)).toEqual(['ready', 'starting', 'ready', 'crashing']);
+});
+
+test('the crashes of a client do not count while its server is starting', () => {
+  const looks = [
+    [pod('a', 'starting'), pod('web', 'crashed')],
+    [pod('a', 'starting'), pod('web', 'crashed', 4)],
+    [up, pod('web', 'crashed', 4)],
+  ];
+  expect(statesAfter(looks)).not.toContain('crashing');
+});

@@ -1,0 +1,48 @@
+// What a restore that replaces data notes on the pods with which it keeps the application down, so
+// that others can say how to continue it. Restores of earlier versions note only `FILLED_FROM`.
+import type { Pod } from '../../../core/api/generated/types.ts';
+
+/** The volumes are incomplete until this backup has been written to them. */
+export const FILLED_FROM = 'ordinal.dev/filled-from';
+/** The volumes may have a directory with unpacked files beside their data. */
+export const UNPACKING = 'ordinal.dev/unpacking';
+export const RESTORE_RECORD = 'ordinal.dev/restore-record';
+/** On a PVC: the source of the data that its last restore has replaced. Empty if none is stored. */
+export const REPLACED_DATA = 'ordinal.dev/replaced-data';
+
+/** The arguments of `ordinal restore`. */
+export interface RestoreRecord {
+  /** It ends with the name of the backup. */
+  readonly source: string;
+  readonly set: string;
+  readonly flags: readonly string[];
+}
+
+export const restoreArguments = ({ source, set, flags }: RestoreRecord, namespace: string) => [
+  'restore',
+  source,
+  set,
+  '-n',
+  namespace,
+  ...flags,
+];
+
+export const isSource = (text: unknown): text is string =>
+  typeof text === 'string' && /^[^-\p{Cc}]\P{Cc}*$/u.test(text);
+
+const FLAG = /^--(in-place|suspend|ordinal=\d+|identity=\P{Cc}+)$/u;
+
+/** Any tenant can write the annotation, so it must not add options or name another namespace. */
+export function recordOf({ metadata }: Pod): RestoreRecord | undefined {
+  try {
+    const { source, set, flags } = JSON.parse(
+      metadata.annotations?.[RESTORE_RECORD] ?? '',
+    ) as RestoreRecord;
+    const [, type = '', name] = set.match(/^(?:([a-z][a-z0-9.-]*)\/)?([a-z0-9][a-z0-9.-]*)$/) ?? [];
+    const isElsewhere = /^(ns|namespaces?)(\.|$)/.test(type) && name !== metadata.namespace;
+    if (!isSource(source) || !name || isElsewhere) return undefined;
+    return { source, set, flags: flags.filter((flag) => flag.match(FLAG)) };
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,193 @@
+// Recognizes a restore that is running or was interrupted, and says how to end it.
+import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
+import type { Pod, PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import {
+  type KubernetesObject,
+  namespaceOf,
+  nameOf,
+  isTerminating,
+  controllerOf,
+} from '../../../core/api/meta/object.ts';
+import { isBlocker } from '../../../core/api/ordinal/restore-blocker.ts';
+import { RESTORE_FINALIZER } from '../../../core/api/ordinal/restore-finalizer.ts';
+import { INCOMPLETE, RESTORING } from '../../../core/api/ordinal/restore-marks.ts';
+import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
+import { claimsOfBlocker, isStillNeeded } from '../restore/plan/blocker-pod.ts';
+import {
+  FILLED_FROM,
+  isSource,
+  recordOf,
+  REPLACED_DATA,
+  restoreArguments,
+  type RestoreRecord,
+} from './restore-record.ts';
+import { type Owner, resumeArguments } from '../../owners/plan/suspension.ts';
+
+export interface UnfinishedRestore {
+  readonly namespace: string;
+  readonly backup: string;
+  readonly record: RestoreRecord | undefined;
+  /** The stopped members and the blockers. */
+  readonly pods: readonly Pod[];
+  readonly claimNames: readonly string[];
+  /** Those that exist. */
+  readonly claims: readonly PersistentVolumeClaim[];
+  /** `missing`: no data was replaced, but some PVCs have none yet. */
+  readonly data: 'untouched' | 'replaced' | 'missing';
+  /** What `--suspend` has suspended for it. */
+  readonly suspended: readonly Owner[];
+}
+
+export const isHeldMember = ({ metadata }: Pod) =>
+  metadata.finalizers?.includes(RESTORE_FINALIZER) === true;
+
+const annotationOf = ({ metadata }: KubernetesObject, key: string) => metadata.annotations?.[key];
+
+interface Objects {
+  readonly pods: readonly Pod[];
+  readonly claims: readonly PersistentVolumeClaim[];
+}
+
+/** The objects may be of several namespaces. Owners are not looked up. */
+export function findUnfinished(all: Objects): UnfinishedRestore[] {
+  const groups = new Map<string, Pod[]>();
+  for (const pod of all.pods.filter((one) => isHeldMember(one) || isBlocker(one))) {
+    const key = [namespaceOf(pod), backupOf(pod), recordOf(pod)?.set].join(' ');
+    groups.set(key, [...(groups.get(key) ?? []), pod]);
+  }
+  const found = [...groups.values()].map((pods) => restoreOf(pods, all));
+  // Somebody has removed the pods that kept the application away from these.
+  const unguarded = all.claims.flatMap((claim): UnfinishedRestore[] => {
+    const backup = annotationOf(claim, INCOMPLETE);
+    if (backup === undefined || found.some(({ claims }) => claims.includes(claim))) return [];
+    const own = { namespace: namespaceOf(claim), claims: [claim], claimNames: [nameOf(claim)] };
+    return [{ ...own, backup, record: undefined, pods: [], data: 'replaced', suspended: [] }];
+  });
+  return [...found, ...unguarded];
+}
+
+const backupOf = (pod: Pod) =>
+  annotationOf(pod, RESTORING) ?? annotationOf(pod, FILLED_FROM) ?? 'an unknown backup';
+
+function restoreOf(pods: readonly Pod[], all: Objects): UnfinishedRestore {
+  const first = pods[0]!;
+  const namespace = namespaceOf(first);
+  const isNear = (object: KubernetesObject) => namespaceOf(object) === namespace;
+  const near = { pods: all.pods.filter(isNear), claims: all.claims.filter(isNear) };
+  const listed = (pod: Pod) =>
+    claimsOfBlocker(pod).length > 0 ? claimsOfBlocker(pod) : claimNames(pod);
+  const names = [...new Set(pods.flatMap(listed))];
+  const claims = near.claims.filter((claim) => names.includes(nameOf(claim)));
+  const isReplaced =
+    pods.some((pod) => annotationOf(pod, FILLED_FROM)) ||
+    claims.some((claim) => annotationOf(claim, INCOMPLETE));
+  const lacksData =
+    pods.some((pod) => isBlocker(pod) && isStillNeeded(pod, near)) ||
+    claims.filter((claim) => !isTerminating(claim)).length < names.length;
+  const data = isReplaced ? 'replaced' : lacksData ? 'missing' : 'untouched';
+  return {
+    namespace,
+    backup: backupOf(first),
+    record: recordOf(first),
+    pods,
+    claimNames: names,
+    claims,
+    data,
+    suspended: [],
+  };
+}
+
+/** Whether it restores, or keeps down, an object with this name. */
+export function concerns(restore: UnfinishedRestore, name: string): boolean {
+  const { record, pods, suspended, backup } = restore;
+  const blocked = (pod: Pod) => /^ordinal-blocker-(.*)-\w+$/.exec(nameOf(pod))?.[1];
+  return [
+    record ? record.set.split('/').at(-1) : backup.split('.').at(-1),
+    ...restore.claimNames,
+    ...suspended.map((owner) => owner.name),
+    ...pods.flatMap((pod) => [nameOf(pod), controllerOf(pod)?.name, blocked(pod)]),
+  ].includes(name);
+}
+
+/** Clauses without a final period. */
+export function unfinishedText({
+  backup,
+  data,
+  claimNames: names,
+  suspended,
+}: UnfinishedRestore): string {
+  const claims = `PVC ${listOf(names)}`;
+  const state = {
+    untouched: `the data in ${claims} is untouched`,
+    replaced: `it has begun to replace the data in ${claims}, which may be incomplete`,
+    missing: `it has overwritten nothing, but has not yet filled all of ${claims}`,
+  }[data];
+  const owners = suspended.map(({ title }) => `; ${title} is still suspended`).join('');
+  return `the restore of ${backup} is running or was interrupted: ${state}${owners}`;
+}
+
+export interface WayOn {
+  readonly how: string;
+  readonly commands: readonly {
+    readonly program: 'ordinal' | 'kubectl';
+    readonly args: readonly string[];
+  }[];
+}
+
+const way = (how: string, args: readonly string[]): WayOn => ({
+  how,
+  commands: [{ program: 'ordinal', args }],
+});
+
+/** Forwards, and back. */
+export function waysOn(restore: UnfinishedRestore): [WayOn, WayOn] {
+  const { record, namespace } = restore;
+  const forwards = record
+    ? way('To finish an interrupted restore, run it again:', restoreArguments(record, namespace))
+    : {
+        how: 'To finish an interrupted restore, run the same `ordinal restore` command again.',
+        commands: [],
+      };
+  return [forwards, wayBack(restore)];
+}
+
+function wayBack({ data, record, namespace, claims, pods, suspended }: UnfinishedRestore): WayOn {
+  if (data === 'untouched') {
+    const args = ['restore', '--abort', ...(record ? [record.set] : []), '-n', namespace];
+    return way('To call it off, and start the application with its present data:', args);
+  }
+  if (data === 'missing') {
+    const release = (pod: Pod) =>
+      isBlocker(pod)
+        ? ['delete', 'pod', nameOf(pod)]
+        : [
+            'patch',
+            'pod',
+            nameOf(pod),
+            '-p',
+            JSON.stringify({
+              metadata: { '$deleteFromPrimitiveList/finalizers': [RESTORE_FINALIZER] },
+            }),
+          ];
+    const commands = [
+      ...pods.map((pod) => [...release(pod), '-n', namespace]),
+      ...suspended.toReversed().map(resumeArguments),
+    ];
+    const how =
+      'To let the application start without the missing data, once the Jobs of the restore have expired:';
+    return { how, commands: commands.map((args) => ({ program: 'kubectl', args })) };
+  }
+  const source = replacedDataOf(claims);
+  if (record && source)
+    return way(
+      'To return to the data that it has replaced:',
+      restoreArguments({ ...record, source }, namespace),
+    );
+  const how = record
+    ? 'The replaced data was not stored. To use another backup instead, put its name into that command.'
+    : 'To return to the replaced data, run that command with the backup that `ordinal backup list SOURCE` shows as "replaced data".';
+  return { how, commands: [] };
+}
+
+export const replacedDataOf = (claims: readonly PersistentVolumeClaim[]) =>
+  claims.map((claim) => annotationOf(claim, REPLACED_DATA)).find(isSource);

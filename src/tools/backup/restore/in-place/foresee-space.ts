@@ -1,0 +1,59 @@
+// Finds out for a dry run whether the data of a backup fits into the present volumes.
+import { bytesOf } from '../../../../core/api/storage/volume-usage.ts';
+import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
+import { formatBytes } from '../../../../core/api/meta/byte-size.ts';
+import { keyOf, nameOf } from '../../../../core/api/meta/object.ts';
+import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
+import { isForOnePod } from '../../../../core/volume-copy/plan/helper-pod.ts';
+import { listOf } from '../../../../core/volume-copy/plan/tar-messages.ts';
+import type { Work } from '../../../../core/volume-copy/work.ts';
+import type { ReadBackup } from '../../format/read-backup.ts';
+import { Refill } from './refill-volumes.ts';
+import type { RestoredMember, RestoredVolume } from './restored-members.ts';
+
+const sizeOf = ({ spec, status }: PersistentVolumeClaim) =>
+  bytesOf(status?.capacity ?? spec?.resources?.requests);
+
+/** Some storage classes do not enforce sizes, so a PVC may have held more than it requests. */
+export function excessOf(
+  backup: ReadBackup,
+  claim: PersistentVolumeClaim,
+  key = keyOf(claim),
+): string | undefined {
+  const { measure } = backup.info.volumes?.find((one) => one.claim === key) ?? {};
+  const bytes = measure?.fileBytes ?? measure?.storedBytes ?? 0;
+  if (bytes <= sizeOf(claim)) return undefined;
+  return `PVC ${nameOf(claim)} may be too small: it has ${formatBytes(sizeOf(claim))}, and the files in the backup have ${formatBytes(bytes)}`;
+}
+
+/**
+ * Throws the OrdinalError that the restore would throw. Sizes alone cannot decide, because of
+ * sparse files and the overhead of file systems, so a helper pod measures each volume that is in
+ * doubt.
+ */
+export async function foreseeSpace(
+  cluster: OpenCluster,
+  { backup, members }: { backup: ReadBackup; members: readonly RestoredMember[] },
+  work: Work,
+): Promise<void> {
+  const isInDoubt = ({ live, stored, loss }: RestoredVolume) =>
+    !!live &&
+    !loss &&
+    (sizeOf(live) < sizeOf(stored) ||
+      live.spec?.storageClassName !== stored.spec?.storageClassName ||
+      !!excessOf(backup, live));
+  for (const member of members) {
+    const volumes = member.volumes.filter(isInDoubt);
+    if (volumes.length === 0) continue;
+    const names = listOf(volumes.map(({ stored }) => nameOf(stored)));
+    if (volumes.some(({ live }) => live && isForOnePod(live))) {
+      work.warn(
+        `PVC ${names} may be too small; it is ReadWriteOncePod, so only the restore can measure it, before it changes data`,
+      );
+      continue;
+    }
+    work.warn(`a temporary helper pod checks whether the data fits into PVC ${names}`);
+    const refill = new Refill({ cluster, backup, target: { ...member, volumes } }, work);
+    await refill.prepare().finally(() => refill.close());
+  }
+}

@@ -1,0 +1,162 @@
+// `ordinal restore --abort`: starts the application again if its volumes are untouched.
+import type { Pod } from '../../../core/api/generated/types.ts';
+import { namespaceOf, nameOf } from '../../../core/api/meta/object.ts';
+import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { isBlocker } from '../../../core/api/ordinal/restore-blocker.ts';
+import { jobs } from '../../../core/api/other-resources.ts';
+import { OrdinalError, errorMessage } from '../../../core/base/errors.ts';
+import type { Client } from '../../../core/client/client.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { untilSeen } from '../../../core/client/until-seen.ts';
+import { STAGING } from '../../../core/volume-copy/archive-scripts.ts';
+import {
+  planHelper,
+  mountAll,
+  withHelper,
+  outputOf,
+  mountPathOf,
+} from '../../../core/volume-copy/helper-job.ts';
+import { createLeasedJob, newJobName } from '../../../core/volume-copy/leased-job.ts';
+import { unstageScript } from '../../../core/volume-copy/replace-scripts.ts';
+import { type Work, timeoutOf } from '../../../core/volume-copy/work.ts';
+import { resumeOwners } from '../../owners/suspend-owners.ts';
+import { claimUsers, type ClaimUser, dataKindOf, mountsOf } from '../objects/claim-users.ts';
+import { otherSubject } from '../objects/set-name.ts';
+import { UNPACKING, RESTORE_RECORD } from '../plan/restore-record.ts';
+import { concerns, type UnfinishedRestore, isHeldMember } from '../plan/unfinished-restore.ts';
+import { removeBlocker, replacePendingPods, patchPod } from '../restore/blockers/blocker.ts';
+import { listWorkloads } from '../restore/blockers/claim-workloads.ts';
+import { viewNamespace } from '../restore/claims/claim-facts.ts';
+import { releaseMember } from '../restore/in-place/held-member.ts';
+import { HELD_BY } from '../restore/plan/blocker-pod.ts';
+import { purposeOf, readUnfinished } from './read-unfinished.ts';
+
+/** Returns the restores that it has found. Only those with `untouched` data were called off. */
+export async function abortRestores(
+  cluster: OpenCluster,
+  set: string | undefined,
+  work: Work,
+): Promise<UnfinishedRestore[]> {
+  const { client } = cluster;
+  const { kind, namespace = cluster.namespace } = otherSubject(set ?? '', cluster.namespace) ?? {};
+  const name = kind === 'Namespace' ? undefined : set?.split('/').at(-1);
+  const read = async () =>
+    (await readUnfinished(client, await viewNamespace(client, namespace))).filter(
+      (one) => !name || concerns(one, name),
+    );
+  const restores = await onceEnded(client, read, work);
+  if (restores.length === 0) {
+    const message = `there is no unfinished restore${name ? ` of ${set}` : ''} in namespace ${namespace}`;
+    const action =
+      'check -n; to undo a restore that has finished, restore the backup that `ordinal backup list SOURCE` shows as "replaced data"';
+    throw new OrdinalError('ORD_RESTORE_ABORT', message, { action });
+  }
+  for (const restore of restores.filter(({ data }) => data === 'untouched'))
+    await callOff(cluster, restore, work);
+  return restores;
+}
+
+/** A command that is alive keeps extending the deadline of its Job. */
+async function onceEnded(client: Client, read: () => Promise<UnfinishedRestore[]>, work: Work) {
+  const deadlines = new Map<string, number | undefined>();
+  const look = async () => {
+    const restores = await read();
+    for (const pod of restores
+      .filter(({ data }) => data === 'untouched')
+      .flatMap((one) => one.pods)) {
+      const name = pod.metadata.annotations?.[HELD_BY];
+      const job =
+        name &&
+        (await client
+          .resource(jobs)
+          .get({ namespace: namespaceOf(pod), name })
+          .catch(ignoring(isNotFound)));
+      if (!job) continue;
+      const seconds = job.spec?.activeDeadlineSeconds;
+      if (!deadlines.has(name))
+        work.warn(`waiting for Job ${name} to expire, which shows that the restore no longer runs`);
+      if ((seconds ?? 0) > (deadlines.get(name) ?? Infinity)) {
+        throw new OrdinalError('ORD_RESTORE_ABORT', 'the restore is still running', {
+          action: 'interrupt that command with Ctrl-C',
+        });
+      }
+      deadlines.set(name, seconds);
+      return undefined;
+    }
+    return restores;
+  };
+  return await untilSeen(look, {
+    what: 'the restore has ended',
+    timeoutMs: timeoutOf(work),
+    signal: work.signal,
+    intervalMs: 1000,
+  });
+}
+
+async function callOff(cluster: OpenCluster, restore: UnfinishedRestore, work: Work) {
+  const { client } = cluster;
+  const { namespace, suspended: owners } = restore;
+  const objects = await listWorkloads(client, namespace);
+  const users = claimUsers(restore.claims, { objects, pods: [] });
+  const member = users[0]?.member ?? { name: 'the restore', template: {} };
+  const template = await planHelper(
+    client,
+    { namespace, member, placement: 'near-member', volumes: [] },
+    work,
+  );
+  // As in a restore, no other command takes the pods over while this Job exists.
+  const job = await createLeasedJob(
+    client,
+    { namespace, name: newJobName(), template, parallelism: 0 },
+    work,
+  );
+  try {
+    for (const pod of restore.pods) await takeOver(client, pod, job.owner.name);
+    if (restore.pods.some(mayHaveUnpacked))
+      for (const user of users) await removeUnpacked(cluster, user, work);
+    work.signal.throwIfAborted();
+    // The pods go last, so that a repeated command still finds the restore.
+    await resumeOwners(client, { purpose: purposeOf(restore), owners, report: work.warn });
+    for (const pod of restore.pods.filter(isHeldMember))
+      await releaseMember(client, { namespace, name: nameOf(pod) }, job.owner.name);
+    const blockers = restore.pods.filter(isBlocker);
+    for (const blocker of blockers) await removeBlocker(client, blocker);
+    if (blockers.length > 0) await replacePendingPods(client, blockers);
+  } finally {
+    await job.remove();
+  }
+}
+
+async function takeOver(client: Client, pod: Pod, job: string): Promise<void> {
+  const { resourceVersion } = pod.metadata;
+  if (await patchPod(client, pod, { resourceVersion, annotations: { [HELD_BY]: job } })) return;
+  const action = 'run this command again';
+  throw new OrdinalError('ORD_RESTORE_ABORT', `pod ${nameOf(pod)} has changed meanwhile`, {
+    action,
+  });
+}
+
+function mayHaveUnpacked({ metadata: { annotations = {} } }: Pod): boolean {
+  return UNPACKING in annotations || (HELD_BY in annotations && !(RESTORE_RECORD in annotations));
+}
+
+/** They take up space, and some databases take any directory for a schema. */
+async function removeUnpacked(cluster: OpenCluster, { member, claims }: ClaimUser, work: Work) {
+  const withFiles = claims.filter((claim) => dataKindOf(claim) === 'tar');
+  if (!withFiles[0]) return;
+  const volumes = mountAll(mountsOf(withFiles), { readOnly: false });
+  const request = {
+    namespace: namespaceOf(withFiles[0]),
+    member,
+    placement: 'beside-member',
+    volumes,
+  } as const;
+  await withHelper(cluster, { request, work }, async (helper) => {
+    for (const index of withFiles.keys()) await outputOf(helper, unstageScript(mountPathOf(index)));
+  }).catch((error: unknown) => {
+    work.signal.throwIfAborted();
+    work.warn(
+      `the directory ${STAGING} may be left in the volumes of ${member.name}, so delete it: ${errorMessage(error)}`,
+    );
+  });
+}

@@ -1,0 +1,34 @@
+// Finds unfinished restores together with the owners that they have suspended.
+import type { Client } from '../../../core/client/client.ts';
+import { findOwners } from '../../owners/find-owners.ts';
+import { isSuspended, isSuspendedFor } from '../../owners/plan/suspension.ts';
+import { type UnfinishedRestore, findUnfinished } from '../plan/unfinished-restore.ts';
+import { listWorkloads, claimWorkloads } from '../restore/blockers/claim-workloads.ts';
+import { ownersOf } from '../restore/blockers/unblocked-workloads.ts';
+import type { NamespaceView } from '../restore/claims/claim-facts.ts';
+
+/** It sends requests only if there is such a restore. */
+export async function readUnfinished(
+  client: Client,
+  { pods, claims }: NamespaceView,
+): Promise<UnfinishedRestore[]> {
+  const restores: UnfinishedRestore[] = [];
+  for (const restore of findUnfinished({ pods, claims })) {
+    const live = await listWorkloads(client, restore.namespace);
+    const workloads = claimWorkloads(restore.claimNames, { live, stored: [], pods: [] });
+    // An operator that creates pods itself can be found only through its PVCs by now.
+    const ofClaims =
+      restore.claims.length > 0 ? (await findOwners(client, restore.claims)).owners : [];
+    const owners = new Map(
+      [...ofClaims, ...(await ownersOf(client, workloads))].map((one) => [one.title, one]),
+    );
+    const suspended = [...owners.values()].filter(
+      (one) => isSuspended(one) && isSuspendedFor(one, purposeOf(restore)),
+    );
+    restores.push({ ...restore, suspended });
+  }
+  return restores;
+}
+
+export const purposeOf = ({ namespace, claimNames: claims }: UnfinishedRestore) =>
+  ({ command: 'restore', namespace, claims }) as const;
