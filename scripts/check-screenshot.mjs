@@ -1,4 +1,4 @@
-// Takes the README's picture of the report of `ordinal check`. It needs root and redis-server.
+// Takes the guide's picture of the report of `ordinal check`. It needs root and redis-server.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

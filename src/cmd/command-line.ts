@@ -14,8 +14,7 @@ export async function runCommandLine(
 ): Promise<void> {
   const program = new Command('ordinal')
     .description(
-      'Ordinal runs a local Kubernetes-compatible cluster, and manages, explains, backs up and moves ' +
-        'stateful applications on any cluster.',
+      'Ordinal implements Kubernetes StatefulSets in TypeScript, on an embedded cluster or on your own.',
     )
     .version(VERSION)
     .commandsGroup('Other commands:')

@@ -49,8 +49,7 @@ import { whyCommand } from './commands/why.ts';
 /** In the order and the groups of `ordinal --help`. */
 export function visibleCommands(host?: ProgramHost): Command[] {
   const groups = {
-    'Test whether your data survives:': [checkCommand, lintCommand],
-    'Run a local cluster:': [
+    'Run StatefulSets on the embedded cluster:': [
       upCommand,
       downCommand,
       saveCommand,
@@ -64,22 +63,14 @@ export function visibleCommands(host?: ProgramHost): Command[] {
       containerCommand,
       doctorCommand,
     ],
-    'Inspect and troubleshoot any cluster:': [
-      auditCommand,
+    'Watch and explain sets on any cluster:': [
       whyCommand,
       watchCommand,
       planCommand,
       dfCommand,
       uiCommand,
     ],
-    'Back up and move data:': [
-      backupCommand,
-      restoreCommand,
-      reassignCommand,
-      moveCommand,
-      linkCommand,
-    ],
-    'Use OrdinalSets:': [
+    'Use OrdinalSets and operators:': [
       installCommand,
       uninstallCommand,
       adoptCommand,
@@ -87,11 +78,20 @@ export function visibleCommands(host?: ProgramHost): Command[] {
       integrationCommand,
       postRenderCommand,
       controllerCommand,
+      operatorCommand,
     ],
+    'Keep data safe:': [
+      backupCommand,
+      restoreCommand,
+      reassignCommand,
+      auditCommand,
+      lintCommand,
+      checkCommand,
+    ],
+    'Use several clusters:': [moveCommand, linkCommand],
     'Learn, develop and test:': [
       exampleCommand,
       learnCommand,
-      operatorCommand,
       () => envtestCommand(host),
       breakCommand,
       healCommand,

@@ -75,6 +75,13 @@ describeWithKubectl('the first steps of the documents', () => {
     expect(said.match(/^web-\d .*$/gm)?.at(-1)).toMatch(/Running +0 /);
   });
 
+  test('the first set of the README starts', async () => {
+    const script = commandsIn('README.md', '## Install', '## Where').replace(/^npm .*/, '');
+    expect(await shell(`${script}\nkubectl get pod web-0; ordinal down --now --wipe`)).toMatch(
+      /^web-0 +1\/1/m,
+    );
+  });
+
   test('a project folder without an image: saved, and the new code answers', async () => {
     const page = commandsIn('docs/guides/dev-loop.md', '## Running your code', '## Sharing seed');
     const save = (answer: string) =>

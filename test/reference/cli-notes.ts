@@ -8,7 +8,7 @@ A command that fails prints one line with the cause, the next step, and a stable
 exit with 2, because for them 1 means that they have found a problem.
 Other exit codes are listed with their commands.
 
-Durations are written as in Go, such as \`90s\` or \`1h30m\`.`;
+Durations are written as in Go, such as \`90s\` or \`1h30m\`, or with days, such as \`30d\`.`;
 
 const see = (title: string, page: string) => `See [${title}](../guides/${page}).`;
 
@@ -50,9 +50,7 @@ export const NOTES: Readonly<Record<string, string>> = {
   backup:
     'It exits with 3 if the backup was stored but is partial. ' +
     see('Backup and restore', 'backup.md'),
-  restore:
-    'It exits with 1 if any object was not restored, or if a verification failed. `--list` needs ' +
-    `no cluster. ${see('Restore', 'backup.md#restore')}`,
+  restore: `It exits with 1 if any object was not restored. ${see('Restore', 'backup.md#restore')}`,
   move: `\`--context\` and \`-n\` select the source. ${see('Moving a set', 'move.md')}`,
   link: `\`--remove\` also works if the other cluster is unreachable. ${see('Links', 'link.md')}`,
   envtest: see('Testing with envtest', 'testing.md#in-go-with-envtest'),
