@@ -1,18 +1,27 @@
 // `ordinal backup verify`: prints the result of a verification.
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
+import { nameOf } from '../../core/api/meta/object.ts';
+import { terminalLine } from '../../core/base/terminal-text.ts';
+import { isUp } from '../../core/workload/plan/working-pods.ts';
+import type { SeenPod } from '../../tools/backup/verify/plan/server-crash.ts';
+import type { MemberResult } from '../../tools/backup/verify/plan/verdict.ts';
+import { redact, redactNamed, secretsInContainer } from '../../tools/catalog/plan/hide-secrets.ts';
 import type { RetentionPolicy } from '../../tools/backup/retention/retention.ts';
 import {
   type VerifyOptions,
   verifyBackup,
-  type MemberResult,
+  type VerifyResult,
 } from '../../tools/backup/verify/verify.ts';
 import { printFirstLine } from '../first-line.ts';
-import { counted, printJson, printUntrusted as print } from '../print-untrusted.ts';
+import { counted, outputWritten, printJson, printUntrusted as print } from '../print-untrusted.ts';
+import { warn } from '../until-interrupted.ts';
 import { withSource, type SourceOptions } from './source-options.ts';
+
+const LOG_LINES = 30;
 
 export type VerifyCommandOptions = SourceOptions &
   RetentionPolicy &
-  Pick<VerifyOptions, 'run' | 'withoutIsolation' | 'newNamespace' | 'image'>;
+  Pick<VerifyOptions, 'run' | 'runIn' | 'withoutIsolation' | 'newNamespace' | 'image'>;
 
 export async function verify(
   from: string,
@@ -21,13 +30,41 @@ export async function verify(
 ): Promise<void> {
   const [cluster, wanted] = [openCluster(options), withSource(from, set, options)];
   printFirstLine('verifying the backup');
-  if (options.output === 'json') return printJson(await verifyBackup(cluster, wanted));
-  const onMember = ({ member, failure, output }: MemberResult) => {
-    const outcome = failure ? `the command failed: ${failure}` : 'the command succeeded';
-    print(`${member} is ready${options.run === undefined ? '' : `, and ${outcome}`}\n`);
-    if (output.trim() !== '') print(`${output.trimEnd().replaceAll(/^/gm, '  ')}\n`);
-  };
-  const { backup, members, volumes } = await verifyBackup(cluster, { ...wanted, onMember });
+  const printing = options.output === 'json' ? { onResult: printJson } : { onMember, onResult };
+  await verifyBackup(cluster, { ...wanted, ...printing, onLogs }).finally(outputWritten);
+}
+
+function onMember({ member, exitCode, failure, output }: MemberResult): void {
+  const ending = exitCode === undefined ? 'did not finish' : 'failed';
+  const outcome = failure === undefined ? 'succeeded' : `${ending}: ${failure}`;
+  print(
+    `${member} is ready${(exitCode ?? failure) === undefined ? '' : `, and the command ${outcome}`}\n`,
+  );
+  if (output.trim() !== '') print(`${output.trimEnd().replaceAll(/^/gm, '  ')}\n`);
+}
+
+function onResult({ backup, result, members, volumes, notExamined }: VerifyResult): void {
+  for (const clause of notExamined) warn(terminalLine(clause));
   const restored = `${counted(members.length, 'member')} and ${counted(volumes, 'volume')}`;
-  print(`verified ${backup}: ${restored}; the copy was deleted\n`);
+  if (result === 'passed') print(`verified ${backup}: ${restored}; the copy was deleted\n`);
+  if (result === 'inconclusive' && backup)
+    warn(`the verification is inconclusive, and does not count against ${backup}`);
+}
+
+function onLogs(pods: readonly SeenPod[]): void {
+  const down = pods.filter(({ pod }) => !isUp(pod));
+  for (const { pod, logs } of down.length > 0 ? down : pods) {
+    const { initContainers = [], containers = [] } = pod.spec ?? {};
+    const secrets = [...initContainers, ...containers].flatMap(secretsInContainer);
+    if (Object.keys(logs).length === 0) warn(`no log of ${nameOf(pod)} could be read`);
+    for (const [container, log] of Object.entries(logs).filter(([, text]) => text !== '')) {
+      const lines = redactNamed(redact(log, secrets))
+        .split('\n')
+        .slice(-LOG_LINES)
+        .map(terminalLine);
+      warn(
+        [`the log of container ${container} in ${nameOf(pod)} ends with:`, ...lines].join('\n  '),
+      );
+    }
+  }
 }

@@ -36,9 +36,22 @@ export const pathOption = () =>
     'only this file or directory, such as data-web-0/uploads; can be repeated',
   ).argParser(repeatable);
 
+export const runInOption = () =>
+  new Option(
+    '--run-in <workload>',
+    'run the command of --run only in the pods of sts/NAME, oset/NAME or deploy/NAME',
+  ).argParser((word) => {
+    if (/^(sts|oset|deploy)\/[a-z0-9][a-z0-9.-]*$/.test(word)) return word;
+    throw new InvalidArgumentError('must be sts/NAME, oset/NAME or deploy/NAME');
+  });
+
 export function addVerificationOptions(command: Command): Command {
   command
-    .option('--run <command>', 'a shell command that must succeed in every member', nonEmpty)
+    .option(
+      '--run <command>',
+      'a shell command that must succeed in every pod that has restored data',
+      nonEmpty,
+    )
     .option('--without-isolation', 'start the copy even if it could reach the original');
   return addRetentionOptions(command, 'if the backup passes');
 }

@@ -24,6 +24,7 @@ import {
   identityOption,
   addRetentionOptions,
   pathOption,
+  runInOption,
   allowFailedOption,
 } from './backup-options.ts';
 
@@ -41,6 +42,7 @@ const SUBCOMMANDS: Readonly<Record<BackupVerb, (command: Command) => Command>> =
       .argument('<source>', SOURCE_HELP)
       .argument('[set]', `${SUBJECTS} (default: what was backed up)`)
       .option('--new-namespace <name>', 'use this scratch namespace instead of a temporary one')
+      .addOption(runInOption())
       .addOption(minReadyOption())
       .addOption(identityOption())
       .action(run(async () => (await import('../backup/verify.ts')).verify)),

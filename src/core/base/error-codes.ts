@@ -502,6 +502,12 @@ export const ERRORS_BY_TOPIC = {
       remedy:
         'Fix the cause in the message. Do not rely on the backup until a verification succeeds.',
     },
+    ORD_VERIFY_INCONCLUSIVE: {
+      cause:
+        'The copy that `backup verify` starts could not be checked, for a reason that says nothing about its data.',
+      remedy:
+        'Fix the cause in the message, and verify again. The backup keeps its earlier result.',
+    },
     ORD_VERIFY_ISOLATION: {
       cause: 'The copy that `backup verify` starts would not be isolated from the original.',
       remedy:

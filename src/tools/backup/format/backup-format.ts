@@ -212,16 +212,20 @@ export function parseSums(text: string, name: string): Sums {
   return sums;
 }
 
-export function damaged(
-  name: string,
-  file: string,
-  fault = 'is not what was written',
-): OrdinalError {
-  const message = `the backup ${name} is damaged: ${file} ${fault}`;
-  const action =
-    'choose another backup from `ordinal backup list SOURCE`; in a folder, older ones may share the damaged file';
-  return new OrdinalError('ORD_BACKUP_DAMAGED', message, { action });
+export class DamagedBackup extends OrdinalError {
+  readonly backup: string;
+  readonly file: string;
+
+  constructor(backup: string, file: string, fault: string) {
+    const action =
+      'choose another backup from `ordinal backup list SOURCE`; in a folder, older ones may share the damaged file';
+    super('ORD_BACKUP_DAMAGED', `the backup ${backup} is damaged: ${file} ${fault}`, { action });
+    [this.backup, this.file] = [backup, file];
+  }
 }
+
+export const damaged = (name: string, file: string, fault = 'is not what was written') =>
+  new DamagedBackup(name, file, fault);
 
 export const tooLarge = (name: string, file: string) =>
   damaged(name, file, `is larger than the limit of ${bytesMaxOf(file) / MIB} MiB`);

@@ -49,3 +49,21 @@ it('a backup stays marked as failed if a later result cannot be stored', async (
   await storeSuccess(subject, workOf({ warn }));
   expect(warn.mock.calls).toEqual([[expect.stringContaining('it still counts as failed')]]);
 });
+
+it('the failure of a namespace counts for its crashed set until the namespace passes', async () => {
+  const whole = { ...subject, scope: 'shop.namespace.shop' };
+  const failedScopes = async () =>
+    (await readVerifications(subject.place, backup)).flatMap((one) =>
+      one.failure ? one.scope : [],
+    );
+  await storeFailure({ ...whole, affected: ['shop.db', whole.scope] }, 'it crashed', failed);
+  expect(await failedScopes()).toEqual(['shop.db', whole.scope]);
+  await storeSuccess(whole, workOf({}));
+  expect(await failedScopes()).toEqual([]);
+});
+
+it('a timeout that an earlier release has stored is neither a failure nor a pass', async () => {
+  const entry = { scope: 'shop.web', time: '', failure: 'the members did not become ready' };
+  await subject.place.amend(backup, 'verification.json', Buffer.from(JSON.stringify([entry])));
+  expect(await readVerifications(subject.place, backup)).toEqual([]);
+});

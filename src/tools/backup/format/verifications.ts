@@ -1,4 +1,5 @@
-// The results of `backup verify`, which are stored with the backup that they are about.
+// The results of `backup verify`, which are stored with the backup that they are about. An
+// inconclusive one is never stored: earlier releases take an entry without `failure` for a pass.
 import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Work } from '../../../core/volume-copy/work.ts';
@@ -11,12 +12,17 @@ export interface Verification {
   readonly time: string;
   /** Absent if it passed. */
   readonly failure?: string;
+  /** The scope whose verification found this failure, if that is another one. */
+  readonly foundBy?: string;
 }
 
-export async function readVerifications(
-  place: BackupPlace,
-  backup: string,
-): Promise<Verification[]> {
+/** Earlier releases stored this after any timeout, so it is no evidence about the data. */
+const MERE_TIMEOUT = 'the members did not become ready';
+
+export const readVerifications = async (place: BackupPlace, backup: string) =>
+  (await readEntries(place, backup)).filter(({ failure }) => failure !== MERE_TIMEOUT);
+
+async function readEntries(place: BackupPlace, backup: string): Promise<Verification[]> {
   const content = await place.read(backup, VERIFICATION_FILE).catch(unlessDamaged);
   try {
     const all = JSON.parse(content?.toString() ?? '[]') as Verification[];
@@ -31,6 +37,8 @@ interface Subject {
   readonly place: BackupPlace;
   readonly backup: string;
   readonly scope: string;
+  /** The scopes that contain the data that has failed, such as a set in a namespace. */
+  readonly affected?: readonly string[] | undefined;
 }
 
 /** Returns the error to report: `error`, or one that adds that its result was not stored. */
@@ -41,7 +49,7 @@ export async function storeFailure(
 ): Promise<OrdinalError> {
   const refusal = await store(subject, reason);
   if (refusal === undefined || (await isMarkedFailed(subject))) return error;
-  const message = `${error.message}. This failure could not be stored with the backup (${refusal}), so --list and --max-age still count it as good, and a restore may pick it`;
+  const message = `${error.message}. This failure could not be stored with the backup (${refusal}), so \`backup list\` still counts it as good, and a restore may pick it`;
   const action = `delete the backup ${subject.backup}, or verify it again with write access to its location; until then, add the name of an earlier backup to the source of every restore`;
   return new OrdinalError(error.code, message, { action, cause: error });
 }
@@ -51,18 +59,23 @@ export async function storeSuccess(subject: Subject, { warn }: Work): Promise<vo
   if (refusal === undefined) return;
   const consequence = (await isMarkedFailed(subject))
     ? 'it still counts as failed, and a restore takes it only by its name or with --allow-failed'
-    : '--list does not show this result';
+    : '`backup list` does not show this result';
   warn(
     `the backup has passed, but that could not be stored with it (${refusal}), so ${consequence}`,
   );
 }
 
 /** Replaces the earlier result for the same set. Returns the cause if that fails. */
-async function store({ place, backup, scope }: Subject, failure?: string) {
+async function store({ place, backup, scope, affected }: Subject, failure?: string) {
   const time = new Date(systemClock.now()).toISOString();
   try {
-    const others = (await readVerifications(place, backup)).filter((one) => one.scope !== scope);
-    const all: Verification[] = [...others, { scope, time, ...(failure && { failure }) }];
+    const all = (await readEntries(place, backup)).filter(
+      (one) => one.scope !== scope && one.foundBy !== scope,
+    );
+    for (const other of new Set(affected)) {
+      if (failure && other !== scope) all.push({ scope: other, time, failure, foundBy: scope });
+    }
+    all.push({ scope, time, ...(failure && { failure }) });
     await place.amend(backup, VERIFICATION_FILE, Buffer.from(`${JSON.stringify(all, null, 2)}\n`));
     return undefined;
   } catch (error) {

@@ -8,6 +8,7 @@ import {
   nameOf,
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { Work } from '../../../core/volume-copy/work.ts';
 import { isActive } from '../../../core/workload/plan/pod-state.ts';
@@ -20,18 +21,34 @@ import { awaitWorking, type Expected } from './await-working.ts';
 import { claimWorkloads, isPodOf, listWorkloads } from './blockers/claim-workloads.ts';
 import { liveSet, type RestoredMember } from './in-place/restored-members.ts';
 
-export async function awaitMembers(
+/** For sets and Deployments that nobody changes meanwhile. */
+export async function awaitWorkloads(
   cluster: OpenCluster,
-  {
-    set,
-    members,
-  }: { readonly set: SetName; readonly members: readonly { readonly name: string }[] },
+  { subject, workloads }: { subject: SetName; workloads: readonly KubernetesObject[] },
   work: Work,
 ): Promise<readonly Pod[]> {
-  const names = members.map(({ name }) => name);
-  const find = (pods: readonly Pod[]) => Promise.resolve(named(names, pods));
-  return await awaitWorking(cluster, { subject: set, find }, work);
+  const podsOf = (workload: KubernetesObject, pods: readonly Pod[]) =>
+    isSet(workload)
+      ? named(memberNames(workload), pods)
+      : replicasOf(
+          workload,
+          pods.filter((pod) => belongsTo(workload, pod)),
+        );
+  const find = (pods: readonly Pod[]) =>
+    Promise.resolve(workloads.flatMap((one) => podsOf(one, pods)));
+  return await awaitWorking(cluster, { subject, find }, work);
 }
+
+/** By name, because the selectors of two workloads may overlap. */
+export function belongsTo(workload: KubernetesObject, pod: Pod): boolean {
+  if (isSet(workload)) return memberNames(workload).includes(nameOf(pod));
+  return (
+    controllerOf(pod)?.name === `${nameOf(workload)}-${pod.metadata.labels?.['pod-template-hash']}`
+  );
+}
+
+const memberNames = (set: AnySet) =>
+  activeOrdinalsOf(set).map((ordinal) => `${nameOf(set)}-${ordinal}`);
 
 /** The workloads are read again each time, because their owner or an autoscaler may change them. */
 export async function awaitApplication(
@@ -71,7 +88,7 @@ function expectedOf(
   { claims, pods }: { claims: readonly string[]; pods: readonly Pod[] },
 ): Expected[] {
   if (isSet(workload)) {
-    const names = activeOrdinalsOf(workload).map((ordinal) => `${nameOf(workload)}-${ordinal}`);
+    const names = memberNames(workload);
     const isLeader = (pod: Pod) =>
       isControlledBy(pod, workload) && isUp(pod) && leads(workload, pod);
     const lacksLeader = workload.spec?.leader && names.length > 0 && !pods.some(isLeader);
@@ -79,7 +96,14 @@ function expectedOf(
   }
   const [user] = claimWorkloads(claims, { live: [workload], stored: [], pods: [] });
   if (!user) return [`Deployment ${nameOf(workload)} no longer uses the restored PVCs`];
-  const own = pods.filter((pod) => isPodOf(user, pod) && isActive(pod));
+  return replicasOf(
+    workload,
+    pods.filter((pod) => isPodOf(user, pod)),
+  );
+}
+
+function replicasOf(workload: KubernetesObject, pods: readonly Pod[]): Expected[] {
+  const own = pods.filter(isActive);
   const replicas = (workload as Deployment).spec?.replicas ?? 1;
   if (own.filter(isUp).length >= replicas) return own.filter(isUp);
   return own.length < replicas ? [...own, `Deployment ${nameOf(workload)} lacks a pod`] : own;

@@ -1,6 +1,10 @@
 // Cuts a scratch namespace off from the rest of the cluster, and checks that this works: a cluster
 // accepts NetworkPolicies even if its network plugin ignores them.
-import type { NetworkPolicy, NetworkPolicyEgressRule } from '../../../core/api/generated/types.ts';
+import type {
+  LabelSelector,
+  NetworkPolicy,
+  NetworkPolicyEgressRule,
+} from '../../../core/api/generated/types.ts';
 import { ignoring, isHidden } from '../../../core/api/meta/status-error.ts';
 import { networkPolicies } from '../../../core/api/other-resources.ts';
 import { endpointSlices, pods } from '../../../core/api/resources.ts';
@@ -26,16 +30,16 @@ export interface Isolation {
   readonly scratch: Scratch;
   /** The probes run where this member may run. */
   readonly member: Member;
-  /** The copy has Roles, so its pods use the API server. */
-  readonly usesApi: boolean;
+  /** The pods that may reach the API server. */
+  readonly apiUsers: readonly LabelSelector[];
 }
 
 /** Creates the policy. Pods may reach each other and DNS, and nothing may reach them. */
-export async function isolate(client: Client, { scratch, usesApi }: Isolation): Promise<void> {
+export async function isolate(client: Client, { scratch, apiUsers }: Isolation): Promise<void> {
   const { name: namespace, owner } = scratch;
   const inside = { matchExpressions: [{ key: OUTSIDE, operator: 'NotIn', values: [owner.uid] }] };
   const dns = { ports: ['UDP', 'TCP'].map((protocol) => ({ protocol, port: 53 })) };
-  const api = usesApi ? await apiServerRules(client) : [];
+  const api = apiUsers.length > 0 ? await apiServerRules(client) : [];
   const policy: NetworkPolicy = {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'NetworkPolicy',
@@ -44,10 +48,22 @@ export async function isolate(client: Client, { scratch, usesApi }: Isolation): 
       podSelector: inside,
       policyTypes: ['Ingress', 'Egress'],
       ingress: [{ from: [{ podSelector: inside }] }],
-      egress: [{ to: [{ podSelector: inside }] }, dns, ...api],
+      egress: [{ to: [{ podSelector: inside }] }, dns],
     },
   };
   await client.resource(networkPolicies).create(policy);
+  for (const [index, selector] of apiUsers.entries()) {
+    const matchExpressions = [...(selector.matchExpressions ?? []), ...inside.matchExpressions];
+    await client.resource(networkPolicies).create({
+      ...policy,
+      metadata: { namespace, name: `ordinal-verify-api-${index}` },
+      spec: {
+        podSelector: { ...selector, matchExpressions },
+        policyTypes: ['Egress'],
+        egress: api,
+      },
+    });
+  }
 }
 
 /** Policies see the API server's own addresses, not the one of its Service. */
@@ -146,7 +162,7 @@ async function connects({ helper }: Probe, { address, port }: Probe): Promise<bo
   );
   if (exitCode === 0) return stdout.toString() === 'open';
   const message = `the test of the isolation exited with ${exitCode}: ${stderr.toString().trim()}`;
-  throw new OrdinalError('ORD_VERIFY', message);
+  throw new OrdinalError('ORD_VERIFY_INCONCLUSIVE', message);
 }
 
 /** Waits until both directions work, or until both have failed twice in a row. */

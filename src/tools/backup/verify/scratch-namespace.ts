@@ -10,10 +10,18 @@ import {
 } from '../../../core/api/meta/status-error.ts';
 import { ordinalSets } from '../../../core/api/ordinal/any-set.ts';
 import { SCRATCH_LABEL } from '../../../core/api/ordinal/restore-marks.ts';
-import { jobs, networkPolicies, resourceQuotas } from '../../../core/api/other-resources.ts';
+import {
+  cronJobs,
+  daemonSets,
+  jobs,
+  networkPolicies,
+  resourceQuotas,
+} from '../../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import {
   configMaps,
+  deployments,
+  replicaSets,
   namespaces,
   persistentVolumeClaims,
   pods,
@@ -47,6 +55,15 @@ const NO_SIDE_EFFECTS = {
   'count/ingresses.networking.k8s.io': '0',
   'count/cronjobs.batch': '0',
 };
+/** A user who may not list these has created none. Kubernetes also forbids kinds that it lacks. */
+const OPTIONAL_KINDS: readonly ResourceDefinition[] = [
+  ordinalSets,
+  deployments,
+  replicaSets,
+  daemonSets,
+  cronJobs,
+  jobs,
+];
 
 export interface ScratchRequest {
   readonly name: string;
@@ -105,7 +122,7 @@ async function openNamespace(client: Client, { name, original }: ScratchRequest)
   const existing = await read(name);
   const mark = existing?.metadata.labels?.[SCRATCH_LABEL] ?? '';
   if (name === original || (existing && !['true', TEMPORARY].includes(mark))) {
-    const message = `namespace ${name} is not a scratch namespace, and --verify would empty it`;
+    const message = `namespace ${name} is not a scratch namespace, and a verification would empty it`;
     const action = `leave out --new-namespace, or use an unused namespace with the label ${SCRATCH_LABEL}=true`;
     throw new OrdinalError('ORD_VERIFY', message, { action });
   }
@@ -163,7 +180,7 @@ async function emptyNamespace(client: Client, request: ScratchRequest, work: Wor
   const data = [persistentVolumeClaims, services, secrets, configMaps];
   const steps = [
     {
-      kinds: [...(custom ? [custom] : []), ordinalSets, statefulSets, pods],
+      kinds: [...(custom ? [custom] : []), ...OPTIONAL_KINDS, statefulSets, pods],
       selection: { namespace },
     },
     { kinds: [...data, networkPolicies], selection: { namespace } },
@@ -174,8 +191,11 @@ async function emptyNamespace(client: Client, request: ScratchRequest, work: Wor
     const look = async () => {
       left = [];
       for (const kind of kinds as ResourceDefinition[]) {
-        const list = await client.resource(kind).list(selection).catch(ignoring(isNotFound));
-        const items = (list?.items ?? []).filter((one) => nameOf(one) !== 'kube-root-ca.crt');
+        const isAbsent = OPTIONAL_KINDS.includes(kind) ? isHidden : isNotFound;
+        const list = await client.resource(kind).list(selection).catch(ignoring(isAbsent));
+        const items = (list?.items ?? []).filter(
+          (one) => ![LOCK, 'kube-root-ca.crt'].includes(nameOf(one)),
+        );
         for (const object of items) await remove(client, { kind, object }, work);
         left.push(...items);
       }

@@ -1,4 +1,4 @@
-// Turns the objects of a set into a copy that has no effect outside its scratch namespace. Pure.
+// Turns the objects of an application into a copy that has no effect outside its namespace. Pure.
 import type { Container, OwnerReference, PodSpec } from '../../../core/api/generated/types.ts';
 import type { RoleBinding, Service } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
@@ -32,6 +32,13 @@ const PRIVATE_VOLUMES = new Set([
   'secret',
 ]);
 
+/** With these, a controller would mirror the object to other namespaces, or prune it. */
+const ACTIVE_ANNOTATION = /^[^/]*(reflector|replicator|kubed\.|argoproj\.io|fluxcd\.io)/;
+
+/** A Deployment has the fields of a set that matter here. */
+export const isWorkload = (object: KubernetesObject): object is AnySet =>
+  isSet(object) || groupKindOf(object) === 'apps/Deployment';
+
 export interface Trial {
   /** Deletes the copy if the command is killed. */
   readonly owner: OwnerReference;
@@ -44,11 +51,11 @@ export interface Trial {
 export function trialCopy(wanted: readonly Wanted[], trial: Trial): Wanted[] {
   const claims = wanted.filter(({ volume }) => volume).map(({ object }) => nameOf(object));
   const isCopied = ({ object }: Wanted) =>
-    isSet(object) || [...COPIED_KINDS, trial.customKind].includes(groupKindOf(object));
+    isWorkload(object) || [...COPIED_KINDS, trial.customKind].includes(groupKindOf(object));
   const confine = (set: AnySet) => confinedSet(withLocalMembers(set, claims, trial.cluster));
   return wanted.filter(isCopied).map(({ object, earlier, skipped, ...rest }) => {
     const isOperated = skipped?.by === 'operator';
-    const copy = isSet(object) ? confine(object) : confined(object);
+    const copy = isWorkload(object) ? confine(object) : confined(object);
     return {
       ...rest,
       object: withOwner(copy, trial.owner),
@@ -60,12 +67,14 @@ export function trialCopy(wanted: readonly Wanted[], trial: Trial): Wanted[] {
 
 function withOwner(object: KubernetesObject, owner: OwnerReference): KubernetesObject {
   const { labels, ownerReferences = [], annotations = {} } = object.metadata;
-  const { [AWAITS_RESTORE]: _awaits, ...others } = annotations;
+  const others = Object.entries(annotations).filter(
+    ([key]) => key !== AWAITS_RESTORE && !ACTIVE_ANNOTATION.test(key),
+  );
   const metadata = {
     ...object.metadata,
     labels: { ...labels, [MANAGED_BY]: BACKUP_MANAGER },
     // A DNS controller would publish the copy under the names of the original.
-    annotations: object.kind === 'Service' ? {} : others,
+    annotations: object.kind === 'Service' ? {} : Object.fromEntries(others),
     // A PVC that a Job owns counts as being filled.
     ownerReferences: [
       ...ownerReferences,
@@ -117,13 +126,19 @@ function confinedSet(set: AnySet): AnySet {
     ports: container.ports?.map(({ hostPort: _port, hostIP: _address, ...port }) => port),
   });
   const containers = pod.containers.map(withoutHostPorts);
-  return { ...set, spec: { ...spec, template: { ...template, spec: { ...pod, containers } } } };
+  const initContainers = pod.initContainers?.map(withoutHostPorts);
+  const own = { ...template, spec: { ...pod, containers, initContainers } };
+  // A Deployment that is created paused gets no pods.
+  return {
+    ...set,
+    spec: { ...spec, ...(set.kind === 'Deployment' && { paused: false }), template: own },
+  };
 }
 
 /** How the pods could affect the original in spite of NetworkPolicies; undefined if they cannot. */
 export function leakOf(wanted: readonly Wanted[]): string | undefined {
   const sets = wanted.flatMap(({ object, earlier }) => [object, ...(earlier ? [earlier] : [])]);
-  for (const set of sets.filter(isSet).flatMap(variantsOf)) {
+  for (const set of sets.filter(isWorkload).flatMap(variantsOf)) {
     const spec = set.spec?.template.spec;
     if (spec?.hostNetwork) return `the pods of ${set.kind} ${nameOf(set)} use the host's network`;
     const volume = spec && sharedVolumeOf(spec);

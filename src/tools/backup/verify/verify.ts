@@ -1,158 +1,220 @@
-// `ordinal backup verify`: restores a set into an isolated scratch namespace, checks that its
-// members start, runs a command in them, and deletes the copy.
-import type { PersistentVolume } from '../../../core/api/generated/types.ts';
+// `ordinal backup verify`: tries a backup, stores the result with it, and applies the retention.
+import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
 import { keyOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
-import { persistentVolumeClaims } from '../../../core/api/resources.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
-import { execInPod } from '../../../core/client/exec.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { patientCluster } from '../../../core/client/patient-cluster.ts';
 import { findCustomKind } from '../../../core/client/served-kinds.ts';
-import { dataContainerOf, memberOf, type Member } from '../../../core/volume-copy/plan/member.ts';
-import { withoutPlacement } from '../../../core/volume-copy/plan/placement.ts';
 import { startingAgain } from '../../../core/volume-copy/start-again.ts';
-import { timeoutOf, workOf, type Work } from '../../../core/volume-copy/work.ts';
-import { awaitMembers } from '../restore/await-members.ts';
-import { scopeName } from '../format/backup-format.ts';
-import { activeOrdinalsOf } from '../objects/claim-users.ts';
+import { workOf, type Work } from '../../../core/volume-copy/work.ts';
+import { readDescription } from '../format/backup-description.ts';
+import { DamagedBackup, scopeName, scopeOf, unlessDamaged } from '../format/backup-format.ts';
 import { recordedIdentity } from '../format/cluster-id.ts';
-import { groupOf, isClaim } from '../objects/stored-objects.ts';
-import { openBackup, warnOfGaps, type BackupSource } from '../restore/open-backup.ts';
-import { ownerOfSets } from '../objects/operated-objects.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
-import { restoreObjects } from '../restore/objects/restore-objects.ts';
-import { removeOld } from '../retention/remove-old.ts';
-import { selectObjects, type Wanted } from '../restore/objects/restore-selection.ts';
-import { deleteRetainedVolumes, isProvisionedFor } from '../create/retained-copies.ts';
-import { hasRules, type RetentionPolicy } from '../retention/retention.ts';
-import { isSetName, setKeyOf, type SetName } from '../objects/set-name.ts';
-import { isSet } from '../objects/set-objects.ts';
 import { storeFailure, storeSuccess } from '../format/verifications.ts';
-import { isolate, isolateAndCheck, type Isolation } from './isolation.ts';
-import { newScratchName, withScratchNamespace, type Scratch } from './scratch-namespace.ts';
-import { leakOf, trialCopy } from './trial-copy.ts';
-
-const OUTPUT_CHARACTERS_MAX = 4000;
+import { ownerOfSets } from '../objects/operated-objects.ts';
+import { CLAIM_SUBJECT, otherSubject, setKeyOf, type SetName } from '../objects/set-name.ts';
+import { isSet } from '../objects/set-objects.ts';
+import { groupOf } from '../objects/stored-objects.ts';
+import { weakProofOf } from '../restore/await-working.ts';
+import { selectObjects } from '../restore/objects/restore-selection.ts';
+import { openBackup, warnOfGaps, type BackupSource } from '../restore/open-backup.ts';
+import { removeOld } from '../retention/remove-old.ts';
+import { hasRules, type RetentionPolicy } from '../retention/retention.ts';
+import { openPlace } from '../storage/open-place.ts';
+import type { SeenPod } from './plan/server-crash.ts';
+import { verdictOf, type MemberResult, type Observation, type Verdict } from './plan/verdict.ts';
+import { newScratchName } from './scratch-namespace.ts';
+import { trialParts } from './trial-parts.ts';
+import { tryCopy } from './try-copy.ts';
 
 export interface VerifyOptions extends BackupSource, RetentionPolicy {
-  /** A shell command that has to succeed in every member. */
+  /** A shell command that has to succeed in every pod that has restored data. */
   readonly run?: string | undefined;
+  /** `deploy/web`: the command runs in the pods of this workload instead. */
+  readonly runIn?: string | undefined;
   /** A scratch namespace to use instead of a temporary one. */
   readonly newNamespace?: string | undefined;
   /** Start the copy even if it might reach the original. */
   readonly withoutIsolation?: boolean | undefined;
   /** Receives each member's result as soon as it is known. */
   readonly onMember?: (result: MemberResult) => void;
-}
-
-export interface MemberResult {
-  readonly member: string;
-  /** Why the command failed; undefined if it succeeded, or if there is none. */
-  readonly failure?: string | undefined;
-  /** The end of what the command printed. */
-  readonly output: string;
+  /** Receives the pods of a copy that has not passed, with their logs, before it is deleted. */
+  readonly onLogs?: (pods: readonly SeenPod[]) => void;
+  /** Receives the result at the end, whichever it is. */
+  readonly onResult?: (result: VerifyResult) => void;
 }
 
 export interface VerifyResult {
-  readonly backup: string;
-  readonly members: readonly MemberResult[];
+  /** Undefined if no backup could be opened. */
+  backup?: string;
+  result: Verdict['result'];
+  reason?: string | undefined;
+  members: readonly MemberResult[];
   /** How many volumes were restored. */
-  readonly volumes: number;
+  volumes: number;
+  /** Clauses that say what the result does not cover. */
+  notExamined: string[];
+}
+
+/** What is known so far. An error may end the verification at any step. */
+interface Findings {
+  readonly report: VerifyResult;
+  /** The names of the PVCs on whose data the copy has failed. */
+  failedClaims: readonly string[];
 }
 
 /**
- * Throws OrdinalError unless the backup works: `ORD_VERIFY` if it was restored, but failed a check.
+ * Throws unless the backup has passed: OrdinalError `ORD_VERIFY` or `ORD_BACKUP_DAMAGED` if it has
+ * failed, and otherwise `ORD_VERIFY_INCONCLUSIVE` or the error that was in the way.
  */
 export async function verifyBackup(
-  given: OpenCluster,
+  cluster: OpenCluster,
   options: VerifyOptions,
 ): Promise<VerifyResult> {
-  const work = workOf(options);
-  const cluster = patientCluster(given, work);
+  if (options.runIn !== undefined && options.run === undefined)
+    throw new OrdinalError('ORD_VERIFY', '--run-in needs a command', { action: 'add --run' });
+  const report: VerifyResult = { result: 'inconclusive', members: [], volumes: 0, notExamined: [] };
+  try {
+    await verifyAndStore(patientCluster(cluster, workOf(options)), options, {
+      report,
+      failedClaims: [],
+    });
+    return report;
+  } catch (error) {
+    if (isDamage(error)) report.result = 'failed';
+    report.reason ??= errorMessage(error);
+    throw error;
+  } finally {
+    options.onResult?.(report);
+  }
+}
+
+const isDamage = (error: unknown): error is OrdinalError =>
+  error instanceof OrdinalError && error.code === 'ORD_BACKUP_DAMAGED';
+
+async function verifyAndStore(cluster: OpenCluster, options: VerifyOptions, findings: Findings) {
+  const [work, { report }] = [workOf(options), findings];
   const source = { ...options, allowFailed: true, isRehearsal: true };
-  const { backup, set: named, place } = await openBackup(cluster, source);
+  const opened = await openBackup(cluster, source).catch(async (error: unknown) => {
+    if (!(error instanceof DamagedBackup)) throw error;
+    report.backup = error.backup;
+    throw await storeUnreadable(error, options);
+  });
+  const { backup, place } = opened;
   const { name, info } = backup;
-  const set = named ?? (await onlySetOf(cluster, backup));
-  if (!isSetName(set) && !set.custom) {
-    const action = 'name one of its sets: ordinal backup verify SOURCE sts/web';
-    const message = `backup verify starts a copy of one set, and cannot verify a ${set.kind}`;
-    throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
+  report.backup = name;
+  const set = opened.set ?? (await subjectOf(cluster, backup));
+  checkSubject(set, backup, options);
+  warnOfGaps(backup, work);
+  const subject = { place, backup: name, scope: scopeName(setKeyOf(set)) };
+  const affecting = (claims: readonly string[]) => {
+    const keys = claims.map((claim) => `${set.namespace}/${claim}`);
+    const records = info.volumes?.filter(({ claim }) => keys.includes(claim));
+    const isCovered = (scope: string) =>
+      !info.set || [scopeOf(name), ...(info.covers ?? [])].includes(scope);
+    const affected = records?.flatMap(({ scopes }) => scopes).filter(isCovered) ?? info.covers;
+    return { ...subject, affected };
+  };
+  const attempt = (own: Work) =>
+    examine(cluster, { ...options, backup, original: set, findings }, own);
+  await startingAgain(work, attempt).catch(async (error: unknown) => {
+    if (isDamage(error)) {
+      const { file = '' } = [error, error.cause].find((one) => one instanceof DamagedBackup) ?? {};
+      const claims = backup.volumes
+        .filter(({ files }) => files.includes(file))
+        .map(({ claim }) => claim);
+      throw await storeFailure(affecting(claims), 'it is damaged', error);
+    }
+    if (report.result !== 'failed') throw error;
+    throw await storeFailure(affecting(findings.failedClaims), report.reason!, errorOf(report));
+  });
+  report.result = 'passed';
+  await storeSuccess(subject, work);
+  await removeOld(place, { name, info, here: recordedIdentity(info), policy: options }, work);
+}
+
+/** Throws unless the copy has passed. */
+async function examine(
+  cluster: OpenCluster,
+  options: VerifyOptions & { backup: ReadBackup; original: SetName; findings: Findings },
+  work: Work,
+): Promise<void> {
+  const { backup, original, findings, newNamespace: namespace = newScratchName() } = options;
+  const { report } = findings;
+  const selected = selectObjects(backup, { set: original, newNamespace: namespace });
+  const parts = trialParts(selected, original, options.runIn);
+  report.notExamined =
+    parts.notStarted.length > 0 ? [`not started: ${parts.notStarted.join(', ')}`] : [];
+  for (const { object, volume } of parts.unused) {
+    for await (const _ of backup.data(volume!)) work.signal.throwIfAborted();
+    report.notExamined.push(
+      `no pod of the copy uses PVC ${nameOf(object)}, so only its checksums were checked`,
+    );
+  }
+  const onSeen = (seen: Observation) => {
+    const { result, reason, culprits = [] } = verdictOf(seen);
+    Object.assign(report, { reason, members: seen.members, volumes: seen.claims.length });
+    if (result === 'passed') {
+      const weakness = weakProofOf(seen.working.filter((pod) => claimNames(pod).length > 0));
+      if (weakness && options.run === undefined)
+        report.notExamined.push(`${weakness}; add --run with a command that reads it`);
+      return;
+    }
+    report.result = result;
+    const failing = seen.pods.filter(({ pod }) => culprits.includes(nameOf(pod)));
+    const claims = failing.flatMap(({ pod }) => claimNames(pod));
+    // A command in a pod without data does not show whose data is wrong.
+    findings.failedClaims = claims.length > 0 ? claims : seen.claims;
+    options.onLogs?.(failing.length > 0 ? failing : seen.pods);
+    throw errorOf(report);
+  };
+  await tryCopy(cluster, { ...options, ...parts, namespace, onSeen }, work);
+}
+
+function errorOf({ backup, result, reason }: VerifyResult): OrdinalError {
+  if (result === 'failed')
+    return new OrdinalError(
+      'ORD_VERIFY',
+      `the backup ${backup} failed its verification: ${reason}`,
+    );
+  const action =
+    'remove the cause and verify again; if the application needs other workloads, back up and verify its release or namespace';
+  const message = `the backup ${backup} could not be verified: ${reason}`;
+  return new OrdinalError('ORD_VERIFY_INCONCLUSIVE', message, { action });
+}
+
+/** Nothing can be restored from a backup whose objects are damaged. */
+async function storeUnreadable(error: DamagedBackup, options: VerifyOptions) {
+  const { backup } = error;
+  const { place } = await openPlace(options.from, options.environment ?? {}, workOf(options));
+  const { info } = (await readDescription(place, backup).catch(unlessDamaged)) ?? {};
+  const affected = info?.set ? info.covers : info?.volumes?.flatMap(({ scopes }) => scopes);
+  return await storeFailure(
+    { place, backup, scope: scopeOf(backup), affected },
+    'it is damaged',
+    error,
+  );
+}
+
+function checkSubject(set: SetName, { name, info }: ReadBackup, policy: RetentionPolicy): void {
+  if (set.kind === CLAIM_SUBJECT) {
+    const action = 'name the workload that uses it: ordinal backup verify SOURCE sts/web';
+    throw new OrdinalError('ORD_BACKUP_WHAT', 'a PVC cannot be verified by itself', { action });
   }
   // A success for one set says nothing about the other sets in the same backup.
-  const isWhole = setKeyOf(set) === info.set;
-  if (hasRules(options) && !isWhole) {
+  if (hasRules(policy) && setKeyOf(set) !== info.set) {
     const message = `--keep needs a verification of the whole backup, and ${name} covers ${info.set ?? 'the whole cluster'}`;
     const action = 'omit --keep, or verify the set or database that was backed up';
     throw new OrdinalError('ORD_VERIFY', message, { action });
   }
-  const subject = { place, backup: name, scope: scopeName(setKeyOf(set)) };
-  const attempt = (own: Work) => verifySet(cluster, { ...options, backup, set }, own);
-  const result = await startingAgain(work, attempt).catch(async (error: unknown) => {
-    if (error instanceof FailedVerification) throw await storeFailure(subject, error.reason, error);
-    const isDamaged = error instanceof OrdinalError && error.code === 'ORD_BACKUP_DAMAGED';
-    throw isDamaged ? await storeFailure(subject, 'it is damaged', error) : error;
-  });
-  await storeSuccess(subject, work);
-  await removeOld(place, { name, info, here: recordedIdentity(info), policy: options }, work);
-  return result;
 }
 
-async function verifySet(
-  cluster: OpenCluster,
-  options: Omit<VerifyOptions, 'set'> & { readonly backup: ReadBackup; readonly set: SetName },
-  work: Work,
-): Promise<VerifyResult> {
-  const { backup, set } = options;
-  warnOfGaps(backup, work);
-  const name = options.newNamespace ?? newScratchName();
-  const selected = selectObjects(backup, { set, newNamespace: name });
-  const leak = leakOf(selected);
-  if (leak && !options.withoutIsolation) throw notIsolated(leak);
-  const request = { name, original: set.namespace, custom: set.custom };
-  return await withScratchNamespace(cluster.client, { request, work }, async (scratch) => {
-    const key = `${set.namespace}/${set.name}`;
-    const wanted = trialCopy(selected, {
-      owner: scratch.owner,
-      customKind: set.custom && `${set.custom.group}/${set.kind}`,
-      cluster: backup.info.divided?.find((part) => part.set === key)?.cluster,
-    });
-    const members = membersOf(wanted);
-    if (!members[0]) {
-      const message = `cannot verify ${backup.name}: ${set.kind} ${key} has no members to start`;
-      throw new OrdinalError('ORD_VERIFY', message);
-    }
-    const usesApi = wanted.some(({ object }) => object.kind === 'RoleBinding');
-    const isolation = { scratch, member: withoutPlacement(members[0]), usesApi };
-    await cutOff(cluster, { ...isolation, isChecked: !options.withoutIsolation }, work);
-    const owners = [scratch.owner];
-    try {
-      await restoreObjects(cluster, { backup, wanted, owners, ignorePlacement: false }, work);
-    } finally {
-      await dropVolumesAfterwards(cluster, { scratch, wanted }, work);
-    }
-    const copy = { ...set, namespace: name };
-    await awaitMembers(cluster, { set: copy, members }, work).catch((error: unknown) => {
-      const isTimeout = error instanceof OrdinalError && error.code === 'ORD_TIMEOUT';
-      throw isTimeout
-        ? new FailedVerification(backup, 'the members did not become ready', error.message)
-        : error;
-    });
-    const results: MemberResult[] = [];
-    for (const member of members) {
-      const result = await check(cluster, { namespace: name, member, run: options.run }, work);
-      options.onMember?.(result);
-      results.push(result);
-    }
-    const failing = results.filter(({ failure }) => failure).map(({ member }) => member);
-    if (failing.length > 0)
-      throw new FailedVerification(backup, `the command failed in ${failing.join(', ')}`);
-    const volumes = wanted.filter(({ volume }) => volume).length;
-    return { backup: backup.name, members: results, volumes };
-  });
-}
-
-/** The backup of one set can be verified without naming the set. */
-async function onlySetOf({ client }: OpenCluster, backup: ReadBackup): Promise<SetName> {
+/** What was backed up, or the only set in the backup of a cluster. */
+async function subjectOf({ client }: OpenCluster, backup: ReadBackup): Promise<SetName> {
+  const [namespace = '', word = ''] = backup.info.set?.split('/') ?? [];
+  const other = backup.info.covers && otherSubject(word.replace('.', '/'), namespace);
+  if (other) return other;
   const sets = backup.objects.filter(isSet);
   const owner = ownerOfSets(backup.objects);
   const object = owner ?? (sets.length === 1 ? sets[0] : undefined);
@@ -163,90 +225,7 @@ async function onlySetOf({ client }: OpenCluster, backup: ReadBackup): Promise<S
   }
   const message = owner
     ? `this cluster does not serve the kind of ${owner.kind} ${keyOf(owner)}`
-    : `backup verify checks one set, and the backup ${backup.name} contains ${sets.length}`;
+    : `backup verify checks one application, and the backup ${backup.name} contains ${sets.length} sets`;
   const action = owner ? 'install its operator' : 'name one: ordinal backup verify SOURCE sts/web';
   throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
-}
-
-function membersOf(wanted: readonly Wanted[]): Member[] {
-  const sets = wanted.map(({ object }) => object).filter(isSet);
-  return sets.flatMap((set) => activeOrdinalsOf(set).map((ordinal) => memberOf(set, ordinal)));
-}
-
-async function cutOff(
-  cluster: OpenCluster,
-  { isChecked, ...isolation }: Isolation & { readonly isChecked: boolean },
-  work: Work,
-): Promise<void> {
-  if (!isChecked) {
-    work.warn('the isolation is not checked: the copy may be able to reach the original');
-    return await isolate(cluster.client, isolation);
-  }
-  const doubt = await isolateAndCheck(cluster, isolation, work);
-  if (doubt) throw notIsolated(doubt);
-}
-
-/** The data of the copy must not outlive it, whatever its storage class retains. */
-async function dropVolumesAfterwards(
-  { client }: OpenCluster,
-  { scratch, wanted }: { scratch: Scratch; wanted: readonly Wanted[] },
-  work: Work,
-): Promise<void> {
-  const list = await client
-    .resource(persistentVolumeClaims)
-    .list({ namespace: scratch.name })
-    .catch(() => {});
-  const live = list?.items ?? [];
-  const volumes = live.flatMap(({ spec }) => spec?.volumeName ?? []);
-  // A PVC that could not be filled is already gone.
-  const claims = [...live, ...wanted.map(({ object }) => object).filter(isClaim)];
-  const isTemporary = ({ metadata, spec }: PersistentVolume) =>
-    spec?.claimRef?.namespace === scratch.name &&
-    isProvisionedFor(metadata.name ?? '', spec.claimRef.uid) &&
-    Date.parse(metadata.creationTimestamp ?? '') >= scratch.sinceMs;
-  await deleteRetainedVolumes(client, { claims, volumes, isTemporary }, work);
-}
-
-async function check(
-  { connection }: OpenCluster,
-  { namespace, member, run }: { namespace: string; member: Member; run: string | undefined },
-  work: Work,
-): Promise<MemberResult> {
-  if (run === undefined) return { member: member.name, output: '' };
-  const target = { namespace, pod: member.name, container: dataContainerOf(member)?.name ?? '' };
-  const deadline = AbortSignal.timeout(timeoutOf(work));
-  const signal = AbortSignal.any([work.signal, deadline]);
-  let output = '';
-  const keep = (piece: Buffer) =>
-    (output = (output + piece.toString()).slice(-OUTPUT_CHARACTERS_MAX));
-  const onStdout = (piece: Buffer) => Promise.resolve(void keep(piece));
-  let failure: string | undefined;
-  try {
-    const call = { ...target, command: ['sh', '-c', run], onStdout, signal };
-    const { exitCode, stderr } = await execInPod(connection, call);
-    keep(stderr);
-    if (exitCode !== 0) failure = `exit code ${exitCode}`;
-  } catch (error) {
-    work.signal.throwIfAborted();
-    failure = deadline.aborted ? 'timed out' : errorMessage(error);
-  }
-  return { member: member.name, failure, output };
-}
-
-/** The fault is the backup's, not that of the cluster in which it was tried. */
-class FailedVerification extends OrdinalError {
-  /** It is stored unencrypted, so it quotes nothing that the members have printed. */
-  readonly reason: string;
-
-  constructor({ name }: ReadBackup, reason: string, details = reason) {
-    super('ORD_VERIFY', `the backup ${name} failed its verification: ${details}`);
-    this.reason = reason;
-  }
-}
-
-function notIsolated(reason: string): OrdinalError {
-  const message = `the copy would not be isolated from the original: ${reason}`;
-  const action =
-    'add --without-isolation only if the copy cannot reach the original or never connects to it';
-  return new OrdinalError('ORD_VERIFY_ISOLATION', message, { action });
 }

@@ -1,0 +1,142 @@
+// Waits for the copy, runs the user's command in it, and gathers what the verdict needs.
+import { podReferences } from '../../../core/api/core/pod/pod-references.ts';
+import type { ConfigMap, Pod, Service } from '../../../core/api/generated/types.ts';
+import { controllerOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { ignoring, isHidden } from '../../../core/api/meta/status-error.ts';
+import { events, services } from '../../../core/api/resources.ts';
+import { sleep, systemClock } from '../../../core/base/clock.ts';
+import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
+import type { Client } from '../../../core/client/client.ts';
+import { execInPod, type ExecCommand } from '../../../core/client/exec.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { timeoutOf, type Work } from '../../../core/volume-copy/work.ts';
+import { listPods } from '../objects/list-pods.ts';
+import type { SetName } from '../objects/set-name.ts';
+import { awaitWorkloads, belongsTo } from '../restore/await-members.ts';
+import { containerWithData } from './plan/server-crash.ts';
+import { statusesOf, type MemberResult, type Observation } from './plan/verdict.ts';
+import type { TrialParts } from './trial-parts.ts';
+
+const OUTPUT_CHARACTERS_MAX = 4000;
+/** A kubelet takes a few seconds to report a server that the command has crashed. */
+const STATUS_DELAY_MS = 5000;
+/** The cause of a crash may precede a long stack trace. */
+const LOG_LIMITS = { tailLines: '200', limitBytes: `${2 ** 20}` };
+/** A node that is lost does not answer. */
+const LOG_MS_MAX = 10_000;
+
+export interface Copy extends TrialParts {
+  readonly original: SetName;
+  readonly namespace: string;
+  readonly run?: string | undefined;
+  readonly onMember?: ((result: MemberResult) => void) | undefined;
+}
+
+export async function observeCopy(
+  cluster: OpenCluster,
+  copy: Copy,
+  work: Work,
+): Promise<Observation> {
+  const { original, namespace, workloads, checked, run } = copy;
+  let obstacle: string | undefined;
+  const awaited = { subject: { ...original, namespace }, workloads };
+  const working = await awaitWorkloads(cluster, awaited, work).catch((error: unknown) => {
+    if (!(error instanceof OrdinalError) || error.code !== 'ORD_TIMEOUT') throw error;
+    obstacle = error.message;
+    return [];
+  });
+  const members: MemberResult[] = [];
+  for (const pod of working) {
+    const isChecked = run !== undefined && checked.some((one) => belongsTo(one, pod));
+    const outcome = isChecked ? await runIn(cluster, { pod, run }, work) : { output: '' };
+    members.push({ member: nameOf(pod), ...outcome });
+    copy.onMember?.(members.at(-1)!);
+  }
+  if (run !== undefined && !obstacle) await sleep(systemClock, STATUS_DELAY_MS, work.signal);
+  const seen = await lookAt(cluster.client, copy);
+  work.signal.throwIfAborted();
+  return { ...seen, obstacle, working, members };
+}
+
+async function runIn(cluster: OpenCluster, { pod, run }: { pod: Pod; run: string }, work: Work) {
+  const exec = cluster.exec ?? ((call: ExecCommand) => execInPod(cluster.connection, call));
+  const container = containerWithData(pod)?.name ?? '';
+  const target = { namespace: namespaceOf(pod), pod: nameOf(pod), container };
+  const deadline = AbortSignal.timeout(timeoutOf(work));
+  const signal = AbortSignal.any([work.signal, deadline]);
+  let output = '';
+  const keep = (piece: Buffer) =>
+    (output = (output + piece.toString()).slice(-OUTPUT_CHARACTERS_MAX));
+  const onStdout = (piece: Buffer) => Promise.resolve(void keep(piece));
+  try {
+    const call = { ...target, command: ['sh', '-c', run], onStdout, signal };
+    const { exitCode, stderr } = await exec(call);
+    keep(stderr);
+    return { exitCode, failure: exitCode === 0 ? undefined : `exit code ${exitCode}`, output };
+  } catch (error) {
+    work.signal.throwIfAborted();
+    return { failure: deadline.aborted ? 'timed out' : errorMessage(error), output };
+  }
+}
+
+async function lookAt(client: Client, { original, namespace, workloads, wanted }: Copy) {
+  const objects = wanted.map(({ object }) => object);
+  const [all, nowMs] = [await listPods(client, namespace), systemClock.now()];
+  const [recorded, near] = await Promise.all([
+    client.resource(events).list({ namespace }).catch(ignoring(isHidden)),
+    client.resource(services).list({ namespace: original.namespace }).catch(ignoring(isHidden)),
+  ]);
+  const describe = async (pod: Pod, workload: KubernetesObject) => ({
+    pod,
+    logs: await logsOf(client, pod),
+    events: recorded?.items
+      .filter(({ involvedObject }) => involvedObject.uid === uidOf(pod))
+      .map(({ message = '' }) => message),
+    settings: settingsOf(pod, objects),
+    lacksOperator: !original.custom && !!controllerOf(workload),
+  });
+  const pods = workloads.flatMap((workload) =>
+    all.filter((pod) => belongsTo(workload, pod)).map((pod) => describe(pod, workload)),
+  );
+  const copied = objects.filter(({ kind }) => kind === 'Service') as Service[];
+  return {
+    pods: await Promise.all(pods),
+    claims: wanted.filter(({ volume }) => volume).map(({ object }) => nameOf(object)),
+    services: [...copied, ...(near?.items ?? [])],
+    nowMs,
+  };
+}
+
+function settingsOf(pod: Pod, objects: readonly KubernetesObject[]): string[] {
+  const { configMaps, secrets } = podReferences(pod);
+  const valuesOf = (kind: string, names: ReadonlySet<string>) =>
+    objects
+      .filter((one) => one.kind === kind && names.has(nameOf(one)))
+      .flatMap((one) => Object.values((one as ConfigMap).data ?? {}));
+  const decoded = valuesOf('Secret', secrets).map((one) => Buffer.from(one, 'base64').toString());
+  return [...valuesOf('ConfigMap', configMaps), ...decoded];
+}
+
+/** Of a container that has exited, this is the log of that run. */
+async function logsOf(client: Client, pod: Pod): Promise<Record<string, string>> {
+  const path = `/api/v1/namespaces/${namespaceOf(pod)}/pods/${nameOf(pod)}/log`;
+  const read = async (container: string, previous: boolean) => {
+    const query = { container, previous: `${previous}`, ...LOG_LIMITS };
+    const signal = AbortSignal.timeout(LOG_MS_MAX);
+    const text = await client.transport
+      .request({ method: 'GET', path, query, signal })
+      .catch(() => {});
+    // The kubelet sends this error with the status 200.
+    const isLog = typeof text === 'string' && !text.startsWith('unable to retrieve container logs');
+    return isLog ? [text.trimEnd()] : [];
+  };
+  const logs: Record<string, string> = {};
+  for (const { name, state, lastState } of statusesOf(pod)) {
+    const texts = await read(name, !state?.terminated && !!lastState?.terminated);
+    // It may have been restarted since its status was written.
+    if (state?.terminated) texts.unshift(...(await read(name, true)));
+    if (texts.length > 0) logs[name] = [...new Set(texts)].join('\n');
+  }
+  return logs;
+}

@@ -1,0 +1,84 @@
+// Chooses what of an application a verification starts, and where its command runs. Pure.
+import type { Deployment, LabelSelector, Service } from '../../../core/api/generated/types.ts';
+import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
+import { activeOrdinalsOf, templateOf } from '../objects/claim-users.ts';
+import { isSetName, type SetName } from '../objects/set-name.ts';
+import { isSet, variantsOf, workloadObjects } from '../objects/set-objects.ts';
+import { groupKindOf, groupOf } from '../objects/stored-objects.ts';
+import type { Wanted } from '../restore/objects/restore-selection.ts';
+import { isWorkload, leakOf } from './trial-copy.ts';
+
+export interface TrialParts {
+  readonly wanted: readonly Wanted[];
+  /** The sets and Deployments that have to work. */
+  readonly workloads: readonly KubernetesObject[];
+  /** Those of them in whose pods the command runs. */
+  readonly checked: readonly KubernetesObject[];
+  /** These pods have Roles, so they use the API server. */
+  readonly apiUsers: readonly LabelSelector[];
+  /** `CronJob report`: what would run or act in a real restore. */
+  readonly notStarted: readonly string[];
+  /** The PVCs with data that none of the workloads uses. */
+  readonly unused: readonly Wanted[];
+}
+
+const shortTitle = (object: KubernetesObject) => `${object.kind} ${nameOf(object)}`;
+const isBinding = ({ object }: Wanted) => object.kind === 'RoleBinding';
+const isAlias = (object: KubernetesObject) => (object as Service).spec?.type === 'ExternalName';
+const isCustom = (object: KubernetesObject) =>
+  groupOf(object).includes('.') && !groupOf(object).endsWith('.k8s.io');
+const hasPods = (object: KubernetesObject) =>
+  isSet(object) ? activeOrdinalsOf(object).length > 0 : (object as Deployment).spec?.replicas !== 0;
+
+/** Throws OrdinalError `ORD_BACKUP_WHAT` if `runIn` names none of the workloads. */
+export function trialParts(all: readonly Wanted[], subject: SetName, runIn?: string): TrialParts {
+  const isOfSets = isSetName(subject) || !!subject.custom;
+  const candidates = all
+    .filter(({ object }) => (isOfSets ? isSet(object) : isWorkload(object)) && hasPods(object))
+    .map((one) => withNeeds(one, all));
+  // Without data, a workload that uses the API server or its node is a controller or an agent.
+  const started = candidates.filter(
+    ({ hasData, needs }) => isOfSets || hasData || !(needs.some(isBinding) || leakOf(needs)),
+  );
+  const needed = new Set(started.flatMap(({ needs }) => needs));
+  const wanted = all.filter((one) =>
+    groupKindOf(one.object) === '/Service' ? !isAlias(one.object) : isOfSets || needed.has(one),
+  );
+  const left = all.filter((one) => !wanted.includes(one));
+  const workloads = started.map(({ object }) => object);
+  const withData = started.filter(({ hasData }) => hasData).map(({ object }) => object);
+  const usual = isOfSets || withData.length === 0 ? workloads : withData;
+  const bound = started.filter(({ needs }) => needs.some(isBinding));
+  const selectors = bound.map(({ object }) => (object as Deployment).spec?.selector ?? {});
+  return {
+    wanted,
+    workloads,
+    checked: runIn === undefined ? usual : named(runIn, workloads),
+    apiUsers: isOfSets && all.some(isBinding) ? [{}] : selectors,
+    notStarted: left
+      .map(({ object }) => object)
+      .filter((one) => templateOf(one).length > 0 || isCustom(one) || isAlias(one))
+      .map(shortTitle),
+    unused: left.filter(({ volume }) => volume),
+  };
+}
+
+function withNeeds({ object, earlier }: Wanted, all: readonly Wanted[]) {
+  const objects = all.map((one) => one.object);
+  const versions = isSet(object) ? [object, earlier ?? object].flatMap(variantsOf) : [object];
+  const own = new Set(versions.flatMap((version) => workloadObjects(objects, version)));
+  const needs = all.filter((one) => own.has(one.object));
+  return { object, needs, hasData: needs.some(({ volume }) => volume) };
+}
+
+function named(word: string, workloads: readonly KubernetesObject[]): KubernetesObject[] {
+  const types: Record<string, string> = { StatefulSet: 'sts', OrdinalSet: 'oset' };
+  const wordOf = (one: KubernetesObject) => `${types[one.kind] ?? 'deploy'}/${nameOf(one)}`;
+  const found = workloads.filter((one) => wordOf(one) === word);
+  if (found.length > 0 || workloads.length === 0) return found;
+  throw new OrdinalError('ORD_BACKUP_WHAT', `--run-in ${word} names no workload of the copy`, {
+    action: `specify ${listOf(workloads.map(wordOf), ' or ')}`,
+  });
+}

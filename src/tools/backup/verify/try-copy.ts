@@ -1,0 +1,107 @@
+// Restores an application into an isolated scratch namespace, observes it, and deletes the copy.
+import type { PersistentVolume } from '../../../core/api/generated/types.ts';
+import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { persistentVolumeClaims } from '../../../core/api/resources.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { memberOf, type Member } from '../../../core/volume-copy/plan/member.ts';
+import { withoutPlacement } from '../../../core/volume-copy/plan/placement.ts';
+import type { Work } from '../../../core/volume-copy/work.ts';
+import { deleteRetainedVolumes, isProvisionedFor } from '../create/retained-copies.ts';
+import type { ReadBackup } from '../format/read-backup.ts';
+import { activeOrdinalsOf, templateOf } from '../objects/claim-users.ts';
+import { isSet } from '../objects/set-objects.ts';
+import { isClaim } from '../objects/stored-objects.ts';
+import { restoreObjects } from '../restore/objects/restore-objects.ts';
+import type { Wanted } from '../restore/objects/restore-selection.ts';
+import { isolate, isolateAndCheck, type Isolation } from './isolation.ts';
+import { observeCopy, type Copy } from './observe-copy.ts';
+import type { Observation } from './plan/verdict.ts';
+import { withScratchNamespace, type Scratch } from './scratch-namespace.ts';
+import { leakOf, trialCopy } from './trial-copy.ts';
+
+interface Attempt extends Copy {
+  readonly backup: ReadBackup;
+  readonly withoutIsolation?: boolean | undefined;
+  /** Called before the copy is deleted. */
+  readonly onSeen: (seen: Observation) => void;
+}
+
+export async function tryCopy(cluster: OpenCluster, attempt: Attempt, work: Work): Promise<void> {
+  const { backup, original: set, namespace: name, withoutIsolation, apiUsers } = attempt;
+  const leak = leakOf(attempt.wanted);
+  if (leak && !withoutIsolation) throw notIsolated(leak);
+  const request = { name, original: set.namespace, custom: set.custom };
+  await withScratchNamespace(cluster.client, { request, work }, async (scratch) => {
+    const key = `${set.namespace}/${set.name}`;
+    const wanted = trialCopy(attempt.wanted, {
+      owner: scratch.owner,
+      customKind: set.custom && `${set.custom.group}/${set.kind}`,
+      cluster: backup.info.divided?.find((part) => part.set === key)?.cluster,
+    });
+    const isStarted = (object: KubernetesObject) =>
+      attempt.workloads.some((one) => one.kind === object.kind && nameOf(one) === nameOf(object));
+    const workloads = wanted.map(({ object }) => object).filter(isStarted);
+    const [member] = workloads.flatMap(membersOf);
+    if (!member || (attempt.unused.length > 0 && !wanted.some(({ volume }) => volume))) {
+      const message = `cannot verify ${backup.name}: ${set.kind} ${set.name} has no members to start on its data`;
+      const action = "if an operator runs them, name the operator's object, such as mongodb/shop";
+      throw new OrdinalError('ORD_VERIFY_INCONCLUSIVE', message, { action });
+    }
+    const isolation = { scratch, member: withoutPlacement(member), apiUsers };
+    await cutOff(cluster, { ...isolation, isChecked: !withoutIsolation }, work);
+    const owners = [scratch.owner];
+    try {
+      await restoreObjects(cluster, { backup, wanted, owners, ignorePlacement: false }, work);
+    } finally {
+      await dropVolumesAfterwards(cluster, { scratch, wanted }, work);
+    }
+    attempt.onSeen(await observeCopy(cluster, { ...attempt, workloads }, work));
+  });
+}
+
+const membersOf = (workload: KubernetesObject): Member[] =>
+  isSet(workload)
+    ? activeOrdinalsOf(workload).map((ordinal) => memberOf(workload, ordinal))
+    : templateOf(workload).map(([name, template]) => ({ name, template }));
+
+async function cutOff(
+  cluster: OpenCluster,
+  { isChecked, ...isolation }: Isolation & { readonly isChecked: boolean },
+  work: Work,
+): Promise<void> {
+  if (!isChecked) {
+    work.warn('the isolation is not checked: the copy may be able to reach the original');
+    return await isolate(cluster.client, isolation);
+  }
+  const doubt = await isolateAndCheck(cluster, isolation, work);
+  if (doubt) throw notIsolated(doubt);
+}
+
+/** The data of the copy must not outlive it, whatever its storage class retains. */
+async function dropVolumesAfterwards(
+  { client }: OpenCluster,
+  { scratch, wanted }: { scratch: Scratch; wanted: readonly Wanted[] },
+  work: Work,
+): Promise<void> {
+  const list = await client
+    .resource(persistentVolumeClaims)
+    .list({ namespace: scratch.name })
+    .catch(() => {});
+  const live = list?.items ?? [];
+  const volumes = live.flatMap(({ spec }) => spec?.volumeName ?? []);
+  // A PVC that could not be filled is already gone.
+  const claims = [...live, ...wanted.map(({ object }) => object).filter(isClaim)];
+  const isTemporary = ({ metadata, spec }: PersistentVolume) =>
+    spec?.claimRef?.namespace === scratch.name &&
+    isProvisionedFor(metadata.name ?? '', spec.claimRef.uid) &&
+    Date.parse(metadata.creationTimestamp ?? '') >= scratch.sinceMs;
+  await deleteRetainedVolumes(client, { claims, volumes, isTemporary }, work);
+}
+
+function notIsolated(reason: string): OrdinalError {
+  const message = `the copy would not be isolated from the original: ${reason}`;
+  const action =
+    'add --without-isolation only if the copy cannot reach the original or never connects to it';
+  return new OrdinalError('ORD_VERIFY_ISOLATION', message, { action });
+}
