@@ -74,7 +74,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
 
   'tools/catalog': core('base/pure', 'api'),
   'tools/owners': CLIENT,
-  'tools/backup': [...WORKLOAD, ...core('archive', 'volume-copy'), 'tools/owners'],
+  'tools/backup': [...WORKLOAD, ...core('archive', 'volume-copy'), ...tools('catalog', 'owners')],
   'tools/move': [...WORKLOAD, 'core/volume-copy', 'tools/backup'],
   'tools/reassign': [...CLIENT, 'tools/owners'],
   'tools/lint': [...core('base', 'api'), 'cluster/apiserver', 'tools/catalog'],

@@ -9,7 +9,7 @@ import { scopeName } from '../format/backup-format.ts';
 import { templateOf } from './claim-users.ts';
 import { isRecordOf, isRenderedBy } from './helm-release.ts';
 import { groupKindOf, isClaim } from './stored-objects.ts';
-import { namedObjects, operatedObjects, ownerOfSets } from './operated-objects.ts';
+import { isOperated, namedObjects, operatedObjects } from './operated-objects.ts';
 import { CLAIM_SUBJECT, setKeyOf, type SetName } from './set-name.ts';
 import { isSet, setObjects, workloadObjects } from './set-objects.ts';
 
@@ -50,8 +50,7 @@ function withBelongings(near: readonly KubernetesObject[], object: KubernetesObj
     const workload = { ...object, spec: { template } };
     return [object, ...workloadObjects(near, workload)];
   }
-  const isOperated = near.some((one) => isSet(one) && ownerOfSets([one, object]) === object);
-  return isOperated ? operatedObjects(near, object) : [object];
+  return isOperated(near, object) ? operatedObjects(near, object) : [object];
 }
 
 /** The scopes of the applications that can be restored by themselves from these objects. */
@@ -63,6 +62,7 @@ export function coveredScopes(objects: readonly KubernetesObject[]): string[] {
     if (isRecordOf(object, release)) {
       return setKeyOf({ kind: 'Helm release', namespace, name: release });
     }
+    if (isOperated(objects, object)) return `${namespace}/${object.kind.toLowerCase()}.${name}`;
     if (!isSet(object)) return [];
     const owner = object.metadata.ownerReferences?.find(({ controller }) => controller);
     const ofOwner = owner ? [`${namespace}/${owner.kind.toLowerCase()}.${owner.name}`] : [];

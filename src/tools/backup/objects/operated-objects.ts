@@ -9,7 +9,8 @@ import {
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { groupKindOf } from './stored-objects.ts';
+import { isCustom } from '../../catalog/plan/judge-recovery.ts';
+import { groupKindOf, isClaim } from './stored-objects.ts';
 import { retargeted, selectsPods, withMetadata, withPodLabels } from './renamed-objects.ts';
 import type { SetName } from './set-name.ts';
 import { isSet, memberClaimParts, setObjects } from './set-objects.ts';
@@ -27,6 +28,12 @@ export function namedObjects(
   );
   return owner ? operatedObjects(objects, owner) : [];
 }
+
+/** True for an operator's object that controls a set, or PVCs without a set. */
+export const isOperated = (objects: readonly KubernetesObject[], object: KubernetesObject) =>
+  isCustom(object) &&
+  !isSet(object) &&
+  objects.some((one) => isControlledBy(one, object) && (isSet(one) || isClaim(one)));
 
 /** The object, what it controls, its credentials, and what belongs to its sets. */
 export function operatedObjects(
@@ -64,9 +71,10 @@ function isReadByOperator(owner: KubernetesObject, sets: readonly AnySet[]) {
 const isNamedInSpec = (owner: KubernetesObject, object: KubernetesObject) =>
   JSON.stringify((owner as { spec?: unknown }).spec ?? {}).includes(`"${nameOf(object)}"`);
 
-/** The object that all sets have as their controller, if it is there. */
+/** The object that all sets and pods have as their controller, if it is there. */
 export function ownerOfSets(objects: readonly KubernetesObject[]): KubernetesObject | undefined {
-  const [uid, ...others] = new Set(objects.filter(isSet).map((set) => controllerOf(set)?.uid));
+  const workloads = objects.filter((one) => isSet(one) || groupKindOf(one) === '/Pod');
+  const [uid, ...others] = new Set(workloads.map((one) => controllerOf(one)?.uid));
   if (uid === undefined || others.length > 0) return undefined;
   return objects.find(({ metadata }) => metadata.uid === uid);
 }

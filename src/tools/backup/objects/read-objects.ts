@@ -8,6 +8,7 @@ import {
   configMaps,
   persistentVolumeClaims,
   podDisruptionBudgets,
+  pods,
 } from '../../../core/api/resources.ts';
 import { roleBindings, roles, secrets, serviceAccounts } from '../../../core/api/resources.ts';
 import { deployments, services, statefulSets } from '../../../core/api/resources.ts';
@@ -66,7 +67,8 @@ export async function readAround(client: Client, set: SetName): Promise<Reading>
   const sets = custom
     ? [statefulSets, ordinalSets]
     : [statefulSets, ordinalSets, deployments].filter(({ kind }) => kind === set.kind);
-  const essential = [...(custom ? [custom] : []), ...sets, persistentVolumeClaims];
+  // Some operators create pods without a set.
+  const essential = [...(custom ? [custom, pods] : []), ...sets, persistentVolumeClaims];
   const lists = await Promise.all(
     (essential as ResourceDefinition[]).map((kind) =>
       list(kind).catch((error: unknown) => {
@@ -111,7 +113,7 @@ export async function readRelease(client: Client, { namespace, name }: SetName):
     ...(await listAll(client.resource(configMaps), selection)).items,
   ];
   const rendered = renderedKinds(records);
-  const always = [statefulSets, ordinalSets, persistentVolumeClaims, ...SET_KINDS];
+  const always = [statefulSets, ordinalSets, persistentVolumeClaims, pods, ...SET_KINDS];
   const isWanted = ({ kind, group }: ResourceDefinition) =>
     (rendered?.has(kind) ?? true) ||
     (group !== roles.group && always.some((one) => one.kind === kind && one.group === group));

@@ -22,6 +22,7 @@ import { DATA_ORIGIN } from '../../../core/api/ordinal/data-origin.ts';
 import { INCOMPLETE, RESTORED_UID, RESTORING } from '../../../core/api/ordinal/restore-marks.ts';
 import { REPLACE } from '../../../core/api/storage/lost-volume.ts';
 import { BACKUP_MANAGER, MANAGED_BY } from '../../../core/volume-copy/leased-job.ts';
+import { keptStatusOf } from '../../catalog/plan/judge-recovery.ts';
 
 /** By group and kind: the state of controllers, nodes and storage systems. */
 const NEVER_KEPT = new Set([
@@ -194,7 +195,8 @@ export function portable(object: KubernetesObject): KubernetesObject {
     ...(mine.length === 0 ? {} : { annotations: Object.fromEntries(mine) }),
     ...(ownerReferences === undefined ? {} : { ownerReferences }),
   };
-  const kept = { ...rest, metadata };
+  const status = keptStatusOf(object);
+  const kept: KubernetesObject = { ...rest, metadata, ...(status && { status }) };
   // A PVC that has no volume yet still needs to know where its data is to come from.
   if (isClaim(object) && object.status?.phase === 'Pending') return kept;
   if (accountOfToken(kept) !== undefined) return withoutToken(kept as Secret);

@@ -22,6 +22,7 @@ import { conflictsOf } from './objects/restore-objects.ts';
 import { selectObjects, type Wanted } from './objects/restore-selection.ts';
 import { openForRestore, setOfMember, type RestoreOptions } from './restore.ts';
 import type { RestoredMember } from './in-place/restored-members.ts';
+import { forOperators } from './operators/for-operators.ts';
 
 export interface PlannedObject {
   readonly object: KubernetesObject;
@@ -63,7 +64,7 @@ export async function previewRestore(
   }
   const all = await withExistingClasses(
     cluster.client,
-    selectObjects(backup, { ...options, set }),
+    forOperators(selectObjects(backup, { ...options, set })),
     work,
   );
   const conflicts = await conflictsOf(cluster, all, backup.name);
@@ -91,7 +92,7 @@ export async function previewRestore(
 
 async function verdictOn(
   { client }: OpenCluster,
-  { object, volume, earlier, skipped, obstacle }: Wanted,
+  { object, volume, earlier, skipped, obstacle, caveat }: Wanted,
   kind: ServedKind | undefined,
 ): Promise<Verdict> {
   if (skipped) return { action: 'skip', remark: skipped.reason };
@@ -113,7 +114,7 @@ async function verdictOn(
       return { action: 'create', remark: `unless it exists: ${errorMessage(error)}` };
     }
     if (earlier) return { action: 'create', remark: 'with its rollout in progress' };
-    if (!volume || !isClaim(object)) return { action: 'create', remark: '' };
+    if (!volume || !isClaim(object)) return { action: 'create', remark: caveat ?? '' };
     const { storageClassName: name } = await bindableSpec(client, object, workOf({}));
     const storage = name === undefined ? 'the default storage class' : `storage class "${name}"`;
     return { action: 'create', remark: `with its data, in ${storage}` };

@@ -22,6 +22,7 @@ import { selectObjects } from './objects/restore-selection.ts';
 import { CLAIM_SUBJECT, otherSubject, type SetName } from '../objects/set-name.ts';
 import { isSet, memberClaimParts } from '../objects/set-objects.ts';
 import { startingAgain } from '../../../core/volume-copy/start-again.ts';
+import { awaitOperators, readOperated } from './operators/await-operators.ts';
 
 export interface RestoreOptions extends ReplaceOptions {
   readonly newName?: string | undefined;
@@ -120,6 +121,8 @@ async function restoreMissing(
   const wanted = selected.filter(({ object }) => !isClaim(object) || !claims.has(keyOf(object)));
   const ignorePlacement = options.ignorePlacement === true;
   const { suspend } = options;
+  const objects = selected.map(({ object }) => object);
+  const before = await readOperated(cluster.client, objects);
   const counts = await restoreObjects(
     cluster,
     { backup, wanted, ignorePlacement, suspend, isOriginal: !isCopy },
@@ -136,17 +139,20 @@ async function restoreMissing(
       work.warn(`only the missing PVCs of ${names} were restored; the other PVCs keep their data`);
   }
   if (!isCopy && (set ?? backup.info.set)) {
-    const restored = selected.map(({ object }) => object);
-    await warnOfMissingRelease(cluster.client, { backup, restored }, work);
+    await warnOfMissingRelease(cluster.client, { backup, restored: objects }, work);
   }
+  const [volumes, hasWritten] = [counts.volumes + filled, counts.hasWritten || members.length > 0];
+  // An earlier sign of health still holds if no data was written.
+  const operated = { objects, before: volumes > 0 ? before : undefined };
+  if (hasWritten) await awaitOperators(cluster.client, operated, work);
   const [namespace] = backup.info.set?.split('/') ?? [];
   const facts = isCopy ? undefined : backup.namespace;
   return {
     backup: backup.name,
     made: counts.made + filled,
     kept: counts.kept + claims.size - filled,
-    volumes: counts.volumes + filled,
-    hasWritten: counts.hasWritten || members.length > 0,
+    volumes,
+    hasWritten,
     toApplyAgain: namespace && facts ? await missingFrom(cluster.client, namespace, facts) : [],
   };
 }

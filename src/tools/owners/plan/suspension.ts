@@ -45,6 +45,7 @@ const SWITCHES: Readonly<Record<string, Switch>> = {
   'elasticsearch.k8s.elastic.co/Elasticsearch': annotation('eck.k8s.elastic.co/managed', 'false'),
   'postgres-operator.crunchydata.com/PostgresCluster': inSpec('paused'),
   'monitoring.coreos.com/Prometheus': inSpec('paused'),
+  'kafka.strimzi.io/Kafka': annotation('strimzi.io/pause-reconciliation', 'true'),
   'k8s.mariadb.com/MariaDB': inSpec('suspend'),
   'apps.ordinal.dev/OrdinalSet': NO_REPLICAS,
   'apps/StatefulSet': NO_REPLICAS,
@@ -78,8 +79,20 @@ function keysOf({ command, namespace, claims }: Purpose): string[] {
 const switchOf = ({ group, kind }: Owner) => SWITCHES[`${group}/${kind}`];
 const annotationsOf = ({ live }: Owner) => live?.metadata.annotations ?? {};
 
+const descend = (value: unknown, key: string) => (isJsonObject(value) ? value[key] : undefined);
+const wrap = (inner: Json, key: string): Json => ({ [key]: inner });
+
+/** The merge patches that pause an operator's object, and that return it to what it is now. */
+export function pauseOf(object: KubernetesObject) {
+  const found = SWITCHES[`${object.apiVersion.split('/')[0]}/${object.kind}`];
+  if (!found) return undefined;
+  const { path, value } = found;
+  const present = path.reduce(descend, object as unknown as Json | undefined) ?? null;
+  const [suspend, resume] = [path.reduceRight(wrap, value), path.reduceRight(wrap, present)];
+  return { isPaused: present === value, suspend, resume };
+}
+
 function valueOf(owner: Owner): Json | undefined {
-  const descend = (value: unknown, key: string) => (isJsonObject(value) ? value[key] : undefined);
   return switchOf(owner)?.path.reduce(descend, owner.live as unknown as Json | undefined);
 }
 
@@ -108,7 +121,6 @@ function earlierValue(owner: Owner): Json {
 type Patch = { metadata?: { annotations?: object } };
 
 function patchOf(owner: Owner, value: Json | undefined, annotations?: object): Patch {
-  const wrap = (inner: Json, key: string): Json => ({ [key]: inner });
   const patch = (
     value === undefined ? {} : switchOf(owner)!.path.reduceRight(wrap, value)
   ) as Patch;

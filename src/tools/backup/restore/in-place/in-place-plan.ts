@@ -27,6 +27,7 @@ import { usersOf, viewNamespace, type NamespaceView } from '../claims/claim-fact
 import { claimWorkloads, isPodOf, listWorkloads } from '../blockers/claim-workloads.ts';
 import { canBeStopped, stopAdvice } from '../blockers/stop-users.ts';
 import { liveSet, restoredMembers, type RestoredMember } from './restored-members.ts';
+import { manualStopAdvice, manualStopOf } from '../operators/manual-stop.ts';
 
 export interface InPlacePlan {
   /** Those that use the PVCs: as they are now, or else as in the backup. */
@@ -77,7 +78,10 @@ export async function planInPlace(
   }
   const plan = { workloads, missing, members };
   refuseNewerData({ ...plan, view, refuse }, work);
-  refuseOtherPods({ ...plan, view, refuse, isWholeNamespace: subject.kind === 'Namespace' });
+  refuseOtherPods(
+    { ...plan, view, refuse, isWholeNamespace: subject.kind === 'Namespace' },
+    stored,
+  );
   await warnOfSecrets(cluster, stored, work);
   return plan;
 }
@@ -152,14 +156,30 @@ function refuseNewerData(plan: Surroundings, { warn }: Work): void {
 }
 
 /** Only the pods of the named application are stopped, and only if they come back. */
-function refuseOtherPods(plan: Surroundings & { readonly isWholeNamespace: boolean }): void {
+function refuseOtherPods(
+  plan: Surroundings & { readonly isWholeNamespace: boolean },
+  stored: readonly KubernetesObject[],
+): void {
   const { workloads, view, refuse, isWholeNamespace } = plan;
   const claims = restoredNames(plan);
   const own = claimWorkloads(claims, { live: workloads, stored: [], pods: [] });
+  // While an operator's pods are stopped, only those in the backup show whom to resume.
+  const operators = stored
+    .filter(({ kind }) => kind === 'Pod')
+    .flatMap((pod) => controllerOf(pod) ?? []);
+  const isOfOperator = (pod: Pod) =>
+    operators.some(
+      ({ kind, name }) => controllerOf(pod)?.kind === kind && controllerOf(pod)?.name === name,
+    );
   const isOwn = (pod: Pod) =>
-    isWholeNamespace || own.some((one) => !!controllerOf(pod) && isPodOf(one, pod));
-  const other = usersOf(claims, view.pods).find((pod) => !isOwn(pod) || !canBeStopped(pod));
-  if (other) throw refuse(`pod ${nameOf(other)} uses one of its PVCs`, stopAdvice(other));
+    isWholeNamespace ||
+    isOfOperator(pod) ||
+    own.some((one) => !!controllerOf(pod) && isPodOf(one, pod));
+  for (const pod of usersOf(claims, view.pods)) {
+    if (isOwn(pod) && canBeStopped(pod) && !manualStopOf(pod)?.isAlwaysNeeded) continue;
+    const advice = manualStopAdvice(pod) ?? stopAdvice(pod);
+    throw refuse(`pod ${nameOf(pod)} uses one of its PVCs`, advice);
+  }
 }
 
 /** Most databases store their passwords with the data, which then no longer match the Secrets. */

@@ -16,6 +16,7 @@ import { previousData, type ReplaceOptions } from './previous-data.ts';
 import { replaceData } from './replace-data.ts';
 import { restoreObjects } from '../objects/restore-objects.ts';
 import { selectObjects } from '../objects/restore-selection.ts';
+import { awaitOperators, readOperated, type Operated } from '../operators/await-operators.ts';
 
 interface InPlace {
   readonly backup: ReadBackup;
@@ -42,7 +43,10 @@ export async function restoreInPlace(
     { options, backup, subject, members, sets, missing },
     work,
   );
+  const objects = all.map(({ object }) => object);
+  let before: Operated | undefined;
   const beforeStart = async () => {
+    before = await readOperated(client, objects);
     const names = await resetRecords(client, { sets, stored: backup.objects });
     if (names.length > 0)
       work.warn(`the application's records in these ConfigMaps were reset: ${names.join(', ')}`);
@@ -65,18 +69,18 @@ export async function restoreInPlace(
           { backup, wanted, ignorePlacement: false, isOriginal: true },
           work,
         );
-  const pods = await awaitApplication(cluster, { subject, members }, work).catch(
-    async (cause: unknown) => {
-      work.signal.throwIfAborted();
-      await checkStillThere(client, restored);
-      const message = `the data of ${backup.name} was restored, but the application is not ready: ${errorMessage(cause)}`;
-      const undo = replaced && `; the previous data is kept as ${replaced.source}`;
-      throw new OrdinalError('ORD_RESTORE', message, {
-        action: `run \`ordinal why\`${undo ?? ''}`,
-        cause,
-      });
-    },
-  );
+  const explain = async (cause: unknown) => {
+    work.signal.throwIfAborted();
+    await checkStillThere(client, restored);
+    const message = `the data of ${backup.name} was restored, but the application is not ready: ${errorMessage(cause)}`;
+    const undo = replaced && `; the previous data is kept as ${replaced.source}`;
+    throw new OrdinalError('ORD_RESTORE', message, {
+      action: `run \`ordinal why\`${undo ?? ''}`,
+      cause,
+    });
+  };
+  const pods = await awaitApplication(cluster, { subject, members }, work).catch(explain);
+  await awaitOperators(client, { objects, before }, work).catch(explain);
   await checkStillThere(client, restored);
   const doubt = weakProofOf(pods);
   if (doubt) work.warn(`${doubt}; check the data yourself`);

@@ -24,7 +24,13 @@ import { KindFinder, type ServedKind } from '../../../../core/client/kind-finder
 import { untilSeen } from '../../../../core/client/until-seen.ts';
 import { additionsTo, differs } from './existing-objects.ts';
 import { RESTORING } from '../../../../core/api/ordinal/restore-marks.ts';
-import { groupKindOf, titleOf, withoutAssignedFields } from '../../objects/stored-objects.ts';
+import { adoptsClaims } from '../../../catalog/plan/judge-recovery.ts';
+import {
+  groupKindOf,
+  isClaim,
+  titleOf,
+  withoutAssignedFields,
+} from '../../objects/stored-objects.ts';
 
 /** How long the server may take to serve the kind of a new CRD. */
 const KIND_MS_MAX = 30_000;
@@ -41,7 +47,7 @@ export interface MakerOptions {
 /** For an object that cannot be created in its final form. */
 export interface Stages {
   readonly first: KubernetesObject;
-  finish(): Promise<void>;
+  finish(path: string): Promise<void>;
 }
 
 export const objectMaker = (client: Client, options: MakerOptions = {}) =>
@@ -64,6 +70,8 @@ export class ObjectMaker {
   readonly #owners = new Map<string, Pick<OwnerReference, 'name' | 'uid'>>();
   /** The paths of the objects whose owners did not exist when they were created. */
   readonly #unowned = new Map<KubernetesObject, string>();
+  /** The UIDs of the live owners whose operators must find their PVCs without an owner. */
+  readonly #adopters = new Set<string>();
 
   constructor(client: Client, { backup, owners = [], warn }: MakerOptions) {
     this.#warn = warn;
@@ -118,13 +126,14 @@ export class ObjectMaker {
         : await this.#createOrGet(object, { collection, path, first: stages?.first });
     if (!live) throw new OrdinalError('ORD_RESTORE', 'it was deleted during the restore');
     this.#owners.set(uidOf(object), { name: nameOf(live), uid: uidOf(live) });
+    if (adoptsClaims(live)) this.#adopters.add(uidOf(live));
     if (groupKindOf(object) === 'apiextensions.k8s.io/CustomResourceDefinition') {
       const { group, names } = (object as CustomResourceDefinition).spec;
       this.#expectedKinds.add(`${group}/${names.kind}`);
     }
     const isMarked = !!this.#backup && live.metadata.annotations?.[RESTORING] === this.#backup;
     if (!isMarked && !this.created.has(object)) return await this.#keep(object, { live, path });
-    await stages?.finish();
+    await stages?.finish(path);
     const { ownerReferences = [] } = object.metadata;
     if (this.#ownersOf(object).length < ownerReferences.length) this.#unowned.set(object, path);
     if (!this.#unowned.has(object) || !isMarked) await this.#complete(object, { live, path });
@@ -173,9 +182,11 @@ export class ObjectMaker {
   ): Promise<KubernetesObject> {
     const { uid: _uid, ownerReferences: _owners, managedFields: _fields, ...own } = object.metadata;
     const owners = this.#ownersOf(object);
+    const mark = this.#backup && { [RESTORING]: this.#backup };
+    const annotations = { ...own.annotations, ...place.first?.metadata.annotations, ...mark };
     const metadata = {
       ...own,
-      ...(this.#backup && { annotations: { ...own.annotations, [RESTORING]: this.#backup } }),
+      ...(Object.keys(annotations).length > 0 && { annotations }),
       ...(owners.length > 0 && { ownerReferences: owners }),
     };
     // Backups of earlier versions have the ephemeral containers of pods.
@@ -224,10 +235,11 @@ export class ObjectMaker {
     await this.#patch(path, { metadata: { uid, ...changes } }).catch(ignoring(isNotFound));
   }
 
-  #ownersOf({ metadata: { ownerReferences = [] } }: KubernetesObject): OwnerReference[] {
-    return ownerReferences.flatMap((owner) => {
+  #ownersOf(object: KubernetesObject): OwnerReference[] {
+    return (object.metadata.ownerReferences ?? []).flatMap((owner) => {
       const restored = this.#owners.get(owner.uid);
-      return restored ? [{ ...owner, ...restored }] : [];
+      if (!restored || (isClaim(object) && this.#adopters.has(restored.uid))) return [];
+      return [{ ...owner, ...restored }];
     });
   }
 

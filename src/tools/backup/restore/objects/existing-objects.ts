@@ -2,6 +2,7 @@
 import type { ServiceAccount } from '../../../../core/api/generated/types.ts';
 import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { statusOf, storeOf } from '../../../catalog/plan/judge-recovery.ts';
 import { groupKindOf, isClaim, portable } from '../../objects/stored-objects.ts';
 import { withoutNodePorts } from '../../objects/renamed-objects.ts';
 
@@ -39,9 +40,10 @@ export function additionsTo(live: KubernetesObject, wanted: KubernetesObject): o
 
 /** Compares the contents, but not the metadata. A restore may have changed the class of a PVC. */
 export function differs(live: KubernetesObject, wanted: KubernetesObject): boolean {
+  const identity = statusOf(wanted) && storeOf(wanted)?.identity?.name;
   const content = (object: KubernetesObject) => {
     const { metadata: _metadata, ...rest } = withoutNodePorts(portable(object));
-    return rest;
+    return { ...rest, status: identity && statusOf(object)?.[identity] };
   };
   return !isClaim(wanted) && !semanticEqual(content(live), content(wanted));
 }

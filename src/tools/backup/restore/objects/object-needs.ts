@@ -1,13 +1,9 @@
 // Which objects must not be created while another one is missing. Pure.
-import {
-  isControlledBy,
-  nameOf,
-  namespaceOf,
-  type KubernetesObject,
-} from '../../../../core/api/meta/object.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { storeOf } from '../../../catalog/plan/judge-recovery.ts';
 import { isClaimOfActiveMember, namedClaims, templateOf } from '../../objects/claim-users.ts';
 import { isClaim } from '../../objects/stored-objects.ts';
-import { holdsData, operatedObjects } from '../../objects/operated-objects.ts';
+import { holdsData, isOperated, operatedObjects } from '../../objects/operated-objects.ts';
 import { isSet, variantsOf } from '../../objects/set-objects.ts';
 
 /**
@@ -19,11 +15,10 @@ export function needs(
   missing: KubernetesObject,
   all: readonly KubernetesObject[],
 ): boolean {
-  if (object === missing || !holdsData(missing)) return false;
-  if (namespaceOf(object) !== namespaceOf(missing)) return false;
-  if (all.some((one) => isSet(one) && isControlledBy(one, object))) {
-    return operatedObjects(all, object).includes(missing);
-  }
+  if (object === missing || namespaceOf(object) !== namespaceOf(missing)) return false;
+  if (storeOf(object)?.after === missing.kind) return true;
+  if (!holdsData(missing)) return false;
+  if (isOperated(all, object)) return operatedObjects(all, object).includes(missing);
   if (!isClaim(missing)) return false;
   if (isSet(object) && isClaimOfActiveMember(missing, object)) return true;
   const templates = isSet(object)

@@ -22,7 +22,7 @@ import { isSet } from '../../objects/set-objects.ts';
 import { groupKindOf, isClaim, titleOf } from '../../objects/stored-objects.ts';
 import { claimFacts, existingClaimsError, viewNamespace } from '../claims/claim-facts.ts';
 import { DELETED, goneClaims } from '../claims/claim-identity.ts';
-import { objectMaker } from './create-objects.ts';
+import { objectMaker, type ObjectMaker } from './create-objects.ts';
 import type { BlockerOptions } from '../blockers/blockers.ts';
 import { claimState } from '../plan/next-step.ts';
 import { withExistingClasses } from '../claims/restore-class.ts';
@@ -30,6 +30,7 @@ import { restoreData } from '../claims/restore-data.ts';
 import { restoreSteps } from './restore-order.ts';
 import { RestoreQueue } from './restore-queue.ts';
 import type { Wanted } from './restore-selection.ts';
+import { forOperators } from '../operators/for-operators.ts';
 
 export interface ObjectsRestore extends BlockerOptions {
   readonly backup: ReadBackup;
@@ -51,7 +52,7 @@ export async function restoreObjects(
   const { client } = cluster;
   const conflicts = await conflictsOf(cluster, selected, backup.name);
   if (conflicts.size > 0) throw existingClaimsError([...conflicts.values()]);
-  const all = await withExistingClasses(client, selected, work);
+  const all = await withExistingClasses(client, forOperators(selected), work);
   const wanted = all.filter(({ skipped }) => !skipped);
   work.signal.throwIfAborted();
   const maker = objectMaker(client, {
@@ -81,7 +82,7 @@ export async function restoreObjects(
       DELETED,
     );
   }
-  reportOmissions(all, maker.differing, work);
+  reportOmissions(all, maker, work);
   const { left } = queue;
   const made = [...new Set([...maker.created, ...filled])].filter((one) => !left.has(one)).length;
   const hasWritten = maker.hasWritten || filled.size > 0;
@@ -147,10 +148,11 @@ function storedLabelsOf({ objects, namespace }: ReadBackup, name: string) {
 
 function reportOmissions(
   all: readonly Wanted[],
-  differing: ReadonlySet<KubernetesObject>,
+  { created, differing }: ObjectMaker,
   { warn }: Work,
 ): void {
-  for (const { object, skipped } of all) {
+  for (const { object, skipped, caveat } of all) {
+    if (caveat && created.has(object)) warn(`${titleOf(object)} was created, but ${caveat}`);
     if (skipped && skipped.by !== 'operator') {
       warn(`${titleOf(object)} is not created here: ${skipped.reason}`);
     } else if (!skipped && isSet(object) && object.spec?.clusters) {

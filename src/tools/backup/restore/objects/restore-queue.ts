@@ -13,6 +13,7 @@ import { withoutNodePorts } from '../../objects/renamed-objects.ts';
 import type { Wanted } from './restore-selection.ts';
 import { resumeRollout, withoutMembers } from '../../objects/rollouts.ts';
 import { isSet } from '../../objects/set-objects.ts';
+import { statusStages } from '../operators/status-stages.ts';
 
 /** How long to retry after the last success. A webhook's pod may have to pull its image first. */
 const RETRY_MS_MAX = 120_000;
@@ -123,7 +124,8 @@ export class RestoreQueue {
       const finish = () => resumeRollout(this.#client, object, this.#work.signal);
       return await this.#maker.makeOne(object, { first: withoutMembers(earlier), finish });
     }
-    await this.#maker.makeOne(object).catch(async (error: unknown) => {
+    const stages = statusStages(this.#client, object, this.#work);
+    await this.#maker.makeOne(object, stages).catch(async (error: unknown) => {
       const { cause } = error as Error;
       const isOfPort = isInvalid(cause) && errorMessage(cause).includes('nodePort');
       if (groupKindOf(object) !== '/Service' || !isOfPort) throw error;

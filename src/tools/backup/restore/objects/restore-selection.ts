@@ -50,10 +50,12 @@ export interface Wanted {
   readonly skipped?: Skipped | undefined;
   /** Why the object cannot be restored, unless it exists already. */
   readonly obstacle?: string | undefined;
+  /** What the user has to know if the object is created. */
+  readonly caveat?: string | undefined;
 }
 
 export interface Skipped {
-  readonly by: 'operator' | 'home' | 'new-volume' | 'helm';
+  readonly by: 'operator' | 'home' | 'new-volume' | 'helm' | 'action';
   readonly reason: string;
 }
 

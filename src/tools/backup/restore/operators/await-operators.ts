@@ -1,0 +1,88 @@
+// Waits for the operators' own signs of health, and reports those that it did not get.
+import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { ignoring, isHidden } from '../../../../core/api/meta/status-error.ts';
+import { steadyMs, systemClock } from '../../../../core/base/clock.ts';
+import type { Client } from '../../../../core/client/client.ts';
+import { KindFinder } from '../../../../core/client/kind-finder.ts';
+import { untilSeen } from '../../../../core/client/until-seen.ts';
+import { timeoutOf, type Work } from '../../../../core/volume-copy/work.ts';
+import { isPastAction, recoveryOf, storeOf } from '../../../catalog/plan/judge-recovery.ts';
+import { isOperated } from '../../objects/operated-objects.ts';
+import { titleOf } from '../../objects/stored-objects.ts';
+import { collectionOf } from '../objects/create-objects.ts';
+import { operatorHealth, type Health } from '../plan/operator-health.ts';
+
+/** An operator that has just started waits 15 seconds for its lease. */
+const SILENCE_MS_MAX = 30_000;
+const UNREADABLE: Health = { state: 'unknown', reason: 'it does not exist, or may not be read' };
+
+/** The live objects, by those of the backup. */
+export type Operated = ReadonlyMap<KubernetesObject, KubernetesObject>;
+
+/** Reads those of `objects` that `awaitOperators` would wait for, as far as they exist. */
+export const readOperated = (client: Client, objects: readonly KubernetesObject[]) =>
+  readLive(client, operatedAmong(objects), new KindFinder(client));
+
+async function readLive(
+  client: Client,
+  objects: readonly KubernetesObject[],
+  kinds: KindFinder,
+): Promise<Operated> {
+  const found = new Map<KubernetesObject, KubernetesObject>();
+  for (const object of objects) {
+    const kind = await kinds.find(object);
+    if (!kind) continue;
+    const path = `${collectionOf(object, kind)}/${encodeURIComponent(nameOf(object))}`;
+    const live = await client.transport.request({ method: 'GET', path }).catch(ignoring(isHidden));
+    if (live) found.set(object, live as unknown as KubernetesObject);
+  }
+  return found;
+}
+
+/**
+ * `objects` are all that were selected, with their new names. `before` has those that existed
+ * before their pods could start on the restored data; a new copy needs none. Returns the warnings
+ * about those without a sign of health. Throws OrdinalError `ORD_TIMEOUT` if one stays unhealthy.
+ */
+export async function awaitOperators(
+  client: Client,
+  { objects, before }: { objects: readonly KubernetesObject[]; before?: Operated | undefined },
+  work: Work,
+): Promise<string[]> {
+  const earlier = new Map(operatedAmong(objects).map((one) => [one, before?.get(one) ?? one]));
+  const kinds = new KindFinder(client);
+  const timeoutMs = timeoutOf(work);
+  const patientUntilMs = steadyMs(systemClock) + Math.min(SILENCE_MS_MAX, timeoutMs / 2);
+  const open = new Map<KubernetesObject, Health>();
+  const lines = () => [...open].map(([object, { reason }]) => `${titleOf(object)}: ${reason}`);
+  const look = async () => {
+    const present = await readLive(client, [...earlier.keys()], kinds);
+    let isDone = true;
+    for (const [object, old] of earlier) {
+      const live = present.get(object);
+      const health = live ? operatorHealth(live, old) : UNREADABLE;
+      const isPatient = steadyMs(systemClock) < patientUntilMs;
+      if (health.state === 'unhealthy' || (health.state === 'silent' && isPatient)) {
+        if (!open.has(object)) work.warn(`waiting for the operator of ${titleOf(object)}`);
+        isDone = false;
+      }
+      // Any good sign after a bad one is new, even if it reads like the one before the restore.
+      if (health.state === 'unhealthy') earlier.set(object, object);
+      if (health.state === 'healthy') open.delete(object);
+      else open.set(object, health);
+    }
+    return isDone || undefined;
+  };
+  const what = 'the operators report the restored objects as healthy';
+  await untilSeen(look, { what, reason: () => lines().join('; '), timeoutMs, signal: work.signal });
+  const warnings = lines().map((line) => `no operator has confirmed the health of ${line}`);
+  for (const warning of warnings) work.warn(warning);
+  return warnings;
+}
+
+/** The databases of known operators, and the objects of others that control a set or a PVC. */
+function operatedAmong(objects: readonly KubernetesObject[]): KubernetesObject[] {
+  return objects.filter((one) =>
+    recoveryOf(one) ? storeOf(one)?.health : isOperated(objects, one) && !isPastAction(one),
+  );
+}

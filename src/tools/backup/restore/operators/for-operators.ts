@@ -1,0 +1,71 @@
+// Changes what a restore creates, so that no operator repeats an action on the restored data. Pure.
+import { controllerOf, nameOf, namespaceOf, uidOf } from '../../../../core/api/meta/object.ts';
+import type { Json, KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { applyMergePatch } from '../../../../core/api/meta/patch/merge-patch.ts';
+import { shellWord } from '../../../../core/base/pure/shell-words.ts';
+import { isMatch, isPastAction, patchAt } from '../../../catalog/plan/judge-recovery.ts';
+import { soundsLikeAction, statusOf, storeOf } from '../../../catalog/plan/judge-recovery.ts';
+import { pauseOf } from '../../../owners/plan/suspension.ts';
+import { holdsData } from '../../objects/operated-objects.ts';
+import { groupKindOf, groupOf } from '../../objects/stored-objects.ts';
+import type { Skipped, Wanted } from '../objects/restore-selection.ts';
+
+export const patched = (object: KubernetesObject, ...patches: Json[]) =>
+  patches.reduce(applyMergePatch, object as unknown as Json) as unknown as KubernetesObject;
+
+export function forOperators(wanted: readonly Wanted[]): Wanted[] {
+  const actions = actionsAmong(wanted.map(({ object }) => object));
+  return wanted.map((one) => {
+    const skipped = actions.get(uidOf(one.object)) ?? one.skipped ?? leftToOperator(one.object);
+    return skipped ? { ...one, skipped } : { ...one, ...withPrecautions(one.object) };
+  });
+}
+
+/** By their UIDs, the actions and what carries them out, such as Jobs. Their data is restored. */
+function actionsAmong(objects: readonly KubernetesObject[]): Map<string, Skipped> {
+  const own: Skipped = { by: 'action', reason: 'it is a one-time action, and would run again' };
+  const part: Skipped = { by: 'action', reason: 'it is a part of a one-time action' };
+  const found = new Map(objects.filter(isPastAction).map((one) => [uidOf(one), own]));
+  const owned = objects.filter((one) => controllerOf(one) && !holdsData(one));
+  // The loop also visits the entries that it adds.
+  for (const uid of found.keys()) {
+    for (const one of owned) if (controllerOf(one)!.uid === uid) found.set(uidOf(one), part);
+  }
+  return found;
+}
+
+/** A pod would start before its operator has given it a role, and a Job would run again. */
+function leftToOperator(object: KubernetesObject): Skipped | undefined {
+  const controller = controllerOf(object);
+  const runs = ['/Pod', 'batch/Job'].includes(groupKindOf(object));
+  if (!runs || !controller || !storeOf(controller)) return undefined;
+  return { by: 'operator', reason: 'its operator creates it' };
+}
+
+function withPrecautions(object: KubernetesObject): Pick<Wanted, 'object' | 'caveat'> {
+  if (soundsLikeAction(object)) {
+    const caveat =
+      'it runs again if it is a one-time action; the backup does not show it as finished';
+    return { object, caveat };
+  }
+  // Backups of earlier versions have no status.
+  if (statusOf(object)) return { object };
+  const { identity, requests = [] } = storeOf(object) ?? {};
+  const pause = pauseOf(object);
+  if (identity && pause) {
+    const type = `${object.kind.toLowerCase()}.${groupOf(object)}`;
+    const place = `${shellWord(nameOf(object))} -n ${shellWord(namespaceOf(object))}`;
+    const command = (patch: Json) =>
+      `\n  kubectl patch ${type} ${place} --type merge -p ${shellWord(JSON.stringify(patch))}`;
+    const write = `${command({ status: { [identity.name]: 'ID' } })} --subresource status`;
+    const caveat = `it is paused, because the backup lacks its status.${identity.name}; with the ID from ${identity.source}, run${write}${command(pause.resume)}`;
+    return { object: patched(object, pause.suspend), caveat };
+  }
+  const present = requests.filter((path) => isMatch(object, { path }));
+  if (present.length === 0) return { object };
+  const names = present.map((path) => path.join('.')).join(', ');
+  return {
+    object: patched(object, ...present.map((path) => patchAt(path, null))),
+    caveat: `it lacks ${names}, which its operator would carry out again; remove that from your manifests too`,
+  };
+}

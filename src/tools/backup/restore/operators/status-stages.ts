@@ -1,0 +1,51 @@
+// Brings back the status that an operator needs. An object cannot be created with its status, so it
+// is created paused, and resumed when it has the status.
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { ignoring, isNotFound } from '../../../../core/api/meta/status-error.ts';
+import type { Client } from '../../../../core/client/client.ts';
+import { poll } from '../../../../core/client/until-seen.ts';
+import { timeoutOf, type Work } from '../../../../core/volume-copy/work.ts';
+import { keptStatusOf, statusOf } from '../../../catalog/plan/judge-recovery.ts';
+import { pauseOf } from '../../../owners/plan/suspension.ts';
+import type { Stages } from '../objects/create-objects.ts';
+import { patched } from './for-operators.ts';
+
+/** A running operator notes the pause in the status at once, which could overwrite ours. */
+const FIRST_STATUS_MS_MAX = 5000;
+
+/** Undefined for an object that the backup has without a status. */
+export function statusStages(
+  { transport }: Client,
+  object: KubernetesObject,
+  work: Work,
+): Stages | undefined {
+  if (!statusOf(object)) return undefined;
+  const bare = patched(object, { status: null });
+  const status = keptStatusOf(object) ?? {};
+  if (Object.keys(status).length === 0) return { first: bare, finish: async () => {} };
+  const pause = pauseOf(object);
+  const patch = async (path: string, body: object) => {
+    const contentType = 'application/merge-patch+json';
+    const reply = await transport.request({ method: 'PATCH', path, contentType, body });
+    return reply as unknown as KubernetesObject;
+  };
+  const finish = async (path: string) => {
+    if (pause) {
+      const get = async () =>
+        (await transport.request({ method: 'GET', path })) as unknown as KubernetesObject;
+      const timeoutMs = Math.min(FIRST_STATUS_MS_MAX, timeoutOf(work));
+      const { last } = await poll(get, (live) => !!statusOf(live), { ...work, timeoutMs });
+      // An earlier run has resumed it, so the status is the operator's by now.
+      if (!pauseOf(last)?.isPaused && statusOf(last)) return;
+    }
+    const { metadata } =
+      (await patch(`${path}/status`, { status }).catch(ignoring(isNotFound))) ??
+      (await patch(path, { status }));
+    if (!pause || pause.isPaused) return;
+    // If the status has changed meanwhile, the conflict makes the queue write it again.
+    const { resourceVersion } = metadata;
+    const resume = pause.resume as { metadata?: object };
+    await patch(path, { ...resume, metadata: { ...resume.metadata, resourceVersion } });
+  };
+  return { first: pause ? patched(bare, pause.suspend) : bare, finish };
+}

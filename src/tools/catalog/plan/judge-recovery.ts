@@ -1,0 +1,82 @@
+// Applies what the catalog knows about restoring operators to one object.
+import { isJsonObject } from '../../../core/api/meta/object.ts';
+import type { Json, JsonObject, KubernetesObject } from '../../../core/api/meta/object.ts';
+import { applyMergePatch } from '../../../core/api/meta/patch/merge-patch.ts';
+import { OTHER_ACTIONS, RECOVERIES } from './recoveries.ts';
+import type { Match, Path } from './recovery.ts';
+
+type Typed = Pick<KubernetesObject, 'apiVersion' | 'kind'>;
+
+export const isCustom = ({ apiVersion }: Typed) => /\..*(?<!\.k8s\.io)\//.test(apiVersion);
+export const recoveryOf = ({ apiVersion }: Typed) =>
+  RECOVERIES.find(({ groups }) => groups.some((group) => apiVersion.startsWith(`${group}/`)));
+export const storeOf = (object: Typed) =>
+  recoveryOf(object)?.stores?.find(({ kind }) => kind === object.kind);
+
+export const statusOf = (object: KubernetesObject) => (object as { status?: JsonObject }).status;
+export const conditionsOf = (object: KubernetesObject) =>
+  valuesAt(object, ['status', 'conditions']).flat(1).filter(isJsonObject);
+
+export function valuesAt(value: unknown, [key, ...rest]: Path): Json[] {
+  if (key === undefined) return (value ?? '') === '' ? [] : [value as Json];
+  const parents = [value].flat().filter(isJsonObject);
+  return parents.flatMap((parent) => valuesAt(parent[key], rest));
+}
+
+export const patchAt = (path: Path, value: Json) =>
+  path.reduceRight<Json>((inner, key) => ({ [key]: inner }), value);
+
+export const isMatch = (object: unknown, { path, value }: Match) =>
+  valuesAt(object, path).some((one) => !value || (typeof one !== 'object' && value.test(`${one}`)));
+
+/** True for an object of an unknown operator whose name suggests a one-time action. */
+export const soundsLikeAction = (object: KubernetesObject) =>
+  isCustom(object) &&
+  !recoveryOf(object) &&
+  OTHER_ACTIONS.kind.test(object.kind) &&
+  !OTHER_ACTIONS.schedules.some((path) => isMatch(object, { path }));
+
+/** A known action counts in any state: one that was running during the backup has ended since. */
+export function isPastAction(object: KubernetesObject): boolean {
+  if (soundsLikeAction(object)) return Object.keys(keptStatusOf(object)!).length > 0;
+  return (recoveryOf(object)?.actions ?? []).some(
+    (one) =>
+      one.kinds.includes(object.kind) &&
+      (!one.if || isMatch(object, one.if)) &&
+      !(one.unless && isMatch(object, one.unless)),
+  );
+}
+
+/**
+ * What a backup stores of the status: what the operator needs back, or the proof that an unknown
+ * action has ended. It is never a sign of health. Undefined for the kinds that need nothing.
+ */
+export function keptStatusOf(object: KubernetesObject): JsonObject | undefined {
+  if (soundsLikeAction(object)) {
+    const { states, end } = OTHER_ACTIONS;
+    const ended = states.filter((path) => isMatch(statusOf(object), { path, value: end }));
+    return partOfStatus(object, ended, (type) => end.test(type));
+  }
+  const { status = [], conditions = [] } = storeOf(object) ?? {};
+  if (status.length + conditions.length === 0) return undefined;
+  return partOfStatus(object, status, (type) => conditions.includes(type));
+}
+
+function partOfStatus(
+  object: KubernetesObject,
+  paths: readonly Path[],
+  isWanted: (conditionType: string) => boolean,
+): JsonObject {
+  const conditions = conditionsOf(object)
+    .filter(({ type, status }) => status === 'True' && isWanted(type as string))
+    .map(({ observedGeneration: _generation, ...condition }) => condition);
+  return paths
+    .flatMap((path) => valuesAt(statusOf(object), path).map((value) => patchAt(path, value)))
+    .reduce(applyMergePatch, conditions.length > 0 ? { conditions } : {}) as JsonObject;
+}
+
+/** True if the operator of this live object has yet to find its PVCs, and will then own them. */
+export function adoptsClaims(live: KubernetesObject): boolean {
+  const until = storeOf(live)?.adoptsClaimsUntil;
+  return !!until && !isMatch(live, until);
+}

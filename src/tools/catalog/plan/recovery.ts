@@ -1,0 +1,59 @@
+// What an operator needs when its custom resources are created again from a backup.
+
+/** The keys that lead to a field. A list on the way stands for each of its items. */
+export type Path = readonly string[];
+
+export const field = (path: string): Path => path.split('.');
+export const annotation = (key: string): Path => ['metadata', 'annotations', key];
+
+/** It holds if the field is set, and matches `value` if there is one. */
+export interface Match {
+  readonly path: Path;
+  readonly value?: RegExp;
+}
+
+/** Kinds whose objects run once. Only their status says that they have run. */
+export interface Actions {
+  readonly kinds: readonly string[];
+  readonly if?: Match;
+  readonly unless?: Match;
+}
+
+/** A kind whose objects describe a running database, or a part of one. */
+export interface Store {
+  readonly kind: string;
+  /** `Ready` is the condition of that type. */
+  readonly health?: Match | 'Ready';
+  /** The user has stopped it, so it will not become healthy. */
+  readonly stopped?: readonly Match[];
+  /** The fields below `status` that the operator cannot work out again. */
+  readonly status?: readonly Path[];
+  /** The types of the conditions that record a finished step. */
+  readonly conditions?: readonly string[];
+  /** The field of `status` that must match the volumes, and where users can find its value. */
+  readonly identity?: { readonly name: string; readonly source: string };
+  /** Fields that ask for a one-time action, which runs again unless the status comes back. */
+  readonly requests?: readonly Path[];
+  /** The operator reads the status of this kind as soon as it sees the store. */
+  readonly after?: string;
+  /** Until this holds, the operator recognizes restored PVCs by their lack of an owner. */
+  readonly adoptsClaimsUntil?: Match;
+}
+
+/** How users stop the pods of an operator where a restore cannot. */
+export interface ManualStop {
+  /** The label of the pods whose value replaces NAME in the commands. */
+  readonly label: string;
+  /** The pods come back even while their operator is paused. */
+  readonly isAlwaysNeeded?: true;
+  readonly stop: readonly string[];
+  readonly start: readonly string[];
+}
+
+export interface Recovery {
+  readonly name: string;
+  readonly groups: readonly string[];
+  readonly actions?: readonly Actions[];
+  readonly stores?: readonly Store[];
+  readonly manualStop?: ManualStop;
+}
