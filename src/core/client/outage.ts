@@ -2,6 +2,7 @@
 import { humanDuration } from '../api/meta/duration.ts';
 import { foregroundClock, sleep, steadyMs, systemClock, type Clock } from '../base/clock.ts';
 import { errorMessage } from '../base/errors.ts';
+import { unlessAborted } from './abort.ts';
 
 /** Two minutes of absence, and the time that a server needs to start. */
 export const OUTAGE_MS_MAX = 180_000;
@@ -42,7 +43,9 @@ export class Outages {
     let sinceMs: number | undefined;
     for (let pauseMs = PAUSES.firstMs; ; pauseMs = Math.min(2 * pauseMs, PAUSES.lastMs)) {
       try {
-        const result = await attempt();
+        // A cleanup gets its first try, but Ctrl-C does not wait for a server that drops packets.
+        const isWaiting = sinceMs !== undefined && this.#isReported;
+        const result = await unlessAborted(attempt(), isWaiting ? signal : undefined);
         [this.#sinceMs, this.#isReported] = [undefined, false];
         return result;
       } catch (error) {

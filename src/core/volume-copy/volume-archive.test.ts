@@ -9,6 +9,7 @@ import { gzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { noGnuPrograms, skipWithout } from '../../cluster/node/runtime/needs-tools.fixture.ts';
 import { ENDED, type Packing } from './archive-scripts.ts';
+import { BrokenScript } from './broken-script.ts';
 import { CHECK_COPY, COPY_VOLUME } from './copy-scripts.ts';
 import { decompress } from './decompress.ts';
 import type { Shell } from './helper-job.ts';
@@ -65,6 +66,24 @@ describe.skipIf(noGnuPrograms)('replacing the contents of a volume', () => {
       shell.exec(script.replace(/^stat -f.*/, `echo 4096 ${blocks} 0 0`), streams),
   });
   beforeEach(() => writeFileSync(at('to/old'), Buffer.alloc(2 ** 20, 1)));
+
+  it.each(['tar --list', 'tar --extract', 'mv -t'])(
+    'outlasts a connection that breaks after `%s` has run',
+    async (program) => {
+      let recoveries = 0;
+      const breaking: Shell = {
+        async exec(script, streams) {
+          const outcome = await shell.exec(script, streams);
+          if (recoveries > 0 || !script.includes(program)) return outcome;
+          throw new BrokenScript('broken', async () => void recoveries++);
+        },
+      };
+      const volume = await replacementOf(breaking, await read(shell));
+      await replace(breaking, { ...volume, isStaged: await stage(breaking, volume, work) }, work);
+      expect([recoveries, readdirSync(at('to'))]).toEqual([1, ['file']]);
+      expect(readFileSync(at('to/file'), 'utf8')).toBe('content');
+    },
+  );
 
   it('keeps the old files until the new ones are unpacked', async () => {
     chmodSync(at('from'), 0o750);

@@ -100,3 +100,5 @@ if (hasSnapshots === 'true') {
 await installStorageClasses();
 controlVolumes(context);
 for (const runnable of [recorder, informers, ...controllers]) await runnable.start();
+// While the API server is down, no connection keeps this process alive.
+setInterval(() => {}, 3600_000);

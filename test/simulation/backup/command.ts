@@ -1,7 +1,7 @@
 // One run of `backup` or `restore`, which may be killed or interrupted at any of its steps. The
 // scripts of its helper pods really run, with this machine's shell, on the directories of the
 // volumes.
-import { spawn } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { once, setMaxListeners } from 'node:events';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
@@ -11,12 +11,15 @@ import { pods } from '../../../src/core/api/resources.ts';
 import { isResourcePath } from '../../../src/cluster/apiserver/request-info.ts';
 import { OrdinalError } from '../../../src/core/base/errors.ts';
 import { createClient } from '../../../src/core/client/create-client.ts';
+import { StreamFailure } from '../../../src/core/client/exec-stream.ts';
 import type { ExecCommand, ExecOutcome } from '../../../src/core/client/exec.ts';
 import type { OpenCluster } from '../../../src/core/client/open-cluster.ts';
 import type { TransportRequest } from '../../../src/core/client/transport.ts';
 import { GROUP } from './random-cluster.ts';
 import type { Site } from './site.ts';
 import type { VirtualTime } from './virtual-time.ts';
+import { stopScript } from '../../../src/core/volume-copy/broken-script.ts';
+import { Network, type Outage } from './network.ts';
 
 export interface Blow {
   readonly type: 'kill' | 'interrupt';
@@ -29,6 +32,7 @@ export interface CommandOptions {
   readonly time: VirtualTime;
   readonly namespace: string;
   readonly blow: Blow | undefined;
+  readonly outage: Outage | undefined;
   /** May throw the server's refusal. */
   readonly admit: (request: TransportRequest) => void;
   /** The directories whose files cannot be read. */
@@ -59,10 +63,14 @@ export class Command {
   readonly #interruption = new AbortController();
   readonly #death = new AbortController();
   readonly #burial = new AbortController();
+  readonly #network: Network;
+  /** The scripts that still run, by the script that stops each. */
+  readonly #running = new Map<string, ChildProcess>();
   #steps = 0;
 
   constructor(options: CommandOptions) {
     this.#options = options;
+    this.#network = new Network(options.outage, options.time.clock);
     const { site, namespace } = options;
     const transport = {
       ...site.client.transport,
@@ -87,6 +95,7 @@ export class Command {
 
   async #step(counts = true): Promise<void> {
     const { blow } = this.#options;
+    if (counts) this.#network.step();
     if (counts && ++this.#steps === blow?.step) {
       this.wasStruck = true;
       if (blow.type === 'kill') this.#death.abort();
@@ -101,6 +110,7 @@ export class Command {
     const { site, time, admit } = this.#options;
     const isWrite = request.method !== 'GET' && !request.query?.['dryRun'];
     await this.#step(isWrite);
+    this.#network.checkRequest();
     admit(request);
     const isDiscovery = !isResourcePath(request.path) && request.path !== '/version';
     const reply = isDiscovery
@@ -108,16 +118,21 @@ export class Command {
       : site.client.transport.request(request);
     await Promise.allSettled([reply]);
     await this.#step(isWrite);
+    this.#network.checkRequest();
     return withoutBuiltInDefinitions(await reply);
   }
 
   async #exec(call: ExecCommand): Promise<ExecOutcome> {
     const { site, time, unreadable } = this.#options;
-    await this.#step(false);
+    await this.#scriptStep();
     const { spec } = await site.client
       .resource(pods)
-      .get({ namespace: call.namespace, name: call.pod });
+      .get({ namespace: call.namespace, name: call.pod })
+      .catch(() => {
+        throw new StreamFailure('the pod does not exist');
+      });
     const original = call.command.at(-1) ?? '';
+    if (original.includes('/proc/')) return await time.hold(this.#stop(original));
     let script = original;
     for (const { name, mountPath } of spec?.containers[0]?.volumeMounts ?? []) {
       const claim = spec?.volumes?.find((one) => one.name === name)?.persistentVolumeClaim;
@@ -132,16 +147,41 @@ export class Command {
       Promise.race([this.killed, answers.get(script) ?? this.#run(script, call)]),
     );
     await Promise.allSettled([running]);
-    await this.#step(false);
+    await this.#scriptStep();
     const outcome = await running;
     if (isQuestion) answers.set(script, outcome as ExecOutcome);
     return outcome as ExecOutcome;
   }
 
+  async #scriptStep(): Promise<void> {
+    await this.#step(false);
+    this.#network.step();
+    this.#network.checkStream();
+  }
+
+  /** The real script would search all processes of this machine. */
+  async #stop(script: string): Promise<ExecOutcome> {
+    const child = this.#running.get(script);
+    if (child) {
+      process.kill(-child.pid!, 'SIGKILL');
+      await once(child, 'exit');
+    }
+    return { exitCode: 0, stdout: Buffer.alloc(0), stderr: Buffer.alloc(0) };
+  }
+
   async #run(script: string, call: ExecCommand): Promise<ExecOutcome> {
     const { stdin = '', onStdout, onStderr, signal } = call;
     // The streams of a child process are sockets, which a script cannot open as /dev/fd/N.
-    const child = spawn('sh', ['-c', `exec 9>&2; { ( ${script}\n) 2>&9; echo "\n$?" >&9; } | cat`]);
+    const child = spawn(
+      'sh',
+      ['-c', `exec 9>&2; { ( ${script}\n) 2>&9; echo "\n$?" >&9; } | cat`],
+      { detached: true },
+    );
+    const stop = stopScript(call.command.at(-2) ?? '');
+    this.#running.set(
+      stop,
+      child.once('exit', () => this.#running.delete(stop)),
+    );
     const end = () => [child.stdin, child.stdout].forEach((stream) => stream.destroy());
     const ending = AbortSignal.any([this.#death.signal, ...(signal ? [signal] : [])]);
     ending.addEventListener('abort', end);
@@ -166,13 +206,15 @@ export class Command {
     const feeding = pipeline(input, child.stdin).catch((error: Error) => {
       if (!isClosedEarly(error)) throw error;
     });
+    const reading = read();
     try {
-      const [stdout, errors] = await Promise.all([read(), readErrors(), feeding]);
+      const [stdout, errors] = await Promise.all([reading, readErrors(), feeding]);
       const [, stderr = '', code] = /^(.*)\n(\d+)\n$/s.exec(errors.toString()) ?? [];
       return { exitCode: Number(code ?? 1), stdout, stderr: Buffer.from(stderr) };
     } finally {
       ending.removeEventListener('abort', end);
       end();
+      if (!ending.aborted) await reading.catch(() => {});
       signal?.throwIfAborted();
     }
   }
@@ -180,6 +222,7 @@ export class Command {
   async *#counted(pieces: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
     for await (const piece of pieces) {
       await this.#step();
+      this.#network.checkStream();
       yield piece;
     }
   }

@@ -15,6 +15,7 @@ import { errorMessage } from '../../../src/core/base/errors.ts';
 import { seededRandom, type Random } from '../../../src/core/base/random.ts';
 import type { Violation } from '../world.ts';
 import { Command, type CommandOptions } from './command.ts';
+import { drawOutage, OF_OUTAGE } from './network.ts';
 import { Site } from './site.ts';
 import { VirtualTime } from './virtual-time.ts';
 
@@ -27,6 +28,9 @@ export interface BackupRun {
 
 /** By then the cluster has deleted what a killed command left. */
 export const LEASE_OVER_MS = 75_000;
+
+/** The seeds below this one have no outages, because tests rely on their exact course. */
+const FIRST_SEED_WITH_OUTAGES = 20;
 
 export class Violated extends Error {
   readonly invariant: string;
@@ -48,10 +52,12 @@ export class Stage {
   readonly killed = new Map<Command, Promise<unknown>>();
   readonly #seed: number;
   readonly #sites: Site[] = [];
+  readonly #outages: Random;
   #blows = 0;
 
   constructor(seed: number) {
     [this.#seed, this.random] = [seed, seededRandom(seed)];
+    this.#outages = seededRandom(seed ^ 0x3c3c3c);
   }
 
   oneIn = (count: number) => this.random.integer(count) === 0;
@@ -98,12 +104,15 @@ export class Stage {
   /** Returns the command's warnings, or undefined if it was struck. Throws what it throws. */
   async command(
     title: string,
-    options: Omit<CommandOptions, 'time'>,
+    options: Omit<CommandOptions, 'time' | 'outage'>,
     call: (command: Command) => Promise<unknown>,
   ): Promise<string[] | undefined> {
     const { time } = this;
-    const command = new Command({ ...options, time });
-    this.trace.push(`${title} ${JSON.stringify(options.blow ?? '')}`);
+    const outage = this.#seed < FIRST_SEED_WITH_OUTAGES ? undefined : drawOutage(this.#outages);
+    const command = new Command({ ...options, time, outage });
+    this.trace.push(
+      `${title} ${JSON.stringify(options.blow ?? '')} ${JSON.stringify(outage ?? '')}`,
+    );
     const running = call(command);
     try {
       const outcome = await time.complete(Promise.race([running, command.killed]));
@@ -114,13 +123,21 @@ export class Stage {
         );
     } catch (error) {
       this.trace.push(`  failed: ${errorMessage(error)}`);
+      if (!command.wasStruck) checkOutlasted(command, errorMessage(error));
       if (!command.wasStruck) throw Object.assign(error as Error, { warnings: command.warnings });
     } finally {
       this.trace.push(...command.warnings.map((warning) => `  ${warning}`));
     }
+    if (!command.wasStruck) checkOutlasted(command);
     if (!command.wasStruck) return command.warnings;
     this.#blows++;
     await time.pass(this.oneIn(3) ? LEASE_OVER_MS : 10);
     return undefined;
   }
+}
+
+function checkOutlasted({ warnings }: Command, error = ''): void {
+  const losses = warnings.filter((line) => /^(left out|not restored):/.test(line));
+  const blamed = [error, ...losses].find((line) => OF_OUTAGE.test(line));
+  if (blamed) throw new Violated('outlastsOutages', blamed);
 }

@@ -9,7 +9,7 @@ import { nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { memberOf } from '../../../core/volume-copy/plan/member.ts';
 import { claimUsers } from './claim-users.ts';
-import { refuseUnstoppable, stopVerdict } from '../create/plan-stop.ts';
+import { isRefusalFinal, refuseUnstoppable, stopVerdict } from '../create/plan-stop.ts';
 
 const named = (name: string) => ({ namespace: 'shop', name });
 const using = (...claims: string[]) => ({
@@ -77,6 +77,22 @@ describe('stopping db-0', () => {
     expect(verdict(majority, [true, false, true, true, true]).obstacle).toBeUndefined();
     expect(verdict(majority, [true, false, true]).obstacle).toContain('minAvailable needs 2');
     expect(verdict(majority, [false, false, true]).obstacle).toBeUndefined();
+  });
+
+  it.each([
+    [true, {}],
+    [false, { currentHealthy: 1 }],
+    [false, { observedGeneration: 1 }],
+    [false, { disruptedPods: { 'db-1': '2026-01-01T00:00:00Z' } }],
+  ])('gives up on a budget (%s) only if its status is current: %j', (isFinal, late) => {
+    const pods = [podOf(0, true), podOf(1, true)];
+    const status = { disruptionsAllowed: 0, currentHealthy: 2, observedGeneration: 2, ...late };
+    const budgets = [
+      { metadata: { generation: 2 }, spec: { selector: {} }, status } as PodDisruptionBudget,
+    ];
+    expect(
+      isRefusalFinal({ set: setWith({}), pod: pods[0]!, isLeader: false, pods, budgets }),
+    ).toBe(isFinal);
   });
 
   it('needs a ready member to take over if it leads', () => {

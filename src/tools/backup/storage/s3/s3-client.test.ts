@@ -2,6 +2,8 @@ import { expect, it, onTestFinished } from 'vitest';
 import { endpointOf, s3Client } from './s3-client.ts';
 import { startS3Server } from '../../testing/s3-server.ts';
 import { s3Settings } from './s3-settings.ts';
+import { ManualClock } from '../../../../core/base/manual-clock.ts';
+import { passTimeUntil } from '../../../../core/client/testing/pass-time.ts';
 
 it.each([
   ['backups', 'eu-central-1', 'https://backups.s3.eu-central-1.amazonaws.com'],
@@ -22,3 +24,29 @@ it('an upload has a checksum, and is tried again when the line was too slow', as
   expect(server.timeouts).toBe(0);
   await expect(client.get('a/b', 6)).rejects.toThrow('larger than the limit');
 });
+
+it.each([503, 404])(
+  'outlasts two minutes of HTTP %i, once the bucket has answered',
+  async (code) => {
+    const bucket = `away-${code}`;
+    const server = await startS3Server(bucket);
+    onTestFinished(() => server.stop());
+    const [clock, warnings] = [new ManualClock(0), [] as string[]];
+    const patience = {
+      clock,
+      signal: new AbortController().signal,
+      warn: (text: string) => warnings.push(text),
+    };
+    const client = s3Client(bucket, await s3Settings(server.environment), patience);
+    let endMs = 15_000;
+    server.refuse = () => (clock.now() < endMs ? [code, 'no backend'] : undefined);
+    await expect(passTimeUntil(clock, client.get('a', 7))).rejects.toMatchObject({
+      code: 'ORD_S3',
+    });
+    endMs = 0;
+    await client.put('a', Buffer.from('content'));
+    endMs = clock.now() + 120_000;
+    expect(await passTimeUntil(clock, client.get('a', 7))).toEqual(Buffer.from('content'));
+    expect(warnings.at(-1)).toContain(`waiting up to 3m for the bucket ${bucket}`);
+  },
+);
