@@ -64,6 +64,7 @@ const entryPoints = [
   'test/minio/vitest.config.ts',
   'test/mongodb/vitest.config.ts',
   'test/move/vitest.config.ts',
+  'test/real/outages.mjs',
   'test/real/run.mjs',
   'test/seed-properties.ts',
   'test/real/storage/bundle.mjs',

@@ -100,8 +100,10 @@ describeWithPods('volumes of a server that is killed again and again', () => {
   const whileKilled = async (...acts: ((isFirst: boolean) => Promise<unknown>)[]) => {
     const moment = random.integer(KILL_MS_MAX);
     const killed = new Promise((resolve) => setTimeout(resolve, moment)).then(async () => {
+      // A backup or a restore waits for the server at this address.
+      const { port } = new URL(server.ready.server);
       await server.kill();
-      await server.start();
+      await server.start('--port', port);
     });
     const tries = await Promise.allSettled(acts.map((act) => act(true)));
     await killed;

@@ -70,8 +70,10 @@ export async function restore(given: OpenCluster, options: RestoreOptions): Prom
     toApplyAgain: [],
   };
   if (set && options.inPlace) {
-    const { members, made } = await startingAgain(work, (attempt) =>
-      restoreInPlace(cluster, { backup, subject: set, options }, attempt),
+    const { members, made } = await restoreInPlace(
+      cluster,
+      { backup, subject: set, options },
+      work,
     );
     return { ...inPlace, made, member: members.join(', ') };
   }

@@ -2,6 +2,7 @@
 // that none of its members can pass its newer data on to the others.
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
+import { startingAgain } from '../../../../core/volume-copy/start-again.ts';
 import type { Work } from '../../../../core/volume-copy/work.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import type { SetName } from '../../objects/set-name.ts';
@@ -15,7 +16,7 @@ import { awaitPodsOfDeletedNodes } from './lost-claims.ts';
 import { previousData, type ReplaceOptions } from './previous-data.ts';
 import { replaceData } from './replace-data.ts';
 import { restoreObjects } from '../objects/restore-objects.ts';
-import { selectObjects } from '../objects/restore-selection.ts';
+import { selectObjects, type Wanted } from '../objects/restore-selection.ts';
 import { awaitOperators, readOperated, type Operated } from '../operators/await-operators.ts';
 
 interface InPlace {
@@ -31,32 +32,11 @@ export async function restoreInPlace(
   work: Work,
 ): Promise<{ members: string[]; made: number }> {
   const { client } = cluster;
-  const { namespace } = subject;
   const all = selectObjects(backup, { set: storedSubject(backup, subject) });
-  const claims = all.flatMap(({ volume }) => volume?.claim ?? []);
-  await awaitPodsOfDeletedNodes(client, { namespace, claims }, work);
-  const { workloads, members, missing } = await planInPlace(cluster, { backup, subject }, work);
-  refuseOtherBackup(members, { backup, options });
-  const sets = workloads.filter(isSet);
-  const previous = await previousData(
-    cluster,
-    { options, backup, subject, members, sets, missing },
+  // Once the application may have started on its new data, nothing is written again.
+  const { members, missing, previous, restored, objects, before } = await startingAgain(
     work,
-  );
-  const objects = all.map(({ object }) => object);
-  let before: Operated | undefined;
-  const beforeStart = async () => {
-    before = await readOperated(client, objects);
-    const names = await resetRecords(client, { sets, stored: backup.objects });
-    if (names.length > 0)
-      work.warn(`the application's records in these ConfigMaps were reset: ${names.join(', ')}`);
-  };
-  const { record, save } = previous;
-  const { suspend } = options;
-  const restored = await replaceData(
-    cluster,
-    { backup, members, suspend, record, save, beforeStart },
-    work,
+    (attempt) => planAndReplace(cluster, { backup, subject, options, all }, attempt),
   );
   const replaced = await previous.find();
   if (replaced) options.onReplaced?.(replaced);
@@ -85,6 +65,41 @@ export async function restoreInPlace(
   const doubt = weakProofOf(pods);
   if (doubt) work.warn(`${doubt}; check the data yourself`);
   return { members: members.map(({ member }) => member.name), made };
+}
+
+async function planAndReplace(
+  cluster: OpenCluster,
+  { backup, subject, options, all }: InPlace & { readonly all: readonly Wanted[] },
+  work: Work,
+) {
+  const { client } = cluster;
+  const { namespace } = subject;
+  const claims = all.flatMap(({ volume }) => volume?.claim ?? []);
+  await awaitPodsOfDeletedNodes(client, { namespace, claims }, work);
+  const { workloads, members, missing } = await planInPlace(cluster, { backup, subject }, work);
+  refuseOtherBackup(members, { backup, options });
+  const sets = workloads.filter(isSet);
+  const previous = await previousData(
+    cluster,
+    { options, backup, subject, members, sets, missing },
+    work,
+  );
+  const objects = all.map(({ object }) => object);
+  let before: Operated | undefined;
+  const beforeStart = async () => {
+    before = await readOperated(client, objects);
+    const names = await resetRecords(client, { sets, stored: backup.objects });
+    if (names.length > 0)
+      work.warn(`the application's records in these ConfigMaps were reset: ${names.join(', ')}`);
+  };
+  const { record, save } = previous;
+  const { suspend } = options;
+  const restored = await replaceData(
+    cluster,
+    { backup, members, suspend, record, save, beforeStart },
+    work,
+  );
+  return { members, missing, previous, restored, objects, before };
 }
 
 function refuseOtherBackup(
