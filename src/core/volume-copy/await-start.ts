@@ -17,6 +17,7 @@ export const CLAIMS_GATE = 'ordinal.dev/claims';
 /** A pod that is terminating may be in the way for a moment. */
 const UNSCHEDULABLE_MS_MAX = 6000;
 const EVENTS_EVERY_MS = 2000;
+const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
 
 export interface AwaitedHelper {
   readonly namespace: string;
@@ -115,9 +116,25 @@ class HelperWatch {
       if (reason === 'BackoffLimitExceeded' && !pod) throw this.#failure('failed before it ran');
       if (reason === 'FailedScheduling' || reason === 'FailedCreate') continue;
       this.obstacle = `${reason}: ${message}`;
+      if (message.includes('PVC is not bound')) await this.#selectNode(pod?.spec?.nodeName);
       // The API server learns a moment later that the node may read the pod's PVCs.
       if (message.includes('no relationship found')) continue;
       this.#report(`is still waiting: ${this.obstacle}`);
+    }
+  }
+
+  /**
+   * After an outage, the scheduler may still see an earlier, bound PVC of the same name. It then
+   * assigns the pod without requesting a volume, and never returns to it.
+   */
+  async #selectNode(node: string | undefined): Promise<void> {
+    const { namespace, claims } = this.#helper;
+    const api = this.#client.resource(persistentVolumeClaims);
+    for (const name of node ? claims : []) {
+      const { metadata, spec } = await api.get({ namespace, name });
+      if (spec?.volumeName || metadata.annotations?.[SELECTED_NODE]) continue;
+      const body = { metadata: { uid: metadata.uid, annotations: { [SELECTED_NODE]: node } } };
+      await api.patch({ namespace, name }, { type: 'merge', body });
     }
   }
 

@@ -9,6 +9,7 @@ import { execInPod, type ExecCommand, type ExecOutcome } from '../client/exec.ts
 import type { OpenCluster } from '../client/open-cluster.ts';
 import { Outages, Unavailable } from '../client/outage.ts';
 import { BrokenScript, markedCommand, stopScript } from './broken-script.ts';
+import { interruptionsWithoutKubelet } from './leased-job.ts';
 import { progressOf } from './plan/pod-progress.ts';
 import type { Work } from './work.ts';
 
@@ -40,7 +41,13 @@ export class HelperShell {
       const failure = this.#failure(cause);
       if (!(cause instanceof StreamFailure || cause instanceof ExecFailure)) throw failure;
       throw new BrokenScript(failure.message, async () => {
-        await this.#outages.outlast(() => this.#stop(id, signals));
+        await this.#outages
+          .outlast(() => this.#stop(id, signals))
+          .catch((error: unknown) => {
+            if (this.#outages.isOngoing && error instanceof Error)
+              interruptionsWithoutKubelet.add(error);
+            throw error;
+          });
         this.#work.warn(`${failure.message}; repeating that step`);
       });
     }
@@ -76,7 +83,9 @@ export class HelperShell {
   }
 
   #failure(cause: unknown): OrdinalError {
-    const message = `helper pod ${keyOf(this.#pod)}: ${errorMessage(cause)}`;
+    // The API server quotes its request to the kubelet, which contains the whole script.
+    const reason = errorMessage(cause).replace(/\?command=[^"\s]*/, '');
+    const message = `helper pod ${keyOf(this.#pod)}: ${reason}`;
     return new OrdinalError('ORD_VOLUME_DATA', message, { cause });
   }
 }

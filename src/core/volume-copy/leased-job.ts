@@ -9,6 +9,7 @@ import { nameSuffix, systemRandom } from '../base/random.ts';
 import type { Client } from '../client/client.ts';
 import { OUTAGE_MS_MAX } from '../client/outage.ts';
 import { untilSeen } from '../client/until-seen.ts';
+import { HelperLost } from './start-again.ts';
 import { timeoutOf, type Work } from './work.ts';
 
 export const MANAGED_BY = 'app.kubernetes.io/managed-by';
@@ -65,10 +66,9 @@ export async function createLeasedJob(
   const remove = async () => {
     const preconditions = { uid: uidOf(job) };
     await api.delete({ namespace, name }, { propagationPolicy: 'Foreground', preconditions });
-    const timeoutMs = Math.min(timeoutOf(work), REMOVAL_MS_MAX);
     // The wait ends with NotFound.
     const look = async () => void (await api.get({ namespace, name }));
-    await untilSeen(look, { timeoutMs, what: `Job ${name} is deleted`, isEager: true });
+    await untilSeen(look, { ...removalWait(work), what: `Job ${name} is deleted`, isEager: true });
   };
   const removeOrWarn = async () => {
     endLease();
@@ -86,6 +86,17 @@ export async function createLeasedJob(
     createdMs: Date.parse(job.metadata.creationTimestamp ?? ''),
     remove: () => (removal ??= removeOrWarn()),
   };
+}
+
+/** The reasons of interruptions that came while a kubelet was down. Its pods cannot be deleted. */
+export const interruptionsWithoutKubelet = new WeakSet<Error>();
+
+function removalWait(work: Work) {
+  const reason = work.signal.reason as Error;
+  // Controllers return late from an outage, and the next attempt must not meet this Job's pod.
+  if (reason instanceof HelperLost) return { timeoutMs: OUTAGE_MS_MAX, signal: reason.signal };
+  if (interruptionsWithoutKubelet.has(reason)) return { timeoutMs: 0 };
+  return { timeoutMs: Math.min(timeoutOf(work), REMOVAL_MS_MAX) };
 }
 
 interface Lease {

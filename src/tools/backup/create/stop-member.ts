@@ -27,6 +27,8 @@ import { isRefusalFinal, stopVerdict, works } from './plan-stop.ts';
 /** Even a refusal that looks final may end, as when an operator changes its budget. */
 const REFUSED_MS_MAX = 8000;
 const REPORT_AFTER_MS = 3000;
+/** After an outage, the helper may outlive its removal, or the scheduler may still see it. */
+const WAKE_EVERY_MS = 20_000;
 
 interface Stopping {
   readonly set: AnySet;
@@ -82,14 +84,22 @@ export function stoppableMember(
     checkStillStopped,
     async awaitReturn(signal = work.signal) {
       if (!member.pod || !works(member.pod)) return;
+      let wokenMs = steadyMs(systemClock);
       const isBack = async () => {
         const pod = await read();
+        if (isRepelled(pod) && steadyMs(systemClock) - wokenMs > WAKE_EVERY_MS) {
+          await wakeSuccessor();
+          wokenMs = steadyMs(systemClock);
+        }
         return pod && works(pod) ? true : undefined;
       };
       await untilSeen(isBack, { ...waiting, signal, what: `pod ${member.name} is ready again` });
     },
   };
 }
+
+const isRepelled = (pod: Pod | undefined) =>
+  pod?.status?.conditions?.some(({ message }) => message?.includes('existing pods anti-affinity'));
 
 async function evict(
   cluster: OpenCluster,
