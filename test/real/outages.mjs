@@ -156,11 +156,11 @@ async function play({ name, namespace, verb, flags, checksum }, { port, message 
   await kubectl(namespace, 'delete', 'namespace', namespace, '--wait=false');
 }
 
-async function playOutage(outage) {
+async function playOutage(outage, batch) {
   const { promise: released, resolve: release } = Promise.withResolvers();
-  const relays = await Promise.all(CASES.map(({ at }) => startRelay(at * VOLUME_BYTES, released)));
+  const relays = await Promise.all(batch.map(({ at }) => startRelay(at * VOLUME_BYTES, released)));
   const { message, begin, end } = OUTAGES[outage];
-  const cases = CASES.map((one) => ({ ...one, namespace: `${outage}-${one.name}` }));
+  const cases = batch.map((one) => ({ ...one, namespace: `${outage}-${one.name}` }));
   const checksums = await Promise.all(cases.map(prepare));
   const plays = cases.map(async (one, index) => {
     await play({ ...one, checksum: checksums[index] }, { ...relays[index], message }).catch(
@@ -189,7 +189,11 @@ try {
   await cluster('up', '--nodes', '1');
   try {
     await cluster('image', 'node');
-    for (const outage of chosen) await playOutage(outage);
+    for (const outage of chosen) {
+      // The time in which a relay waits for the slower cases adds to an outage of the bucket.
+      const batches = outage === 'bucket' ? Object.groupBy(CASES, ({ at }) => at > 1) : [CASES];
+      for (const batch of Object.values(batches)) await playOutage(outage, batch);
+    }
   } finally {
     await cluster('down');
   }
