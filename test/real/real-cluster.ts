@@ -10,7 +10,7 @@ import { prepareCluster } from '../scenarios/profiles.ts';
 const SCRIPT = fileURLToPath(new URL('cluster.sh', import.meta.url));
 const SYSTEM = 'ordinal-system';
 
-/** Installs the controller in the running cluster of a directory. run.mjs starts and stops that. */
+/** Opens the running cluster of a directory. run.mjs starts and stops that. */
 export async function openRealCluster(directory: string): Promise<Cluster> {
   const script = async (verb: string, ...args: readonly string[]) => {
     const argv = [SCRIPT, verb, directory, ...args];
@@ -18,6 +18,8 @@ export async function openRealCluster(directory: string): Promise<Cluster> {
   };
   const api = new Api(join(directory, 'kubeconfig'));
   const loadImage = oncePerKey((name) => script('image', name));
+  const install = ['install', '--image', 'localhost/ordinal:test', '--with', 'mongodb'];
+  const manifests = await api.ordinal(install);
   let restarting: Promise<void> | undefined;
   const cluster: Cluster = {
     kind: 'real',
@@ -31,6 +33,11 @@ export async function openRealCluster(directory: string): Promise<Cluster> {
     reach: (server) => script('forward', new URL(server).port),
     cut: async (node) => void (await script('cut', node)),
     heal: async (node) => void (await script('heal', node)),
+    async installController() {
+      await loadImage('controller');
+      await api.apply(manifests);
+      await api.kubectl(['rollout', 'status', 'deployment', '-n', SYSTEM, '--timeout=180s']);
+    },
     // Scenarios that ask at the same time share one restart.
     restartController: () =>
       (restarting ??= restartController(api).finally(() => (restarting = undefined))),
@@ -47,12 +54,8 @@ export async function openRealCluster(directory: string): Promise<Cluster> {
   };
   // The taints come first, so that the controller stays off the nodes that scenarios disturb.
   await prepareCluster(cluster);
-  await loadImage('controller');
-  const install = ['install', '--image', 'localhost/ordinal:test', '--with', 'mongodb'];
-  await api.apply(await api.ordinal(install));
-  await api.kubectl(['rollout', 'status', 'deployment', '-n', SYSTEM, '--timeout=180s']);
-  // A cluster that was used before still runs the controller of an earlier build.
-  await restartController(api);
+  // A cluster that was used before still has the controller.
+  await api.kubectl(['delete', '-f', '-', '--ignore-not-found'], manifests);
   return cluster;
 }
 

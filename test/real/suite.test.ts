@@ -11,4 +11,5 @@ const options = JSON.parse(process.env['SCENARIO_OPTIONS'] ?? '') as Selection &
 defineSuite(
   () => (options.cluster === 'real' ? openRealCluster(options.directory) : startEmbeddedCluster()),
   selectRuns(options),
+  options.cluster,
 );

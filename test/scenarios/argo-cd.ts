@@ -162,6 +162,7 @@ async function recoverPinned(
 
 export const argoCdScenario: Scenario = {
   name: 'argo-cd',
+  withoutController: true,
   profiles: ['hardened'],
   runsAlone: true,
   needsRealCluster: true,

@@ -25,7 +25,7 @@ function postgresql(volume: object) {
   return { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'pg' }, spec };
 }
 
-const budget = (maxUnavailable: number) => ({
+export const budget = (maxUnavailable: number) => ({
   apiVersion: 'policy/v1',
   kind: 'PodDisruptionBudget',
   metadata: { name: 'db' },
@@ -107,6 +107,7 @@ async function reports(namespace: TestNamespace, rules: readonly string[]) {
 
 export const auditScenario: Scenario = {
   name: 'audit',
+  alsoWithoutController: true,
   // Its members move to other nodes with their volumes, which local volumes cannot do.
   needsRealCluster: true,
   needsImages: true,
@@ -155,14 +156,14 @@ export const auditScenario: Scenario = {
       podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [apart] },
     };
     await db.apply({ pod: { tolerations: ON_POOL.tolerations, affinity } });
-    await cluster.restartController?.();
+    if (namespace.setKind === 'OrdinalSet') await cluster.restartController?.();
     await db.settled(MEMBERS);
     const options = ['--image=localhost/ordinal:test', '--no-verify'];
     const schedule = await namespace.ordinal(
       'integration',
       'backup',
       'pvc/backups',
-      'oset/db',
+      db.word,
       ...options,
     );
     await cluster.api.apply(schedule);

@@ -4,14 +4,17 @@ import { join } from 'node:path';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { volumeSnapshots } from 'ordinalset';
 import { expect } from 'vitest';
+import { budget } from './audit.ts';
 import type { Scenario } from './scenario.ts';
-import type { TestNamespace } from './test-namespace.ts';
 import { sized, type TestSet } from './test-set.ts';
 
 export const TIMEOUT = ['--timeout', '3m'];
 
-export async function deleteWithClaims(namespace: TestNamespace, set: string): Promise<void> {
-  await namespace.kubectl('delete', 'oset', set, '--timeout=120s');
+export async function deleteWithClaims({
+  namespace,
+  word,
+}: Pick<TestSet, 'namespace' | 'word'>): Promise<void> {
+  await namespace.kubectl('delete', word, '--timeout=120s');
   await namespace.kubectl('delete', 'pvc', '--all', '--timeout=120s');
   await namespace.until('no PVC is left', () => namespace.claimNames().length === 0);
 }
@@ -31,6 +34,7 @@ async function cleanedUp({ namespace }: TestSet, claims: readonly string[]): Pro
 export const backupScenarios: readonly Scenario[] = [
   {
     name: 'backup-restore',
+    alsoWithoutController: true,
     images: ['node'],
     async run({ db, namespace, directory }) {
       await db.start(2, { claims: { data: {}, logs: sized('64Mi') } });
@@ -38,7 +42,7 @@ export const backupScenarios: readonly Scenario[] = [
       const [before, claims] = [db.identities([0, 1]), namespace.claimNames()];
       const [identity, keyFile] = [await generateIdentity(), join(directory, 'key.txt')];
       writeFileSync(keyFile, identity);
-      const backup = ['backup', directory, 'oset/db', ...TIMEOUT];
+      const backup = ['backup', directory, db.word, ...TIMEOUT];
       backup.push('--recipient', await identityToRecipient(identity));
       const large =
         'head -c 17900000 /dev/urandom >/logs/large; sync /logs/large; sha256sum </logs/large';
@@ -49,8 +53,8 @@ export const backupScenarios: readonly Scenario[] = [
       expect(db.identities([0, 1])).toEqual(before);
       await cleanedUp(db, claims);
 
-      await deleteWithClaims(namespace, 'db');
-      const restore = ['restore', directory, 'oset/db', ...TIMEOUT];
+      await deleteWithClaims(db);
+      const restore = ['restore', directory, db.word, ...TIMEOUT];
       await expect(namespace.ordinal(...restore)).rejects.toThrow('is encrypted');
       await namespace.ordinal(...restore, '--identity', keyFile);
       await db.running([0, 1]);
@@ -62,16 +66,17 @@ export const backupScenarios: readonly Scenario[] = [
   },
   {
     name: 'restore-in-part',
+    alsoWithoutController: true,
     images: ['node'],
     async run({ db, namespace, directory, otherNamespace }) {
       await db.start(2);
-      await namespace.ordinal('backup', directory, 'oset/db', ...TIMEOUT);
+      await namespace.ordinal('backup', directory, db.word, ...TIMEOUT);
       const [saved, copy] = [db.copyIn(namespace), db.copyIn(await otherNamespace())];
       await db.writeData([0, 1]);
       await db.shell(1, 'touch /data/later');
       const other = db.identities([0]);
 
-      const restore = ['restore', directory, 'oset/db', ...TIMEOUT];
+      const restore = ['restore', directory, db.word, ...TIMEOUT];
       await namespace.ordinal(...restore, '--new-namespace', copy.namespace.name);
       await copy.running([0, 1]);
       await copy.expectData([0, 1]);
@@ -87,11 +92,14 @@ export const backupScenarios: readonly Scenario[] = [
   },
   {
     name: 'without-snapshots',
+    alsoWithoutController: true,
     images: ['node'],
     async run({ cluster, db, namespace, directory }) {
       const claims = { data: { storageClassName: cluster.localClass } };
-      await db.start(2, { claims, spec: { minAvailable: 1 } });
-      const backup = ['backup', directory, 'oset/db', ...TIMEOUT];
+      const hasOwnBudget = namespace.setKind === 'OrdinalSet';
+      if (!hasOwnBudget) await namespace.apply([budget(1)]);
+      await db.start(2, { claims, spec: hasOwnBudget ? { minAvailable: 1 } : {} });
+      const backup = ['backup', directory, db.word, ...TIMEOUT];
       if (cluster.kind === 'real') {
         await expect(namespace.ordinal(...backup)).rejects.toThrow('--without-snapshots');
         expect(db.stops).toEqual([]);
@@ -104,8 +112,8 @@ export const backupScenarios: readonly Scenario[] = [
         1, 1,
       ]);
 
-      await deleteWithClaims(namespace, 'db');
-      await namespace.ordinal('restore', directory, 'oset/db', ...TIMEOUT);
+      await deleteWithClaims(db);
+      await namespace.ordinal('restore', directory, db.word, ...TIMEOUT);
       await db.running([0, 1]);
       await db.expectData([0, 1]);
     },

@@ -1,6 +1,7 @@
 // All scenarios, and the ways to choose among them.
 import { argoCdScenario } from './argo-cd.ts';
 import { auditScenario } from './audit.ts';
+import { backupGuideScenario } from './backup-guide.ts';
 import { backupScenarios } from './backups.ts';
 import { chartUpgradeScenarios } from './chart-upgrades.ts';
 import type { Cluster } from './cluster.ts';
@@ -10,6 +11,7 @@ import { hookScenarios } from './hooks.ts';
 import { installedApplicationScenarios } from './installed-applications.ts';
 import { memberScenarios } from './members.ts';
 import { mongodbScenario } from './mongodb.ts';
+import { namespaceVerificationScenarios } from './namespace-verification.ts';
 import { postgresqlScenario } from './postgresql.ts';
 import { PROFILES } from './profiles.ts';
 import { recoveryScenarios } from './recoveries.ts';
@@ -23,7 +25,7 @@ import { volumeScenarios } from './volumes.ts';
 import { wayBackScenarios } from './ways-back.ts';
 
 /** Long ones come first, so that the short ones fill the gaps. */
-export const scenarios: readonly Scenario[] = [
+const written: readonly Scenario[] = [
   ...recoveryScenarios,
   ...wayBackScenarios,
   ...installedApplicationScenarios,
@@ -42,6 +44,20 @@ export const scenarios: readonly Scenario[] = [
   argoCdScenario,
   retainedCopiesScenario,
   auditScenario,
+  backupGuideScenario,
+  ...namespaceVerificationScenarios,
+];
+
+export const scenarios: readonly Scenario[] = [
+  ...written,
+  ...written
+    .filter(({ alsoWithoutController }) => alsoWithoutController)
+    .map((one): Scenario => ({
+      ...one,
+      name: `${one.name}-sts`,
+      needsRealCluster: true,
+      withoutController: true,
+    })),
 ];
 
 export interface Selection {

@@ -154,6 +154,7 @@ const scenario = (name: string, run: Scenario['run']): Scenario => ({
   name,
   profiles: ['hardened'],
   needsRealCluster: true,
+  withoutController: true,
   run,
 });
 const MOVED = ['pvc-deleted', 'data-left-behind'];

@@ -65,6 +65,8 @@ export interface Cluster {
   reach(server: string): Promise<string>;
   cut(node: string): Promise<void>;
   heal(node: string): Promise<void>;
+  /** Absent where the controller is built in. Until this call, nothing of Ordinal is installed. */
+  installController?(): Promise<void>;
   /** Absent where the controller or the kubelet is not a process of its own. */
   restartController?(): Promise<void>;
   restartKubelet?(node: string): Promise<void>;

@@ -62,6 +62,7 @@ const note = (word: string) => `echo ${word} >>/data/log; sync /data/log`;
 export const installedApplicationScenarios: readonly Scenario[] = [
   {
     name: 'deployment-hooks',
+    withoutController: true,
     profiles: ['hardened'],
     images: ['node'],
     async run({ namespace, directory }) {
@@ -94,6 +95,7 @@ export const installedApplicationScenarios: readonly Scenario[] = [
   },
   {
     name: 'helm-release',
+    withoutController: true,
     profiles: ['hardened'],
     images: ['node'],
     needsHelm: true,
@@ -141,15 +143,7 @@ export const installedApplicationScenarios: readonly Scenario[] = [
       /** `succeeded/failed` and the log. */
       const runOnce = async (cronJob: string) => {
         await namespace.kubectl('create', 'job', 'now', `--from=cronjob/${cronJob}`);
-        const outcome = await namespace.until(`${cronJob} has a result`, async () => {
-          const path = 'jsonpath={.status.succeeded}/{.status.failed}';
-          const counts = await namespace.kubectl('get', 'job', 'now', '-o', path);
-          return counts !== '/' && counts;
-        });
-        const selector = ['-l', 'job-name=now', '--all-containers', '--ignore-errors'];
-        const log = await namespace.kubectl('logs', ...selector);
-        await namespace.kubectl('delete', 'job', 'now', '--cascade=foreground');
-        return `${outcome} ${log}`;
+        return await namespace.jobResult('now');
       };
       await cluster.api.apply(printed);
       try {

@@ -116,7 +116,7 @@ export const postgresqlScenario: Scenario = {
     await namespace.ordinal('backup', directory, 'oset/postgresql', ...TIMEOUT);
 
     await namespace.kubectl('delete', 'pod', 'writer');
-    await deleteWithClaims(namespace, 'postgresql');
+    await deleteWithClaims({ namespace, word: 'oset/postgresql' });
     await namespace.kubectl('delete', 'configmaps', '--selector=app=postgresql');
     await namespace.ordinal('restore', directory, 'oset/postgresql', ...TIMEOUT);
     // Without Patroni's record, a replica that was behind could become the primary.

@@ -148,18 +148,19 @@ const ALL = [0, 1, 2];
 export const recoveryScenarios: readonly Scenario[] = [
   {
     name: 'restore-in-place',
+    alsoWithoutController: true,
     profiles: ['placed'],
     images: ['node'],
     async run({ db, namespace, directory }) {
       await db.start(3);
-      await namespace.ordinal('backup', directory, 'oset/db', ...TIMEOUT);
+      await namespace.ordinal('backup', directory, db.word, ...TIMEOUT);
       const saved = db.copyIn(namespace);
       const expectBackedUp = () => db.running(ALL).then(() => saved.expectData(ALL));
       const damage = () => db.writeData(ALL);
       await recoverDeletedRows({
         namespace,
         directory,
-        word: 'oset/db',
+        word: db.word,
         name: 'db',
         damage,
         expectBackedUp,
@@ -170,7 +171,7 @@ export const recoveryScenarios: readonly Scenario[] = [
       const output = await namespace.ordinal(
         'restore',
         directory,
-        'oset/db',
+        db.word,
         '--in-place',
         ...TIMEOUT,
       );
@@ -188,12 +189,12 @@ export const recoveryScenarios: readonly Scenario[] = [
     needsRealCluster: true,
     async run({ cluster, db, namespace, directory }) {
       await db.start(3, { claims: { data: { storageClassName: cluster.localClass } } });
-      await namespace.ordinal('backup', directory, 'oset/db', '--without-snapshots', ...TIMEOUT);
+      await namespace.ordinal('backup', directory, db.word, '--without-snapshots', ...TIMEOUT);
       const expectBackedUp = () => db.running(ALL).then(() => db.expectData(ALL));
       const app = {
         namespace,
         directory,
-        word: 'oset/db',
+        word: db.word,
         name: 'db',
         damage: () => db.writeData(ALL),
         expectBackedUp,

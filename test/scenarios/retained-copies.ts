@@ -22,7 +22,11 @@ async function setDeletionPolicy(cluster: Cluster, policy: string): Promise<void
 }
 
 /** The cluster as a ServiceAccount sees it. */
-async function apiOf({ api }: Cluster, account: readonly string[], file: string): Promise<Api> {
+export async function apiOf(
+  { api }: Cluster,
+  account: readonly string[],
+  file: string,
+): Promise<Api> {
   const token = (await api.kubectl(['create', 'token', ...account])).trim();
   const view = await api.kubectl(['config', 'view', '--minify', '--flatten', '-o', 'json']);
   const config = JSON.parse(view) as { users: object[] };
@@ -33,13 +37,14 @@ async function apiOf({ api }: Cluster, account: readonly string[], file: string)
 
 export const retainedCopiesScenario: Scenario = {
   name: 'retained-copies',
+  withoutController: true,
   profiles: ['hardened'],
   images: ['node'],
   runsAlone: true,
   async run({ cluster, db, namespace, directory, afterwards }) {
     const { api } = cluster;
     const { name } = namespace;
-    const words = ['integration', 'backup', 'pvc/unused', 'oset/db', '--image=unused'];
+    const words = ['integration', 'backup', 'pvc/unused', db.word, '--image=unused'];
     const printed = await namespace.ordinal(...words, '--delete-retained');
     const provisioner = await defaultProvisioner(cluster);
     const storageClass = {
@@ -84,7 +89,7 @@ export const retainedCopiesScenario: Scenario = {
     expect(before).toHaveLength(3);
 
     const job = await apiOf(cluster, ['db-backup', '-n', name], join(directory, 'kubeconfig'));
-    const about = [join(directory, 'backups'), 'oset/db', '-n', name, ...TIMEOUT];
+    const about = [join(directory, 'backups'), db.word, '-n', name, ...TIMEOUT];
     const verify = ['--verify', '--without-isolation', `--new-namespace=${name}-db-verify`];
     await job.ordinal(['backup', ...about]);
     await job.ordinal(['restore', ...about, ...verify, '--run=test -s /data/files/id']);

@@ -15,6 +15,10 @@ export interface Scenario {
   /** Default: 15 minutes. */
   readonly timeoutMs?: number;
   readonly needsRealCluster?: boolean;
+  /** It runs before anything of Ordinal is installed, and its sets are StatefulSets. */
+  readonly withoutController?: true;
+  /** On the real cluster, it runs once more `withoutController`, as `NAME-sts`. */
+  readonly alsoWithoutController?: true;
   readonly needsPeer?: boolean;
   /** The programs of the machine cannot replace its images, so the quick part leaves it out. */
   readonly needsImages?: true;

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Cluster } from './cluster.ts';
 import { startEmbeddedCluster } from './embedded-cluster.ts';
 import type { Profile } from './profiles.ts';
@@ -25,10 +25,12 @@ interface Clusters {
   peer?: Cluster;
 }
 
-export function defineSuite(startCluster: () => Promise<Cluster>, runs: readonly Run[]): void {
+export function defineSuite(
+  startCluster: () => Promise<Cluster>,
+  runs: readonly Run[],
+  kind: Cluster['kind'] = 'embedded',
+): void {
   const clusters: Clusters = {};
-  const load = async (some: readonly Run[]) =>
-    await clusters.main?.loadImages(some.flatMap(({ scenario }) => scenario.images ?? []));
 
   beforeAll(async () => {
     clusters.main = await startCluster();
@@ -37,6 +39,32 @@ export function defineSuite(startCluster: () => Promise<Cluster>, runs: readonly
   }, SETUP_MS);
   afterAll(() => Promise.all([clusters.main?.stop(), clusters.peer?.stop()]), SETUP_MS);
 
+  const early = runs.filter(({ scenario }) => kind === 'real' && scenario.withoutController);
+  const late = runs.filter((run) => !early.includes(run));
+  if (early.length > 0) {
+    describe('without the controller', () => {
+      beforeAll(() => expectNothingInstalled(clusters), SETUP_MS);
+      afterAll(() => expectNothingInstalled(clusters), SETUP_MS);
+      defineGroups(early, clusters);
+    });
+  }
+  if (late.length > 0) {
+    describe('with the controller', () => {
+      beforeAll(async () => await clusters.main?.installController?.(), SETUP_MS);
+      defineGroups(late, clusters);
+    });
+  }
+}
+
+async function expectNothingInstalled({ main }: Clusters): Promise<void> {
+  expect(await main?.api.kubectl(['get', 'crd', '-o=name'])).not.toContain('ordinal.dev');
+  const admin = await main?.api.kubectl(['get', 'clusterrole/admin', '-o=json']);
+  expect(admin).not.toContain('ordinal.dev');
+}
+
+function defineGroups(runs: readonly Run[], clusters: Clusters): void {
+  const load = async (some: readonly Run[]) =>
+    await clusters.main?.loadImages(some.flatMap(({ scenario }) => scenario.images ?? []));
   const groups = new Map<string, Run[]>();
   for (const run of runs) {
     const title = run.scenario.runsAlone ? 'alone' : 'side by side';
@@ -68,10 +96,11 @@ export function defineSuite(startCluster: () => Promise<Cluster>, runs: readonly
 async function perform({ scenario, profile }: Run, clusters: Clusters, rendezvous: Rendezvous) {
   const name = `${scenario.name}-${profile}-${randomBytes(2).toString('hex')}`;
   const directory = mkdtempSync(join(tmpdir(), 'ordinal-scenario-'));
+  const setKind = scenario.withoutController ? 'StatefulSet' : 'OrdinalSet';
   const created: TestNamespace[] = [];
   const create = async (cluster: Cluster | undefined, namespaceName: string) => {
     if (!cluster) throw new Error('the scenario must declare needsPeer');
-    const namespace = new TestNamespace(cluster, namespaceName, profile);
+    const namespace = new TestNamespace(cluster, namespaceName, { profile, setKind });
     created.push(namespace);
     await namespace.create();
     return namespace;

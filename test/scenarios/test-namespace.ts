@@ -38,20 +38,27 @@ export class TestNamespace {
   readonly cluster: Cluster;
   readonly name: string;
   readonly profile: Profile;
+  /** The kind of its sets, unless a scenario names another one. */
+  readonly setKind: 'OrdinalSet' | 'StatefulSet';
   /** In the order in which they happened. */
   readonly stops: Stop[] = [];
   readonly #informers: InformerFactory;
   readonly #pods: Informer<Pod>;
   readonly #claims: Informer<PersistentVolumeClaim>;
-  readonly #sets: Informer<OrdinalSet>;
+  readonly #sets: Informer<OrdinalSet> | undefined;
 
-  constructor(cluster: Cluster, name: string, profile: Profile) {
-    [this.cluster, this.name, this.profile] = [cluster, name, profile];
+  constructor(
+    cluster: Cluster,
+    name: string,
+    { profile, setKind }: Pick<TestNamespace, 'profile' | 'setKind'>,
+  ) {
+    [this.cluster, this.name, this.profile, this.setKind] = [cluster, name, profile, setKind];
     const basics = { clock: systemClock, random: systemRandom, logger: silentLogger };
     this.#informers = createInformerFactory({ client: this.client, ...basics });
     this.#pods = this.#informers.informer(pods, { namespace: name });
     this.#claims = this.#informers.informer(persistentVolumeClaims, { namespace: name });
-    this.#sets = this.#informers.informer(ordinalSets, { namespace: name });
+    if (setKind === 'OrdinalSet')
+      this.#sets = this.#informers.informer(ordinalSets, { namespace: name });
     const stopped = new Set<string | undefined>();
     const record = ({ metadata: { uid, name: pod = '' }, spec }: Pod) => {
       if (!spec?.nodeName) return;
@@ -71,7 +78,7 @@ export class TestNamespace {
   async create(): Promise<void> {
     await createNamespace(this.cluster, this.name, this.profile);
     await this.#informers.start();
-    await Promise.all([this.#pods, this.#claims, this.#sets].map((one) => one.synced()));
+    for (const one of [this.#pods, this.#claims, this.#sets]) await one?.synced();
   }
 
   async delete(): Promise<void> {
@@ -88,7 +95,7 @@ export class TestNamespace {
   }
 
   set(name: string): OrdinalSet | undefined {
-    return this.#sets.lister.get({ namespace: this.name, name });
+    return this.#sets?.lister.get({ namespace: this.name, name });
   }
 
   podNames(filter: (pod: Pod) => boolean = () => true): string[] {
@@ -138,9 +145,27 @@ export class TestNamespace {
     return until(what, look, { seconds: WAIT_SECONDS, everyMs });
   }
 
+  /** `succeeded/failed` and the log of a Job, which is then deleted. */
+  async jobResult(job: string): Promise<string> {
+    const look = async () => {
+      const path = 'jsonpath={.status.succeeded}/{.status.failed}';
+      const counts = await this.kubectl('get', 'job', job, '-o', path);
+      return counts !== '/' && counts;
+    };
+    // A Job of the schedule has two steps.
+    const outcome = await until(`the Job ${job} has a result`, look, {
+      seconds: 2 * WAIT_SECONDS,
+      everyMs: 2000,
+    });
+    const selector = ['-l', `job-name=${job}`, '--all-containers', '--ignore-errors'];
+    const log = await this.kubectl('logs', ...selector);
+    await this.kubectl('delete', 'job', job, '--cascade=foreground');
+    return `${outcome} ${log}`;
+  }
+
   /** What helps to understand a failure. */
   async describe(): Promise<string> {
-    const statuses = this.#sets.lister.list().map(({ status }) => JSON.stringify(status));
+    const statuses = this.#sets?.lister.list().map(({ status }) => JSON.stringify(status)) ?? [];
     const log = (await this.cluster.controllerLog().catch(String)).split('\n');
     return [
       `--- namespace ${this.name} of the ${this.cluster.kind} cluster`,

@@ -68,6 +68,12 @@ export class TestSet {
     this.#generation = applied.metadata.generation ?? 0;
   }
 
+  /** `oset/db` or `sts/db`. */
+  get word(): string {
+    const { kind = this.namespace.setKind } = this.#options;
+    return `${kind === 'OrdinalSet' ? 'oset' : 'sts'}/${this.name}`;
+  }
+
   podName(ordinal: number): string {
     return `${this.name}-${ordinal}`;
   }
@@ -116,7 +122,8 @@ export class TestSet {
 
   /** Waits for the end of an update, and checks that these members have their data. */
   async settled(ordinals: readonly number[]): Promise<void> {
-    await this.progress('Complete');
+    if (this.word.startsWith('oset')) await this.progress('Complete');
+    else await this.namespace.kubectl('rollout', 'status', this.word, '--timeout=180s');
     await this.running(ordinals);
     await this.expectData(ordinals);
   }
@@ -149,8 +156,12 @@ export class TestSet {
 const FINGERPRINT =
   'cd /data/files; : >>rows; cat id; md5sum rows; stat -c %u id rows; readlink link';
 
-export function manifestOf({ cluster, profile }: TestNamespace, name: string, options: SetOptions) {
-  const { kind = 'OrdinalSet', version = '1', claims = { data: {} } } = options;
+export function manifestOf(
+  { cluster, profile, setKind }: TestNamespace,
+  name: string,
+  options: SetOptions,
+) {
+  const { kind = setKind, version = '1', claims = { data: {} } } = options;
   const matchLabels = { app: name };
   const secure = hardening(profile);
   const base = { image: cluster.shellImage, command: ['sh', '-c', SLEEP], ...withMemory('64Mi') };

@@ -43,6 +43,7 @@ export const twoClusterScenarios: readonly Scenario[] = [
   },
   {
     name: 'move-with-update',
+    withoutController: true,
     needsPeer: true,
     images: ['node'],
     async run({ db, namespace, peerNamespace }) {
@@ -73,6 +74,7 @@ export const twoClusterScenarios: readonly Scenario[] = [
   },
   {
     name: 'move-with-deleting-policy',
+    withoutController: true,
     needsPeer: true,
     images: ['node'],
     async run({ cluster, db, namespace, peerNamespace }) {

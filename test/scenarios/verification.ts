@@ -1,4 +1,4 @@
-// Scenarios of `ordinal restore --verify`. The embedded cluster enforces NetworkPolicies and the
+// Scenarios of `ordinal backup verify`. The embedded cluster enforces NetworkPolicies and the
 // real one does not, so together they cover both answers of the isolation check.
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect } from 'vitest';
@@ -11,6 +11,7 @@ const HAS_ROW = 'grep -q kept /data/row';
 export const verificationScenarios: readonly Scenario[] = [
   {
     name: 'restore-verify',
+    alsoWithoutController: true,
     needsImages: true,
     images: ['node'],
     profiles: ['hardened'],
@@ -27,13 +28,13 @@ export const verificationScenarios: readonly Scenario[] = [
       });
       await namespace.until(
         'db-1 is updated',
-        () => namespace.set('db')?.status?.updatedReplicas === 1,
+        () => db.pod(1)?.spec?.containers[0]?.env?.[0]?.value === 'new',
       );
       await db.running([0, 1]);
-      for (const _ of [1, 2]) await namespace.ordinal('backup', directory, 'oset/db', ...TIMEOUT);
+      for (const _ of [1, 2]) await namespace.ordinal('backup', directory, db.word, ...TIMEOUT);
       const before = db.identities([0, 1]);
 
-      const verify = ['restore', directory, 'oset/db', '--verify', '--keep=1', ...TIMEOUT];
+      const verify = ['restore', directory, db.word, '--verify', '--keep=1', ...TIMEOUT];
       if (cluster.kind === 'real') {
         await expect(namespace.ordinal(...verify)).rejects.toThrow(
           'does not enforce NetworkPolicies',
@@ -47,13 +48,17 @@ export const verificationScenarios: readonly Scenario[] = [
       );
       expect(readdirSync(directory)).toHaveLength(2);
       expect(db.identities([0, 1])).toEqual(before);
-      expect(await namespace.kubectl('get', 'ns', '-l', `${SCRATCH}=temporary`, '-o', 'name')).toBe(
-        '',
-      );
+      // Other scenarios may have such a namespace at this moment.
+      await namespace.until('no temporary namespace is left', async () => {
+        return (
+          (await namespace.kubectl('get', 'ns', '-l', `${SCRATCH}=temporary`, '-o=name')) === ''
+        );
+      });
     },
   },
   {
     name: 'nightly-backup',
+    alsoWithoutController: true,
     needsImages: true,
     images: ['node', 'controller'],
     profiles: ['hardened'],
@@ -66,19 +71,7 @@ export const verificationScenarios: readonly Scenario[] = [
         readFileSync(new URL(`../../examples/${name}.yaml`, import.meta.url), 'utf8')
           .replaceAll('namespace: default', `namespace: ${namespace.name}`)
           .replaceAll('localhost/ordinal:backup', 'localhost/ordinal:test')
-          .replaceAll('sts/web', 'oset/db');
-      /** `succeeded/failed` and the log of a Job, which is then deleted. */
-      const resultOf = async (job: string) => {
-        const outcome = await namespace.until(`the Job ${job} has a result`, async () => {
-          const path = 'jsonpath={.status.succeeded}/{.status.failed}';
-          const counts = await namespace.kubectl('get', 'job', job, '-o', path);
-          return counts !== '/' && counts;
-        });
-        const selector = ['-l', `job-name=${job}`, '--all-containers', '--ignore-errors'];
-        const log = await namespace.kubectl('logs', ...selector);
-        await namespace.kubectl('delete', 'job', job, '--cascade=foreground');
-        return `${outcome} ${log}`;
-      };
+          .replaceAll('sts/web', db.word);
       await cluster.api.apply(
         example('backup')
           .replaceAll('backup-verify', scratch.name)
@@ -86,20 +79,23 @@ export const verificationScenarios: readonly Scenario[] = [
           .replace('--run=true', `--run=${HAS_ROW}${isolation}`),
       );
       await namespace.kubectl('create', 'job', 'now', '--from=cronjob/backup');
-      expect(await resultOf('now')).toMatch(
+      expect(await namespace.jobResult('now')).toMatch(
         /^1\/ .*db-0 is ready, and the command succeeded\nverified /s,
       );
-      expect(await scratch.kubectl('get', 'oset,pods,pvc,jobs,netpol', '-o', 'name')).toBe('');
+      expect(
+        await scratch.kubectl('get', `${namespace.setKind},pods,pvc,jobs,netpol`, '-o', 'name'),
+      ).toBe('');
 
       const restore = async (option: string, account = 'restore') => {
         await cluster.api.apply(
           example('restore')
-            .replace('- --list', `- ${option}`)
+            .replace(/- backup(\s+)- list/, `- restore$1- ${option}`)
             .replace('serviceAccountName: restore', `serviceAccountName: ${account}`),
         );
-        return await resultOf('restore');
+        return await namespace.jobResult('restore');
       };
-      expect(await restore('--list')).toMatch(/^1\/ NAME.*\.db .* complete/s);
+      await cluster.api.apply(example('restore'));
+      expect(await namespace.jobResult('restore')).toMatch(/^1\/ NAME.*\.db .* complete/s);
       await db.shell(0, 'echo lost >/data/row; sync /data/row');
       expect(await restore('--ordinal=0', 'backup')).toMatch(
         /^\/1 .*grant this permission.*\[ORD_FORBIDDEN]/s,

@@ -47,6 +47,7 @@ const CRASHES_ON_OLD_FILES =
 export const wayBackScenarios: readonly Scenario[] = [
   {
     name: 'restore-abort',
+    withoutController: true,
     profiles: ['hardened'],
     images: ['node'],
     needsRealCluster: true,
@@ -98,6 +99,7 @@ export const wayBackScenarios: readonly Scenario[] = [
   },
   {
     name: 'restore-crashes',
+    withoutController: true,
     profiles: ['hardened'],
     images: ['node'],
     async run(stage) {

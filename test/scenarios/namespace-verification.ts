@@ -1,0 +1,112 @@
+// Verifications of a whole namespace, with the account and the scratch namespace of its schedule.
+import { appendFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'vitest';
+import type { VerifyResult } from '../../src/tools/backup/verify/verify.ts';
+import { TIMEOUT } from './backups.ts';
+import { deploymentIn } from './installed-applications.ts';
+import { apiOf } from './retained-copies.ts';
+import type { Scenario, Stage } from './scenario.ts';
+
+const SERVER = `trap exit TERM
+  until [ -e /data/bad ]; do sleep 1; done; printf 'FATAL: bad page \\033[2J\\n'; exit 1`;
+
+type Verify = (...options: string[]) => Promise<VerifyResult & { stderr: string }>;
+
+/** Backs up the namespace with its schedule in it. */
+async function withBackup(
+  { cluster, namespace, directory }: Stage,
+  use: (verify: Verify) => Promise<void>,
+) {
+  const [{ api }, { name }] = [cluster, namespace];
+  const [subject, scratch] = [`namespace/${name}`, `${name}-backup-verify`];
+  const printed = await api.ordinal([
+    'integration',
+    'backup',
+    'pvc/unused',
+    subject,
+    '--image=localhost/unused',
+  ]);
+  await api.apply(printed.replaceAll('  concurrencyPolicy:', '  suspend: true\n$&'));
+  try {
+    const job = await apiOf(cluster, [`${name}-backup`, '-n', name], join(directory, 'kubeconfig'));
+    await job.ordinal(['backup', `${directory}/backups/`, subject, ...TIMEOUT]);
+    const words = [
+      'backup',
+      'verify',
+      `${directory}/backups/`,
+      `--new-namespace=${scratch}`,
+      '--output=json',
+    ];
+    if (cluster.kind === 'real') words.push('--without-isolation');
+    await use(async (...options) => {
+      const { code, stdout, stderr } = await job.tryOrdinal([...words, ...TIMEOUT, ...options]);
+      const report = JSON.parse(stdout) as VerifyResult;
+      expect({ code, stderr }).toMatchObject({ code: report.result === 'passed' ? 0 : 1 });
+      expect(await api.kubectl(['get', 'all,pvc,netpol', '-n', scratch, '-o=name'])).toBe('');
+      return { ...report, stderr };
+    });
+  } finally {
+    await api.kubectl(['delete', '-f', '-', '--wait=false'], printed);
+  }
+}
+
+const common = {
+  profiles: ['hardened'],
+  images: ['node'],
+  needsImages: true,
+  withoutController: true,
+} as const;
+
+export const namespaceVerificationScenarios: readonly Scenario[] = [
+  {
+    ...common,
+    name: 'verify-as-job',
+    async run(stage) {
+      await stage.db.start(1);
+      await withBackup(stage, async (verify) => {
+        const { result, stderr, notExamined } = await verify();
+        expect(`${result} ${stderr}`).toMatch(/^passed /);
+        expect(notExamined.join()).toMatch(/not started: CronJob .*no readiness probe in db-0/);
+      });
+    },
+  },
+  {
+    ...common,
+    name: 'verify-results',
+    async run(stage) {
+      const { db, namespace, directory } = stage;
+      await namespace.apply(deploymentIn(namespace, {}));
+      await db.start(1, { container: { command: ['sh', '-c', SERVER] } });
+      await namespace.kubectl('rollout', 'status', 'deploy/web', '--timeout=180s');
+      const preview = (word: string) =>
+        namespace.ordinal(
+          'restore',
+          `${directory}/backups/`,
+          word,
+          '--new-namespace=unused',
+          '--dry-run',
+        );
+      await withBackup(stage, async (verify) => {
+        const crashed = await verify('--run=touch /data/bad', '--run-in=sts/db');
+        expect(`${crashed.result} ${crashed.stderr}`).toMatch(/^failed .*bad page \\x1b/s);
+        expect(await verify('--run=no-such-program')).toMatchObject({
+          result: 'inconclusive',
+          members: [{ exitCode: 127 }, { exitCode: 127 }],
+        });
+        await expect(preview('sts/db')).rejects.toThrow('ORD_BACKUP_FAILED');
+        await preview('deploy/web');
+        expect(await verify('deploy/web', '-n', namespace.name)).toMatchObject({
+          result: 'passed',
+          volumes: 1,
+        });
+
+        const files = readdirSync(directory, { recursive: true, encoding: 'utf8' });
+        for (const file of files.filter((one) => /\/files\/.*\.tar/.test(one)))
+          appendFileSync(join(directory, file), 'x');
+        expect(await verify()).toMatchObject({ result: 'failed' });
+        await expect(preview('deploy/web')).rejects.toThrow('ORD_BACKUP_FAILED');
+      });
+    },
+  },
+];
