@@ -129,10 +129,10 @@ spec:
               image: *image
               env: *env
               args:
-                - restore
+                - backup
+                - verify
                 - /backups/nightly/
                 - $(SET)
-                - --verify
                 - --new-namespace=backup-verify
                 - --keep=7 # old backups are deleted only if the new one passes
                 - --keep-within=48h

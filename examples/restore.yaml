@@ -34,12 +34,14 @@ spec:
         - name: restore
           image: localhost/ordinal:backup # CHANGE: the controller's image
           args:
-            - restore
-            # The latest backup; append a name from --list for another one.
+            # CHANGE to restore what is missing: replace these two words with `restore`.
+            - backup
+            - list
+            # The latest backup; append a name from the list for another one.
             - /backups/nightly/ # CHANGE for `ordinal integration backup`: /backups/scheduled/
             - sts/web # CHANGE: sts/NAME or oset/NAME
-            - --list # CHANGE: remove it to restore what is missing, or use --in-place or --ordinal=N
-            # CHANGE without access to Docker Hub: add --image=HELPER_IMAGE
+            # CHANGE to replace existing data: add --in-place or --ordinal=N
+            # CHANGE without access to Docker Hub: add --image=HELPER_IMAGE to a restore
           resources:
             requests: { cpu: 100m, memory: 256Mi }
             limits: { cpu: '2', memory: 1Gi }

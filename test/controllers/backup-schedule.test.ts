@@ -81,8 +81,8 @@ async function runCronJob(namespace: string, name: string): Promise<string[]> {
   return results;
 }
 
-test('the Jobs take the credentials of the bucket and the keys from Secrets', async () => {
-  const namespace = await cluster.namespace('nightly');
+/** Creates a set without members and the Secrets of its schedule, and returns the bucket. */
+async function prepare(namespace: string) {
   const bucket = await startS3Server('bucket');
   onTestFinished(() => bucket.stop());
   const identity = await generateIdentity();
@@ -94,6 +94,12 @@ test('the Jobs take the credentials of the bucket and the keys from Secrets', as
   const template = { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'db' }] } };
   const spec = { replicas: 0, selector: { matchLabels: labels }, template };
   await cluster.create(statefulSets, { metadata: { namespace, name: 'db' }, spec });
+  return bucket;
+}
+
+test('the Jobs take the credentials of the bucket and the keys from Secrets', async () => {
+  const namespace = await cluster.namespace('nightly');
+  const bucket = await prepare(namespace);
   await applySchedule(namespace, '--s3-secret=s3', '--key-secret=age');
 
   const [backup, verify] = await runCronJob(namespace, 'db-backup');
@@ -102,8 +108,40 @@ test('the Jobs take the credentials of the bucket and the keys from Secrets', as
   // To get this far, it has decrypted the backup and taken the scratch namespace.
   expect(verify).toMatch(/^1 .*has no members to start/s);
   expect(await runCronJob(namespace, 'db-backup-age')).toEqual([
-    expect.stringMatching(/^0 NAME.* complete /s),
+    expect.stringMatching(/^1 NAME.* complete .*has no verified backup/s),
   ]);
+
+  for (const [key, object] of bucket.objects)
+    if (key.includes('objects.yaml')) object.content = Buffer.of(1);
+  const { spec } = await cluster.client.resource(cronJobs).get({ namespace, name: 'db-backup' });
+  const pod = spec!.jobTemplate.spec!.template.spec!;
+  expect(await runContainer(namespace, pod, pod.containers[0]!)).toContain('ORD_BACKUP_DAMAGED');
+  expect((await runCronJob(namespace, 'db-backup-age')).join()).toMatch(/ complete +failed/);
+});
+
+test('the check fails while the bucket refuses deletions, unless the policy expects that', async () => {
+  const namespace = await cluster.namespace('locked');
+  const bucket = await prepare(namespace);
+  bucket.refuse = ({ method }) =>
+    method === 'DELETE' ? [403, '<Code>AccessDenied</Code>'] : undefined;
+  const apply = (...more: string[]) =>
+    applySchedule(namespace, '--s3-secret=s3', '--no-verify', '--keep=1', '--max-age=2d', ...more);
+  const run = async (name: string) => (await runCronJob(namespace, name)).join();
+  await apply();
+  await run('db-backup');
+  for (const [key, object] of new Map(bucket.objects)) {
+    for (const day of ['20200101T', '20200110T'])
+      bucket.objects.set(key.replace(/\d{8}T/, day), object);
+  }
+  expect(await run('db-backup')).toMatch(/^0 .*could not be deleted/s);
+  expect(await run('db-backup-age')).toMatch(/^1 .*retention has not deleted 20200101T\S+;/s);
+  await apply('--keep-within=30d');
+  expect(await run('db-backup-age')).toMatch(/^0 /);
+});
+
+test('a target that no Job can write to is refused', async () => {
+  const { stderr } = await ordinal(['integration', 'backup', 'gs://b', 'ns/shop', '--image=i']);
+  expect(stderr).toContain('a Job cannot write to gs://b');
 });
 
 test('the Jobs name a retained copy, and delete it with --delete-retained', async () => {
@@ -148,5 +186,6 @@ test('the Jobs name a retained copy, and delete it with --delete-retained', asyn
 test('the schedule keeps the last 48 hours, whatever else it keeps', async () => {
   const words = ['integration', 'backup', 's3://bucket/shop', 'sts/db', '--image=ordinal'];
   const { stdout } = await ordinal([...words, '--keep=3']);
-  expect(stdout.match(/--keep\S*/g)).toEqual(['--keep-within=48h', '--keep=3']);
+  const policy = ['--keep-within=48h', '--keep=3'];
+  expect(stdout.match(/--keep\S*/g)).toEqual([...policy, ...policy]);
 });

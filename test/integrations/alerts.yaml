@@ -101,12 +101,54 @@ tests:
         exp_alerts:
           - exp_labels: { namespace: b, cronjob: db-backup-age, severity: critical }
             exp_annotations:
-              summary: CronJob b/db-backup-age finds no recent good backup.
+              summary: CronJob b/db-backup-age finds that backups, their verification or their retention have stopped.
               description: &logs Read the logs of its last Job, and of the Job that takes the backups.
       - eval_time: 200m
         alertname: OrdinalBackupTooOld
         exp_alerts:
           - exp_labels: { namespace: a, cronjob: db-backup-age, severity: critical }
             exp_annotations:
-              summary: CronJob a/db-backup-age finds no recent good backup.
+              summary: CronJob a/db-backup-age finds that backups, their verification or their retention have stopped.
               description: *logs
+
+  - name: a Job that fails once (a), one that has never succeeded (b), and one that is not ours (c)
+    interval: 1m
+    input_series:
+      - series: 'kube_cronjob_status_last_schedule_time{namespace="a",cronjob="db-backup"}'
+        values: 60x60
+      - series: 'kube_cronjob_status_active{namespace="a",cronjob="db-backup"}'
+        values: 1x20 0x40
+      - series: 'kube_cronjob_status_last_schedule_time{namespace="b",cronjob="db-backup"}'
+        values: 60x60
+      - series: 'kube_cronjob_status_active{namespace="b",cronjob="db-backup"}'
+        values: 1x20 0x40
+      - series: 'kube_cronjob_status_last_schedule_time{namespace="c",cronjob="db-backup"}'
+        values: 60x60
+      - series: 'kube_cronjob_status_active{namespace="c",cronjob="db-backup"}'
+        values: 1x20 0x40
+      - series: 'kube_cronjob_created{namespace="a",cronjob="db-backup-age"}'
+        values: 0x60
+      - series: 'kube_cronjob_created{namespace="b",cronjob="db-backup-age"}'
+        values: 0x60
+      - series: 'kube_cronjob_status_last_successful_time{namespace="a",cronjob="db-backup"}'
+        values: 0x40 2400x20
+    alert_rule_test:
+      - { eval_time: 20m, alertname: OrdinalBackupJobFailed }
+      - eval_time: 30m
+        alertname: OrdinalBackupJobFailed
+        exp_alerts:
+          - exp_labels: { namespace: a, cronjob: db-backup, severity: warning }
+            exp_annotations:
+              summary: The last Job of CronJob a/db-backup has failed.
+              description: No old backup is deleted until a Job succeeds. Read the logs of its containers.
+          - exp_labels: { namespace: b, cronjob: db-backup, severity: warning }
+            exp_annotations:
+              summary: The last Job of CronJob b/db-backup has failed.
+              description: No old backup is deleted until a Job succeeds. Read the logs of its containers.
+      - eval_time: 50m
+        alertname: OrdinalBackupJobFailed
+        exp_alerts:
+          - exp_labels: { namespace: b, cronjob: db-backup, severity: warning }
+            exp_annotations:
+              summary: The last Job of CronJob b/db-backup has failed.
+              description: No old backup is deleted until a Job succeeds. Read the logs of its containers.

@@ -7,16 +7,21 @@ import type { Break } from '../../tools/backup/format/volume-record.ts';
 import { staleBackups } from '../../tools/backup/retention/backup-age.ts';
 import { heldBackups, lossText, releaseCommand } from '../../tools/backup/retention/holds.ts';
 import { failureText } from '../../tools/backup/retention/last-backup.ts';
+import { overdueBackups } from '../../tools/backup/retention/overdue-backups.ts';
+import { hasRules, type RetentionPolicy } from '../../tools/backup/retention/retention.ts';
 import { scopeFilter } from '../../tools/backup/retention/scope-filter.ts';
 import { openPlace } from '../../tools/backup/storage/open-place.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
+import { listOf } from '../../core/volume-copy/plan/tar-messages.ts';
 import { printJson, printUntrusted as print, type OutputOption } from '../print-untrusted.ts';
 import { textTable } from '../text-table.ts';
 
-export interface ListOptions extends Pick<ClusterOptions, 'namespace'>, OutputOption {
+export interface ListOptions
+  extends Pick<ClusterOptions, 'namespace'>, OutputOption, RetentionPolicy {
   readonly maxAge?: number;
+  readonly verified?: boolean;
 }
 
 /** Needs no cluster. With a set: its own backups, and those that contain it. */
@@ -25,7 +30,12 @@ export async function printBackups(
   set: string | undefined,
   options: ListOptions,
 ): Promise<void> {
-  const { namespace, maxAge: maxAgeMs } = options;
+  const { namespace, maxAge: maxAgeMs, verified } = options;
+  if (maxAgeMs === undefined && (verified || hasRules(options))) {
+    const message = '`backup list` takes --verified and the --keep options only with --max-age';
+    const action = 'add --max-age, or delete backups with `ordinal backup prune`';
+    throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
+  }
   const { place, backup } = await openPlace(from, process.env);
   const isOfSet = scopeFilter(set, namespace);
   const scopesOf = ({ name, info }: ListedBackup) =>
@@ -60,7 +70,14 @@ export async function printBackups(
   if (maxAgeMs === undefined) return;
   const named = [...new Set(backups.flatMap(scopesOf))].filter((scope) => scope !== 'all');
   const scopes = named.length > 0 ? named : ['all'];
-  const stale = staleBackups(backups, { nowMs: systemClock.now(), maxAgeMs, scopes, all });
+  const limit = { nowMs: systemClock.now(), maxAgeMs, scopes, verified, all };
+  const stale = staleBackups(backups, limit);
+  const overdue = await overdueBackups(place, backups, { ...limit, policy: options });
+  if (overdue.length > 0) {
+    stale.push(
+      `retention has not deleted ${listOf(overdue)}; if the bucket locks objects, set --keep-within to at least that period`,
+    );
+  }
   if (stale.length === 0) return;
   const action =
     'check the Jobs that take and verify the backups; after a break, restore the earlier data or release its backup';

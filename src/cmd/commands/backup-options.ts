@@ -79,6 +79,15 @@ export function addRetentionOptions(command: Command, when: string): Command {
   return command;
 }
 
+/** The same options, for a command that deletes nothing. */
+export function addRetentionChecks(command: Command): Command {
+  for (const option of addRetentionOptions(command.createCommand(), '').options) {
+    option.description = `with --max-age, also exit with 1 if retention with this ${option.long} has left expired backups`;
+    command.addOption(option);
+  }
+  return command;
+}
+
 function backupCount(text: string): number {
   if (/^[1-9]\d{0,5}$/.test(text)) return Number(text);
   throw new InvalidArgumentError('must be a whole number of at least 1');

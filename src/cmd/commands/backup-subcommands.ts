@@ -22,6 +22,7 @@ import {
   SUBJECTS,
   minReadyOption,
   identityOption,
+  addRetentionChecks,
   addRetentionOptions,
   pathOption,
   runInOption,
@@ -32,9 +33,10 @@ const LOCATION_HELP = 'a target of `ordinal backup`';
 
 const SUBCOMMANDS: Readonly<Record<BackupVerb, (command: Command) => Command>> = {
   list: (command) =>
-    addSelection(command, LOCATION_HELP)
+    addRetentionChecks(addSelection(command, LOCATION_HELP))
       .description('list the backups in a folder, a file or a bucket')
       .addOption(maxAgeOption())
+      .option('--verified', 'with --max-age, count only backups that have passed a verification')
       .action(run(async () => (await import('../backup/list-backups.ts')).printBackups)),
   verify: (command) =>
     addVerificationOptions(addHelperOptions(addClusterOptions(command)))

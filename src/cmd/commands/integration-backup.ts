@@ -2,7 +2,7 @@
 import { Command, Option } from 'commander';
 import type { BackupSchedule } from '../../operator/integrations/backup-schedule.ts';
 import { duration, nonEmpty } from '../options.ts';
-import { addRetentionOptions } from './backup-options.ts';
+import { addRetentionOptions, runInOption } from './backup-options.ts';
 
 type Options = Omit<BackupSchedule, 'target' | 'set' | 'flags'> & Readonly<Record<string, unknown>>;
 
@@ -20,7 +20,7 @@ export function backupScheduleCommand(print: (...objects: object[]) => Promise<v
     .option('--schedule <cron>', 'when to back up', nonEmpty, '30 2 * * *')
     .option(
       '--max-age <duration>',
-      'age of the last good backup at which the hourly check fails',
+      'age of the last good backup at which the hourly check fails, such as 26h or 8d',
       durationText,
       '26h',
     )
@@ -47,12 +47,13 @@ export function backupScheduleCommand(print: (...objects: object[]) => Promise<v
       'a shell command that runs in each pod after the snapshots',
       nonEmpty,
     )
-    .option('--no-verify', 'do not verify the backups of a set')
+    .option('--no-verify', 'do not verify the backups')
     .option(
       '--run <command>',
-      'a shell command that must succeed in every member of the copy',
+      'a shell command that must succeed in every pod of the copy that has data',
       nonEmpty,
     )
+    .addOption(runInOption())
     .option('--without-isolation', 'start the copy even if it could reach the original')
     .addOption(
       new Option('--pod-security <level>', 'Pod Security level of the scratch namespace').choices([
@@ -94,7 +95,7 @@ function flagsOf(options: Options): BackupSchedule['flags'] {
   const recent = within === undefined ? KEEP_RECENT : `--keep-within=${within / 1000}s`;
   return {
     backup: given('withoutSnapshots', 'before', 'after'),
-    verify: given('run', 'withoutIsolation'),
+    verify: given('run', 'runIn', 'withoutIsolation'),
     retention: [recent, ...(retention.length > 0 ? retention : DEFAULT_RETENTION)],
     helper: given('helperImage').map((flag) => flag.replace('--helper-image', '--image')),
   };

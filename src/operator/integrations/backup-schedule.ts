@@ -1,5 +1,5 @@
 // What backs up one application on a schedule: an account with its permissions, a CronJob
-// that takes and verifies the backups, and one that fails when the last good backup is too old.
+// that takes and verifies the backups, and one that fails when that or the retention has stopped.
 import { SCRATCH_LABEL } from '../../core/api/ordinal/restore-marks.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 
@@ -12,7 +12,7 @@ export interface BackupSchedule {
   readonly image: string;
   readonly schedule: string;
   readonly maxAge: string;
-  /** Options of `ordinal backup`, of `--verify`, and for both. */
+  /** Options of `ordinal backup`, of `backup verify`, and for both. */
   readonly flags: Readonly<Record<'backup' | 'verify' | 'retention' | 'helper', readonly string[]>>;
   readonly verify: boolean;
   readonly s3Secret?: string | undefined;
@@ -81,7 +81,7 @@ export function backupScheduleObjects(wanted: BackupSchedule): object[] {
   const about = [location, set, `--namespace=${plan.namespace}`];
   const backup = ['backup', ...about, ...flags.helper, ...flags.backup];
   if (keySecret) backup.push('--recipients-file=/keys/recipients');
-  const verify = ['restore', ...about, '--verify', `--new-namespace=${scratch}`];
+  const verify = ['backup', 'verify', ...about, `--new-namespace=${scratch}`];
   verify.push(
     ...flags.helper,
     ...flags.verify,
@@ -91,7 +91,8 @@ export function backupScheduleObjects(wanted: BackupSchedule): object[] {
   const steps = scratch
     ? { backup, verify: [...verify, ...flags.retention] }
     : { backup: [...backup, ...flags.retention] };
-  const check = ['restore', ...about, '--list', `--max-age=${maxAge}`];
+  const check = ['backup', 'list', ...about, `--max-age=${maxAge}`, ...flags.retention];
+  if (scratch) check.push('--verified');
   return [
     ...permissionsOf(plan),
     cronJobOf(plan, `${name}-backup`, steps),
@@ -117,11 +118,13 @@ function planOf(wanted: BackupSchedule) {
   const isWide = isNamespace || /^(release|helm)$/.test(type);
   const namespace = isNamespace ? own : wanted.namespace;
   const name = own.replaceAll('.', '-');
-  const isVerified = verify && !isWide && !type.startsWith('deploy');
-  if (!isVerified && wanted.flags.verify.length > 0) {
-    throw refusal(`the backups of ${set} are not verified`, 'omit --run and --without-isolation');
+  if (!verify && wanted.flags.verify.length > 0) {
+    throw refusal('--no-verify starts no copy', 'omit --run, --run-in and --without-isolation');
   }
-  const scratch = isVerified ? `${namespace}-${name}-verify` : undefined;
+  const has = (flag: string) => wanted.flags.verify.some((one) => one.startsWith(`${flag}=`));
+  if (has('--run-in') && !has('--run')) throw refusal('--run-in needs a command', 'add --run');
+  // The name of a namespace may be too long to appear twice.
+  const scratch = verify ? `${namespace}-${isNamespace ? 'backup' : name}-verify` : undefined;
   if (
     (name + AGE_CHECK).length > CRON_JOB_NAME_MAX ||
     (scratch ?? '').length > NAMESPACE_NAME_MAX

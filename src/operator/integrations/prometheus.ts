@@ -14,11 +14,20 @@ const NO_PROGRESS = `${bySet('changes(ordinalset_status_replicas_updated[10m])')
 const SET = 'OrdinalSet {{ $labels.namespace }}/{{ $labels.ordinalset }}';
 const WHY = 'Run: ordinal why oset/{{ $labels.ordinalset }} -n {{ $labels.namespace }}';
 
-/** From kube-state-metrics. A check that has never passed counts from its creation. */
+/** From kube-state-metrics. */
+const perCronJob = (metric: string) =>
+  `max by (cluster, namespace, cronjob) (kube_cronjob_${metric})`;
+/** A check that has never passed counts from its creation. */
 const LAST_AGE_CHECK = ['status_last_successful_time', 'created']
-  .map((metric) => `kube_cronjob_${metric}{cronjob=~".+${AGE_CHECK}"}`)
-  .map((series) => `max by (cluster, namespace, cronjob) (${series})`)
+  .map((metric) => perCronJob(`${metric}{cronjob=~".+${AGE_CHECK}"}`))
   .join(' or ');
+
+/** A CronJob that takes backups is known by its age check, in the schedules of all releases. */
+const FAILED_BACKUP_JOB = [
+  `${perCronJob('status_last_schedule_time')} and ${perCronJob('status_active')} == 0`,
+  `and label_replace(${perCronJob(`created{cronjob=~".+${AGE_CHECK}"}`)}, "cronjob", "$1", "cronjob", "(.+)-age")`,
+  `unless ${perCronJob('status_last_successful_time')} >= ${perCronJob('status_last_schedule_time')}`,
+].join(' ');
 
 interface Alert {
   readonly expr: string;
@@ -57,8 +66,16 @@ const ALERTS: Readonly<Record<string, Alert>> = {
     expr: `time() - (${LAST_AGE_CHECK}) > 2 * 3600`,
     for: '5m',
     severity: 'critical',
-    summary: 'CronJob {{ $labels.namespace }}/{{ $labels.cronjob }} finds no recent good backup.',
+    summary:
+      'CronJob {{ $labels.namespace }}/{{ $labels.cronjob }} finds that backups, their verification or their retention have stopped.',
     description: 'Read the logs of its last Job, and of the Job that takes the backups.',
+  },
+  OrdinalBackupJobFailed: {
+    expr: FAILED_BACKUP_JOB,
+    for: '5m',
+    severity: 'warning',
+    summary: 'The last Job of CronJob {{ $labels.namespace }}/{{ $labels.cronjob }} has failed.',
+    description: 'No old backup is deleted until a Job succeeds. Read the logs of its containers.',
   },
   OrdinalControllerDown: {
     expr: `absent(leader_election_master_status{name="${CONTROLLER_NAME}"} == 1)`,

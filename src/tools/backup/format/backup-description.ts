@@ -3,6 +3,7 @@ import { isJsonObject } from '../../../core/api/meta/object.ts';
 import { parseYaml } from '../../../core/api/meta/parse-yaml.ts';
 import { damaged, INFO_FILE, parseSums, SUMS_FILE, unlessDamaged } from './backup-format.ts';
 import { isArchived, RELEASE_FILE, sha256, type BackupInfo, type Sums } from './backup-format.ts';
+import { scopeOf } from './backup-format.ts';
 import type { BackupPlace } from '../storage/backup-place.ts';
 import { readVerifications, type Verification } from './verifications.ts';
 import { hasValidHistory } from './volume-record.ts';
@@ -67,6 +68,10 @@ export const isPartial = ({ leftOut = [] }: BackupInfo) => leftOut.length > 0;
 /** The last verification that failed, of this set if one is named. */
 export const failureOf = ({ verifications = [] }: DescribedBackup, scope?: string) =>
   verifications.findLast((one) => one.failure !== undefined && (scope ?? one.scope) === one.scope);
+
+/** It has passed for this scope, or as a whole. */
+export const isVerified = ({ name, verifications = [] }: DescribedBackup, scope: string) =>
+  verifications.some((one) => !one.failure && [scope, scopeOf(name)].includes(one.scope));
 
 /** A backup to rely on, as far as its description shows. */
 export const isGood = (backup: DescribedBackup) =>

@@ -31,3 +31,11 @@ it.for<[string, Partial<DescribedBackup>]>([
     'the last good backup of shop.db is 2d10h old',
   ]);
 });
+
+it('with --verified, backups that nobody verifies any more do not count', () => {
+  const passed = { ...old, verifications: [{ scope: 'shop.db', time: '' }] };
+  const limit = { nowMs: Date.parse('2026-12-21T12:00:00Z'), maxAgeMs: 26 * HOUR_MS };
+  expect(staleBackups([passed, recent], { ...limit, scopes: ['shop.db'], verified: true })).toEqual(
+    ['the last verified backup of shop.db is 2d10h old'],
+  );
+});

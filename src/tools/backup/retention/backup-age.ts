@@ -1,13 +1,20 @@
 // `backup list --max-age`: whether each application has a good backup that is recent. Pure.
 import { humanDuration } from '../../../core/api/meta/duration.ts';
-import { failureOf, isPartial, type DescribedBackup } from '../format/backup-description.ts';
+import {
+  failureOf,
+  isPartial,
+  isVerified,
+  type DescribedBackup,
+} from '../format/backup-description.ts';
 import { scopeOf, timeOfName } from '../format/backup-format.ts';
 import { breakText, openBreaks } from './holds.ts';
 
-interface AgeLimit {
+export interface AgeLimit {
   readonly nowMs: number;
   readonly maxAgeMs: number;
   readonly scopes: readonly string[];
+  /** Only a backup that has passed its verification counts. */
+  readonly verified?: boolean | undefined;
   /** All backups of the location. A break may hold one of another scope. */
   readonly all?: readonly DescribedBackup[];
 }
@@ -15,7 +22,7 @@ interface AgeLimit {
 /** A sentence for each scope whose last good backup is too old, missing or of other data. */
 export function staleBackups(
   backups: readonly DescribedBackup[],
-  { nowMs, maxAgeMs, scopes, all = backups }: AgeLimit,
+  { nowMs, maxAgeMs, scopes, verified, all = backups }: AgeLimit,
 ): string[] {
   return scopes.flatMap((scope) => {
     const isUsable = (backup: DescribedBackup) => {
@@ -30,9 +37,13 @@ export function staleBackups(
     const lost = openBreaks(last, all, scope).find(({ state }) => state === 'total');
     if (lost)
       return `the last backup of ${scope} does not continue the earlier data: ${breakText(lost, all)}`;
-    const ageMs = nowMs - timeOfName(last.name);
+    const counted = verified
+      ? backups.findLast((one) => isUsable(one) && isVerified(one, scope))
+      : last;
+    if (!counted) return `${scope} has no verified backup`;
+    const ageMs = nowMs - timeOfName(counted.name);
     return ageMs > maxAgeMs
-      ? `the last good backup of ${scope} is ${humanDuration(ageMs)} old`
+      ? `the last ${verified ? 'verified' : 'good'} backup of ${scope} is ${humanDuration(ageMs)} old`
       : [];
   });
 }
