@@ -102,7 +102,7 @@ export const namespaceVerificationScenarios: readonly Scenario[] = [
         });
 
         const files = readdirSync(directory, { recursive: true, encoding: 'utf8' });
-        for (const file of files.filter((one) => /\/files\/.*\.tar/.test(one)))
+        for (const file of files.filter((one) => one.includes('/files.tar')))
           appendFileSync(join(directory, file), 'x');
         expect(await verify()).toMatchObject({ result: 'failed' });
         await expect(preview('deploy/web')).rejects.toThrow('ORD_BACKUP_FAILED');
