@@ -123,6 +123,10 @@ export const backupGuideScenario: Scenario = {
   timeoutMs: 1_800_000,
   async run(stage) {
     const bucket = await startS3Server('bucket');
-    await followGuide(stage, bucket).finally(() => bucket.stop());
+    try {
+      await followGuide(stage, bucket);
+    } finally {
+      await bucket.stop();
+    }
   },
 };

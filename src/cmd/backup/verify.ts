@@ -31,7 +31,11 @@ export async function verify(
   const [cluster, wanted] = [openCluster(options), withSource(from, set, options)];
   printFirstLine('verifying the backup');
   const printing = options.output === 'json' ? { onResult: printJson } : { onMember, onResult };
-  await verifyBackup(cluster, { ...wanted, ...printing, onLogs }).finally(outputWritten);
+  try {
+    await verifyBackup(cluster, { ...wanted, ...printing, onLogs });
+  } finally {
+    await outputWritten();
+  }
 }
 
 function onMember({ member, exitCode, failure, output }: MemberResult): void {
