@@ -110,7 +110,9 @@ async function followGuide(stage: Stage, bucket: S3Server): Promise<void> {
     await type(restore);
     await expectPage('third');
   } finally {
-    await type(nightly.at(-1)!.replace('kubectl apply', 'kubectl delete --wait=false'));
+    await type(
+      nightly.at(-1)!.replace('kubectl apply', 'kubectl delete --wait=false --ignore-not-found'),
+    );
   }
 }
 

@@ -151,7 +151,10 @@ export const installedApplicationScenarios: readonly Scenario[] = [
         expect(await runOnce('db-backup')).toMatch(/^1\/ .*the command succeeded\nverified /s);
         expect(await runOnce('db-backup-age')).toMatch(/^1\/ .* complete +passed/s);
       } finally {
-        await cluster.api.kubectl(['delete', '-f', '-', '--wait=false'], printed);
+        await cluster.api.kubectl(
+          ['delete', '-f', '-', '--wait=false', '--ignore-not-found'],
+          printed,
+        );
       }
     },
   },

@@ -47,7 +47,7 @@ async function withBackup(
       return { ...report, stderr };
     });
   } finally {
-    await api.kubectl(['delete', '-f', '-', '--wait=false'], printed);
+    await api.kubectl(['delete', '-f', '-', '--wait=false', '--ignore-not-found'], printed);
   }
 }
 
