@@ -2,6 +2,7 @@
 import { expect } from 'vitest';
 import { follow } from '../e2e/kubectl.ts';
 import { ordinalWords } from '../e2e/server.ts';
+import { until } from '../e2e/until.ts';
 import { TIMEOUT } from './backups.ts';
 import { expireJobs } from './recoveries.ts';
 import type { Scenario, Stage } from './scenario.ts';
@@ -24,7 +25,7 @@ async function interrupt(stage: Stage, signal: NodeJS.Signals, mark: string) {
   });
   try {
     const isMarked = () => db.pod(0)?.metadata.annotations?.[`ordinal.dev/${mark}`];
-    await expect.poll(isMarked, { interval: 2, timeout: 300_000 }).toBeDefined();
+    await until(`db-0 is marked as ${mark}`, isMarked, { seconds: 300, everyMs: 2 });
   } finally {
     command.child.kill(signal);
     await command.ended;
