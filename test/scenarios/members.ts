@@ -112,7 +112,9 @@ export const memberScenarios: readonly Scenario[] = [
 
       await namespace.ordinal('adopt', 'sts/db');
       await namespace.until('the OrdinalSet owns all', ownedBy('OrdinalSet'));
-      await db.settled([0, 1]);
+      await db.progress('Complete');
+      await db.running([0, 1]);
+      await db.expectData([0, 1]);
       expect((await builtIn.list({ namespace: namespace.name })).items).toEqual([]);
 
       await namespace.ordinal('adopt', 'oset/db');

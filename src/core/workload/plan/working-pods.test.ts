@@ -5,13 +5,13 @@ import { nextProbation, type Probation } from './working-pods.ts';
 function pod(uid: string, state: 'up' | 'starting' | 'crashed', restartCount = 0): Pod {
   const ready = state === 'up';
   const container = { name: 'c', image: '', imageID: '', ready, restartCount };
-  const status = {
+  const status: Pod['status'] = {
     phase: 'Running',
     conditions: [{ type: 'Ready', status: ready ? 'True' : 'False' }],
     containerStatuses: [
       { ...container, state: state === 'crashed' ? { waiting: {} } : { running: {} } },
     ],
-  } as const;
+  };
   return { apiVersion: 'v1', kind: 'Pod', metadata: { uid }, status };
 }
 

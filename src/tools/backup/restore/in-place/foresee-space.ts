@@ -54,6 +54,10 @@ export async function foreseeSpace(
     }
     work.warn(`a temporary helper pod checks whether the data fits into PVC ${names}`);
     const refill = new Refill({ cluster, backup, target: { ...member, volumes } }, work);
-    await refill.prepare().finally(() => refill.close());
+    try {
+      await refill.prepare();
+    } finally {
+      await refill.close();
+    }
   }
 }
