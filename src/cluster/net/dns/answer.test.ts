@@ -9,8 +9,8 @@ const SECOND = 1;
 const RCODE_MASK = 15;
 const NXDOMAIN = 3;
 
-function ask(zone: Zone, name: string) {
-  const question = { type: 'A' as const, name };
+function ask(zone: Zone, name: string, type: 'A' | 'SRV' = 'A') {
+  const question = { type, name };
   const query = present(
     readQuery(encode({ type: 'query', id: 7, questions: [question] })),
     'query',
@@ -44,4 +44,19 @@ it('SS-913, SS-1016: an address and its absence may both be kept for one second'
   expect(missing.authorities).toMatchObject([
     { type: 'SOA', ttl: SECOND, data: { minimum: SECOND } },
   ]);
+});
+
+it('SS-909: SRV records share the weight, and come with the addresses of their targets', () => {
+  const zone = new Zone('cluster.local');
+  const name = 'db.shop.svc.cluster.local';
+  const member = (at: number) =>
+    addressRecord(name, `10.0.0.${at}`, { target: `db-${at}.${name}`, ports: [7000] });
+  zone.replace('shop/db', [member(1), member(2)]);
+  const { answers, additionals } = ask(zone, name, 'SRV');
+  expect(answers).toMatchObject(
+    [1, 2].map((at) => ({ name, data: { target: `db-${at}.${name}`, port: 7000, weight: 50 } })),
+  );
+  expect(additionals).toMatchObject(
+    [1, 2].map((at) => ({ name: `db-${at}.${name}`, data: `10.0.0.${at}` })),
+  );
 });

@@ -58,6 +58,9 @@ export function answerFrom(zone: Zone, query: Query): Packet | undefined {
   if (!zone.contains(query.name)) {
     return isExtended(zone, query.name) ? response(query, 'NXDOMAIN', {}) : undefined;
   }
+  if (query.type === 'SOA' && query.name === zone.authorityOf(query.name)) {
+    return response(query, 'NOERROR', { answers: [startOfAuthority(query.name)] });
+  }
   const found = zone.lookup(query.name, query.type);
   if (found.result !== 'records') {
     const code = found.result === 'no-name' ? 'NXDOMAIN' : 'NOERROR';
@@ -65,9 +68,9 @@ export function answerFrom(zone: Zone, query: Query): Packet | undefined {
   }
   // The asker's spelling is kept: some compare it (draft-vixie-dnsext-dns0x20).
   const asked = query.packet.questions?.[0]?.name ?? query.name;
-  const answers = found.records.map((record) => toAnswer({ ...record, name: asked }));
-  const additionals = found.records.flatMap((record) => targetAddresses(zone, record));
-  return response(query, 'NOERROR', { answers, additionals });
+  if (query.type === 'SRV') return response(query, 'NOERROR', serviceAnswers(asked, found.records));
+  const answers = found.records.flatMap((record) => toAnswer({ ...record, name: asked }) ?? []);
+  return response(query, 'NOERROR', { answers });
 }
 
 /**
@@ -89,14 +92,27 @@ export function emptyResponse(query: Query): Packet {
   return response(query, 'NOERROR', {});
 }
 
-/** Addresses of SRV targets, so that the asker need not ask again. */
-function targetAddresses(zone: Zone, record: DnsRecord): Answer[] {
-  if (record.type !== 'SRV') return [];
-  const found = zone.lookup(record.target, 'A');
-  return found.result === 'records' ? found.records.map(toAnswer) : [];
+/** With the addresses of the targets, so that the asker need not ask again. */
+function serviceAnswers(name: string, records: readonly DnsRecord[]): Partial<Packet> {
+  const served = records.flatMap((record) =>
+    'serves' in record && record.serves ? [{ ...record, ...record.serves }] : [],
+  );
+  // As in CoreDNS, each address and port has an equal share of 100.
+  const count = served.reduce((sum, { ports }) => sum + ports.length, 0);
+  const weight = Math.max(Math.floor(100 / count), 1);
+  const [answers, additionals] = [new Map<string, Answer>(), new Map<string, Answer>()];
+  const ttl = TTL_SECONDS;
+  for (const { type, address, target, ports } of served) {
+    additionals.set(`${target} ${address}`, { name: target, ttl, type, data: address });
+    for (const port of ports) {
+      const data = { target, port, priority: 0, weight };
+      answers.set(`${target} ${port}`, { name, ttl, type: 'SRV', data });
+    }
+  }
+  return { answers: [...answers.values()], additionals: [...additionals.values()] };
 }
 
-function toAnswer(record: DnsRecord): Answer {
+function toAnswer(record: DnsRecord): Answer | undefined {
   const { name } = record;
   const ttl = TTL_SECONDS;
   switch (record.type) {
@@ -106,10 +122,8 @@ function toAnswer(record: DnsRecord): Answer {
     case 'CNAME':
     case 'PTR':
       return { name, ttl, type: record.type, data: record.target };
-    case 'SRV': {
-      const data = { target: record.target, port: record.port, priority: 0, weight: 100 };
-      return { name, ttl, type: 'SRV', data };
-    }
+    case 'none':
+      return undefined;
     case 'TXT':
       return { name, ttl, type: 'TXT', data: record.text };
   }

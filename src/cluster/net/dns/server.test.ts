@@ -59,7 +59,7 @@ describe('DNS server', () => {
   it('SS-909: SRV and PTR', async () => {
     const target = `web-0.${base}`;
     const { resolver } = await start([
-      { name: `_http._tcp.${base}`, type: 'SRV', target, port: 80 },
+      addressRecord(`_http._tcp.${base}`, '10.244.0.7', { target, ports: [80] }),
       { name: '7.0.244.10.in-addr.arpa', type: 'PTR', target },
     ]);
     expect(await resolver.resolveSrv(`_http._tcp.${base}`)).toMatchObject([

@@ -1,7 +1,7 @@
 // From Services and slices in the API to what the zone answers.
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import type { Endpoint, Service } from '../../../core/api/generated/types.ts';
-import { endpointSlices, services } from '../../../core/api/resources.ts';
+import { endpointSlices, namespaces, services } from '../../../core/api/resources.ts';
 import { silentLogger } from '../../../core/base/logger.ts';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
 import { seededRandom } from '../../../core/base/random.ts';
@@ -134,9 +134,19 @@ describe('a headless Service', () => {
   });
 });
 
-it('SS-912: a Service with a cluster address gives its pods no names', async () => {
+it('SS-912: a Service with a cluster IP has that address, and its pods have their names', async () => {
   await createService({ clusterIP: '10.96.0.7' });
   await createSlice(endpoint('10.0.0.1', true, 'web-0'));
   expect(addresses(NAME)).toEqual(['10.96.0.7']);
-  expect(addresses(WEB_0)).toBe('no-name');
+  expect(addresses(WEB_0)).toEqual(['10.0.0.1']);
+});
+
+it('SS-918: an address has a name in the pod zone only of a namespace that exists', async () => {
+  const name = (label: string) => `${label}.bank.pod.cluster.local`;
+  expect(addresses(name('10-0-0-1'))).toBe('no-name');
+  const api = client.resource(namespaces);
+  await api.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'bank' } });
+  await settle();
+  expect(addresses(name('10-0-0-1'))).toEqual(['10.0.0.1']);
+  expect(addresses(name('10-0-0-256'))).toBe('no-name');
 });

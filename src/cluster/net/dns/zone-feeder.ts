@@ -1,10 +1,10 @@
-// Keeps a Zone in sync with the Services and EndpointSlices of the API.
+// Keeps a Zone in sync with the namespaces, Services and EndpointSlices of the API.
 import { serviceKeyOf } from '../../../core/api/discovery/slices-of-service.ts';
 import type { EndpointSlice, Service } from '../../../core/api/generated/types.ts';
-import { keyOf, splitKey } from '../../../core/api/meta/object.ts';
-import { endpointSlices, services } from '../../../core/api/resources.ts';
+import { keyOf, nameOf, splitKey } from '../../../core/api/meta/object.ts';
+import { endpointSlices, namespaces, services } from '../../../core/api/resources.ts';
 import type { InformerFactory } from '../../../core/client/informer.ts';
-import { serviceRecords, sliceRecords } from './plan/service-records.ts';
+import { namespaceRecords, serviceRecords, sliceRecords } from './plan/service-records.ts';
 import type { Zone } from './zone.ts';
 
 const BY_SERVICE = 'dns-service';
@@ -31,6 +31,12 @@ export function feedZone(zone: Zone, informers: InformerFactory): () => void {
     sliceInformer.lister.byIndex(BY_SERVICE, key).forEach(onSlice);
   };
   const stops = [
+    informers.informer(namespaces).addEventHandler({
+      add: (one) =>
+        zone.replace(`Namespace ${nameOf(one)}`, namespaceRecords(nameOf(one), zone.name)),
+      update: () => {},
+      delete: (one) => zone.replace(`Namespace ${nameOf(one)}`, []),
+    }),
     serviceInformer.addEventHandler({
       add: (service) => onService(service, false),
       update: (_previous, service) => onService(service, false),

@@ -1,6 +1,7 @@
 // The records of the cluster by name, kept up one owner at a time: a Service, or a slice of its
 // endpoints.
-import { CLUSTERSET_ZONE, type DnsRecord } from './plan/record.ts';
+import { parseIp } from '../../../core/api/meta/ip-address.ts';
+import { addressRecord, CLUSTERSET_ZONE, type DnsRecord } from './plan/record.ts';
 
 export type Lookup =
   | { readonly result: 'records'; readonly records: readonly DnsRecord[] }
@@ -24,7 +25,10 @@ export class Zone {
   constructor(name: string) {
     this.name = name.toLowerCase();
     const text = SPECIFICATION_VERSION;
-    this.replace('', [{ name: `dns-version.${this.name}`, type: 'TXT', text }]);
+    this.replace('', [
+      { name: `dns-version.${this.name}`, type: 'TXT', text },
+      { name: `ns.dns.${this.name}`, type: 'none' },
+    ]);
   }
 
   /** Replaces all records of an owner. What stays is not touched: it may be one of thousands. */
@@ -56,12 +60,12 @@ export class Zone {
     return isIn(name, CLUSTERSET_ZONE) ? CLUSTERSET_ZONE : this.name;
   }
 
-  /** Records of `type` at `name` (lower case). A CNAME answers every type. */
+  /** Records of `type` at `name` (lower case). For SRV, these are the addresses that have ports. */
   lookup(name: string, type: string): Lookup {
     const all = this.#byName.get(name) ?? this.#podRecords(name);
-    const found = all.filter((record) => record.type === type || record.type === 'CNAME');
+    const found = all.filter((record) => answers(record, type));
     // Slices for different ports have the same address.
-    const records = found.length > 1 ? [...byText(found).values()] : found;
+    const records = found.length > 1 && type !== 'SRV' ? distinct(found) : found;
     if (records.length > 0) return { result: 'records', records };
     const exists = all.length > 0 || this.#below.has(name) || name === this.name;
     return { result: exists ? 'no-data' : 'no-name' };
@@ -69,11 +73,11 @@ export class Zone {
 
   /** `10-244-0-7.default.pod.<zone>` is the address itself. */
   #podRecords(name: string): DnsRecord[] {
-    const match = /^(\d+-\d+-\d+-\d+)\.[^.]+\.pod\.(.+)$/.exec(name);
-    if (!match?.[1] || match[2] !== this.name) return [];
-    const octets = match[1].split('-').map(Number);
-    if (octets.some((octet) => octet > 255)) return [];
-    return [{ name, type: 'A', address: octets.join('.') }];
+    const [, label = '', namespace = '', zone] =
+      /^([\da-f-]+)\.([^.]+\.pod\.(.+))$/.exec(name) ?? [];
+    if (zone !== this.name || !this.#byName.has(namespace)) return [];
+    const address = label.replaceAll('-', /^\d+(-\d+){3}$/.test(label) ? '.' : ':');
+    return parseIp(address) ? [addressRecord(name, address, { target: name, ports: [0] })] : [];
   }
 
   #insert(record: DnsRecord): void {
@@ -98,6 +102,18 @@ export class Zone {
 }
 
 const isIn = (name: string, zone: string) => name === zone || name.endsWith(`.${zone}`);
+
+/** As in CoreDNS, an alias leads only to addresses. */
+function answers(record: DnsRecord, type: string): boolean {
+  if (type === 'SRV') return 'serves' in record && (record.serves?.ports.length ?? 0) > 0;
+  return record.type === type || (record.type === 'CNAME' && (type === 'A' || type === 'AAAA'));
+}
+
+function distinct(records: readonly DnsRecord[]): DnsRecord[] {
+  const keyOf = (record: DnsRecord) =>
+    'address' in record ? record.address : JSON.stringify(record);
+  return [...new Map(records.map((record) => [keyOf(record), record])).values()];
+}
 
 /** Each record once. */
 function byText(records: readonly DnsRecord[]): Map<string, DnsRecord> {

@@ -28,16 +28,21 @@ const sliceOf = (cluster: string, ...endpoints: Endpoint[]): EndpointSlice => ({
   endpoints,
 });
 const lines = (records: DnsRecord[]) =>
-  records.map((one) =>
-    Object.values(one).join(' ').replaceAll('nginx.shop.svc.clusterset.local', '@'),
-  );
+  records.map((one) => {
+    const { serves, ...plain } = { serves: undefined, ...one };
+    const words = [
+      ...Object.values(plain),
+      ...(serves ? ['SRV', serves.target, ...serves.ports] : []),
+    ];
+    return words.join(' ').replaceAll('nginx.shop.svc.clusterset.local', '@');
+  });
 const far = { hostname: 'web-2', addresses: ['242.1.0.7'] };
 
 test('a ClusterSetIP has its address and ports, and no names of clusters or pods', () => {
   const service = importOf({ type: 'ClusterSetIP', ips: ['10.96.0.7'] });
   expect(lines(importRecords(service, [sliceOf('b', far)]))).toEqual([
-    '@ A 10.96.0.7',
-    '_http._tcp.@ SRV @ 80',
+    '@ A 10.96.0.7 SRV @ 80',
+    '_http._tcp.@ A 10.96.0.7 SRV @ 80',
   ]);
 });
 
@@ -45,12 +50,12 @@ test('a headless one has the ready pods of all clusters', () => {
   const unready = { hostname: 'web-3', addresses: ['242.1.0.8'], conditions: { ready: false } };
   const slices = [sliceOf('a', { addresses: ['10.244.0.2'] }), sliceOf('b', far, unready)];
   expect(lines(importRecords(importOf({ type: 'Headless' }), slices))).toEqual([
-    '@ A 10.244.0.2',
+    '@ A 10.244.0.2 SRV 10-244-0-2.a.@ 80',
+    '_http._tcp.@ A 10.244.0.2 SRV 10-244-0-2.a.@ 80',
     '10-244-0-2.a.@ A 10.244.0.2',
-    '_http._tcp.@ SRV 10-244-0-2.a.@ 80',
-    '@ A 242.1.0.7',
+    '@ A 242.1.0.7 SRV web-2.b.@ 80',
+    '_http._tcp.@ A 242.1.0.7 SRV web-2.b.@ 80',
     'web-2.b.@ A 242.1.0.7',
-    '_http._tcp.@ SRV web-2.b.@ 80',
     'web-2.@ A 242.1.0.7',
     '7.0.1.242.in-addr.arpa PTR web-2.b.@',
   ]);

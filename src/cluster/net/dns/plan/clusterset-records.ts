@@ -9,7 +9,7 @@ import {
   type ServiceImport,
 } from '../../../../core/api/multicluster/service-resources.ts';
 import { addressRecord, CLUSTERSET_ZONE, reverseName, type DnsRecord } from './record.ts';
-import { endpointLabel, portRecords } from './service-records.ts';
+import { endpointLabel, servedRecords } from './service-records.ts';
 
 const nameIn = (zone: string, service: ServiceImport) =>
   `${nameOf(service)}.${namespaceOf(service)}.svc.${zone}`;
@@ -24,12 +24,8 @@ export function importRecords(
   const name = nameIn(CLUSTERSET_ZONE, service);
   const { type, ips = [], ports = [] } = service.spec ?? {};
   if (type === 'Headless') return slices.flatMap((slice) => headlessRecords(slice, name));
-  if (ips.length === 0) return [];
   // The address has its PTR as that of a Service of this cluster.
-  return [
-    ...ips.map((address) => addressRecord(name, address)),
-    ...portRecords({ ports: [...ports] }, { name, host: name }),
-  ];
+  return ips.flatMap((address) => servedRecords(name, { address, target: name, ports }));
 }
 
 function headlessRecords(slice: EndpointSlice, name: string): DnsRecord[] {
@@ -40,9 +36,8 @@ function headlessRecords(slice: EndpointSlice, name: string): DnsRecord[] {
       const host = `${endpointLabel(endpoint, address)}.${cluster}.${name}`;
       const reverse = { name: reverseName(address), type: 'PTR' as const, target: host };
       return [
-        addressRecord(name, address),
+        ...servedRecords(name, { address, target: host, ports: slice.ports ?? [] }),
         addressRecord(host, address),
-        ...portRecords(slice, { name, host }),
         ...(endpoint.hostname ? [addressRecord(`${endpoint.hostname}.${name}`, address)] : []),
         ...(endpoint.hostname && isLinked(slice) ? [reverse] : []),
       ];

@@ -1,10 +1,19 @@
 // Resource records of the cluster DNS; names are lower case and without the final dot.
 import { parseIp } from '../../../../core/api/meta/ip-address.ts';
 
+export interface AddressRecord {
+  readonly name: string;
+  readonly type: 'A' | 'AAAA';
+  readonly address: string;
+  /** The name also has an SRV record for each of these ports, whose target has this address. */
+  readonly serves?: { readonly target: string; readonly ports: readonly number[] };
+}
+
 export type DnsRecord =
-  | { readonly name: string; readonly type: 'A' | 'AAAA'; readonly address: string }
+  | AddressRecord
+  /** The name exists, without a record. */
+  | { readonly name: string; readonly type: 'none' }
   | { readonly name: string; readonly type: 'CNAME' | 'PTR'; readonly target: string }
-  | { readonly name: string; readonly type: 'SRV'; readonly target: string; readonly port: number }
   | { readonly name: string; readonly type: 'TXT'; readonly text: string };
 
 /** Of the Services that clusters share; KEP-1645 allows no other. */
@@ -20,6 +29,10 @@ export function reverseName(address: string): string {
 }
 
 /** A record for an address of either family. */
-export function addressRecord(name: string, address: string): DnsRecord {
-  return { name, type: address.includes(':') ? 'AAAA' : 'A', address };
+export function addressRecord(
+  name: string,
+  address: string,
+  serves?: AddressRecord['serves'],
+): AddressRecord {
+  return { name, type: address.includes(':') ? 'AAAA' : 'A', address, ...(serves && { serves }) };
 }

@@ -30,16 +30,20 @@ const headless = service({ clusterIP: 'None', selector: { app: 'web' } });
 describe('the records of a Service', () => {
   it('SS-906, SS-907: a headless Service has an address per ready endpoint, and one by hostname', () => {
     const records = sliceRecords(headless, slice([web0]), zone);
-    expect(records).toContainEqual({
-      name: 'nginx.shop.svc.cluster.local',
-      type: 'A',
-      address: '10.244.0.7',
-    });
-    expect(records).toContainEqual({
-      name: 'web-0.nginx.shop.svc.cluster.local',
-      type: 'A',
-      address: '10.244.0.7',
-    });
+    expect(records).toContainEqual(
+      expect.objectContaining({
+        name: 'nginx.shop.svc.cluster.local',
+        type: 'A',
+        address: '10.244.0.7',
+      }),
+    );
+    expect(records).toContainEqual(
+      expect.objectContaining({
+        name: 'web-0.nginx.shop.svc.cluster.local',
+        type: 'A',
+        address: '10.244.0.7',
+      }),
+    );
   });
 
   it('SS-908: an endpoint that is not ready has no record', () => {
@@ -47,47 +51,43 @@ describe('the records of a Service', () => {
     expect(sliceRecords(headless, slice([notReady]), zone)).toEqual([]);
   });
 
-  it('SS-909: SRV for named ports only, PTR for endpoints with hostname', () => {
+  it('SS-909: the name of the Service and that of an endpoint have all ports; a named port has its own', () => {
     const ports = [
       { name: 'http', port: 80, protocol: 'TCP' },
       { name: '', port: 81, protocol: 'TCP' },
     ];
-    const records = sliceRecords(headless, slice([web0], ports), zone);
-    expect(records.filter(({ type }) => type === 'SRV')).toEqual([
-      {
-        name: '_http._tcp.nginx.shop.svc.cluster.local',
-        type: 'SRV',
-        target: 'web-0.nginx.shop.svc.cluster.local',
-        port: 80,
-      },
-    ]);
-    expect(records.filter(({ type }) => type === 'PTR')).toEqual([
-      {
-        name: '7.0.244.10.in-addr.arpa',
-        type: 'PTR',
-        target: 'web-0.nginx.shop.svc.cluster.local',
-      },
+    const [name, target] = ['nginx.shop.svc.cluster.local', 'web-0.nginx.shop.svc.cluster.local'];
+    expect(sliceRecords(headless, slice([web0], ports), zone)).toMatchObject([
+      { name, serves: { target, ports: [80, 81] } },
+      { name: `_http._tcp.${name}`, serves: { target, ports: [80] } },
+      { name: target, serves: { target, ports: [80, 81] } },
+      { name: '7.0.244.10.in-addr.arpa', type: 'PTR', target },
     ]);
   });
 
-  it('SS-910: an endpoint without hostname is named after its address, and has no PTR', () => {
+  it('SS-910: an endpoint without hostname is named after its address', () => {
     const anonymous = { addresses: ['10.244.0.9'], conditions: { ready: true } };
     const records = sliceRecords(headless, slice([anonymous]), zone);
     expect(records.map(({ name }) => name)).toEqual([
       'nginx.shop.svc.cluster.local',
       '10-244-0-9.nginx.shop.svc.cluster.local',
+      '9.0.244.10.in-addr.arpa',
     ]);
   });
 
-  it('SS-912: a ClusterIP Service has one address and no per-pod records', () => {
+  it('SS-912: the name of a ClusterIP Service has its address, and not those of its endpoints', () => {
     const clusterIp = service({ clusterIP: '10.96.4.2', ports: [{ name: 'http', port: 80 }] });
-    const records = serviceRecords(clusterIp, zone);
+    const records = [
+      ...serviceRecords(clusterIp, zone),
+      ...sliceRecords(clusterIp, slice([web0]), zone),
+    ];
     expect(records.map(({ name, type }) => `${type} ${name}`)).toEqual([
       'A nginx.shop.svc.cluster.local',
+      'A _http._tcp.nginx.shop.svc.cluster.local',
       'PTR 2.4.96.10.in-addr.arpa',
-      'SRV _http._tcp.nginx.shop.svc.cluster.local',
+      'A web-0.nginx.shop.svc.cluster.local',
+      'PTR 7.0.244.10.in-addr.arpa',
     ]);
-    expect(sliceRecords(clusterIp, slice([web0]), zone)).toEqual([]);
   });
 
   it('an ExternalName Service is an alias', () => {

@@ -23,38 +23,36 @@ export function serviceRecords(service: Service, zone: string): DnsRecord[] {
   return isHeadless(service) ? [] : clusterRecords(service, name);
 }
 
-/** Those of the endpoints in a slice of `service`: only headless Services have them. */
+/** Those of the endpoints in a slice of `service`. A headless Service stands for all of them. */
 export function sliceRecords(service: Service, slice: EndpointSlice, zone: string): DnsRecord[] {
-  if (isAlias(service) || !isHeadless(service)) return [];
+  if (isAlias(service)) return [];
   const name = serviceName(service, zone);
+  const ports = slice.ports ?? [];
   return (slice.endpoints ?? []).filter(isReady).flatMap((endpoint) =>
-    endpoint.addresses.flatMap((address) => {
-      const host = `${endpointLabel(endpoint, address)}.${name}`;
-      const reverse = { name: reverseName(address), type: 'PTR' as const, target: host };
+    endpoint.addresses.flatMap((address): DnsRecord[] => {
+      const target = `${endpointLabel(endpoint, address)}.${name}`;
       return [
-        addressRecord(name, address),
-        addressRecord(host, address),
-        ...portRecords(slice, { name, host }),
-        ...(endpoint.hostname ? [reverse] : []),
+        ...(isHeadless(service) ? servedRecords(name, { address, target, ports }) : []),
+        addressRecord(target, address, { target, ports: numbersOf(ports) }),
+        { name: reverseName(address), type: 'PTR', target },
       ];
     }),
   ); // SS-908: no name before it is ready, unless its Service says so
 }
 
 function clusterRecords(service: Service, name: string): DnsRecord[] {
-  const addresses = service.spec?.clusterIPs ?? [service.spec?.clusterIP ?? ''];
-  const records: DnsRecord[] = [];
-  for (const address of addresses.filter((candidate) => candidate !== '')) {
-    records.push(addressRecord(name, address));
-    records.push({ name: reverseName(address), type: 'PTR', target: name });
-  }
-  for (const port of records.length === 0 ? [] : (service.spec?.ports ?? [])) {
-    if (port.name === undefined || port.name === '') continue;
-    const protocol = (port.protocol ?? 'TCP').toLowerCase();
-    const srvName = `_${port.name}._${protocol}.${name}`.toLowerCase();
-    records.push({ name: srvName, type: 'SRV', target: name, port: port.port });
-  }
-  return records;
+  const { clusterIP = '', clusterIPs = [clusterIP], ports = [] } = service.spec ?? {};
+  return clusterIPs
+    .filter((address) => address !== '')
+    .flatMap((address): DnsRecord[] => [
+      ...servedRecords(name, { address, target: name, ports }),
+      { name: reverseName(address), type: 'PTR', target: name },
+    ]);
+}
+
+/** A namespace has its names also without a Service or a pod. */
+export function namespaceRecords(namespace: string, zone: string): DnsRecord[] {
+  return ['svc', 'pod'].map((kind) => ({ name: `${namespace}.${kind}.${zone}`, type: 'none' }));
 }
 
 /** SS-907; endpoints without a hostname are named after their address (SS-910). */
@@ -63,15 +61,19 @@ export function endpointLabel(endpoint: Endpoint, address: string): string {
   return address.replaceAll('.', '-').replaceAll(':', '-');
 }
 
-/** SS-909: named ports only. */
-export function portRecords(
-  slice: Pick<EndpointSlice, 'ports'>,
-  { name, host }: { name: string; host: string },
+type Port = Pick<NonNullable<EndpointSlice['ports']>[number], 'name' | 'port' | 'protocol'>;
+
+const numbersOf = (ports: readonly Port[]) => ports.flatMap(({ port }) => port ?? []);
+
+/** SS-909: the name of a Service has all ports of `target`, and each named port has a name below it. */
+export function servedRecords(
+  name: string,
+  { address, target, ports }: { address: string; target: string; ports: readonly Port[] },
 ): DnsRecord[] {
-  return (slice.ports ?? []).flatMap((port) => {
-    if (!port.name || port.port === undefined) return [];
-    const srvName =
-      `_${port.name}._${(port.protocol ?? 'TCP').toLowerCase()}.${name}`.toLowerCase();
-    return [{ name: srvName, type: 'SRV' as const, target: host, port: port.port }];
+  const named = ports.flatMap(({ name: label, port, protocol = 'TCP' }) => {
+    if (!label || port === undefined) return [];
+    const ofPort = `_${label}._${protocol}.${name}`.toLowerCase();
+    return addressRecord(ofPort, address, { target, ports: [port] });
   });
+  return [addressRecord(name, address, { target, ports: numbersOf(ports) }), ...named];
 }
