@@ -2,6 +2,7 @@
 //   npm run sim -- SEED [--trace] [--only 1,2,3] [--without name,…] [--bug name] [--no-shrink]
 //   npm run sim -- --seeds N [--from SEED] [--step S] [--jobs J]
 //   npm run sim -- SEED --database                          its one set runs a database
+//   npm run sim -- SEED --reverts                           its user takes back each edit
 //   npm run sim -- SEED --move                              a set moves between two clusters
 //   npm run sim -- SEED --clusters                          one set runs in several clusters
 //   npm run sim -- SEED --backup                            a cluster is backed up and restored
@@ -32,6 +33,7 @@ const { values: options, positionals } = parseArgs({
     bug: { type: 'string' },
     trace: { type: 'boolean', default: false },
     database: { type: 'boolean', default: false },
+    reverts: { type: 'boolean', default: false },
     move: { type: 'boolean', default: false },
     backup: { type: 'boolean', default: false },
     owned: { type: 'boolean', default: false },
@@ -44,7 +46,8 @@ const say = (text) => process.stdout.write(`${text}\n`);
 const list = (text) => (text === undefined || text === '' ? [] : text.split(','));
 
 function scenarioFor(simulation, seed) {
-  const draw = options.database ? simulation.databaseScenario : simulation.scenarioOf;
+  const ofOneSet = options.reverts ? simulation.revertScenario : simulation.databaseScenario;
+  const draw = options.database || options.reverts ? ofOneSet : simulation.scenarioOf;
   const scenario = simulation.without(draw(seed), list(options.without));
   return options.only === undefined
     ? scenario
@@ -70,7 +73,7 @@ async function report(simulation, scenario, failed) {
   say(`  then: ${short.result.violation.invariant}: ${short.result.violation.message}`);
   const only = steps.map(({ index }) => index).join(',');
   const planted = options.bug === undefined ? '' : ` --bug ${options.bug}`;
-  const kind = options.database ? ' --database' : '';
+  const kind = `${options.database ? ' --database' : ''}${options.reverts ? ' --reverts' : ''}`;
   say(`  replay: npm run sim -- ${scenario.seed}${kind} --only '${only}' --trace${planted}`);
 }
 
@@ -164,7 +167,7 @@ async function runMany(file, { first, more }) {
       const child = fork(fileURLToPath(import.meta.url), [
         '--worker',
         file,
-        ...['database', 'move', 'backup', 'owned', 'clusters'].flatMap((name) =>
+        ...['database', 'reverts', 'move', 'backup', 'owned', 'clusters'].flatMap((name) =>
           options[name] ? [`--${name}`] : [],
         ),
         ...['without', 'only', 'bug'].flatMap((name) =>

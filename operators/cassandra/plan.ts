@@ -57,7 +57,8 @@ function waitForRollout({ sets }: Draft): Wait | undefined {
   for (const { metadata, status } of sets) {
     const isObserved = status?.observedGeneration === metadata.generation;
     const progress = isObserved ? findCondition(status?.conditions, 'Progressing') : undefined;
-    if (progress?.reason === 'Complete') continue;
+    // The pod of a node that was removed may never end, if its machine is lost.
+    if (progress?.reason === 'Complete' || progress?.reason === 'ScalingDown') continue;
     const detail = progress ? (progress.message ?? 'updating') : 'waiting for its controller';
     return { reason: 'Updating', message: `${metadata.name}: ${detail}` };
   }

@@ -150,7 +150,8 @@ function planUpdate({ mongodb, set, pods }: Facts, primary: Primary): Step | und
     };
   }
   const progress = findCondition(set?.status?.conditions, 'Progressing');
-  const isComplete = progress?.reason === 'Complete';
+  // The pod of a member that was removed may never end, if its machine is lost.
+  const isComplete = progress?.reason === 'Complete' || progress?.reason === 'ScalingDown';
   if (isSettled && isComplete && outdated.length === 0) return undefined;
   const message = (!isComplete && progress?.message) || 'Waiting for the pods to match the spec';
   return { reason: 'Updating', message };

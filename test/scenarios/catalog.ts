@@ -3,6 +3,7 @@ import { argoCdScenario } from './argo-cd.ts';
 import { auditScenario } from './audit.ts';
 import { backupGuideScenario } from './backup-guide.ts';
 import { backupScenarios } from './backups.ts';
+import { changeOfMindScenarios } from './changes-of-mind.ts';
 import { chartUpgradeScenarios } from './chart-upgrades.ts';
 import type { Cluster } from './cluster.ts';
 import { databaseRecoveryScenarios } from './database-recoveries.ts';
@@ -46,6 +47,7 @@ const written: readonly Scenario[] = [
   auditScenario,
   backupGuideScenario,
   ...namespaceVerificationScenarios,
+  ...changeOfMindScenarios,
 ];
 
 export const scenarios: readonly Scenario[] = [

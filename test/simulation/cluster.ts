@@ -17,6 +17,7 @@ import { managerProgram } from './manager-process.ts';
 import { RolloutBudget } from './rollout-budget.ts';
 import { requestOf, type PlantedBug } from './planted-bugs.ts';
 import { Reality } from './reality.ts';
+import { Shards } from './reverts/shards.ts';
 import type { Scenario } from './scenario.ts';
 import { SimulatedDisk } from './simulated-disk.ts';
 import { nodeProgram, PodMoods } from './simulated-node.ts';
@@ -34,6 +35,7 @@ export class Cluster {
   readonly reality = new Reality(this.world);
   readonly moods = new PodMoods();
   readonly database: Database | undefined;
+  readonly shards: Shards | undefined;
   readonly databaseUser = new DatabaseUser(this.history);
   readonly disk: SimulatedDisk;
   readonly server: SimulatedServer;
@@ -78,12 +80,18 @@ export class Cluster {
     });
     this.users = new Users(world, this.#link('kubectl'));
     this.database = scenario.isDatabase ? new Database(this) : undefined;
-    const { database } = this;
+    this.shards = scenario.hasReverts ? new Shards(this) : undefined;
+    const { database, shards } = this;
     const program = managerProgram({ world, emulatedVersion, featureGates, database });
     this.manager = this.#createManager(program);
     const rollouts = new RolloutBudget({ world, history });
     this.audits = ['engine-a', 'engine-b'].map(
-      (name) => new EngineAudit(world, name, scenario.isDatabase ? undefined : rollouts),
+      (name) =>
+        new EngineAudit(
+          world,
+          name,
+          shards ? { judge: shards.judge } : database ? {} : { rollouts },
+        ),
     );
     this.engines = [this.#createEngine(0, bug), this.#createEngine(1, bug)];
     const names = Array.from({ length: scenario.nodeCount }, (_, index) => `node-${index}`);
@@ -179,7 +187,7 @@ export class Cluster {
         kind === 'OrdinalSet'
           ? ordinalSetKind(
               { emulatedVersion, featureGates: new Map() },
-              this.database?.run,
+              (this.database ?? this.shards)?.run,
               this.database?.measure,
             )
           : STATEFUL_SETS,

@@ -40,7 +40,7 @@ export function unfinishedDatabase(cluster: Cluster): string[] {
     ...(heldFrom === Infinity && wanted.length > damaged.length && !database.hasLeader
       ? ['nobody leads']
       : []),
-    ...(damaged.length === 0 && !isHeldByExtra ? wrongProgress(set) : []),
+    ...(damaged.length === 0 && !isHeldByExtra ? wrongProgress(set, tooMany) : []),
   ];
   return found;
 }
@@ -68,9 +68,11 @@ function leftBehind(
 }
 
 /** An update has come to its end, or is held for a reason that is reported. */
-function wrongProgress({ status, metadata }: AnySet): string[] {
+function wrongProgress({ status, metadata }: AnySet, tooMany: readonly Pod[]): string[] {
   const progress = findCondition(status?.conditions, 'Progressing');
   const isSeen = status?.observedGeneration === metadata.generation;
-  const isToldOf = ['Complete', 'Held', 'UpdateUndone'].includes(progress?.reason ?? '');
+  // Whether these pods may stay is judged by leftBehind. The set is not `Complete` beside them.
+  const atRest = tooMany.length > 0 ? 'ScalingDown' : 'Complete';
+  const isToldOf = [atRest, 'Held', 'UpdateUndone'].includes(progress?.reason ?? '');
   return isSeen && isToldOf ? [] : [`the update is ${progress?.reason}: ${progress?.message}`];
 }

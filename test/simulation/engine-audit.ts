@@ -38,11 +38,21 @@ const CLAIM_DELETION = /^DELETE \/api\/v1\/namespaces\/[^/]+\/persistentvolumecl
 /** Rules of a plan that no field of an OrdinalSet changes. */
 const ALWAYS = ['onlyOwnPods', 'restWhileDeleted', 'deleteByUid'];
 
+/** The writes of a migration (OS-404). */
+const VOLUME_PATCH = /^PATCH \/api\/v1\/persistentvolumes\/[^/]+$/;
+
+interface Judges {
+  readonly rollouts?: RolloutBudget;
+  /** A model that follows the data, so the set may migrate and replace volumes. */
+  readonly judge?: ((snapshot: Snapshot, plan: Plan) => void) | undefined;
+}
+
 export class EngineAudit {
   readonly #world: World;
   readonly #name: string;
   /** Undefined: the set has more than the rules of a StatefulSet, and is judged by its database. */
   readonly #rollouts: RolloutBudget | undefined;
+  readonly #judge: Judges['judge'];
   #caches: CacheVersions | undefined;
   #decisions = new Map<string, Decision>();
   #ledgers = new Map<string, Ledger>();
@@ -51,10 +61,11 @@ export class EngineAudit {
   /** Plans that were looked at. */
   plans = 0;
 
-  constructor(world: World, name: string, rollouts: RolloutBudget | undefined) {
+  constructor(world: World, name: string, { rollouts, judge }: Judges) {
     this.#world = world;
     this.#name = name;
     this.#rollouts = rollouts;
+    this.#judge = judge;
   }
 
   /** A new life of the process. */
@@ -71,6 +82,7 @@ export class EngineAudit {
     this.#checkFreshness(snapshot);
     this.#decisions.set(keyOf(set), { snapshot, plan });
     this.#reportWaits(keyOf(set), plan);
+    this.#judge?.(snapshot, plan);
     const broken = brokenRule(snapshot, plan, this.#rollouts ? undefined : ALWAYS);
     if (broken) this.#fail(broken.rule, `${keyOf(set)}: ${broken.message}`);
   }
@@ -92,7 +104,7 @@ export class EngineAudit {
     const isAllowed = CLAIM_DELETION.test(line)
       ? hasOrdinalSet()
       : ALLOWED.some((pattern) => pattern.test(line));
-    if (!isAllowed) this.#fail('keepsToItsOwn', line);
+    if (!isAllowed && !(this.#judge && VOLUME_PATCH.test(line))) this.#fail('keepsToItsOwn', line);
     const isPodDeletion = request.method === 'DELETE' && request.path.includes('/pods/');
     const body = request.body as { gracePeriodSeconds?: number } | undefined;
     if (isPodDeletion && body?.gracePeriodSeconds !== undefined) this.#fail('neverForces', line);
@@ -101,7 +113,7 @@ export class EngineAudit {
 
   /** A write that has taken effect: a deletion must have hit the pod that was decided on. */
   effect({ method, path, body }: TransportRequest, reply: Json, alive: boolean): void {
-    if (CLAIM_DELETION.test(`${method} ${path}`)) {
+    if (!this.#judge && CLAIM_DELETION.test(`${method} ${path}`)) {
       const { spec } = reply as unknown as PersistentVolumeClaim;
       if (!spec || spec.volumeName)
         this.#fail('keepsToItsOwn', `${path} was deleted with its data`);

@@ -8,6 +8,7 @@ import type { TransportRequest } from '../../src/core/client/transport.ts';
  * `ignores-freshness`: the controller takes every cache for new enough (SS-801).
  * `deletes-without-uid`: the controller deletes whatever pod has the name (SS-807).
  * `forgets-leader`: the controller remembers the last leader only in memory (OS-326).
+ * `forgets-leaving`: only its pod says that a member is leaving (OS-308).
  * `forgets-syncs`: the disk acknowledges what it has not kept. `loses-events`: now and then a watch
  * leaves out an event and continues.
  */
@@ -15,6 +16,7 @@ export type PlantedBug =
   | 'ignores-freshness'
   | 'deletes-without-uid'
   | 'forgets-leader'
+  | 'forgets-leaving'
   | 'forgets-syncs'
   | 'loses-events';
 
@@ -46,6 +48,10 @@ export function requestOf(
   if (bug === 'forgets-leader' && request.path.endsWith('/status')) {
     const { status, ...set } = request.body as AnySet;
     return { ...request, body: { ...set, status: { ...status, leader: undefined } } };
+  }
+  if (bug === 'forgets-leaving' && request.path.endsWith('/status')) {
+    const { status, ...set } = request.body as AnySet;
+    return { ...request, body: { ...set, status: { ...status, leavingMembers: undefined } } };
   }
   if (bug !== 'deletes-without-uid' || request.method !== 'DELETE') return request;
   const { body: _, ...rest } = request;

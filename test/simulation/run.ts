@@ -9,6 +9,8 @@ import { faults } from './faults.ts';
 import { unfinished } from './liveness.ts';
 import { Operator } from './operator.ts';
 import type { PlantedBug } from './planted-bugs.ts';
+import { applyFirstSpec, cancelLeave, OTHER_CLASS, revertWorkloads } from './reverts/edits.ts';
+import { unfinishedReverts } from './reverts/pending.ts';
 import type { Scenario } from './scenario.ts';
 import { WatchObserver } from './watch-observer.ts';
 import { workloads } from './workloads.ts';
@@ -45,6 +47,7 @@ export async function run(scenario: Scenario, { bug }: RunOptions = {}): Promise
   observer.start();
   schedule(cluster, scenario);
   cluster.database?.start();
+  cluster.shards?.start();
   const startMs = world.elapsedMs;
   await world.run(startMs + FAULTS_END_MS);
   if (!world.violation) {
@@ -66,6 +69,7 @@ export async function run(scenario: Scenario, { bug }: RunOptions = {}): Promise
 function schedule(cluster: Cluster, { seed, sets, steps }: Scenario): void {
   const { world, users } = cluster;
   const refused = (error: unknown) => world.log('users', String(error).slice(0, 200));
+  if (cluster.shards) users.createClass(OTHER_CLASS).catch(refused);
   for (const set of sets) users.createSet(set).catch(refused);
   if (cluster.apps) createApps(cluster, seededRandom(seed)).catch(refused);
   for (const step of steps) {
@@ -73,7 +77,12 @@ function schedule(cluster: Cluster, { seed, sets, steps }: Scenario): void {
       world.log('schedule', `#${step.index} ${step.name}`);
       const fault = faults[step.name];
       if (fault) return fault(cluster, step);
-      const users = { ...workloads, ...databaseWorkloads, ...appsWorkloads };
+      const users = {
+        ...workloads,
+        ...databaseWorkloads,
+        ...appsWorkloads,
+        ...(cluster.shards && revertWorkloads),
+      };
       users[step.name]?.(cluster, step)?.catch(refused);
     });
   }
@@ -83,6 +92,7 @@ function schedule(cluster: Cluster, { seed, sets, steps }: Scenario): void {
 async function comeRight(cluster: Cluster): Promise<void> {
   const { world } = cluster;
   if (cluster.database) return comeRightAsDatabase(cluster);
+  if (cluster.shards) return comeRightAfterReverts(cluster);
   const operator = new Operator(cluster);
   const endMs = world.elapsedMs + LIVENESS_MS;
   let left = unfinished(cluster);
@@ -115,6 +125,15 @@ async function comeRightAsDatabase(cluster: Cluster): Promise<void> {
   const isReplaced = () =>
     cluster.database?.damaged.size === 0 ? unfinishedDatabase(cluster) : ['a volume is damaged'];
   if (isReplaced().length > 0) await comeRightWith(cluster, replace, isReplaced);
+}
+
+/** Liveness: the set is as it was first written. Its user only follows the advice in its status. */
+async function comeRightAfterReverts(cluster: Cluster): Promise<void> {
+  const { world } = cluster;
+  const help = () => Promise.all([applyFirstSpec(cluster), cancelLeave(cluster)]);
+  help().catch(() => {});
+  await world.run(world.elapsedMs + LOOK_EVERY_MS);
+  await comeRightWith(cluster, help, () => unfinishedReverts(cluster));
 }
 
 async function comeRightWith(

@@ -11,6 +11,7 @@ import { DATABASE_FAULTS, databaseWorkloads } from './database-workloads.ts';
 import { faults } from './faults.ts';
 import { randomDatabase } from './random-database.ts';
 import { randomSet, SET_NAMES } from './random-set.ts';
+import { randomShardedSet, revertWorkloads } from './reverts/edits.ts';
 import { workloads } from './workloads.ts';
 import { FAULTS_END_MS } from './world.ts';
 
@@ -46,6 +47,8 @@ export interface Scenario {
   readonly sets: readonly StatefulSet[];
   /** The one set runs a database (database.ts). */
   readonly isDatabase?: boolean;
+  /** The user of the one set takes each edit back (reverts/). */
+  readonly hasReverts?: boolean;
   readonly steps: readonly Step[];
 }
 
@@ -76,6 +79,25 @@ export function databaseScenario(seed: number): Scenario {
       ...drawSteps(random, { faults: DATABASE_FAULTS, workloads: databaseWorkloads }),
       ...drawSteps(random, { faults: [], workloads: appsWorkloads }),
       ...drawRestarts(random),
+    ]),
+  };
+}
+
+/** One OrdinalSet whose user takes back each edit, in half of the seeds while `hooks.leave` fails. */
+export function revertScenario(seed: number): Scenario {
+  const random = seededRandom(seed);
+  const { isDatabase: _, ...machines } = databaseScenario(seed);
+  const draw = (names: readonly string[], of: object) =>
+    drawSteps(random, { faults: names, workloads: of });
+  const refusal = { name: 'leave-fails', atMs: 0, pick: 0, strength: 0, durationMs: 40_000 };
+  return {
+    ...machines,
+    hasReverts: true,
+    sets: [randomShardedSet(random) as StatefulSet],
+    steps: numbered([
+      ...(random.integer(2) === 0 ? [refusal] : []),
+      ...draw(DATABASE_FAULTS, revertWorkloads),
+      ...draw([], revertWorkloads),
     ]),
   };
 }

@@ -56,13 +56,14 @@ export class Users {
     const config = { apiVersion: 'v1', kind: 'ConfigMap', metadata: other };
     this.configUid = (await this.client.resource(configMaps).create(config)).metadata.uid ?? '';
     await this.client.resource(customResourceDefinitions).create(ordinalSetDefinition());
+    await this.createClass('local', { 'storageclass.kubernetes.io/is-default-class': 'true' });
+  }
+
+  async createClass(name: string, annotations: Record<string, string> = {}): Promise<void> {
     await this.client.resource(storageClasses).create({
       apiVersion: 'storage.k8s.io/v1',
       kind: 'StorageClass',
-      metadata: {
-        name: 'local',
-        annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' },
-      },
+      metadata: { name, annotations },
       provisioner: 'ordinal.dev/local',
       reclaimPolicy: 'Delete',
       allowVolumeExpansion: true,

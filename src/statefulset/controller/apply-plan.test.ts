@@ -32,7 +32,7 @@ async function apply(plan: Plan): Promise<{ writes: WriteLog<TrackedCache>; erro
     events,
     set: kit.set(),
     cachedPod: () => undefined,
-    hooks: { run() {} },
+    hooks: { async run() {} },
     lostPods: { release: async () => {} },
   };
   const { error } = await applyPlan(plan, context);

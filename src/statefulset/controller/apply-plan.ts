@@ -104,8 +104,7 @@ function applyAction(action: Action, context: ApplyContext): Promise<void> {
     case 'release-pod':
       return context.lostPods.release(context.set, action.pod, action.leaseSeconds);
     case 'run-hook':
-      context.hooks.run(context.set, action.pod, action.call);
-      return Promise.resolve();
+      return context.hooks.run(context.set, action.pod, action.call);
     case 'delete-pod':
       return deletePod(action, context);
   }

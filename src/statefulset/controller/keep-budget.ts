@@ -2,7 +2,6 @@
 // evictions know of its quorum too (OS-310), and the one that protects its leader (OS-329).
 import type { LabelSelector, Pod, PodDisruptionBudget } from '../../core/api/generated/types.ts';
 import { semanticEqual } from '../../core/api/meta/json-equal.ts';
-import { matches } from '../../core/api/meta/labels.ts';
 import {
   controllerOf,
   controllerReference,
@@ -16,9 +15,10 @@ import { podDisruptionBudgets } from '../../core/api/resources.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
 import { TransientError } from '../../core/client/controller-context.ts';
-import { parsedSelector } from '../../core/workload/plan/selector.ts';
+import { handsOver } from './cordoned-nodes.ts';
 import { POD_NAME_LABEL, podNameOf } from './plan/identity.ts';
 import { choosesAll } from './plan/member.ts';
+import { isBudgetOf, MADE_FOR } from './plan/other-budgets.ts';
 import { placesOf } from './plan/places.ts';
 import type { Plan } from './plan/snapshot.ts';
 import type { SetEvents } from './set-events.ts';
@@ -45,6 +45,9 @@ export function keepBudget(
       : { minAvailable, selector: membersOf(set, context.pods) };
   return keep(set, { name: nameOf(set), spec }, context);
 }
+
+/** True for a set that asks for a budget of either kind. */
+export const hasBudgets = (set: AnySet) => set.spec?.minAvailable !== undefined || handsOver(set);
 
 export const leaderBudgetName = (set: AnySet) => `${nameOf(set)}-ordinal-leader`;
 
@@ -81,19 +84,6 @@ export async function keepBudgets(
   return await keep(set, { name: nameOf(set), spec }, context);
 }
 
-/** True when one of the budgets selects the pod, and is not the set's own. */
-export function hasOtherBudget(
-  set: AnySet,
-  pod: Pod,
-  all: readonly PodDisruptionBudget[],
-): boolean {
-  return all.some((budget) => {
-    const selector = budget.spec?.selector && parsedSelector(budget.spec.selector);
-    const isOther = !isOwn(set, budget) && !isLeft(set, budget);
-    return isOther && selector !== undefined && matches(selector, pod.metadata.labels);
-  });
-}
-
 interface Wanted {
   readonly name: string;
   /** Undefined: there is to be no such budget. */
@@ -104,8 +94,7 @@ async function keep(set: AnySet, wanted: Wanted, context: BudgetContext): Promis
   const { cached } = context;
   try {
     if (wanted.spec) await writeBudget(set, wanted, context);
-    else if (cached && (isOwn(set, cached) || isLeft(set, cached)))
-      await dropBudget(cached, context);
+    else if (cached && isBudgetOf(set, cached)) await dropBudget(cached, context);
     return undefined;
   } catch (error) {
     // Its status is written by another controller at any time, and the cache may be behind.
@@ -115,18 +104,6 @@ async function keep(set: AnySet, wanted: Wanted, context: BudgetContext): Promis
     return error;
   }
 }
-
-/** On a budget: whose it is. One that `--cascade=orphan` has left is found again by it. */
-const MADE_FOR = 'apps.ordinal.dev/made-for';
-
-const isOwn = (set: AnySet, budget: PodDisruptionBudget) =>
-  controllerOf(budget)?.uid === uidOf(set);
-
-const isMarked = (set: AnySet, { metadata }: PodDisruptionBudget) =>
-  metadata.annotations?.[MADE_FOR] === nameOf(set);
-
-const isLeft = (set: AnySet, budget: PodDisruptionBudget) =>
-  isMarked(set, budget) && !controllerOf(budget);
 
 async function dropBudget(budget: PodDisruptionBudget, { client }: BudgetContext): Promise<void> {
   const name = { namespace: namespaceOf(budget), name: nameOf(budget) };
@@ -153,12 +130,12 @@ async function writeBudget(
     onWritten(await api.create({ ...type, metadata, spec }));
     return;
   }
-  if (!isOwn(set, cached) && !isLeft(set, cached)) {
+  if (!isBudgetOf(set, cached)) {
     throw new Error(
       `first delete the PodDisruptionBudget ${name}, which does not belong to the set`,
     );
   }
-  const isReady = isOwn(set, cached) && isMarked(set, cached);
+  const isReady = controllerOf(cached) && cached.metadata.annotations?.[MADE_FOR] === nameOf(set);
   if (isReady && semanticEqual(cached.spec, spec)) return;
   onWritten(await api.update({ ...cached, metadata: { ...cached.metadata, ...marks }, spec }));
 }

@@ -6,6 +6,7 @@ import type {
   PodDisruptionBudget,
 } from '../../core/api/generated/types.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
+import { findCondition } from '../../core/api/meta/conditions.ts';
 import { matches } from '../../core/api/meta/labels.ts';
 import { semanticEqual } from '../../core/api/meta/json-equal.ts';
 import {
@@ -18,10 +19,12 @@ import {
   uidOf,
 } from '../../core/api/meta/object.ts';
 import type { Controller } from '../../core/client/controller-context.ts';
-import { handsOver } from './cordoned-nodes.ts';
+import { selects } from '../../core/workload/plan/budgets.ts';
+import { hasBudgets } from './keep-budget.ts';
 import { isProtectedFromPruning } from './plan/claim-marks.ts';
 import { isGrowthHeld } from './plan/held-growth.ts';
 import { parsePodName } from './plan/identity.ts';
+import { OTHER_BUDGET } from './plan/other-budgets.ts';
 import { isToBeReplaced } from './plan/replacement.ts';
 import { groupKeyOf } from './plan/rollout-group.ts';
 import { countsDecide, onlyCountsDiffer } from './plan/status.ts';
@@ -99,20 +102,22 @@ const decidesNothing = (pod: Pod) =>
 
 /** A set that waits for its quorum continues when its PDB allows it (OS-311). */
 function budgetEvents(controller: Controller, { informers, sets }: SetCaches) {
-  const wake = (budget: PodDisruptionBudget) => {
+  const wake = (budget: PodDisruptionBudget, isNewSelection: boolean) => {
     const owner = controllerOf(budget);
-    if (owner?.kind === informers.sets.resource.kind) {
-      controller.enqueue(`${namespaceOf(budget)}/${owner.name}`);
-      return;
+    const isOfSet = owner?.kind === informers.sets.resource.kind;
+    if (isOfSet) controller.enqueue(`${namespaceOf(budget)}/${owner.name}`);
+    // A set has no budget of its own on pods that another one selects (OS-329, OS-333).
+    for (const set of sets.list(namespaceOf(budget)).filter(hasBudgets)) {
+      const hasGivenWay = findCondition(set.status?.conditions, OTHER_BUDGET) !== undefined;
+      const isSelected = selects(budget, set.spec?.template.metadata?.labels);
+      if (hasGivenWay || isSelected || (isNewSelection && !isOfSet)) controller.enqueue(keyOf(set));
     }
-    // A leader has no budget of its own while another one selects it (OS-329).
-    for (const set of sets.list(namespaceOf(budget)))
-      if (handsOver(set)) controller.enqueue(keyOf(set));
   };
   return {
-    add: wake,
-    update: (_previous: PodDisruptionBudget, budget: PodDisruptionBudget) => wake(budget),
-    delete: wake,
+    add: (budget: PodDisruptionBudget) => wake(budget, true),
+    update: (previous: PodDisruptionBudget, budget: PodDisruptionBudget) =>
+      wake(budget, !semanticEqual(previous.spec?.selector, budget.spec?.selector)),
+    delete: (budget: PodDisruptionBudget) => wake(budget, true),
   };
 }
 

@@ -21,7 +21,7 @@ import {
 import { applyPlan } from './apply-plan.ts';
 import type { ClaimNames } from './claim-names.ts';
 import { type CordonedNodes, handsOver } from './cordoned-nodes.ts';
-import { hasOtherBudget, keepBudgets, leaderBudgetName } from './keep-budget.ts';
+import { hasBudgets, keepBudgets, leaderBudgetName } from './keep-budget.ts';
 import { parsedSelector } from '../../core/workload/plan/selector.ts';
 import type { WriteLog } from '../../core/workload/write-log.ts';
 import { adoptOrphans, claimDependents } from '../../core/workload/ownership.ts';
@@ -29,6 +29,7 @@ import type { LostVolumes } from './lost-volumes.ts';
 import { messageDelayMs, withAwaitedPod } from './plan/awaited-pod.ts';
 import { guardFaults } from './plan/fence.ts';
 import { isMemberOf, keepsItsOwn, revisionOf } from './plan/identity.ts';
+import { type BudgetReport, reportOnBudgets } from './plan/other-budgets.ts';
 import { startsRecreation } from './plan/plan-recreate.ts';
 import { plan } from './plan/plan.ts';
 import { withReadiness } from './plan/readiness.ts';
@@ -170,7 +171,7 @@ async function syncSelected(
   });
   const { status, error, statusDueMs } = await carryOut(
     await withRecord(set, decided, context),
-    { decided, budgetError },
+    { decided, budgetError, report: reportOnBudgets(snapshot) },
     context,
   );
   await recordFailure(history.wanted, status, context);
@@ -224,7 +225,7 @@ async function observe(set: AnySet, selector: Selector, context: SyncContext) {
     unmarkedClaims: caches.unmarkedClaims(set),
     isCordoned,
     lostForMs,
-    hasOtherBudget: (pod) => hasOtherBudget(set, pod, budgets?.list(namespaceOf(set)) ?? []),
+    budgets: hasBudgets(set) ? budgets?.list(namespaceOf(set)) : undefined,
     group: caches.group(set),
     endingForMs: context.endingPods.look(keyOf(set), pods, steadyMs(clock)),
     ...context.lastLeaders.look(set, pods, clock),
@@ -296,7 +297,11 @@ async function saveStatus(set: AnySet, status: AnySetStatus, context: SyncContex
  */
 async function carryOut(
   set: AnySet,
-  { decided, budgetError }: { decided: Plan; budgetError: unknown },
+  {
+    decided,
+    budgetError,
+    report,
+  }: { decided: Plan; budgetError: unknown; report: BudgetReport | undefined },
   context: SyncContext,
 ) {
   const { client, writes, recorder, options, clock, caches, statusPace } = context;
@@ -313,7 +318,11 @@ async function carryOut(
   // A StatefulSet reports failed actions by their events alone, as upstream does.
   const lasting = context.failures.note(set, set.kind === 'OrdinalSet' ? ofActions : undefined);
   const finished = finishStatus(set, decided.status, { ...decided, updateDeletions, options });
-  const status = withReadiness(set, finished, { nowMs: clock.now(), failure: lasting });
+  const status = withReadiness(set, finished, {
+    nowMs: clock.now(),
+    failure: lasting,
+    budgets: { report },
+  });
   for (const failure of newFailures(set, status)) events.failed(failure);
   const key = keyOf(set);
   const messageDueMs = onlyMessageDiffers(set, status) ? messageDelayMs(status, clock.now()) : 0;

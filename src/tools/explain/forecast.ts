@@ -16,6 +16,7 @@ import { showsSecret } from '../catalog/plan/hide-secrets.ts';
 import type { Client } from '../../core/client/client.ts';
 import { ordinalSetKind, STATEFUL_SETS } from '../../statefulset/controller/set-kind.ts';
 import { changedFields, type FieldChange } from '../../core/api/meta/changed-fields.ts';
+import { notesOnNewBudget } from './forecast-budget.ts';
 import { wordsFor } from './plan/command.ts';
 import { warningsOfRelease } from './plan/deleted-claims.ts';
 import { forecastSet, type SetForecast } from './plan/forecast-set.ts';
@@ -156,6 +157,8 @@ async function forecastOne(
   if (namespace === undefined) return known;
   if (!kindOfSet) {
     const notes = live && isTaken ? await notesOnClaims(client, live, changes) : [];
+    if (isTaken && manifest.kind === 'PodDisruptionBudget')
+      notes.push(...(await notesOnNewBudget(client, wanted)));
     return notes.length > 0 ? { ...known, notes } : known;
   }
   if (live && known.change === 'none') {

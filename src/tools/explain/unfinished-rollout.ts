@@ -7,6 +7,7 @@ import { ignoring, isHidden } from '../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import type { Clock } from '../../core/base/clock.ts';
 import type { Client } from '../../core/client/client.ts';
+import { OTHER_BUDGET } from '../../statefulset/controller/plan/other-budgets.ts';
 import { placesOf } from '../../statefulset/controller/plan/places.ts';
 import { whyCommand } from './plan/command.ts';
 import { why } from './why.ts';
@@ -24,9 +25,11 @@ const INTENDED = new Set(['Paused', 'Partition', 'OnDelete']);
 /** Empty if the rollout is complete, is making progress, or is held as the spec asks. */
 export async function notesOnRollout(set: AnySet, context: Context): Promise<string[]> {
   const problem = failureOf(set) ?? (await obstacleOf(set, context));
-  if (problem === undefined) return [];
+  const budget = findCondition(set.status?.conditions, OTHER_BUDGET);
+  const weak = budget && budget.reason !== 'ProtectsQuorum' ? [`warning: ${budget.message}`] : [];
+  if (problem === undefined) return weak;
   const [command] = context.write({ how: '', commands: [whyCommand(set)] }).commands;
-  return [problem, `applying the manifest again does not fix this; see \`${command}\``];
+  return [problem, `applying the manifest again does not fix this; see \`${command}\``, ...weak];
 }
 
 function failureOf(set: AnySet): string | undefined {
@@ -39,7 +42,7 @@ async function obstacleOf(set: AnySet, { client, clock }: Context): Promise<stri
   const { replicas = 0, updatedReplicas = 0, availableReplicas = 0 } = set.status ?? {};
   const counts = [replicas, updatedReplicas, availableReplicas];
   // A plan of many healthy sets should not list the pods for each of them.
-  if (counts.every((one) => one === count)) return undefined;
+  if (counts.every((one) => one === count) && !set.status?.leavingMembers) return undefined;
   const kind = set.kind === 'OrdinalSet' ? 'OrdinalSet' : 'StatefulSet';
   const object = { kind, name: nameOf(set) } as const;
   const [explained] =

@@ -39,7 +39,7 @@ export const LINK_SET_RIGHTS: readonly Right[] = [
   may([pods, 'resize'], 'patch'),
   may([pods, 'finalizers'], 'update'),
   may(persistentVolumeClaims, 'list', 'create', 'update'),
-  may(podDisruptionBudgets, 'get', 'create', 'update', 'delete'),
+  may(podDisruptionBudgets, 'get', 'list', 'create', 'update', 'delete'),
   may(serviceExports, 'get', 'create'),
   ...[services, configMaps, secrets, serviceAccounts].map((kind) =>
     may(kind, 'get', 'create', 'update'),

@@ -71,7 +71,7 @@ const hooks = {
   ),
   leave: hook(
     'Runs in a member that is removed permanently, before its pod is deleted. It is repeated until ' +
-      'it succeeds.',
+      'it succeeds, and whenScaled: Delete applies only after that.',
   ),
   handOver: hook(
     'Runs in the leader before it is updated or removed and when its node is cordoned, so that ' +
@@ -257,6 +257,9 @@ export const ownStatus = {
   updatedAvailableReplicas: count('Members that are updated and available.'),
   members: text('The members that have joined by hooks.join, such as 0-2,4.'),
   unverifiedMembers: text('The updated members in which hooks.verify has yet to succeed.'),
+  leavingMembers: text(
+    'The members in which hooks.leave has begun, and has neither succeeded nor been cancelled.',
+  ),
   failedRevision: text('The revision of an update that was rolled back.'),
   selector: text('The selector of the pods as text, for autoscalers.'),
   leader: object(
@@ -270,6 +273,7 @@ export const ownStatus = {
           name: required(text('The name of the pod.')),
           uid: text('The UID of the pod; absent until it has been created.'),
           deleteClaims: flag('True if whenScaled applies to its PVCs.'),
+          left: flag('True if its hooks.leave has succeeded.'),
           dismissed: flag('True if the controller will not recreate it after the leader is lost.'),
         }),
         about(

@@ -1,7 +1,7 @@
 // Reads what all clusters have of a set. Nothing is cached: a watch that has stalled would show
 // members as ready that are not.
 import { nameOf, splitKey } from '../../../core/api/meta/object.ts';
-import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { ignoring, isForbidden, isNotFound } from '../../../core/api/meta/status-error.ts';
 import { type AnySet, ordinalSets } from '../../../core/api/ordinal/any-set.ts';
 import { persistentVolumeClaims, podDisruptionBudgets, pods } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
@@ -9,11 +9,11 @@ import { listAll } from '../../../core/client/list-all.ts';
 import type { Seen } from '../plan/divided/sight.ts';
 import { parsePodName, POD_NAME_LABEL } from '../plan/identity.ts';
 
-/** The budget first and the set last: what is decided by them is never older than the pods. */
+/** The budgets first and the set last: what is decided by them is never older than the pods. */
 export async function readCluster(client: Client, key: string): Promise<Seen> {
   const place = splitKey(key);
   const { namespace, name } = place;
-  const budget = await client.resource(podDisruptionBudgets).get(place).catch(ignoring(isNotFound));
+  const budgets = await readBudgets(client, place);
   const [podList, claimList] = await Promise.all([
     listAll(client.resource(pods), { namespace, labelSelector: POD_NAME_LABEL }),
     listAll(client.resource(persistentVolumeClaims), { namespace }),
@@ -22,15 +22,25 @@ export async function readCluster(client: Client, key: string): Promise<Seen> {
   const parentOf = (object: Pick<AnySet, 'metadata'>) => parsePodName(nameOf(object)).parent;
   return {
     set,
-    budget,
+    budget: budgets.find((one) => nameOf(one) === name),
+    budgets,
     pods: podList.items.filter((pod) => parentOf(pod) === name),
     claims: claimList.items.filter((claim) => parentOf(claim).endsWith(`-${name}`)),
   };
 }
 
+/** A link that an earlier version made may not list them, and shows only the set's own. */
+async function readBudgets(client: Client, place: { namespace: string; name: string }) {
+  const api = client.resource(podDisruptionBudgets);
+  const listed = await listAll(api, { namespace: place.namespace }).catch(ignoring(isForbidden));
+  if (listed) return listed.items;
+  const own = await api.get(place).catch(ignoring(isNotFound));
+  return own ? [own] : [];
+}
+
 /** Changes when anything has that was seen. */
 export function versionOf(seen: ReadonlyMap<string, Seen>): string {
-  const objects = [...seen.values()].flatMap((one) => [one.set, one.budget, one.pods, one.claims]);
+  const objects = [...seen.values()].flatMap((one) => [one.set, one.budgets, one.pods, one.claims]);
   return objects
     .flat()
     .map((object) => object?.metadata.resourceVersion)

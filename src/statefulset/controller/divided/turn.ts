@@ -3,7 +3,7 @@ import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import { type AnySet, type AnySetStatus, ordinalSets } from '../../../core/api/ordinal/any-set.ts';
 import { CLUSTERS_READY, withReport } from '../plan/divided/report.ts';
-import type { Sight } from '../plan/divided/sight.ts';
+import { reportOnAllBudgets, type Sight } from '../plan/divided/sight.ts';
 import { withReadiness } from '../plan/readiness.ts';
 import { newFailures } from '../plan/update-progress.ts';
 import { createSetEvents } from '../set-events.ts';
@@ -29,7 +29,11 @@ export async function tellStatus(
 ): Promise<void> {
   const { set, self } = sight;
   const reported = withReport({ replicas: 0, ...given }, sight, troubles);
-  const status = withReadiness(set, reported, { nowMs: sight.nowMs, failure: memory.failure });
+  const status = withReadiness(set, reported, {
+    nowMs: sight.nowMs,
+    failure: memory.failure,
+    budgets: { report: reportOnAllBudgets(sight) },
+  });
   if (jsonEqual(status, set.status)) return;
   await engine.client.resource(ordinalSets).updateStatus({ ...storedSet(sight), status });
   const decides = (status.division?.home ?? self) === self;

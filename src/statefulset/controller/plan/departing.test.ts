@@ -19,6 +19,8 @@ import { isExtra } from './surge.ts';
 const DELETE = { whenScaled: 'Delete', whenDeleted: 'Retain' };
 const WEB_3 = { name: 'web-3', uid: 'uid-3', deleteClaims: true };
 
+const wantedAgain = { replicas: 2, ordinals: { removed: ['1-2'] } };
+
 function buildDatabase(departing: LeaderRecord['departing'], spec: Partial<AnySetSpec> = {}) {
   const set = buildOrdinalSet({
     replicas: 1,
@@ -74,8 +76,14 @@ describe('OS-321: the PVCs of a member that is removed', () => {
   });
 
   it('are released before a member that has left is created again', () => {
-    const set = buildDatabase([WEB_3], { replicas: 2, ordinals: { removed: ['1-2'] } });
+    const set = buildDatabase([{ ...WEB_3, left: true }], wantedAgain);
     expect(actionTexts(led(set, [leading(buildMember(set, 0))]))).toEqual(['update-claims web-3']);
+  });
+
+  it('OS-308: are kept if the member is wanted again, and has not left', () => {
+    const set = buildDatabase([WEB_3], wantedAgain);
+    const decided = led(set, [leading(buildMember(set, 0))]);
+    expect([actionTexts(decided), claimOwners(decided)]).toEqual([['create web-3'], {}]);
   });
 
   it('stay while no member leads, or the leader is not ready', () => {

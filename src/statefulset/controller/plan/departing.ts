@@ -6,7 +6,7 @@ import { isTerminating, nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { claimNames } from './claims.ts';
 import { electionLeftMs, hasWorkingLeader, needsHeir } from './departures.ts';
-import { isLeaving } from './hooks.ts';
+import { hasLeft, hasYetToLeave, isLeaving } from './hooks.ts';
 import { ordinalOf, parsePodName } from './identity.ts';
 import type { LeaderRecord } from './leader-record.ts';
 import { placesOf } from './places.ts';
@@ -75,7 +75,9 @@ function releaseOf(snapshot: Snapshot, member: Departing): Task | undefined {
     return undefined;
   }
   const ordinal = ordinalIn(member);
-  const owner = { name, uid, ordinal, isLeaving: true };
+  // OS-308: it is wanted again, and has not handed its data over.
+  if (!member.left && placesOf(set).isMember(ordinal)) return undefined;
+  const owner = { name, uid, ordinal, goesForGood: true };
   const update = claimsOf(snapshot, ordinal)
     .filter((claim) => !isTerminating(claim) && !claimMatchesPolicy(set, claim, owner))
     .map((claim) => claimWithPolicy(set, claim, owner));
@@ -113,11 +115,12 @@ export function departingMembers(
       : deleted.has(nameOf(pod)) && !hasWorkingLeader(asked);
     // The user did not ask for the end of an extra member, and would not think of bringing it back.
     const dismissed = !needsHeir(set, pod) || (isGivenUp && !isExtra(pod));
-    const goesForGood = isLeaving(set, pod) || !placesOf(surged).isMember(ordinalOf(pod));
+    const isRemoved = !placesOf(surged).isMember(ordinalOf(pod)) && !hasYetToLeave(set, pod);
     return {
       name: nameOf(pod),
       uid: uidOf(pod),
-      ...(goesForGood && { deleteClaims: true }),
+      ...((isRemoved || hasLeft(pod)) && { deleteClaims: true }),
+      ...(hasLeft(pod) && { left: true }),
       ...(dismissed && { dismissed }),
     };
   };

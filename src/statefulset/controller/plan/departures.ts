@@ -8,7 +8,7 @@ import { nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import { parseRanges } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import { isRunningReady, isTerminating } from '../../../core/workload/plan/pod-state.ts';
 import { GATES } from './gates.ts';
-import { awaitsHandOver, isLeaving, leads } from './hooks.ts';
+import { awaitsHandOver, hasYetToLeave, isLeaving, leads } from './hooks.ts';
 import { ordinalOf, podNameOf } from './identity.ts';
 import type { Slot } from './member.ts';
 import { placesOf } from './places.ts';
@@ -106,7 +106,7 @@ export function heirWait(snapshot: Snapshot, slots: readonly Slot[], pod: Pod): 
  * status records the leader, that holds for as long as the pod exists: see departing.ts.
  */
 export function needsItsClaims(snapshot: Snapshot, slots: readonly Slot[], pod: Pod): boolean {
-  if (snapshot.leader) return true;
+  if (snapshot.leader || hasYetToLeave(snapshot.set, pod)) return true;
   return heirWait(snapshot, slots, pod) !== undefined || awaitsHandOver(snapshot, pod);
 }
 

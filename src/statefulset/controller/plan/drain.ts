@@ -8,6 +8,7 @@ import { isRunningReady } from '../../../core/workload/plan/pod-state.ts';
 import { isBuiltBySet } from './hook-target.ts';
 import { isLeaving, leads, runHook } from './hooks.ts';
 import { sharedNameOf, type Slot } from './member.ts';
+import { budgetsOn, otherBudgets } from './other-budgets.ts';
 import { isReached } from './rollout-reach.ts';
 import type { Layout } from './slots.ts';
 import type { Snapshot, Stage } from './snapshot.ts';
@@ -64,9 +65,10 @@ export function planDrain(snapshot: Snapshot, layout: Layout, stages: readonly S
 const nodeOf = ({ spec }: Pod) => spec?.nodeName ?? '';
 
 function mayProtect(snapshot: Snapshot, { slots, condemned }: Layout, leader: Pod): boolean {
-  const { set, revisions, hasOtherBudget } = snapshot;
+  const { set, revisions } = snapshot;
+  if (set.spec?.leader?.evictionPolicy === 'Allow') return false;
   // The API server answers with an error when a pod that two budgets select is evicted.
-  if (set.spec?.leader?.evictionPolicy === 'Allow' || hasOtherBudget?.(leader)) return false;
+  if (budgetsOn(leader, otherBudgets(snapshot)).length > 0) return false;
   if (set.spec?.minAvailable === undefined) return true;
   // The set's own evictions need one budget over all members (OS-311).
   const update = sharedNameOf(revisions.update);

@@ -60,6 +60,12 @@ export const GATES = {
       "The member is leaving the application's cluster " +
       '(hooks.leave); its pod is deleted afterwards.',
   },
+  LeaveUnfinished: {
+    rule: 'OS-308',
+    field: 'metadata.annotations[apps.ordinal.dev/leaving]',
+    wanted: 'absent',
+    why: 'The spec asks for the member again, but it leaves until hooks.leave succeeds or you cancel it.',
+  },
   LeaderHandsOver: {
     rule: 'OS-309',
     field: 'metadata.annotations[apps.ordinal.dev/hook-done]',

@@ -12,8 +12,12 @@ import { ordinalOf } from './identity.ts';
 import { placesOf } from './places.ts';
 import type { Action, HookCall, Snapshot, Stage } from './snapshot.ts';
 
-/** On a member whose `leave` hook has begun: it goes, whatever the set asks for since (OS-308). */
+/** On a member whose `leave` hook has begun. It is repeated until it succeeds or is cancelled. */
 export const LEAVING = 'apps.ordinal.dev/leaving';
+/** On such a pod: when the hook failed, and what it reported. */
+export const LEAVE_FAILED = 'apps.ordinal.dev/leave-failed';
+/** On such a pod, by the user: the member is to stay with its data (OS-308). */
+export const CANCEL_LEAVE = 'apps.ordinal.dev/cancel-leave';
 /** On a pod: the call that has succeeded last. */
 export const HOOK_DONE = 'apps.ordinal.dev/hook-done';
 /** On a pod: when that was. */
@@ -22,6 +26,30 @@ const HAND_OVER = 'hand-over ';
 
 export function isLeaving(set: AnySet, { metadata }: Pod): boolean {
   return set.kind === 'OrdinalSet' && metadata.annotations?.[LEAVING] !== undefined;
+}
+
+/** Its `leave` hook has succeeded: only its pod and its PVCs are left. */
+export const hasLeft = ({ metadata }: Pod) => metadata.annotations?.[HOOK_DONE] === 'leave';
+
+/** True while the data of a member that is removed may exist nowhere else. */
+export const hasYetToLeave = ({ spec }: AnySet, pod: Pod) =>
+  spec?.hooks?.leave !== undefined && !hasLeft(pod);
+
+/** A cancellation counts only while the spec asks for the member, and the hook has not succeeded. */
+export function asksToStay(set: AnySet, pod: Pod): boolean {
+  const isAsked = pod.metadata.annotations?.[CANCEL_LEAVE] === 'true';
+  return isAsked && isLeaving(set, pod) && !hasLeft(pod) && placesOf(set).isMember(ordinalOf(pod));
+}
+
+/**
+ * Ends the leaving. It is a call even without `hooks.join`, because the calls of a pod run one at a
+ * time: a `leave` that is still running may yet succeed.
+ */
+function stayCall({ spec }: AnySet): HookCall {
+  const join = spec?.hooks?.join;
+  const cleared = { [LEAVING]: null, [LEAVE_FAILED]: null, [CANCEL_LEAVE]: null };
+  const done = { ...cleared, [HOOK_DONE]: join ? 'join' : null };
+  return { hook: join ?? { command: [] }, mark: 'stay', done };
 }
 
 /** True for the pod that has the labels of the leader. */
@@ -38,6 +66,9 @@ type Why = 'condemned' | 'update';
 
 /** The deletion of a pod, or the hook that has to come before it. */
 export function endPod(snapshot: Snapshot, pod: Pod, why: Why): Action {
+  if (asksToStay(snapshot.set, pod) && pod.status?.phase === 'Running') {
+    return runHook(snapshot, pod, stayCall(snapshot.set));
+  }
   const calls = callsBefore(snapshot, pod, why);
   // In a leader even `leave` counts for no longer than the hand-over before it.
   const expires = calls.some(({ mark }) => mark.startsWith(HAND_OVER));

@@ -40,7 +40,7 @@ export function joinCall(snapshot: Snapshot, pod: Pod): HookCall | undefined {
   const join = set.kind === 'OrdinalSet' ? set.spec?.hooks?.join : undefined;
   if (!join || pod.status?.phase !== 'Running' || isTerminating(pod)) return undefined;
   // The update replaces a pod that the set has only adopted, and its successor joins.
-  return hasJoined(set, pod) || !isBuiltBySet(snapshot, pod)
+  return hasJoined(set, pod) || isLeaving(set, pod) || !isBuiltBySet(snapshot, pod)
     ? undefined
     : { hook: join, mark: 'join' };
 }

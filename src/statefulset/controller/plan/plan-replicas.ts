@@ -6,9 +6,10 @@ import { sharedText } from '../../../core/base/pure/shared-text.ts';
 import { storageMatches, volumesWithClaims } from './claims.ts';
 import { withGuard } from './fence.ts';
 import { heirWait, needsItsClaims } from './departures.ts';
-import { endPod, isLeaving, runHook } from './hooks.ts';
+import { asksToStay, endPod, hasLeft, isLeaving, runHook } from './hooks.ts';
 import { identityMatches, ordinalOf, setIdentity } from './identity.ts';
 import { joinCall } from './joined.ts';
+import { withLeavingMark } from './leaving.ts';
 import type { Slot } from './member.ts';
 import { migrationOf, migrationWait } from './migration.ts';
 import { buildPod, revisionForNewPod } from './new-pod.ts';
@@ -45,6 +46,8 @@ export interface SlotDecision {
   readonly stop: boolean;
   /** What the pod of the slot waits for; burst mode continues anyway (SS-315). */
   readonly wait: Wait | undefined;
+  /** In monotonic mode the other slots are handled, but no pod is removed or updated. */
+  readonly holdsLaterSteps?: boolean;
 }
 
 const NOTHING: SlotDecision = { actions: [], stop: false, wait: undefined };
@@ -56,7 +59,8 @@ function planSlot(
   { monotonic, slots }: { monotonic: boolean; slots: readonly Slot[] },
 ): SlotDecision {
   const { pod } = slot;
-  if (pod && isLeaving(snapshot.set, pod)) return planLeaving(snapshot, pod, slots);
+  const leaving = pod && isLeaving(snapshot.set, pod) && planLeaving(snapshot, pod, slots);
+  if (leaving) return leaving;
   const migration = pod && slot.unavailable ? undefined : migrationOf(snapshot, slot);
   if (migration) return planMigration(slot, migration);
   const replaced = replaceUnbound(snapshot, slot);
@@ -95,18 +99,33 @@ function planJoining(snapshot: Snapshot, pod: Pod, call: HookCall): SlotDecision
 }
 
 /**
- * OS-308: it has begun to leave, and comes back as a new member when it has; with its claims if
- * nobody can take over from it.
+ * OS-308: a member that has begun to leave continues until the user cancels that. When it has left,
+ * it comes back as a new member; with its claims if nobody can take over from it. Undefined: no hook
+ * can run in the pod, which is then handled like any other.
  */
-function planLeaving(snapshot: Snapshot, pod: Pod, slots: readonly Slot[]): SlotDecision {
-  const heir = heirWait(snapshot, slots, pod);
-  const wait = heir ?? ownWait('MemberLeaves', podObject(nameOf(pod)));
+function planLeaving(
+  snapshot: Snapshot,
+  pod: Pod,
+  slots: readonly Slot[],
+): SlotDecision | undefined {
+  const { set, lostLeader } = snapshot;
+  const isOver = hasLeft(pod);
+  if (!isOver && (pod.status?.phase !== 'Running' || isTerminating(pod))) return undefined;
+  const stays = asksToStay(set, pod);
+  const heir = stays ? undefined : heirWait(snapshot, slots, pod);
+  const wait = heir ?? ownWait(isOver ? 'MemberLeaves' : 'LeaveUnfinished', podObject(nameOf(pod)));
   const isNeeded = needsItsClaims(snapshot, slots, pod);
   const changes = claimChanges(snapshot, ordinalOf(pod), pod, { isNeeded });
   const claims = { ...changes, create: [], terminating: [] };
   const actions: Action[] = claims.update.length > 0 ? [{ type: 'update-claims', claims }] : [];
-  if (!heir && !isTerminating(pod)) actions.push(endPod(snapshot, pod, 'condemned'));
-  return { actions, stop: true, wait };
+  // While nobody leads, it may be the only member that can.
+  const mayLeave = set.spec?.hooks?.leave !== undefined && !lostLeader;
+  if (!heir && !isTerminating(pod) && (isOver || stays || mayLeave)) {
+    actions.push(endPod(snapshot, pod, 'condemned'));
+  }
+  // A hook that keeps failing must not keep lost members with higher ordinals from coming back.
+  const stop = isOver || podWait(snapshot, pod) !== undefined;
+  return { actions, stop, wait, holdsLaterSteps: true };
 }
 
 /** SS-306: the replacement comes in a later sync, after the object is gone. */
@@ -125,7 +144,8 @@ function planMissing(snapshot: Snapshot, slot: Slot, monotonic: boolean): SlotDe
   if (stale) return { actions: [], stop: true, wait: claimWait(slot, 'ClaimStale', nameOf(stale)) };
   const claims = claimChanges(snapshot, slot.ordinal, undefined);
   const revision = revisionForNewPod(snapshot.set, slot.ordinal, snapshot.revisions);
-  const pod = withGuard(snapshot, buildPod(snapshot.set, slot.ordinal, revision));
+  const built = withLeavingMark(snapshot, buildPod(snapshot.set, slot.ordinal, revision));
+  const pod = withGuard(snapshot, built);
   const [terminating] = claims.terminating;
   return {
     actions: [{ type: 'create-pod', pod, claims }],
@@ -195,6 +215,7 @@ export function planReplicas(snapshot: Snapshot, layout: Layout, monotonic: bool
   const waits: Wait[] = [];
   const state = claimsState(snapshot);
   let creations = 0;
+  let holder: Blocker | undefined;
   for (let index = 0; index < slots.length; index++) {
     // Of a large set nearly all slots are done.
     if (state !== undefined && doneWith[index] === state) continue;
@@ -203,7 +224,7 @@ export function planReplicas(snapshot: Snapshot, layout: Layout, monotonic: bool
     const replacement = replacementOf(snapshot, slot, slots);
     if (replacement?.step === 'held')
       waits.push(ownWait('ReplacementHeld', podObject(slot.podName)));
-    const { actions, stop, wait } =
+    const { actions, stop, wait, holdsLaterSteps }: SlotDecision =
       replacement && replacement.step !== 'held'
         ? { ...replacement, stop: true, wait: ownWait('MemberReplaced', podObject(slot.podName)) }
         : planSlot(snapshot, slot, { monotonic, slots });
@@ -212,12 +233,14 @@ export function planReplicas(snapshot: Snapshot, layout: Layout, monotonic: bool
       doneWith[index] = state ?? UNKNOWN;
     if (actions.length > 0) tasks.push({ ordinal: slot.ordinal, actions });
     if (wait) waits.push(wait, ...claimWaits(snapshot, slot));
+    if (holdsLaterSteps && monotonic) holder ??= slotBlocker(slot, wait);
     if (!stop || !monotonic) continue;
     const blocker = slotBlocker(slot, wait);
     waits.push(...waitsBehind(snapshot, layout, { index, blocker }));
-    return { tasks, waits, blocker, unhealthy: wait && isOfHealth(wait) ? slot : undefined };
+    const unhealthy = !holder && wait && isOfHealth(wait) ? slot : undefined;
+    return { tasks, waits, blocker, unhealthy };
   }
-  return { tasks, waits, blocker: undefined };
+  return { tasks, waits, blocker: holder };
 }
 
 /** What the slots after the one that stops the sync wait for. */

@@ -9,6 +9,7 @@ import { releaseOverdue, withSuccessors } from './fence.ts';
 import { forgetHandOvers } from './hooks.ts';
 import { ordinalOf } from './identity.ts';
 import { assertKeepsData } from './invariants.ts';
+import { withLeaving } from './leaving.ts';
 import type { Slot } from './member.ts';
 import {
   condemnedWaits,
@@ -17,6 +18,7 @@ import {
   planKeptClaims,
 } from './plan-condemned.ts';
 import { nextLookMs, planLeftCopies, planReservations } from './migration.ts';
+import { pendingWork } from './pending-work.ts';
 import { planRecreate, recreateProgress } from './plan-recreate.ts';
 import { type Growth, planGrowth } from './plan-growth.ts';
 import { planMarks } from './plan-marks.ts';
@@ -35,7 +37,7 @@ import { layOut, type Layout } from './slots.ts';
 import type { Plan, Snapshot, Stage, Wait } from './snapshot.ts';
 import { countStatus } from './status.ts';
 import { markExtra, withOrdinals, withSurge } from './surge.ts';
-import { tellProgress, type UpdateProgress } from './update-progress.ts';
+import { type Circumstances, tellProgress, type UpdateProgress } from './update-progress.ts';
 import { planVerify, type Verification, verificationOf, withUnverified } from './verify.ts';
 import { hookWaits, ownWait, setObject, type Blocker } from './waits.ts';
 
@@ -43,14 +45,15 @@ import { hookWaits, ownWait, setObject, type Blocker } from './waits.ts';
 export function plan(snapshot: Snapshot): Plan {
   const decided = releaseOverdue(snapshot, withSuccessors(snapshot, planSurged(snapshot)));
   assertKeepsData(snapshot, decided);
-  return decided;
+  const status = withLeaving(decided.status, snapshot, decided.stages);
+  return status === decided.status ? decided : { ...decided, status };
 }
 
 /** OS-320: more members while it is updated, which go when the others are available. */
 function planSurged(asked: Snapshot): Plan {
   const surged = withSurge(asked);
   const snapshot = withOrdinals(surged, recalledOrdinals(asked));
-  const decided = withDeparting(asked, surged.set, planSet(snapshot));
+  const decided = withDeparting(asked, surged.set, planSet(snapshot, snapshot !== asked));
   if (snapshot === asked) return decided;
   const extra = placesOf(snapshot.set).count - placesOf(asked.set).count;
   return { ...decided, stages: markExtra(asked.set, decided.stages), extra };
@@ -63,7 +66,8 @@ function withDeparting(asked: Snapshot, surged: AnySet, decided: Plan): Plan {
   return { ...decided, status: { ...decided.status, leader: { ...asked.leader, departing } } };
 }
 
-function planSet(snapshot: Snapshot): Plan {
+/** `hasExtra`: the snapshot has more members than the user asked for. */
+function planSet(snapshot: Snapshot, hasExtra: boolean): Plan {
   const { set } = snapshot;
   const counted = countStatus(snapshot);
   // SS-606: a set that is being deleted only keeps its status.
@@ -79,15 +83,20 @@ function planSet(snapshot: Snapshot): Plan {
     const recreation = planRecreate(snapshot, layout, counted);
     if (recreation) return recreation;
   }
-  return planMembers(snapshot, layout, counted);
+  return planMembers(snapshot, layout, { counted, hasExtra });
 }
 
-function planMembers(snapshot: Snapshot, layout: Layout, counted: AnySetStatus): Plan {
+function planMembers(
+  snapshot: Snapshot,
+  layout: Layout,
+  { counted, hasExtra }: { counted: AnySetStatus; hasExtra: boolean },
+): Plan {
   const { set } = snapshot;
   const growth = planGrowth(snapshot, layout.slots, isMonotonic(set));
   const verification = verificationOf(snapshot, layout.slots);
-  const progress = progressOf(snapshot, layout, { counted, growth, verification });
   const { dueAtMs: restMs, ...planned } = planSteps(snapshot, layout, verification);
+  const pending = pendingWork(layout.condemned, planned.waits, hasExtra);
+  const progress = progressOf(snapshot, layout, { counted, growth, verification, pending });
   const kept = keepQuorum(snapshot, layout, planned);
   const { stages: steps, waits, dueAtMs: brokenMs, ...budget } = kept;
   const grow: Stage = { step: 'growth', order: 'serial', tasks: growth.tasks };
@@ -130,21 +139,16 @@ const isMonotonic = ({ spec }: AnySet) => spec?.podManagementPolicy !== 'Paralle
 function progressOf(
   snapshot: Snapshot,
   layout: Layout,
-  {
-    counted,
-    growth,
-    verification,
-  }: { counted: AnySetStatus; growth: Growth; verification: Verification },
+  { growth, ...known }: Omit<Circumstances, 'isGrowing' | 'held'> & { growth: Growth },
 ): UpdateProgress {
   const { kind, spec } = snapshot.set;
   return kind === 'OrdinalSet' && spec?.updateStrategy?.type !== 'Recreate'
     ? tellProgress(snapshot, layout.slots, {
-        counted,
-        verification,
+        ...known,
         isGrowing: growth.isUnderWay,
         held: heldLeader(snapshot, layout),
       })
-    : { status: recreateProgress(snapshot, counted) };
+    : { status: recreateProgress(snapshot, known.counted) };
 }
 
 function budgetOf(set: AnySet, { unavailable }: Layout): NonNullable<Plan['budget']> {

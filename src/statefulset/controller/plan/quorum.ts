@@ -1,6 +1,7 @@
 // Keeps as many members ready as an OrdinalSet asks for (OS-310 … OS-312). A ready member is taken
 // down by an eviction, as a drain does it: the server grants them one by one, and the set's own
-// disruption budget says how many.
+// disruption budget says how many. Beside another budget the set has none, and counts by itself
+// (OS-333).
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { isTerminating, nameOf } from '../../../core/api/meta/object.ts';
@@ -8,16 +9,14 @@ import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { liesAhead, parseTime } from '../../../core/base/pure/time.ts';
 import { quorumSize } from '../../../core/workload/plan/share.ts';
 import { heirWait } from './departures.ts';
-import { endPod, HOOK_DONE, isLeaving } from './hooks.ts';
+import { endPod, hasLeft, isLeaving } from './hooks.ts';
 import { ordinalOf } from './identity.ts';
 import { type Member, membersOf, type Slot } from './member.ts';
+import { allowsEviction, otherBudgets, undisrupted } from './other-budgets.ts';
 import { placesOf } from './places.ts';
 import type { Layout } from './slots.ts';
 import type { Action, Plan, Snapshot, Stage, Task, Wait } from './snapshot.ts';
 import { podObject, targetOf } from './waits.ts';
-
-/** It has said goodbye to its cluster: only its pod is left. */
-const hasLeft = ({ metadata }: Pod) => metadata.annotations?.[HOOK_DONE] === 'leave';
 
 /**
  * OS-323: the reason why no member can ever be taken down, if all that the set may run are needed.
@@ -92,7 +91,9 @@ export function keepQuorum(
   const taken = ({ actions }: Task) => staying.get(takenPod(actions[0]));
   const first = tasks.find(taken);
   const pod = first && taken(first);
-  if (!pod) return { ...steps, minAvailable: atRest };
+  const others = otherBudgets(snapshot);
+  const ownBudget = (minAvailable: number) => (others.length === 0 ? { minAvailable } : {});
+  if (!pod) return { ...steps, ...ownBudget(atRest) };
 
   const isMissing = (other: Pod) => !well.some((member) => member.pod === other);
   const missing = outgoing.find((other) => isMissing(other) && !heirWait(snapshot, slots, other));
@@ -103,7 +104,14 @@ export function keepQuorum(
   const leaves = first.actions[0]?.type === 'run-hook' && first.actions[0].call.mark === 'leave';
   const minAvailable = leaves ? left + 1 : left;
   // The budget may not know yet what has just ended.
-  const isFree = well.length > left && hasSpare(snapshot, minAvailable, leaves ? 0 : 1);
+  const isFree =
+    others.length === 0
+      ? well.length > left && hasSpare(snapshot, minAvailable, leaves ? 0 : 1)
+      : undisrupted(
+          well.map((member) => member.pod),
+          others,
+        ) > left;
+  const evicts = others.length === 0 || allowsEviction(pod, others);
   const goesOn = (task: Task) => (task === first ? isFree : taken(task) === undefined);
   const waits = isFree
     ? []
@@ -115,12 +123,14 @@ export function keepQuorum(
     stages: steps.stages.map((stage) => ({
       ...stage,
       tasks: [
-        ...stage.tasks.filter(goesOn).map((task) => (task === first ? evicting(task) : task)),
+        ...stage.tasks
+          .filter(goesOn)
+          .map((task) => (task === first && evicts ? evicting(task) : task)),
         ...(stage.step === 'condemned' && stage.tasks[0] === first ? instead : []),
       ],
     })),
     waits: [...waits, ...steps.waits],
-    minAvailable,
+    ...ownBudget(minAvailable),
     ...(brokenMs < Infinity && brokenMs > snapshot.nowMs ? { dueAtMs: brokenMs } : {}),
   };
 }
@@ -169,17 +179,18 @@ function hasSpare({ budget }: Snapshot, minAvailable: number, spare: number): bo
 }
 
 function quorumWait(
-  { set }: Snapshot,
+  snapshot: Snapshot,
   pod: Pod,
   { healthy, outgoing }: { healthy: number; outgoing: readonly Pod[] },
 ): Wait {
+  const { set } = snapshot;
   const [object, sinceMs] = [podObject(nameOf(pod)), undefined];
   if (neededByAll(set) !== undefined && !outgoing.includes(pod)) {
     const [first, last] = [ordinalOf(pod), ordinalOf(pod)];
     const waitsFor = targetOf('QuorumOfAll', `${set.kind}/${nameOf(set)}`);
     return { object, ordinals: { first, last }, gate: 'QuorumOfAll', waitsFor, sinceMs };
   }
-  const budget = `PodDisruptionBudget/${nameOf(set)}`;
+  const budget = `PodDisruptionBudget/${nameOf(otherBudgets(snapshot)[0] ?? set)}`;
   const waitsFor = targetOf('QuorumNeeded', budget, `at least ${healthy}`);
   return { object, gate: 'QuorumNeeded', waitsFor, sinceMs };
 }

@@ -1,18 +1,21 @@
 // The conditions that summarize a set for other tools: `Ready`, `Reconciling` and `Stalled` of an
-// OrdinalSet (OS-104), `SyncFailed` (OS-105) and `UnknownFields` (OS-206).
+// OrdinalSet (OS-104), `SyncFailed` (OS-105), `UnknownFields` (OS-206) and
+// `OtherDisruptionBudget` (OS-333).
 import { findCondition, removeCondition, setCondition } from '../../../core/api/meta/conditions.ts';
 import { withKstatus } from '../../../core/api/meta/kstatus.ts';
 import { isTerminating } from '../../../core/api/meta/object.ts';
 import type { AnySet, AnySetCondition, AnySetStatus } from '../../../core/api/ordinal/any-set.ts';
+import { ordinalsIn, parseOrdinals } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import { unknownOverrideFields } from '../../../core/api/ordinal/overrides.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
+import { type BudgetReport, OTHER_BUDGET } from './other-budgets.ts';
 import { placesOf } from './places.ts';
 
 export const SYNC_FAILED = 'SyncFailed';
 
 export const UNKNOWN_FIELDS = 'UnknownFields';
 
-const SUMMARY = ['Ready', 'Reconciling', 'Stalled', SYNC_FAILED, UNKNOWN_FIELDS];
+const SUMMARY = ['Ready', 'Reconciling', 'Stalled', SYNC_FAILED, UNKNOWN_FIELDS, OTHER_BUDGET];
 
 /** Reasons of `Progressing` that waiting does not end. */
 const STALLED = [
@@ -29,13 +32,15 @@ interface Circumstances {
   readonly nowMs: number;
   /** The error of a sync that keeps failing. */
   readonly failure?: string | undefined;
+  /** Absent: the budgets were not looked at, and the condition stays as it is. */
+  readonly budgets?: { readonly report: BudgetReport | undefined } | undefined;
 }
 
 /** The status with its summary. It comes last, because scripts read `Progressing` by its index. */
 export function withReadiness(
   set: AnySet,
   status: AnySetStatus,
-  { nowMs, failure }: Circumstances,
+  { nowMs, failure, budgets }: Circumstances,
 ): AnySetStatus {
   const isOurs = set.kind === 'OrdinalSet';
   const stored = set.status?.conditions ?? [];
@@ -61,6 +66,11 @@ export function withReadiness(
         ? removeCondition(summary, type)
         : setCondition(summary, { type, status: 'True', reason: type, message }, now);
   }
+  if (budgets) {
+    summary = budgets.report
+      ? setCondition(summary, { type: OTHER_BUDGET, status: 'True', ...budgets.report }, now)
+      : removeCondition(summary, OTHER_BUDGET);
+  }
   const others = (status.conditions ?? []).filter(({ type }) => !SUMMARY.includes(type));
   return { ...status, conditions: [...others, ...summary] };
 }
@@ -84,7 +94,11 @@ function obstacleOf(set: AnySet, status: AnySetStatus, failure: string | undefin
       reason,
       message: lasting ?? `not all members are up to date and ready yet; ${SEE_WHY}`,
     };
-  const { count } = placesOf(set);
+  const { count, indexOf } = placesOf(set);
+  // With the strategy Recreate, `Progressing` does not report it.
+  if (ordinalsIn(parseOrdinals(status.leavingMembers)).some((ordinal) => indexOf(ordinal) >= 0)) {
+    return { reason: 'Leaving', message: `a member is still leaving; ${SEE_WHY}` };
+  }
   if ((status.availableReplicas ?? 0) < count) {
     return { reason: 'MembersUnavailable', message: `some members are not available; ${SEE_WHY}` };
   }

@@ -1,9 +1,16 @@
 import { expect, it } from 'vitest';
+import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { REPLACE } from '../../../core/api/storage/lost-volume.ts';
 import { buildClaims } from './claims.ts';
 import { replacementOf } from './replacement.ts';
 import { layOut } from './slots.ts';
-import { buildOrdinalSet, members, parallel } from './testing/rules-test-kit.ts';
+import {
+  buildOrdinalSet,
+  claimsIn,
+  members,
+  parallel,
+  storedClaim,
+} from './testing/rules-test-kit.ts';
 import { buildSnapshot } from './testing/set-builder.ts';
 
 const volumeClaimTemplates = [{ metadata: { name: 'data' } }];
@@ -33,6 +40,28 @@ it('OS-413: members are replaced one at a time, while the others have a quorum',
   expect(steps(['ready', 'unready', 'unready'])).toBe('- held held');
   expect(steps(['ready', 'unready', 'unready', 'ready', 'ready'])).toBe('- delete held - -');
   expect(steps(['unready'])).toBe('held');
+});
+
+it('OS-413: when the user removes the annotation, the set removes those that it has added', () => {
+  const set = buildOrdinalSet({
+    volumeClaimTemplates: [...volumeClaimTemplates, { metadata: { name: 'logs' } }],
+  });
+  const written = (claims: readonly PersistentVolumeClaim[]) => {
+    const snapshot = {
+      ...buildSnapshot(set, members(set, ['unready', 'ready', 'ready'])),
+      claim: claimsIn(claims),
+    };
+    const { slots } = layOut(snapshot);
+    const replacement = replacementOf(snapshot, slots[0]!, slots);
+    const [action] = replacement && 'actions' in replacement ? replacement.actions : [];
+    return action?.type === 'update-claims' ? action.claims.update : [];
+  };
+  const [data, logs] = [storedClaim('data-web-0'), storedClaim('logs-web-0', { annotations: {} })];
+  const marked = written([storedClaim('data-web-0', { annotations: { [REPLACE]: 'true' } }), logs]);
+  expect(marked).toMatchObject([
+    { metadata: { name: 'logs-web-0', annotations: { [REPLACE]: 'true' } } },
+  ]);
+  expect(written([data, ...marked])).toEqual([logs]);
 });
 
 it('OS-414: the policy waits for afterSeconds', () => {

@@ -17,6 +17,14 @@ const LOOK_EVERY_MS = 10_000;
 export const isToBeReplaced = ({ metadata }: PersistentVolumeClaim) =>
   metadata.annotations?.[REPLACE] === 'true';
 
+/** On a PVC that the set has annotated, because the user annotated another one of the member. */
+const REPLACED_WITH = 'apps.ordinal.dev/replaced-with';
+
+const follows = ({ metadata }: PersistentVolumeClaim) =>
+  metadata.annotations?.[REPLACED_WITH] !== undefined;
+
+const isAskedFor = (claim: PersistentVolumeClaim) => isToBeReplaced(claim) && !follows(claim);
+
 export type Replacement =
   | { readonly step: 'held' }
   | { readonly step: 'prepare' | 'delete'; readonly actions: readonly Action[] };
@@ -39,7 +47,8 @@ function isDue(snapshot: Snapshot, slot: Slot): boolean {
 
 function hasBegun(snapshot: Snapshot, slot: Slot): boolean {
   const claims = claimsIn(snapshot, slot);
-  const isShort = claims.length < claimNames(snapshot.set, slot.ordinal).length;
+  // A member that works lacks only the PVC of a template that was added.
+  const isShort = !works(slot) && claims.length < claimNames(snapshot.set, slot.ordinal).length;
   const isMarked = claims.length > 0 && claims.every(isToBeReplaced);
   return isMarked && (isShort || claims.some(isTerminating));
 }
@@ -71,14 +80,18 @@ export function replacementOf(
 ): Replacement | undefined {
   const { kind, spec } = snapshot.set;
   if (kind !== 'OrdinalSet' || spec?.clusters || !isDue(snapshot, slot)) return undefined;
-  if (!hasBegun(snapshot, slot) && !mayBegin(snapshot, slot, slots)) return { step: 'held' };
   const { pod, podName } = slot;
   const claims = claimsIn(snapshot, slot);
-  const update = claims.filter((claim) => !isToBeReplaced(claim)).map(annotated);
-  if (update.length > 0) {
-    const changes = { podName, update, create: [], terminating: [], conflicting: [] };
-    return { step: 'prepare', actions: [{ type: 'update-claims', claims: changes }] };
+  const asked = claims.find(isAskedFor);
+  const isDeleting = claims.some((claim) => isToBeReplaced(claim) && isTerminating(claim));
+  if (!asked && claims.some(follows) && !isDeleting && !hasBegun(snapshot, slot)) {
+    return annotating(podName, claims.filter(follows).map(withdrawn));
   }
+  if (!hasBegun(snapshot, slot) && !mayBegin(snapshot, slot, slots)) return { step: 'held' };
+  const update = claims
+    .filter((claim) => !isToBeReplaced(claim))
+    .map((claim) => annotated(claim, asked));
+  if (update.length > 0) return annotating(podName, update);
   if (pod && works(slot)) return { step: 'prepare', actions: [endPod(snapshot, pod, 'update')] };
   const actions = claims
     .filter((claim) => !isTerminating(claim))
@@ -89,8 +102,23 @@ export function replacementOf(
   return { step: 'delete', actions };
 }
 
-function annotated(claim: PersistentVolumeClaim): PersistentVolumeClaim {
-  const annotations = { ...claim.metadata.annotations, [REPLACE]: 'true' };
+function annotating(podName: string, update: readonly PersistentVolumeClaim[]): Replacement {
+  const claims = { podName, update, create: [], terminating: [], conflicting: [] };
+  return { step: 'prepare', actions: [{ type: 'update-claims', claims }] };
+}
+
+function annotated(
+  claim: PersistentVolumeClaim,
+  asked?: PersistentVolumeClaim,
+): PersistentVolumeClaim {
+  const cause = asked && { [REPLACED_WITH]: nameOf(asked) };
+  const annotations = { ...claim.metadata.annotations, [REPLACE]: 'true', ...cause };
+  return { ...claim, metadata: { ...claim.metadata, annotations } };
+}
+
+/** The user has removed the annotation before anything was deleted, so the set removes its own. */
+function withdrawn(claim: PersistentVolumeClaim): PersistentVolumeClaim {
+  const { [REPLACE]: _, [REPLACED_WITH]: __, ...annotations } = claim.metadata.annotations ?? {};
   return { ...claim, metadata: { ...claim.metadata, annotations } };
 }
 

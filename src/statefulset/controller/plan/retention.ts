@@ -11,9 +11,9 @@ export interface PodOwner {
   name: string;
   uid: string;
   ordinal: number;
-  /** It goes for good, though the set has this ordinal (OS-308). */
-  isLeaving?: boolean;
-  /** Nobody else may have its data (OS-321). */
+  /** It goes for good, even if the set has this ordinal again (OS-308). */
+  goesForGood?: boolean;
+  /** Nobody else may have its data (OS-307, OS-321). */
   isNeeded?: boolean;
 }
 
@@ -95,7 +95,7 @@ function hasOwnReferenceWithoutController(
 /** The owner that the table of section 3 asks for. */
 function wantedOwner(set: AnySet, pod: PodOwner): 'set' | 'pod' | 'none' {
   const { whenScaled, whenDeleted } = retentionPolicy(set);
-  const goes = pod.isLeaving === true || !placesOf(set).isMember(pod.ordinal);
+  const goes = pod.goesForGood === true || !placesOf(set).isMember(pod.ordinal);
   if (whenScaled === 'Delete' && goes && pod.isNeeded !== true) return 'pod';
   return whenDeleted === 'Delete' ? 'set' : 'none';
 }

@@ -241,21 +241,6 @@ describe('hooks', () => {
     }
   });
 
-  it('OS-308: a member that has begun to leave goes to the end, and its claims with it', () => {
-    const persistentVolumeClaimRetentionPolicy = { whenScaled: 'Delete', whenDeleted: 'Retain' };
-    const volumeClaimTemplates = [claimTemplate('data')];
-    const set = buildOrdinalSet({
-      hooks,
-      persistentVolumeClaimRetentionPolicy,
-      volumeClaimTemplates,
-    });
-    const claim = claimsIn([0, 1, 2].map((ordinal) => storedClaim(`data-web-${ordinal}`)));
-    const [first, second, third] = members(set, ['ready', 'ready', 'ready']) as [Pod, Pod, Pod];
-    const leaving = [first, second, marked(third, { [LEAVING]: 'true' })];
-    expect(texts(set, leaving, { claim })).toEqual(['update-claims web-2', 'hook leave in web-2']);
-    expect(claimOwners(decide(set, leaving, { claim }))).toEqual({ 'data-web-2': ['Pod web-2'] });
-  });
-
   it('OS-313, OS-314: a new member joins once, before the next one is made', () => {
     const set = buildOrdinalSet({ hooks: { join: { command: ['join'] } } });
     const [first, second] = members(set, ['ready', 'unready']) as [Pod, Pod];

@@ -5,7 +5,7 @@ import { nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import { isAvailableSince } from '../../../core/workload/plan/pod-state.ts';
 import { buildClaims, claimNames, mountedClaim } from './claims.ts';
 import { leaderLast } from './departures.ts';
-import { isLeaving } from './hooks.ts';
+import { hasLeft, isLeaving } from './hooks.ts';
 import { podNameOf } from './identity.ts';
 import { type Member, sharedNameOf, type Slot } from './member.ts';
 import { revisionForNewPod } from './new-pod.ts';
@@ -128,9 +128,9 @@ export function claimChanges(
 ): ClaimChanges {
   const { set, claim } = snapshot;
   const podName = podNameOf(set, ordinal);
-  const isGone = pod !== undefined && isLeaving(set, pod);
+  const goesForGood = pod !== undefined && isLeaving(set, pod) && hasLeft(pod);
   const uid = pod ? uidOf(pod) : '';
-  const owner = { name: podName, uid, ordinal, isLeaving: isGone, isNeeded };
+  const owner = { name: podName, uid, ordinal, goesForGood, isNeeded };
   const names = claimNames(set, ordinal);
   const existing = names.map(claim).filter((found) => found !== undefined);
   const outdated = existing.filter((found) => !claimMatchesPolicy(set, found, owner));

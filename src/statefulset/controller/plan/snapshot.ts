@@ -57,8 +57,8 @@ export interface Snapshot {
   readonly unmarkedClaims?: readonly PersistentVolumeClaim[];
   /** Absent: nodes cannot be read, or the set has no use for them (OS-329). */
   readonly isCordoned?: ((nodeName: string) => boolean) | undefined;
-  /** Whether a PodDisruptionBudget of somebody else selects the pod. */
-  readonly hasOtherBudget?: (pod: Pod) => boolean;
+  /** All PodDisruptionBudgets of the namespace; absent: the set has no use for them. */
+  readonly budgets?: readonly PodDisruptionBudget[] | undefined;
   /** The other sets of its rollout group (OS-319). */
   readonly group?: readonly AnySet[];
   /** The one that the set has made for itself (OS-310). */
@@ -109,8 +109,8 @@ export interface HookCall {
   readonly hook: SetHook;
   /** Tells this call from others, on the pod. */
   readonly mark: string;
-  /** The annotations that record its success, if the mark does not. */
-  readonly done?: Readonly<Record<string, string>>;
+  /** The annotations that record its success, if the mark does not. Null removes one. */
+  readonly done?: Readonly<Record<string, string | null>>;
   /** The annotation that records its first failure. */
   readonly failure?: { readonly key: string; readonly prefix: string };
   /** Why it must not run in this pod (OS-327). */

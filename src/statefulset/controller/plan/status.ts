@@ -103,11 +103,13 @@ export function statusDiffers(set: AnySet, status: AnySetStatus): boolean {
  * that starts afterwards could not find it out. Undefined: it is recorded already.
  */
 export function recordAhead({ status: stored }: AnySet, plan: Plan): AnySetStatus | undefined {
-  const { leader, unverifiedMembers } = plan.status;
+  const { leader, unverifiedMembers, leavingMembers } = plan.status;
   const isSame =
-    jsonEqual(leader, stored?.leader) && unverifiedMembers === stored?.unverifiedMembers;
+    jsonEqual(leader, stored?.leader) &&
+    unverifiedMembers === stored?.unverifiedMembers &&
+    leavingMembers === stored?.leavingMembers;
   if (isSame || plan.stages.length === 0) return undefined;
-  return { replicas: 0, ...stored, leader, unverifiedMembers };
+  return { replicas: 0, ...stored, leader, unverifiedMembers, leavingMembers };
 }
 
 /** In an update without a partition the counts say which revision a new pod has (SS-422). */

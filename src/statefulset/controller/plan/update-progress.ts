@@ -5,7 +5,10 @@ import type { AnySet, AnySetCondition, AnySetStatus } from '../../../core/api/or
 import { formatTime, parseTime } from '../../../core/base/pure/time.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import { joinedMembers } from './joined.ts';
+import { wantedLeaverMessage } from './leaving.ts';
 import { sharedNameOf, type Slot } from './member.ts';
+import { OTHER_BUDGET } from './other-budgets.ts';
+import { type PendingWork, REPLACING } from './pending-work.ts';
 import { neededByAll } from './quorum.ts';
 import { SYNC_FAILED, UNKNOWN_FIELDS } from './readiness.ts';
 import { isResizable } from './resize.ts';
@@ -26,19 +29,20 @@ export interface UpdateProgress {
 
 type Progress = Pick<AnySetCondition, 'status' | 'reason' | 'message' | 'lastUpdateTime'>;
 
-interface Circumstances {
+export interface Circumstances {
   readonly counted: AnySetStatus;
   readonly verification: Verification;
   readonly isGrowing: boolean;
   /** Why a leader that is to be removed stays. */
   readonly held: string | undefined;
+  readonly pending: PendingWork | undefined;
 }
 
 /** The status with what only an OrdinalSet tells. */
 export function tellProgress(
   snapshot: Snapshot,
   slots: readonly Slot[],
-  { counted, verification, isGrowing, held }: Circumstances,
+  { counted, verification, isGrowing, held, pending }: Circumstances,
 ): UpdateProgress {
   const { set, revisions, nowMs } = snapshot;
   const selector = parsedSelector(set.spec?.selector);
@@ -70,30 +74,35 @@ export function tellProgress(
     const failed = { status: 'False', reason: 'VerifyFailed', message: verification.failure };
     return { status: withUndo(set, withCondition(failed)) };
   }
-  if (held !== undefined) {
-    return { status: withCondition({ status: 'True', reason: 'Held', message: held }) };
-  }
+  const reported = (reason: string, message?: string) => ({
+    status: withCondition({ status: 'True', reason, ...(message !== undefined && { message }) }),
+  });
+  const leaving = wantedLeaverMessage(snapshot);
+  if (held !== undefined) return reported('Held', leaving ? `${held} Also, ${leaving}` : held);
+  if (leaving !== undefined) return reported('Leaving', leaving);
   const isUpdated =
     counted.currentRevision === counted.updateRevision &&
     slots.every(({ revisionName }) => revisionName === update);
-  if (isUpdated && ((slots.every(isDone) && !isGrowing) || wasComplete(set))) {
-    return { status: withCondition({ status: 'True', reason: 'Complete' }) };
+  const isOver = isUpdated && slots.every(isDone) && !isGrowing;
+  // A member that is lost or replaced later is not an update, and has no deadline.
+  const before = isUpdated ? reasonForThisSpec(set) : undefined;
+  if (isOver || before === 'Complete' || before === 'Replacing') {
+    const work = pending ?? (!isOver && before === 'Replacing' ? REPLACING : undefined);
+    return reported(work?.reason ?? 'Complete', work?.message);
   }
   const left = slots.filter((slot) => (isUpdated || isReached(set, slot.ordinal)) && !isDone(slot));
-  if (left.length === 0 && !isGrowing)
-    return { status: withCondition({ status: 'True', reason: 'Held' }) };
+  if (left.length === 0 && !isGrowing) return reported('Held');
   const needed = neededByAll(set);
   if (
     needed !== undefined &&
     left.length > 0 &&
     left.every((slot) => isHeldByQuorum(snapshot, slot))
   ) {
-    return { status: withCondition({ status: 'True', reason: 'Held', message: needed }) };
+    return reported('Held', needed);
   }
   const ahead = setAhead(snapshot);
   if (ahead && !slots.some(({ unavailable }) => unavailable)) {
-    const message = `${ahead.object} of the rollout group comes first`;
-    return { status: withCondition({ status: 'True', reason: 'Waiting', message }) };
+    return reported('Waiting', `${ahead.object} of the rollout group comes first`);
   }
   return followDeadline(snapshot, { told, slots }, withCondition);
 }
@@ -123,10 +132,9 @@ function isHeldByQuorum(snapshot: Snapshot, { pod, ordinal, unavailable }: Slot)
   return pod !== undefined && !unavailable && !isResizable(snapshot, pod, ordinal);
 }
 
-/** A member that is lost later is not an update. */
-function wasComplete({ metadata, status }: AnySet): boolean {
+function reasonForThisSpec({ metadata, status }: AnySet): string | undefined {
   const before = findCondition(status?.conditions, 'Progressing');
-  return before?.reason === 'Complete' && status?.observedGeneration === metadata.generation;
+  return status?.observedGeneration === metadata.generation ? before?.reason : undefined;
 }
 
 function followDeadline(
@@ -187,6 +195,8 @@ export function newFailures(set: AnySet, status: AnySetStatus): AnySetCondition[
   return (status.conditions ?? []).filter(({ type, status: state, reason, message }) => {
     if (type === SYNC_FAILED) return !before(type);
     if (type === UNKNOWN_FIELDS) return message !== before(type)?.message;
+    if (type === OTHER_BUDGET)
+      return reason !== 'ProtectsQuorum' && reason !== before(type)?.reason;
     if (type !== 'Progressing' || state !== 'False' || reason === SYNC_FAILED) return false;
     const isOurs = set.kind === 'OrdinalSet' || reason === 'InvalidSpec';
     return isOurs && reason !== before(type)?.reason;

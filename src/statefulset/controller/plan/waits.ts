@@ -65,6 +65,7 @@ export const isOfHealth = ({ gate }: Wait) => HEALTH.has(gate);
 /** By the mark of a call. */
 const HOOK_GATES: Readonly<Record<string, GateName>> = {
   leave: 'MemberLeaves',
+  stay: 'LeaveUnfinished',
   verify: 'MemberVerifies',
   'hand-over for a drain': 'LeaderCordoned',
 };

@@ -36,6 +36,7 @@ export function snapshotOf(set: AnySet, facts: Facts): Snapshot {
     claim: (name) => byName.get(name),
     isCordoned: nodes && ((name) => isCordoned(nodes.find((node) => nameOf(node) === name))),
     budget: facts.budgets?.find((budget) => nameOf(budget) === nameOf(set)),
+    budgets: facts.budgets,
     group: groupOf(set, facts),
     heldGrowth: claims.filter(isGrowthHeld),
     endingForMs: endingForMs(facts),

@@ -6,11 +6,12 @@ import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { GATES, type GateName } from '../../../statefulset/controller/plan/gates.ts';
 import { leads } from '../../../statefulset/controller/plan/hooks.ts';
-import { parsePodName, podNameOf } from '../../../statefulset/controller/plan/identity.ts';
+import { podNameOf } from '../../../statefulset/controller/plan/identity.ts';
 import { neededByAll } from '../../../statefulset/controller/plan/quorum.ts';
 import type { Snapshot, Wait } from '../../../statefulset/controller/plan/snapshot.ts';
 import { failureIn } from '../../../statefulset/controller/plan/verify.ts';
 import { type Command, kubectl, patchCommand } from './command.ts';
+import { tellLeaving } from './explain-leaving.ts';
 import { makeReason, type Reason } from './reason.ts';
 import { placesOf } from '../../../statefulset/controller/plan/places.ts';
 
@@ -32,6 +33,7 @@ const OF_ONE: ReadonlySet<GateName> = new Set([
   'NotFirstUnavailable',
   'MemberJoins',
   'MemberLeaves',
+  'LeaveUnfinished',
   'MemberReplaced',
   'ReplacementHeld',
   'MemberResizes',
@@ -159,6 +161,7 @@ function tellUpdate(snapshot: Snapshot, wait: Wait, name: string): Explanation {
 function turnOf({ waitsFor: { field } }: Wait): string {
   if (field === GATES.MemberVerifies.field) return 'in which hooks.verify must succeed';
   if (field === GATES.MemberResizes.field) return 'which is being resized in place';
+  if (field === GATES.LeaveUnfinished.field) return 'which is still leaving';
   return 'which must be ready';
 }
 
@@ -182,14 +185,9 @@ function tellHook({ set, pods }: Snapshot, gate: GateName, name: string): Explan
         message: 'it is to be replaced, but the other members have no quorum, or one is starting',
         opens: 'make the other members ready, or restore a backup with `ordinal restore`',
       };
-    case 'MemberLeaves': {
-      const isWanted = placesOf(set).indexOf(parsePodName(name).ordinal) >= 0;
-      const then = isWanted ? 'is recreated as a new member' : 'is deleted';
-      return {
-        message: `it is leaving the application's cluster (hooks.leave), and then ${then}`,
-        ...hookEvents,
-      };
-    }
+    case 'MemberLeaves':
+    case 'LeaveUnfinished':
+      return pod && tellLeaving(set, pod);
     case 'LeaderHandsOver':
       return {
         message: 'it is handing over leadership, and then its pod is deleted',

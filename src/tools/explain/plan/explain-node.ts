@@ -5,6 +5,7 @@ import { matches, selectorFromObject } from '../../../core/api/meta/labels.ts';
 import { controllerOf, nameOf } from '../../../core/api/meta/object.ts';
 import { POD_NAME_LABEL } from '../../../statefulset/controller/plan/identity.ts';
 import { fencedSecondsOf } from '../../../statefulset/controller/plan/guard-container.ts';
+import { explainOverlap } from './explain-budgets.ts';
 import type { Facts } from './facts.ts';
 import { kubectl, kubectlWords, nameWord } from './command.ts';
 import { counted, makeReason, type Reason } from './reason.ts';
@@ -74,6 +75,8 @@ export function explainSilentNode(pod: Pod, facts: Facts): Reason | undefined {
 /** A drain waits here: the node is cordoned, and a budget keeps the pod. */
 export function explainEviction(pod: Pod, facts: Facts): Reason | undefined {
   if (nodeOf(pod, facts)?.spec?.unschedulable !== true) return undefined;
+  const overlap = explainOverlap(pod, facts.budgets);
+  if (overlap) return overlap;
   const budget = facts.budgets?.find(
     ({ spec, status }) =>
       (status?.disruptionsAllowed ?? 0) === 0 &&

@@ -243,7 +243,7 @@ it('OS-307, OS-308: a member that leaves its cluster says so, wanted again or no
   };
   const message = "it is leaving the application's cluster (hooks.leave), and then ";
   expect(leaves(2)).toEqual([`${message}is deleted`]);
-  expect(leaves(3)).toEqual([`${message}is recreated as a new member`]);
+  expect(leaves(3)).toEqual([expect.stringMatching(/^it is still leaving, although the spec/)]);
 });
 
 describe('what no controller can do anything about', () => {

@@ -18,8 +18,10 @@ import type { Plan, Snapshot, Wait } from '../../../statefulset/controller/plan/
 import { podObject } from '../../../statefulset/controller/plan/waits.ts';
 import { isClaimOfSet, notesOnReleased } from './deleted-claims.ts';
 import { membersOf, snapshotOf } from './engine-view.ts';
+import { notesOnBudgets } from './explain-budgets.ts';
 import { explainCreation } from './explain-creation.ts';
 import { explainGate, isOfOne } from './explain-gate.ts';
+import { notesOnLeaving } from './explain-leaving.ts';
 import { explainMove } from './explain-move.ts';
 import { explainPod, stateOf, stateSince } from './explain-pod.ts';
 import { explainSetService } from './explain-set-service.ts';
@@ -76,6 +78,7 @@ function explainMembers(set: AnySet, facts: Facts): ExplainedSet {
   const move = explainMove(set);
   const released = notesOnReleased(namespaceOf(set), (name) => isClaimOfSet(set, name), facts);
   const notes = [...notesOnFailure(set), ...released];
+  notes.push(...notesOnLeaving(snapshot, decided.waits), ...notesOnBudgets(snapshot));
   const waits = [...(move ? [move] : []), ...whole, ...(service ? [service] : [])];
   return {
     object: `${set.kind}/${nameOf(set)}`,

@@ -19,6 +19,8 @@ import type { Snapshot, Wait } from '../../../statefulset/controller/plan/snapsh
 import { changedFields, type FieldChange } from '../../../core/api/meta/changed-fields.ts';
 import { warningsOfRelease } from './deleted-claims.ts';
 import { membersOf, snapshotOf } from './engine-view.ts';
+import { notesOnBudgets } from './explain-budgets.ts';
+import { isOfLeaving, notesOnLeaving, stuckAtLeaving } from './explain-leaving.ts';
 import { createPlacement } from './explain-placement.ts';
 import { explainPod } from './explain-pod.ts';
 import type { Facts } from './facts.ts';
@@ -81,15 +83,23 @@ export function forecastSet(
   const steps =
     live && immutable.length > 0 ? workaroundFor(live, { changes: immutable, facts }) : [];
   // Pods that go with their set have shown how long they take, too.
+  const snapshot = snapshotOf(next, known);
   const rollout =
-    unforeseen(next) ??
-    rolloutOf(snapshotOf(next, known), membersOf(live ?? next, facts.pods), known);
+    unforeseen(next) ?? rolloutOf(snapshot, membersOf(live ?? next, facts.pods), known);
+  const ofMembers = [
+    ...(rollout.reachesEnd ? notesOnLeaving(snapshot, []) : []),
+    ...notesOnBudgets(snapshot),
+  ];
   return {
     fields,
     immutable: immutable.map(({ field }) => field),
     wayAround: steps,
     rollout,
-    notes: [...releasedBy(rollout, facts), ...notesOn({ live, wanted, fields, facts })],
+    notes: [
+      ...releasedBy(rollout, facts),
+      ...notesOn({ live, wanted, fields, facts }),
+      ...ofMembers,
+    ],
   };
 }
 
@@ -196,9 +206,10 @@ function rolloutOf(snapshot: Snapshot, known: readonly Pod[], facts: Facts): Rol
     grownClaims: seen.grownClaims,
     migratedClaims: seen.migratedClaims,
     runsHooks: seen.runsHooks,
-    reachesEnd: left.length === 0 && seen.unplaced.size === 0,
+    reachesEnd: left.length === 0 && seen.unplaced.size === 0 && !seen.waits.some(isOfLeaving),
     stuck: [
       ...left.map(deletionOf),
+      ...stuckAtLeaving(snapshot, seen.waits),
       ...[...seen.unplaced].map(homeless),
       ...seen.waits.flatMap((wait) => heldBack(snapshot, wait)),
     ],
@@ -298,7 +309,7 @@ function notesOn({ live, wanted, fields, facts }: Change): string[] {
     notes.push(
       isKept
         ? 'The PVCs of the removed pods are retained, with their data.'
-        : 'The PVCs of the removed pods are deleted, with their data (whenScaled: Delete).',
+        : `The PVCs of the removed pods are deleted, with their data (whenScaled: Delete)${wanted.spec?.hooks?.leave ? ', once hooks.leave has succeeded' : ''}.`,
     );
   }
   return notes;

@@ -5,10 +5,12 @@ import type {
   Pod,
   PodDisruptionBudget,
 } from '../../../core/api/generated/types.ts';
-import { nameOf } from '../../../core/api/meta/object.ts';
+import { nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
-import { REVISION_LABEL } from '../../../statefulset/controller/plan/identity.ts';
+import { ordinalOf, REVISION_LABEL } from '../../../statefulset/controller/plan/identity.ts';
+import { claimNames } from '../../../statefulset/controller/plan/claims.ts';
 import { HOOK_DONE } from '../../../statefulset/controller/plan/hooks.ts';
+import { leaveFailure } from '../../../statefulset/controller/plan/leaving.ts';
 import { membersOf } from '../../../statefulset/controller/plan/member.ts';
 import { asChecked, nextClaim, nextName } from '../../../statefulset/controller/plan/migration.ts';
 import { plan } from '../../../statefulset/controller/plan/plan.ts';
@@ -147,6 +149,8 @@ class World {
       claim: (name) => (this.#claims.has(name) ? this.#claims.get(name) : claim(name)),
       nowMs: this.#nowMs,
       budget: this.#budget(),
+      // Their counts are those of the present.
+      budgets: this.#start.budgets?.map((budget) => ({ ...budget, status: undefined })),
       // An election ends by itself.
       leader: undefined,
       lostLeader: undefined,
@@ -305,8 +309,11 @@ class World {
   }
 
   #succeed(pod: Pod, { mark, done = { [HOOK_DONE]: mark }, refusal }: HookCall): boolean {
-    if (refusal !== undefined) return false;
-    const annotations = { ...pod.metadata.annotations, ...done };
+    if (refusal !== undefined || (mark === 'leave' && leaveFailure(pod))) return false;
+    const marks = Object.entries({ ...pod.metadata.annotations, ...done });
+    const annotations = Object.fromEntries(
+      marks.flatMap(([key, value]) => (value === null ? [] : [[key, value]])),
+    );
     this.#put(nameOf(pod), { ...pod, metadata: { ...pod.metadata, annotations } });
     this.#runsHooks = true;
     return true;
@@ -365,6 +372,7 @@ class World {
     if (becomes === 'gone') {
       this.#put(name, undefined);
       this.#placement.remove(pod);
+      this.#collectClaims(pod);
       if (step?.does === 'end') step.takesMs = takesMs;
       return;
     }
@@ -372,6 +380,15 @@ class World {
     const conditions = [{ type: 'Ready', status: 'True', lastTransitionTime }];
     this.#put(name, { ...pod, status: { phase: 'Running', conditions } });
     if (step && this.#timings.startMs !== undefined) step.takesMs = takesMs;
+  }
+
+  /** As the garbage collector does it. */
+  #collectClaims(pod: Pod): void {
+    for (const name of claimNames(this.#set, ordinalOf(pod))) {
+      const claim = this.#claims.has(name) ? this.#claims.get(name) : this.#start.claim(name);
+      const isOwned = claim?.metadata.ownerReferences?.some(({ uid }) => uid === uidOf(pod));
+      if (isOwned) this.#claims.set(name, undefined);
+    }
   }
 
   /** The last one of the pod, while it is in progress. */

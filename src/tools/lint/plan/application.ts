@@ -4,6 +4,7 @@ import { DecodeError } from '../../../core/api/meta/decode-context.ts';
 import { decodeObject } from '../../../core/api/meta/decode.ts';
 import type { Json, KubernetesObject } from '../../../core/api/meta/object.ts';
 import { builtinTypes } from '../../../core/api/meta/type-model.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { identityOf, isBuiltIn } from './object-names.ts';
 import { workloadOf, type Workload } from './workload.ts';
 
@@ -55,7 +56,7 @@ function indexed(rendered: readonly KubernetesObject[]): Application {
   return { objects, manifests, workloads, users, malformed };
 }
 
-export function append<T>(lists: Map<string, T[]>, key: string, item: T): void {
+export function append<K, T>(lists: Map<K, T[]>, key: K, item: T): void {
   const list = lists.get(key);
   if (list) list.push(item);
   else lists.set(key, [item]);
@@ -81,7 +82,15 @@ function decode(object: KubernetesObject): KubernetesObject {
     return { ...object, metadata };
   }
   const { object: fields } = decodeObject(object as unknown as Json, { type });
-  return { ...(fields as unknown as KubernetesObject), apiVersion: object.apiVersion };
+  const known = { ...(fields as unknown as AnySet), apiVersion: object.apiVersion };
+  return isSet ? withQuorumOf(object, known) : known;
+}
+
+/** Of the fields that a StatefulSet lacks, the rules read this one. */
+function withQuorumOf({ spec }: AnySet, set: AnySet): AnySet {
+  const minAvailable = spec?.minAvailable;
+  const isValid = typeof minAvailable === 'number' || typeof minAvailable === 'string';
+  return isValid && set.spec ? { ...set, spec: { ...set.spec, minAvailable } } : set;
 }
 
 /** A hook is recreated when it is needed, and is not deleted when it leaves the chart. */

@@ -11,6 +11,7 @@ import {
 import { doubtsPrevious, withoutCommands } from './doubts.ts';
 import { identityOf } from './object-names.ts';
 import { TRAITS } from './rule-traits.ts';
+import { budgetsOverlap } from './rules/budgets-overlap.ts';
 import { crdDeleted } from './rules/crd-deleted.ts';
 import { dataLeftBehind } from './rules/data-left-behind.ts';
 import { dataNotOnPvc } from './rules/data-not-on-pvc.ts';
@@ -60,6 +61,7 @@ const IMPLEMENTATIONS: Record<RuleName, Rule> = {
   'rolling-update-on-rwo': rollingUpdateOnRwo,
   'data-not-on-pvc': dataNotOnPvc,
   'eviction-blocked': evictionBlocked,
+  'budgets-overlap': budgetsOverlap,
   'no-readiness-probe': noReadinessProbe,
   'pvc-deleted-on-uninstall': pvcDeletedOnUninstall,
   'version-in-immutable-field': versionInImmutableField,

@@ -28,6 +28,8 @@ export const RULES = {
   'rolling-update-on-rwo': 'A Deployment rolls over a ReadWriteOnce PVC.',
   'data-not-on-pvc': 'A database keeps its files outside a PVC.',
   'eviction-blocked': 'A PodDisruptionBudget allows no eviction.',
+  'budgets-overlap':
+    'A pod has two PodDisruptionBudgets, or one that protects less than minAvailable.',
   'no-readiness-probe': 'A set with several members has no readiness probe.',
   'pvc-deleted-on-uninstall': 'Uninstalling the application deletes a PVC.',
   'version-in-immutable-field': 'An immutable field has a label with a version.',

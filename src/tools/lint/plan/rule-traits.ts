@@ -49,6 +49,7 @@ export const TRAITS: Readonly<Record<RuleName, Traits>> = {
   'mode-rejected': STANDING,
   'rolling-update-on-rwo': { ...STANDING, isCommon: true },
   'eviction-blocked': { ...STANDING, isCommon: true },
+  'budgets-overlap': STANDING,
   'no-readiness-probe': { ...STANDING, isCommon: true },
   'name-too-long': STANDING,
   'version-in-immutable-field': { ...STANDING, isCommon: true },

@@ -1,7 +1,6 @@
 // Whether a member may stop, by the quorum and the disruption budgets of its set: counted over the
 // pods of both clusters.
 import type { Pod, PodDisruptionBudget } from '../../../core/api/generated/types.ts';
-import { matches } from '../../../core/api/meta/labels.ts';
 import { controllerOf, nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import {
@@ -9,8 +8,8 @@ import {
   isTerminal,
   isTerminating,
 } from '../../../core/workload/plan/pod-state.ts';
-import { parsedSelector } from '../../../core/workload/plan/selector.ts';
-import { quorumSize, shareOf } from '../../../core/workload/plan/share.ts';
+import { keptReady, selects } from '../../../core/workload/plan/budgets.ts';
+import { quorumSize } from '../../../core/workload/plan/share.ts';
 import {
   isAtRest,
   membersOf,
@@ -24,11 +23,6 @@ export const holdNameOf = (set: AnySet) => `${nameOf(set)}-ordinal-move`;
 export const works = (pod: Pod | undefined) => !!pod && isRunningReady(pod) && !isTerminating(pod);
 
 type Labels = Readonly<Record<string, string>> | undefined;
-
-function selects({ spec }: PodDisruptionBudget, labels: Labels): boolean {
-  const selector = parsedSelector(spec?.selector);
-  return selector !== undefined && matches(selector, labels);
-}
 
 /** Those of people that count a pod with these labels. */
 export function budgetsFor(set: AnySet, all: readonly PodDisruptionBudget[], labels: Labels) {
@@ -68,11 +62,7 @@ export function countsFor({ set, record, pods, budgets }: Counted, labels: Label
     const most = isForAll
       ? names.size + chosen.filter((pod) => !isMember(pod)).length
       : chosen.length;
-    const { minAvailable, maxUnavailable } = budget.spec ?? {};
-    const needed =
-      maxUnavailable === undefined
-        ? shareOf(minAvailable, most, 'up')
-        : most - shareOf(maxUnavailable, most, 'up');
+    const needed = keptReady(budget, most);
     const rule = `PodDisruptionBudget ${nameOf(budget)}`;
     return { rule, needed, most, ready: chosen.filter(works).length };
   });

@@ -6,13 +6,21 @@ import type { Division } from '../../../../core/api/ordinal/any-set.ts';
 import { isReady } from '../../../../core/workload/plan/pod-state.ts';
 import { ordinalOf, OVERRIDE, parsePodName } from '../identity.ts';
 import { buildPod } from '../new-pod.ts';
+import { allowsEviction } from '../other-budgets.ts';
 import { placesOf } from '../places.ts';
 import { plan } from '../plan.ts';
 import type { Action, Plan, Snapshot, Task } from '../snapshot.ts';
 import { awaitedOrdinals } from './awaited-members.ts';
 import { compareHomes, destinationOf, holdersOf, isFenced, unaccounted } from './division.ts';
 import { floorsOf } from './floors.ts';
-import { isGated, membersIn, PLACED_GATE, type Sight, withOrdinal } from './sight.ts';
+import {
+  isGated,
+  membersIn,
+  otherBudgetsIn,
+  PLACED_GATE,
+  type Sight,
+  withOrdinal,
+} from './sight.ts';
 
 export interface Placement {
   readonly sight: Sight;
@@ -151,6 +159,12 @@ function asSent(placement: Placement, action: Action): Action {
     const mark = stored?.metadata.annotations?.[OVERRIDE];
     return { ...action, pod: withOverrideMark(action.pod, mark) };
   }
+  if (action.type === 'delete-pod' && action.evicts) {
+    const pod = heldPods(placement).find((one) => nameOf(one) === action.name);
+    const holder = pod && answeringHolder(placement, ordinalOf(pod));
+    const others = holder === undefined ? [] : otherBudgetsIn(placement.sight, holder);
+    return pod && others.length > 0 ? { ...action, evicts: allowsEviction(pod, others) } : action;
+  }
   const spec = action.type === 'create-pod' ? action.pod.spec : undefined;
   // A pod that names its node can't have a gate.
   if (action.type !== 'create-pod' || !spec || spec.nodeName) return action;
@@ -173,7 +187,8 @@ function planWithQuorum(snapshot: Snapshot): Plan {
 
 const evicts = (action: Action) => action.type === 'delete-pod' && action.evicts === true;
 const takesDown = (action: Action) =>
-  evicts(action) || (action.type === 'run-hook' && !['join', 'verify'].includes(action.call.mark));
+  evicts(action) ||
+  (action.type === 'run-hook' && !['join', 'verify', 'stay'].includes(action.call.mark));
 
 /** A budget is lowered, and a member taken down, only when all others ask for enough. */
 function budgetsOf(placement: Placement, snapshot: Snapshot, { minAvailable, stages }: Plan) {
@@ -188,8 +203,14 @@ function budgetsOf(placement: Placement, snapshot: Snapshot, { minAvailable, sta
   const taken = stages.flatMap(({ tasks }) => tasks).find(({ actions }) => actions.some(evicts));
   const first = taken && holderOf(taken.ordinal);
   const floors = floorsOf({ minAvailable, ready, first, nowMs: sight.nowMs });
-  const raised = [...floors].filter(
+  const own = [...floors].filter(([context]) => otherBudgetsIn(sight, context).length === 0);
+  const raised = own.filter(
     ([context, floor]) => floor > Number(sight.seen.get(context)?.budget?.spec?.minAvailable ?? -1),
   );
-  return raised.length > 0 ? { floors: new Map(raised), isSafe: false } : { floors, isSafe: true };
+  const isSafe = raised.length === 0;
+  // OS-333: none beside another budget.
+  const none = contexts.filter((context) => otherBudgetsIn(sight, context).length > 0);
+  const written = new Map<string, number | undefined>(isSafe ? own : raised);
+  for (const context of none) written.set(context, undefined);
+  return { floors: written, isSafe };
 }

@@ -5,10 +5,11 @@ import type {
   PodDisruptionBudget,
 } from '../../../../core/api/generated/types.ts';
 import { matches } from '../../../../core/api/meta/labels.ts';
-import { controllerOf, uidOf } from '../../../../core/api/meta/object.ts';
+import { controllerOf, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet, Division } from '../../../../core/api/ordinal/any-set.ts';
 import { parsedSelector } from '../../../../core/workload/plan/selector.ts';
 import { ordinalOf } from '../identity.ts';
+import { type BudgetReport, otherBudgets } from '../other-budgets.ts';
 
 /** Read from its API just now, not from a cache. */
 export interface Seen {
@@ -17,7 +18,9 @@ export interface Seen {
   /** All that have the name of a member, whoever owns them. */
   readonly pods: readonly Pod[];
   readonly claims: readonly PersistentVolumeClaim[];
+  /** The one that has the name of the set, and all of the namespace. */
   readonly budget: PodDisruptionBudget | undefined;
+  readonly budgets?: readonly PodDisruptionBudget[];
 }
 
 export interface Silence {
@@ -61,6 +64,25 @@ export function membersIn({ set, seen }: Sight, context: string): Pod[] {
     if (controller) return owner !== undefined && controller.uid === uidOf(owner);
     return selector !== undefined && matches(selector, pod.metadata.labels);
   });
+}
+
+/** OS-333: the budgets for which the set has none of its own in this cluster. */
+export function otherBudgetsIn(sight: Sight, context: string): PodDisruptionBudget[] {
+  const { set, budgets } = sight.seen.get(context) ?? {};
+  return set ? otherBudgets({ set, pods: membersIn(sight, context), budgets }) : [];
+}
+
+/** A budget counts the pods of one cluster, so it never protects a quorum over several. */
+export function reportOnAllBudgets(sight: Sight): BudgetReport | undefined {
+  if (sight.set.spec?.minAvailable === undefined) return undefined;
+  const names = [...sight.seen.keys()]
+    .toSorted()
+    .flatMap((context) =>
+      otherBudgetsIn(sight, context).map((budget) => `${nameOf(budget)} in ${context}`),
+    );
+  if (names.length === 0) return undefined;
+  const message = `the set has no PodDisruptionBudget of its own beside ${names.join(' and ')}; a budget counts only the members of its cluster, so a drain can take the quorum`;
+  return { reason: 'ProtectsLess', message };
 }
 
 export const withOrdinal = (pods: readonly Pod[], ordinal: number) =>

@@ -1,0 +1,37 @@
+// What a new or changed PodDisruptionBudget means beside those that its pods have already.
+import type { PodDisruptionBudget } from '../../core/api/generated/types.ts';
+import { controllerOf, nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
+import { ignoring, isHidden } from '../../core/api/meta/status-error.ts';
+import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
+import { podDisruptionBudgets, pods } from '../../core/api/resources.ts';
+import type { Client } from '../../core/client/client.ts';
+import { listAll } from '../../core/client/list-all.ts';
+import { selects } from '../../core/workload/plan/budgets.ts';
+import { notesOnBudgets, notesOnOverlap } from './plan/explain-budgets.ts';
+
+/** What the reader may not see, or the cluster does not serve, gets no note. */
+export async function notesOnNewBudget(
+  client: Client,
+  wanted: PodDisruptionBudget,
+): Promise<string[]> {
+  const place = { namespace: namespaceOf(wanted) };
+  const [stored, podList, sets] = await Promise.all([
+    listAll(client.resource(podDisruptionBudgets), place).catch(ignoring(isHidden)),
+    listAll(client.resource(pods), place).catch(ignoring(isHidden)),
+    listAll(client.resource(ordinalSets), place).catch(ignoring(isHidden)),
+  ]);
+  const budgets = [
+    wanted,
+    ...(stored?.items ?? []).filter((one) => nameOf(one) !== nameOf(wanted)),
+  ];
+  const all = podList?.items ?? [];
+  const selected = all.filter(({ metadata }) => selects(wanted, metadata.labels));
+  const ofSets = (sets?.items ?? []).flatMap((set) => {
+    const members = all.filter((pod) => controllerOf(pod)?.uid === uidOf(set));
+    if (!members.some((pod) => selected.includes(pod))) return [];
+    const notes = notesOnBudgets({ set, pods: members, budgets });
+    return notes.map((note) => `${note} (OrdinalSet ${nameOf(set)})`);
+  });
+  const others = selected.filter((pod) => controllerOf(pod)?.kind !== ordinalSets.kind);
+  return [...ofSets, ...notesOnOverlap(others, budgets)];
+}

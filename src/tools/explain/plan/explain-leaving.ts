@@ -1,0 +1,95 @@
+// Members in which `hooks.leave` has begun: why they are still there, what becomes of their data,
+// and how to keep them (OS-307, OS-308).
+import type { Pod } from '../../../core/api/generated/types.ts';
+import { nameOf } from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { claimNames } from '../../../statefulset/controller/plan/claims.ts';
+import { asksToStay, CANCEL_LEAVE, hasLeft } from '../../../statefulset/controller/plan/hooks.ts';
+import { ordinalOf, podNameOf } from '../../../statefulset/controller/plan/identity.ts';
+import {
+  leaveFailure,
+  leaveObstacle,
+  leavingPods,
+  leavingWithoutPod,
+} from '../../../statefulset/controller/plan/leaving.ts';
+import { placesOf } from '../../../statefulset/controller/plan/places.ts';
+import { retentionPolicy } from '../../../statefulset/controller/plan/retention.ts';
+import type { Snapshot, Wait } from '../../../statefulset/controller/plan/snapshot.ts';
+import { podObject } from '../../../statefulset/controller/plan/waits.ts';
+import { kubectl } from './command.ts';
+import { listed, type Step } from './reason.ts';
+
+export const isOfLeaving = ({ gate }: Wait) =>
+  gate === 'MemberLeaves' || gate === 'LeaveUnfinished';
+
+const isWanted = (set: AnySet, pod: Pod) => placesOf(set).isMember(ordinalOf(pod));
+
+function fateOfData(set: AnySet, pod: Pod): string {
+  const claims = claimNames(set, ordinalOf(pod));
+  if (claims.length === 0) return '';
+  return retentionPolicy(set).whenScaled === 'Delete'
+    ? `, and its data in ${listed(claims)} is deleted (whenScaled: Delete)`
+    : `, and its data in ${listed(claims)} is kept`;
+}
+
+export function tellLeaving(set: AnySet, pod: Pod) {
+  const failure = leaveFailure(pod);
+  const events = {
+    opens: 'wait for the hook to succeed; the events show its progress:',
+    commands: [kubectl('describe', set)],
+    byItself: true,
+  };
+  if (!isWanted(set, pod) || hasLeft(pod)) {
+    const then = isWanted(set, pod) ? 'is recreated as a new member' : 'is deleted';
+    const message = `it is leaving the application's cluster (hooks.leave), and then ${then}`;
+    if (failure === undefined) return { ...events, message };
+    return {
+      ...events,
+      message: `${message}; the hook has failed (${failure})`,
+      opens:
+        'fix the cause, or take the change back; its data is kept until the hook succeeds. The events show each attempt:',
+      byItself: false,
+    };
+  }
+  const state = `it is still leaving, although the spec asks for it again: ${leaveObstacle(set, pod)}`;
+  if (asksToStay(set, pod)) return { ...events, message: state };
+  const outlook = set.spec?.hooks?.leave
+    ? `. If the hook succeeds, it returns as a new member${fateOfData(set, pod)}`
+    : '';
+  const join = set.spec?.hooks?.join ? ', which runs hooks.join' : '';
+  return {
+    message: `${state}${outlook}`,
+    opens: `to keep it with its data, check that the application can take it back, and cancel the leaving${join}:`,
+    commands: [kubectl('annotate', pod, `${CANCEL_LEAVE}=true`)],
+    byItself: false,
+  };
+}
+
+/** For leaving members that `waits` do not explain: they have no pod, or wait for another thing. */
+export function notesOnLeaving(snapshot: Snapshot, waits: readonly Wait[]): string[] {
+  const { set } = snapshot;
+  const isExplained = (pod: Pod) =>
+    waits.some((wait) => isOfLeaving(wait) && wait.object === podObject(nameOf(pod)));
+  const ofPods = leavingPods(snapshot)
+    .filter((pod) => isWanted(set, pod) && !hasLeft(pod) && !isExplained(pod))
+    .map((pod) => {
+      const cancel = ` To keep it with its data, annotate its pod with ${CANCEL_LEAVE}=true.`;
+      return `${nameOf(pod)}: ${tellLeaving(set, pod).message}.${asksToStay(set, pod) ? '' : cancel}`;
+    });
+  const ofLost = leavingWithoutPod(snapshot).map((ordinal) => {
+    const claims = listed(claimNames(set, ordinal));
+    return `${podNameOf(set, ordinal)} lost its pod before hooks.leave succeeded, so its data in ${claims} is kept. A new pod on that data continues to leave until you cancel that.`;
+  });
+  return [...ofPods, ...ofLost];
+}
+
+/** Where a forecast ends because a hook fails. */
+export function stuckAtLeaving({ set, pods }: Snapshot, waits: readonly Wait[]): Step[] {
+  const objects = new Set(waits.filter(isOfLeaving).map(({ object }) => object));
+  return pods
+    .filter((pod) => objects.has(podObject(nameOf(pod))))
+    .map((pod) => {
+      const { message, opens, commands } = tellLeaving(set, pod);
+      return { how: `${nameOf(pod)}: ${message}; ${opens}`, commands };
+    });
+}
