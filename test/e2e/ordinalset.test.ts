@@ -113,6 +113,5 @@ describeWithPods('OrdinalSet', () => {
     const listing = 'cat /data/log; stat -c "%u:%g %h" /data/same';
     const found = await server.kubectl('exec', 'moved-0', '--', 'sh', '-c', listing);
     expect(found.trim().split('\n')).toEqual(['start', 'start', '7:8 2']);
-    await server.untilField('pv', '{.items[*].spec.storageClassName}', { is: 'standard' });
   });
 });

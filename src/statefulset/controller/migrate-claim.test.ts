@@ -10,6 +10,7 @@ import { isTerminating, type KubernetesObject, nameOf, uidOf } from '../../core/
 import { dataOriginOf } from '../../core/api/ordinal/data-origin.ts';
 import { persistentVolumeClaims, persistentVolumes, pods } from '../../core/api/resources.ts';
 import type { TransportRequest } from '../../core/client/transport.ts';
+import { MIN_READY_MS } from '../../core/workload/plan/working-pods.ts';
 import { namespace, type TestController, useController } from './testing/controller-test-kit.ts';
 import { OLD_VOLUME } from './plan/claims.ts';
 import { COPIED, NEXT_OF } from './plan/migration.ts';
@@ -156,7 +157,10 @@ async function migrate(nth: number, when: 'beforeRequest' | 'beforeReply'): Prom
       .join() === 'fast' &&
     kit.api.list(persistentVolumes).length === 1 &&
     kit.set().status?.conditions?.[0]?.reason === 'Complete';
-  for (let turn = 0; turn < 60 && !isDone(); turn++) await cluster.turn();
+  for (let turn = 0; turn < 60 && !isDone(); turn++) {
+    await cluster.turn();
+    if (claim()?.metadata.annotations?.[OLD_VOLUME]) await kit.pass(MIN_READY_MS);
+  }
   expect(isDone(), `write ${nth} fails (${when})`).toBe(true);
   expect(cluster.contents.get(cluster.volumeOf('data-web-0'))).toBe(cluster.written);
   // Backups recognize the data by this.

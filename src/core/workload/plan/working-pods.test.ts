@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Pod } from '../../api/generated/types.ts';
-import { nextProbation, type Probation } from './working-pods.ts';
+import { nextProbation, type Probation, worksFromMs } from './working-pods.ts';
 
 function pod(uid: string, state: 'up' | 'starting' | 'crashed', restartCount = 0): Pod {
   const ready = state === 'up';
@@ -50,4 +50,16 @@ test('the crashes of a client do not count while its server is starting', () => 
     [up, pod('web', 'crashed', 4)],
   ];
   expect(statesAfter(looks)).not.toContain('crashing');
+});
+
+test('without earlier looks, the period begins at the readiness or at the last start', () => {
+  const at = (seconds: number) => new Date(seconds * 1000).toISOString();
+  const startedAt = (seconds: number): Pod => {
+    const state = { running: { startedAt: at(seconds) } };
+    const containerStatuses = [{ ...up.status!.containerStatuses![0]!, state }];
+    const conditions = [{ type: 'Ready', status: 'True', lastTransitionTime: at(10) }];
+    return { ...up, status: { ...up.status, conditions, containerStatuses } };
+  };
+  const pods = [startedAt(5), startedAt(20), pod('a', 'crashed')];
+  expect(pods.map((one) => worksFromMs(one))).toEqual([40_000, 50_000, Infinity]);
 });

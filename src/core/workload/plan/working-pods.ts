@@ -2,6 +2,7 @@
 // moment of readiness proves nothing, because a container without a probe is ready while it runs.
 import type { Pod } from '../../api/generated/types.ts';
 import { uidOf } from '../../api/meta/object.ts';
+import { parseTime } from '../../base/pure/time.ts';
 import { isRunningReady, isTerminating, readySinceMs } from './pod-state.ts';
 
 /** Servers that reject their files do so within seconds. This also spans three default probes. */
@@ -11,11 +12,23 @@ const RESTARTS_MAX = 3;
 
 export const isUp = (pod: Pod) => isRunningReady(pod) && !isTerminating(pod);
 
-const restartsOf = ({ status }: Pod) =>
-  [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].reduce(
-    (sum, { restartCount }) => sum + restartCount,
-    0,
-  );
+const statusesOf = ({ status }: Pod) => [
+  ...(status?.initContainerStatuses ?? []),
+  ...(status?.containerStatuses ?? []),
+];
+
+const restartsOf = (pod: Pod) =>
+  statusesOf(pod).reduce((sum, { restartCount }) => sum + restartCount, 0);
+
+/**
+ * For a controller, which remembers no earlier look: from when the pod works if nothing happens to
+ * it, by the times in its status. A quick restart may leave the condition `Ready` unchanged.
+ */
+export function worksFromMs(pod: Pod, minReadyMs = MIN_READY_MS): number {
+  if (!isUp(pod)) return Infinity;
+  const starts = statusesOf(pod).flatMap(({ state }) => parseTime(state?.running?.startedAt) ?? []);
+  return Math.max(readySinceMs(pod) ?? Infinity, ...starts) + minReadyMs;
+}
 
 /** What a command has learnt from looking at the pods again and again, by its own clock. */
 export interface Probation {

@@ -13,7 +13,7 @@ import {
   storedClaim,
   texts,
 } from './testing/rules-test-kit.ts';
-import { buildMember, buildSet, waitTexts } from './testing/set-builder.ts';
+import { buildMember, buildSet, NOW_MS, waitTexts } from './testing/set-builder.ts';
 
 type Annotations = Record<string, string>;
 
@@ -131,6 +131,17 @@ it('OS-406: the old volume is let go when the member works, and before the next 
   const claims = [...slow.slice(0, 2), bound('data-web-2', { of: 'fast', annotations })];
   expect(planned([...withoutLast, buildMember(set, 2, { state: 'unready' })], claims)).toEqual([]);
   expect(planned(all, claims)[0]).toBe('finish data-web-2');
+});
+
+it('OS-406: one moment of readiness does not release the old volume', () => {
+  const annotations = { [OLD_VOLUME]: 'of-old' };
+  const claims = ['0', '1', '2'].map((ordinal) =>
+    bound(`data-web-${ordinal}`, { of: 'fast', annotations: ordinal === '2' ? annotations : {} }),
+  );
+  const readyFor = (readySeconds: number) => members(set, ['ready', 'ready', { readySeconds }]);
+  expect(planned(readyFor(29), claims)).toEqual([]);
+  expect(decide(set, readyFor(29), { claim: claimsIn(claims) }).dueAtMs).toBe(NOW_MS + 1000);
+  expect(planned(readyFor(30), claims)).toEqual(['finish data-web-2']);
 });
 
 it('OS-407: who changes their mind gets the member back as it was', () => {

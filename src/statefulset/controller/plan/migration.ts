@@ -12,6 +12,7 @@ import { buildClaims, claimName, claimNames, needsClass, OLD_VOLUME } from './cl
 import { parsePodName, podNameOf, setReference } from './identity.ts';
 import type { Slot } from './member.ts';
 import { placesOf } from './places.ts';
+import { isProven } from './proven.ts';
 import type { ClaimMigration, Snapshot, Stage, Task, Wait } from './snapshot.ts';
 import { podObject, targetOf } from './waits.ts';
 
@@ -67,13 +68,14 @@ function nextOf({ set, claim }: Snapshot, name: string): PersistentVolumeClaim |
 function stepOf(
   snapshot: Snapshot,
   wanted: PersistentVolumeClaim,
-  { pod }: Partial<Slot>,
+  slot: Slot,
 ): ClaimMigration['step'] | undefined {
   const { set, claim } = snapshot;
+  const { pod } = slot;
   const name = nameOf(wanted);
   const [old, next] = [claim(name), nextOf(snapshot, name)];
   const isAsked = needsClass(set, old, wanted);
-  if (!next) return pod && old?.metadata.annotations?.[OLD_VOLUME] ? 'finish' : undefined;
+  if (!next) return hasOldVolume(old) && isProven(snapshot, slot) ? 'finish' : undefined;
   const copied = copiedVolumes(next);
   if (!copied) {
     const isOfClass = classOf(next) === wanted.spec?.storageClassName;
@@ -84,6 +86,13 @@ function stepOf(
   // Who has run since has written to the old volume.
   return isOn(copied.from, old) && (pod || !isAsked) ? 'abandon' : 'hand-over';
 }
+
+const hasOldVolume = (claim: PersistentVolumeClaim | undefined) =>
+  !!claim?.metadata.annotations?.[OLD_VOLUME];
+
+/** OS-406: true until the member has proven to work with its new volumes. */
+export const keepsOldVolume = ({ set, claim }: Snapshot, { ordinal }: Slot) =>
+  set.kind === 'OrdinalSet' && claimNames(set, ordinal).some((name) => hasOldVolume(claim(name)));
 
 const isUnchecked = ({ metadata }: PersistentVolumeClaim) =>
   metadata.annotations?.[UNCHECKED] !== undefined;
@@ -110,7 +119,7 @@ export function migrationOf(snapshot: Snapshot, slot: Slot): ClaimMigration | un
   const { ordinal, pod } = slot;
   const hasBegun = templates.some((template) => {
     const name = claimName(nameOf(template), set, ordinal);
-    return nextOf(snapshot, name) ?? (pod && claim(name)?.metadata.annotations?.[OLD_VOLUME]);
+    return nextOf(snapshot, name) ?? (pod && hasOldVolume(claim(name)));
   });
   if (!hasBegun) return undefined;
   for (const wanted of roomyClaims(snapshot, ordinal)) {

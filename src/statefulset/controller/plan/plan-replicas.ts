@@ -10,9 +10,10 @@ import { endPod, isLeaving, runHook } from './hooks.ts';
 import { identityMatches, ordinalOf, setIdentity } from './identity.ts';
 import { joinCall } from './joined.ts';
 import type { Slot } from './member.ts';
-import { migrationOf, migrationWait } from './migration.ts';
+import { keepsOldVolume, migrationOf, migrationWait } from './migration.ts';
 import { buildPod, revisionForNewPod } from './new-pod.ts';
 import { isPending, isTerminal, isTerminating } from '../../../core/workload/plan/pod-state.ts';
+import { nextProofMs } from './proven.ts';
 import { replacementOf } from './replacement.ts';
 import { isBrokenAndOld } from './rollout-reach.ts';
 import { UNKNOWN } from './roster.ts';
@@ -178,11 +179,12 @@ function claimsState({ set, claimsVersion }: Snapshot): string | undefined {
 
 /** `blocker`: what ends the sync's work here, in monotonic mode; `unhealthy`: its slot, if it is
  * only that its pod does not work. */
-interface ReplicasStep {
+export interface ReplicasStep {
   readonly tasks: Task[];
   readonly waits: Wait[];
   readonly blocker: Blocker | undefined;
   readonly unhealthy?: Slot | undefined;
+  readonly dueAtMs: number | undefined;
 }
 
 /** Each pod that a plan creates is built in memory. The next sync plans the rest (OS-107). */
@@ -195,6 +197,8 @@ export function planReplicas(snapshot: Snapshot, layout: Layout, monotonic: bool
   const waits: Wait[] = [];
   const state = claimsState(snapshot);
   let creations = 0;
+  let awaitsProof = false;
+  const dueAtMs = () => (awaitsProof ? nextProofMs(snapshot, slots) : undefined);
   for (let index = 0; index < slots.length; index++) {
     // Of a large set nearly all slots are done.
     if (state !== undefined && doneWith[index] === state) continue;
@@ -208,16 +212,18 @@ export function planReplicas(snapshot: Snapshot, layout: Layout, monotonic: bool
         ? { ...replacement, stop: true, wait: ownWait('MemberReplaced', podObject(slot.podName)) }
         : planSlot(snapshot, slot, { monotonic, slots });
     if (actions[0]?.type === 'create-pod') creations++;
-    if (slot.isSettled && actions.length === 0 && !wait && !replacement)
+    if (replacement || (slot.isSettled && keepsOldVolume(snapshot, slot))) awaitsProof = true;
+    else if (slot.isSettled && actions.length === 0 && !wait)
       doneWith[index] = state ?? UNKNOWN;
     if (actions.length > 0) tasks.push({ ordinal: slot.ordinal, actions });
     if (wait) waits.push(wait, ...claimWaits(snapshot, slot));
     if (!stop || !monotonic) continue;
     const blocker = slotBlocker(slot, wait);
     waits.push(...waitsBehind(snapshot, layout, { index, blocker }));
-    return { tasks, waits, blocker, unhealthy: wait && isOfHealth(wait) ? slot : undefined };
+    const unhealthy = wait && isOfHealth(wait) ? slot : undefined;
+    return { tasks, waits, blocker, unhealthy, dueAtMs: dueAtMs() };
   }
-  return { tasks, waits, blocker: undefined };
+  return { tasks, waits, blocker: undefined, dueAtMs: dueAtMs() };
 }
 
 /** What the slots after the one that stops the sync wait for. */

@@ -22,7 +22,7 @@ import { type Growth, planGrowth } from './plan-growth.ts';
 import { planMarks } from './plan-marks.ts';
 import { keepQuorum } from './quorum.ts';
 import { placesOf } from './places.ts';
-import { planReplicas } from './plan-replicas.ts';
+import { planReplicas, type ReplicasStep } from './plan-replicas.ts';
 import {
   completionWait,
   hasUpdateBudget,
@@ -87,7 +87,8 @@ function planMembers(snapshot: Snapshot, layout: Layout, counted: AnySetStatus):
   const growth = planGrowth(snapshot, layout.slots, isMonotonic(set));
   const verification = verificationOf(snapshot, layout.slots);
   const progress = progressOf(snapshot, layout, { counted, growth, verification });
-  const { dueAtMs: restMs, ...planned } = planSteps(snapshot, layout, verification);
+  const replicas = planReplicas(snapshot, layout, isMonotonic(set));
+  const { dueAtMs: restMs, ...planned } = planSteps(snapshot, layout, { replicas, verification });
   const kept = keepQuorum(snapshot, layout, planned);
   const { stages: steps, waits, dueAtMs: brokenMs, ...budget } = kept;
   const grow: Stage = { step: 'growth', order: 'serial', tasks: growth.tasks };
@@ -101,6 +102,7 @@ function planMembers(snapshot: Snapshot, layout: Layout, counted: AnySetStatus):
   const dueAtMs = earliest(
     nextLookMs(snapshot, stages) ?? progress.dueAtMs,
     restMs,
+    replicas.dueAtMs,
     brokenMs,
     drainMs,
     growth.dueAtMs,
@@ -155,13 +157,12 @@ function budgetOf(set: AnySet, { unavailable }: Layout): NonNullable<Plan['budge
 function planSteps(
   snapshot: Snapshot,
   layout: Layout,
-  { due }: Verification,
+  { replicas, verification: { due } }: { replicas: ReplicasStep; verification: Verification },
 ): { stages: Stage[]; waits: Wait[]; dueAtMs?: number } {
   const monotonic = isMonotonic(snapshot.set);
   const order = monotonic ? 'serial' : 'slow-start';
   const { condemned } = layout;
 
-  const replicas = planReplicas(snapshot, layout, monotonic);
   const kept = [...planKeptClaims(snapshot, layout), ...planReleasedClaims(snapshot)];
   if (kept.length > 0) {
     // The other steps need another sync, and a write to a claim queues none.

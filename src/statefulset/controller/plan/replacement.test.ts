@@ -7,7 +7,7 @@ import { buildOrdinalSet, members, parallel } from './testing/rules-test-kit.ts'
 import { buildSnapshot } from './testing/set-builder.ts';
 
 const volumeClaimTemplates = [{ metadata: { name: 'data' } }];
-type State = 'ready' | 'unready';
+type State = 'ready' | 'unready' | { readySeconds: number };
 
 /** What happens to each member. The PVCs of the unready ones are annotated or lost. */
 function steps(states: State[], { lostMs }: { lostMs?: number } = {}) {
@@ -17,7 +17,7 @@ function steps(states: State[], { lostMs }: { lostMs?: number } = {}) {
   const claims = states.map((state, ordinal) => {
     const claim = buildClaims(set, ordinal)[0]!;
     const annotations = state === 'unready' && lostMs === undefined ? { [REPLACE]: 'true' } : {};
-    return { ...claim, metadata: { ...claim.metadata, uid: state, annotations } };
+    return { ...claim, metadata: { ...claim.metadata, uid: state === 'unready' ? state : 'ready', annotations } };
   });
   const snapshot = {
     ...buildSnapshot(set, members(set, states)),
@@ -33,6 +33,12 @@ it('OS-413: members are replaced one at a time, while the others have a quorum',
   expect(steps(['ready', 'unready', 'unready'])).toBe('- held held');
   expect(steps(['ready', 'unready', 'unready', 'ready', 'ready'])).toBe('- delete held - -');
   expect(steps(['unready'])).toBe('held');
+});
+
+it('OS-413: a member that has only just become ready does not stand for a copy of the data', () => {
+  expect(steps(['ready', 'unready', { readySeconds: 29 }])).toBe('- held -');
+  expect(steps(['ready', 'unready', { readySeconds: 30 }])).toBe('- delete -');
+  expect(steps([{ readySeconds: 1 }, 'unready', 'ready', 'ready', 'ready'])).toBe('- held - - -');
 });
 
 it('OS-414: the policy waits for afterSeconds', () => {

@@ -9,6 +9,7 @@ import { quorumSize } from '../../../core/workload/plan/share.ts';
 import { claimNames } from './claims.ts';
 import { endPod } from './hooks.ts';
 import type { Slot } from './member.ts';
+import { isProven } from './proven.ts';
 import type { Action, Snapshot } from './snapshot.ts';
 
 /** Nothing tells the set that a node was deleted. */
@@ -44,23 +45,24 @@ function hasBegun(snapshot: Snapshot, slot: Slot): boolean {
   return isMarked && (isShort || claims.some(isTerminating));
 }
 
-/** A member that was replaced before counts as being in the way until it is ready. */
+/** A member that was replaced before is in the way until it has stayed ready. */
 function mayBegin(snapshot: Snapshot, slot: Slot, slots: readonly Slot[]): boolean {
   const { set, revisions } = snapshot;
   const replicas = set.spec?.replicas ?? 1;
   const others = slots.filter((other) => other !== slot);
   const needed = Math.max(quorumSize(set.spec?.minAvailable ?? 'Majority', replicas), 1);
-  if (others.filter(works).length < needed) return false;
+  const hasData = (other: Slot) => isProven(snapshot, other);
+  if (others.filter(hasData).length < needed) return false;
   const isFirst = (other: Slot) => isDue(snapshot, other) && other.ordinal < slot.ordinal;
   if (works(slot)) {
     const isUpdated = nameOf(revisions.current) === nameOf(revisions.update);
-    return isUpdated && others.every((other) => works(other) && !isFirst(other));
+    return isUpdated && others.every((other) => hasData(other) && !isFirst(other));
   }
   const isWaiting = (other: Slot) =>
     (isDue(snapshot, other) || lostForMs(snapshot, other) >= 0) &&
     !isFirst(other) &&
     !hasBegun(snapshot, other);
-  return others.every((other) => works(other) || isWaiting(other));
+  return others.every((other) => hasData(other) || isWaiting(other));
 }
 
 /** Undefined unless the member is to be replaced. */
