@@ -6,6 +6,7 @@
 //   npm run sim -- SEED --clusters                          one set runs in several clusters
 //   npm run sim -- SEED --backup                            a cluster is backed up and restored
 //   npm run sim -- SEED --owned                             a restore meets a GitOps tool
+//   npm run sim -- SEED --crashing                          a restore is verified and taken back
 //   npm run sim -- --seconds S [--from SEED] [--jobs J]     from a random seed unless one is given
 import { fork } from 'node:child_process';
 import { randomInt } from 'node:crypto';
@@ -35,6 +36,7 @@ const { values: options, positionals } = parseArgs({
     move: { type: 'boolean', default: false },
     backup: { type: 'boolean', default: false },
     owned: { type: 'boolean', default: false },
+    crashing: { type: 'boolean', default: false },
     clusters: { type: 'boolean', default: false },
     'no-shrink': { type: 'boolean', default: false },
     worker: { type: 'string' },
@@ -74,9 +76,10 @@ async function report(simulation, scenario, failed) {
   say(`  replay: npm run sim -- ${scenario.seed}${kind} --only '${only}' --trace${planted}`);
 }
 
-const isOfCommands = options.move || options.backup || options.owned;
+const isOfCommands = options.move || options.backup || options.owned || options.crashing;
 
 function runCommands(simulation, seed) {
+  if (options.crashing) return simulation.runCrashing(seed);
   if (options.owned) return simulation.runOwned(seed);
   return options.backup ? simulation.runBackup(seed) : simulation.runMove(seed, options.bug);
 }
@@ -164,7 +167,7 @@ async function runMany(file, { first, more }) {
       const child = fork(fileURLToPath(import.meta.url), [
         '--worker',
         file,
-        ...['database', 'move', 'backup', 'owned', 'clusters'].flatMap((name) =>
+        ...['database', 'move', 'backup', 'owned', 'crashing', 'clusters'].flatMap((name) =>
           options[name] ? [`--${name}`] : [],
         ),
         ...['without', 'only', 'bug'].flatMap((name) =>

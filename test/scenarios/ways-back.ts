@@ -40,8 +40,8 @@ function runAdvice({ cluster }: Stage, output: string, words: string) {
   return cluster.api.ordinal([...command.split(' '), ...TIMEOUT]);
 }
 
-/** It takes long enough to unpack for a signal to arrive meanwhile. */
-const BALLAST = 'head -c 12000000 /dev/urandom >/data/ballast; sync /data/ballast';
+/** A signal can arrive while it is unpacked, and it exceeds the cluster's smallest disk, of 24 MiB. */
+const BALLAST = 'head -c 26000000 /dev/urandom >/data/ballast; sync /data/ballast';
 const CRASHES_ON_OLD_FILES =
   'trap exit TERM; if [ -e /data/old ]; then sleep 2; exit 1; fi; sleep 86400 & wait';
 
@@ -61,7 +61,7 @@ export const wayBackScenarios: readonly Scenario[] = [
         await db.expectData([0]);
         await db.shell(0, 'test ! -e /data/.ordinal-restore');
       };
-      await db.start(1, { kind: 'StatefulSet', claims: { data: sized('64Mi') } });
+      await db.start(1, { kind: 'StatefulSet', claims: { data: sized('128Mi') } });
       await db.shell(0, BALLAST);
       const [backup] = (await namespace.ordinal('backup', directory, 'sts/db', ...TIMEOUT)).split(
         ':',

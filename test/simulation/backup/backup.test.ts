@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { runBackup } from './run-backup.ts';
+import { runCrashing } from './run-crashing.ts';
 import { runOwned } from './run-owned.ts';
 
 const hasGnuTar = spawnSync('tar', ['--version']).stdout?.includes('GNU tar');

@@ -112,6 +112,11 @@ export class Command {
     await this.#step(isWrite);
     this.#network.checkRequest();
     admit(request);
+    const [, namespace, pod] = /namespaces\/(.*)\/pods\/(.*)\/log$/.exec(request.path) ?? [];
+    if (pod) {
+      this.#network.checkStream();
+      return site.logs.get(`${namespace}/${pod}`) ?? '';
+    }
     const isDiscovery = !isResourcePath(request.path) && request.path !== '/version';
     const reply = isDiscovery
       ? time.hold(site.discover(request.path))

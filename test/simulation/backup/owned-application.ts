@@ -3,7 +3,7 @@
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { PersistentVolumeClaim, Pod } from '../../../src/core/api/generated/types.ts';
-import { isTerminating, nameOf, uidOf } from '../../../src/core/api/meta/object.ts';
+import { isTerminating, nameOf, namespaceOf, uidOf } from '../../../src/core/api/meta/object.ts';
 import {
   ignoring,
   isConflict,
@@ -18,15 +18,22 @@ import { describeVolume } from './volume-files.ts';
 export const NAMESPACE = 'default';
 export type Action = 'apply' | 'recreate' | 'scale' | 'prune' | 'switch leader';
 
-const claimNamesOf = ({ spec }: Pod) =>
+export const claimNamesOf = ({ spec }: Pod) =>
   (spec?.volumes ?? []).flatMap(
     ({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? [],
   );
-const isOfApplication = (pod: Pod) => !nameOf(pod).startsWith('ordinal-');
+const isOfApplication = (pod: Pod) =>
+  namespaceOf(pod) === NAMESPACE && !nameOf(pod).startsWith('ordinal-');
 const addressOf = (kind: string, name: string) => ({
   apiVersion: 'v1',
   kind,
   metadata: { namespace: NAMESPACE, name },
+});
+/** It has its first volume at /data. */
+const containerOf = (image: string, volumes: readonly string[]) => ({
+  name: 'main',
+  image,
+  volumeMounts: volumes.map((name, index) => ({ name, mountPath: index ? `/${name}` : '/data' })),
 });
 export const contentsOf = (directory: string) => describeVolume(directory).join('\n');
 
@@ -84,7 +91,7 @@ export class OwnedApplication {
         selector: { matchLabels: labels },
         podManagementPolicy: pick(['OrderedReady', 'Parallel']),
         persistentVolumeClaimRetentionPolicy: { whenDeleted: pick(['Retain', 'Retain', 'Delete']) },
-        template: { metadata: { labels }, spec: { containers: [{ name: 'main', image: 'db' }] } },
+        template: { metadata: { labels }, spec: { containers: [containerOf('db', templates)] } },
         volumeClaimTemplates: templates.map((name) => ({ metadata: { name }, spec })),
       },
     });
@@ -109,7 +116,7 @@ export class OwnedApplication {
           selector: { matchLabels: labels },
           template: {
             metadata: { labels },
-            spec: { containers: [{ name: 'main', image: 'web' }], volumes },
+            spec: { containers: [containerOf('web', names)], volumes },
           },
         },
       },

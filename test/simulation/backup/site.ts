@@ -47,6 +47,8 @@ export class Site {
   onStart: (pod: Pod) => Promise<void> = () => Promise.resolve();
   /** Called when the containers of a running pod have stopped. */
   onStop: (pod: Pod) => void = () => {};
+  /** By `namespace/name` of the pod. */
+  readonly logs = new Map<string, string>();
   readonly client: Client;
   readonly #http: Transport;
   readonly #embedded: Embedded;

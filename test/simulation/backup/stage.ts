@@ -50,6 +50,8 @@ export class Stage {
   );
   readonly trace: string[] = [];
   readonly killed = new Map<Command, Promise<unknown>>();
+  /** Whether an outage was drawn for the last command. */
+  hadOutage = false;
   readonly #seed: number;
   readonly #sites: Site[] = [];
   readonly #outages: Random;
@@ -109,6 +111,7 @@ export class Stage {
   ): Promise<string[] | undefined> {
     const { time } = this;
     const outage = this.#seed < FIRST_SEED_WITH_OUTAGES ? undefined : drawOutage(this.#outages);
+    this.hadOutage = outage !== undefined;
     const command = new Command({ ...options, time, outage });
     this.trace.push(
       `${title} ${JSON.stringify(options.blow ?? '')} ${JSON.stringify(outage ?? '')}`,

@@ -213,8 +213,7 @@ export function planReplicas(snapshot: Snapshot, layout: Layout, monotonic: bool
         : planSlot(snapshot, slot, { monotonic, slots });
     if (actions[0]?.type === 'create-pod') creations++;
     if (replacement || (slot.isSettled && keepsOldVolume(snapshot, slot))) awaitsProof = true;
-    else if (slot.isSettled && actions.length === 0 && !wait)
-      doneWith[index] = state ?? UNKNOWN;
+    else if (slot.isSettled && actions.length === 0 && !wait) doneWith[index] = state ?? UNKNOWN;
     if (actions.length > 0) tasks.push({ ordinal: slot.ordinal, actions });
     if (wait) waits.push(wait, ...claimWaits(snapshot, slot));
     if (!stop || !monotonic) continue;

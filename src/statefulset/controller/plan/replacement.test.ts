@@ -17,7 +17,10 @@ function steps(states: State[], { lostMs }: { lostMs?: number } = {}) {
   const claims = states.map((state, ordinal) => {
     const claim = buildClaims(set, ordinal)[0]!;
     const annotations = state === 'unready' && lostMs === undefined ? { [REPLACE]: 'true' } : {};
-    return { ...claim, metadata: { ...claim.metadata, uid: state === 'unready' ? state : 'ready', annotations } };
+    return {
+      ...claim,
+      metadata: { ...claim.metadata, uid: state === 'unready' ? state : 'ready', annotations },
+    };
   });
   const snapshot = {
     ...buildSnapshot(set, members(set, states)),

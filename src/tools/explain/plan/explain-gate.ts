@@ -179,7 +179,8 @@ function tellHook({ set, pods }: Snapshot, gate: GateName, name: string): Explan
       };
     case 'ReplacementHeld':
       return {
-        message: 'it is to be replaced, but the other members have no quorum, or one has not stayed ready for 30s yet',
+        message:
+          'it is to be replaced, but the other members have no quorum, or one has not stayed ready for 30s yet',
         opens: 'make the other members ready, or restore a backup with `ordinal restore`',
       };
     case 'MemberLeaves': {

@@ -1,0 +1,201 @@
+// One seed: a backup on which the application may crash is verified, and restored over newer data.
+// The user then wants the newer data back, and does what the messages say.
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { nameOf, namespaceOf } from '../../../src/core/api/meta/object.ts';
+import { SCRATCH_LABEL } from '../../../src/core/api/ordinal/restore-marks.ts';
+import { errorMessage, OrdinalError } from '../../../src/core/base/errors.ts';
+import { StreamFailure } from '../../../src/core/client/exec-stream.ts';
+import { patientCluster } from '../../../src/core/client/patient-cluster.ts';
+import { backup } from '../../../src/tools/backup/create/backup.ts';
+import { readVerifications } from '../../../src/tools/backup/format/verifications.ts';
+import { restore } from '../../../src/tools/backup/restore/restore.ts';
+import { openPlace } from '../../../src/tools/backup/storage/open-place.ts';
+import { abortRestores } from '../../../src/tools/backup/unfinished/abort-restore.ts';
+import { verifyBackup } from '../../../src/tools/backup/verify/verify.ts';
+import type { Blow, Command, CommandOptions } from './command.ts';
+import { BAD_FILE, Crashes } from './crashes.ts';
+import { contentsOf, NAMESPACE, OwnedApplication } from './owned-application.ts';
+import type { Site } from './site.ts';
+import { LEASE_OVER_MS, Stage, Violated, type BackupRun } from './stage.ts';
+import { changeVolume, fillVolume } from './volume-files.ts';
+
+const SCRATCH = 'scratch';
+const CHECK = 'test -s /data/table';
+const TROUBLES = ['blow', 'dropped command', 'deleted pod', 'memory', 'peer'] as const;
+/** Longer than an outage, because a command that times out shows nothing. */
+const TIMEOUT_MS = 200_000;
+
+export async function runCrashing(seed: number): Promise<BackupRun> {
+  const stage = new Stage(seed);
+  const run = new Run(stage, await stage.startSite('source', 0x5a5a5a));
+  return await stage.play(() => run.play());
+}
+
+class Run {
+  readonly #stage: Stage;
+  readonly #site: Site;
+  readonly #app: OwnedApplication;
+  readonly #crashes: Crashes;
+  readonly #place: string;
+  /** The application crashes on the data of the backup. */
+  readonly #isBad: boolean;
+  #backup = '';
+
+  constructor(stage: Stage, site: Site) {
+    [this.#stage, this.#site, this.#app] = [stage, site, new OwnedApplication(stage, site)];
+    this.#crashes = new Crashes(stage, site);
+    this.#place = join(stage.directory, 'backups');
+    this.#isBad = stage.oneIn(2);
+  }
+
+  async play(): Promise<void> {
+    const { random, pick, oneIn, trace } = this.#stage;
+    const app = this.#app;
+    trace.push(`the backup is ${this.#isBad ? 'bad' : 'intact'}`);
+    const metadata = { name: SCRATCH, labels: { [SCRATCH_LABEL]: 'true' } };
+    await this.#site.create({ apiVersion: 'v1', kind: 'Namespace', metadata });
+    await app.install();
+    const bad = (await app.directories()).get(pick(app.claims));
+    await this.#write((directory) => {
+      fillVolume(directory, random);
+      if (this.#isBad && directory === bad) writeFileSync(join(directory, BAD_FILE), '');
+    });
+    for (const [name, contents] of await this.#contents()) app.backedUp.set(name, contents);
+    await this.#command('backup', {}, async ({ cluster, work }) => {
+      this.#backup = (await backup(cluster, { to: this.#place, set: app.subject, ...work })).name;
+    });
+    await this.#write((directory) => {
+      changeVolume(directory, random);
+      rmSync(join(directory, BAD_FILE), { force: true });
+    });
+    const present = await this.#contents();
+
+    await this.#verify(pick(TROUBLES));
+    if (oneIn(2)) await this.#verify(undefined);
+    await this.#goBack(present, await this.#restoreOverPresent());
+  }
+
+  #write(change: (directory: string) => void): Promise<void> {
+    return this.#app.write((directory) => {
+      change(directory);
+      writeFileSync(join(directory, 'table'), this.#stage.random.uuid().repeat(100));
+    });
+  }
+
+  async #contents(): Promise<Map<string, string>> {
+    const directories = [...(await this.#app.directories())];
+    return new Map(directories.map(([name, directory]) => [name, contentsOf(directory)]));
+  }
+
+  #drawBlow(): Blow {
+    const { oneIn, random } = this.#stage;
+    const step = 1 + random.integer(30 * this.#app.claims.length);
+    return { type: oneIn(4) ? 'interrupt' : 'kill', step };
+  }
+
+  async #verify(trouble: (typeof TROUBLES)[number] | undefined): Promise<void> {
+    const { oneIn, time } = this.#stage;
+    const run = trouble === 'dropped command' || (trouble && oneIn(2)) ? CHECK : undefined;
+    const options = { from: this.#place, run, newNamespace: SCRATCH, withoutIsolation: true };
+    const onScript = (script: string) => {
+      if (script === CHECK && trouble === 'dropped command')
+        throw new StreamFailure('the connection was reset');
+    };
+    const deletion = time.clock.schedule(15_000, () => {
+      const isCopy = (name: string) => /^(db|web)-/.test(name);
+      const pod = this.#site.pods.find(
+        (one) => namespaceOf(one) === SCRATCH && isCopy(nameOf(one)),
+      );
+      if (pod && trouble === 'deleted pod') void this.#site.delete(pod);
+    });
+    this.#crashes.lack = trouble === 'memory' || trouble === 'peer' ? trouble : undefined;
+    const blow = trouble === 'blow' ? this.#drawBlow() : undefined;
+    let reason = '';
+    await this.#command(`verify (${trouble})`, { blow, onScript }, async ({ cluster, work }) => {
+      await verifyBackup(cluster, { ...options, timeoutMs: TIMEOUT_MS, ...work }).catch(
+        (error: unknown) => {
+          if (!(error instanceof OrdinalError) || !error.code.startsWith('ORD_VERIFY')) throw error;
+          work.warn((reason = errorMessage(error)));
+        },
+      );
+    });
+    deletion.cancel();
+    this.#crashes.lack = undefined;
+
+    const { place } = await openPlace(this.#place, {});
+    const stored = await readVerifications(place, this.#backup);
+    const failure = stored.find((one) => one.failure)?.failure;
+    if (failure && !this.#isBad) throw new Violated('intactBackupsNeverFail', failure);
+    if (!failure && stored.length > 0 && this.#isBad)
+      throw new Violated('successMeansWorking', 'a backup on which a server crashes has passed');
+    if (!trouble && stored.length === 0 && !this.#stage.hadOutage)
+      throw new Violated('verificationsConclude', reason);
+  }
+
+  /** Returns where the first message says that the present data is stored. */
+  async #restoreOverPresent(): Promise<string | undefined> {
+    const { oneIn, random } = this.#stage;
+    const from = join(this.#place, this.#backup);
+    const options = { from, set: this.#app.subject, inPlace: true, timeoutMs: TIMEOUT_MS };
+    const commands: Command[] = [];
+    for (let left = 1 + random.integer(2); left > 0; left--) {
+      const blow = oneIn(2) ? this.#drawBlow() : undefined;
+      await this.#command('restore --in-place', { blow }, async (command) => {
+        commands.push(command);
+        await restore(command.cluster, { ...options, ...command.work });
+        if (this.#isBad)
+          throw new Violated('successMeansWorking', 'a restore succeeded, but a server crashes');
+      }).catch((error: unknown) => {
+        if (!this.#isBad || !(error instanceof OrdinalError)) throw error;
+      });
+    }
+    // The schedule may fail now, but its retention must not take the way back.
+    if (oneIn(2)) {
+      await this.#command('backup --keep 1', {}, ({ cluster, work }) =>
+        backup(cluster, { to: this.#place, set: this.#app.subject, keep: 1, ...work }),
+      ).catch((error: unknown) => {
+        if (!(error instanceof OrdinalError)) throw error;
+      });
+    }
+    const printed = commands.flatMap(({ warnings }) => warnings).join('\n');
+    return /^the previous data is stored as (.*)$/m.exec(printed)?.[1];
+  }
+
+  async #goBack(present: ReadonlyMap<string, string>, from: string | undefined): Promise<void> {
+    const app = this.#app;
+    const set = app.subject;
+    for (const [name, contents] of present) app.backedUp.set(name, contents);
+    await this.#command(from ? 'undo' : 'restore --abort', {}, async ({ cluster, work }) => {
+      const options = { set, inPlace: true, timeoutMs: TIMEOUT_MS, ...work };
+      if (from) return await restore(cluster, { ...options, from });
+      return await abortRestores(patientCluster(cluster, work), set, work).catch(
+        (error: unknown) => {
+          if (!errorMessage(error).includes('there is no unfinished restore')) throw error;
+        },
+      );
+    }).catch((error: unknown) => {
+      if (!(error instanceof OrdinalError)) throw error;
+      throw new Violated('previousDataComesBack', errorMessage(error));
+    });
+    await this.#stage.time.pass(LEASE_OVER_MS);
+    const found = await this.#contents();
+    const lost = [...present].find(([name, contents]) => found.get(name) !== contents);
+    if (lost) throw new Violated('previousDataComesBack', `PVC ${lost[0]} has other data`);
+    await app.heal();
+    if (app.violation) throw app.violation;
+  }
+
+  async #command(
+    title: string,
+    { blow, onScript }: Partial<Pick<CommandOptions, 'blow' | 'onScript'>>,
+    call: (command: Command) => Promise<unknown>,
+  ): Promise<void> {
+    const options = { site: this.#site, namespace: NAMESPACE, unreadable: new Set<string>() };
+    await this.#stage.command(
+      `${title} ${this.#app.subject}`,
+      { ...options, blow, admit: () => {}, ...(onScript && { onScript }) },
+      call,
+    );
+  }
+}
