@@ -157,7 +157,8 @@ async function play({ name, namespace, verb, flags, checksum }, { port, message 
 }
 
 async function playOutage(outage, batch) {
-  const { promise: released, resolve: release } = Promise.withResolvers();
+  let release;
+  const released = new Promise((resolve) => (release = resolve));
   const relays = await Promise.all(batch.map(({ at }) => startRelay(at * VOLUME_BYTES, released)));
   const { message, begin, end } = OUTAGES[outage];
   const cases = batch.map((one) => ({ ...one, namespace: `${outage}-${one.name}` }));
@@ -191,8 +192,8 @@ try {
     await cluster('image', 'node');
     for (const outage of chosen) {
       // The time in which a relay waits for the slower cases adds to an outage of the bucket.
-      const batches = outage === 'bucket' ? Object.groupBy(CASES, ({ at }) => at > 1) : [CASES];
-      for (const batch of Object.values(batches)) await playOutage(outage, batch);
+      const halves = [false, true].map((isLate) => CASES.filter(({ at }) => at > 1 === isLate));
+      for (const batch of outage === 'bucket' ? halves : [CASES]) await playOutage(outage, batch);
     }
   } finally {
     await cluster('down');

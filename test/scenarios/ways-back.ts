@@ -40,7 +40,7 @@ function runAdvice({ cluster }: Stage, output: string, words: string) {
   return cluster.api.ordinal([...command.split(' '), ...TIMEOUT]);
 }
 
-/** A signal can arrive while it is unpacked, and it exceeds the cluster's smallest disk, of 24 MiB. */
+/** A signal can arrive while it is unpacked. The smallest disk, of 24 MiB, cannot hold it. */
 const BALLAST = 'head -c 26000000 /dev/urandom >/data/ballast; sync /data/ballast';
 const CRASHES_ON_OLD_FILES =
   'trap exit TERM; if [ -e /data/old ]; then sleep 2; exit 1; fi; sleep 86400 & wait';

@@ -21,3 +21,13 @@ test.skipIf(!hasGnuTar).each([1, 6, 10, 15])(
     expect((await runOwned(seed)).violation).toBeUndefined();
   },
 );
+
+// These seeds fail if a broken connection or a lack of memory counts against a backup,
+// if one moment of readiness counts as working, or if a restore deletes the replaced data.
+// In seed 1009, a restore is killed while it unpacks, and an outage interrupts the next one.
+test.skipIf(!hasGnuTar).each([1, 2, 4, 1009])(
+  'seed %i: a verification tells the truth, and a restore can be taken back',
+  async (seed) => {
+    expect((await runCrashing(seed)).violation).toBeUndefined();
+  },
+);

@@ -36,3 +36,6 @@ export function isPartlyRestored(claim: KubernetesObject): boolean {
   const { annotations = {} } = claim.metadata;
   return INCOMPLETE in annotations || (RESTORING in annotations && !restoredFromOf(claim));
 }
+
+/** The readiness gate of a helper pod. Nothing sets it, so no Service sends the pod traffic. */
+export const NEVER_READY = { conditionType: 'ordinal.dev/never-ready' };

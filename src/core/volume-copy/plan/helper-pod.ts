@@ -1,4 +1,5 @@
 // The one pod through which backup, restore, move and storage class migration reach volumes.
+import { NEVER_READY } from '../../api/ordinal/restore-marks.ts';
 import { aggregateResources } from '../../api/core/pod/pod-resources.ts';
 import type {
   Container,
@@ -60,8 +61,6 @@ const DO_NOT_EVICT = {
   'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false',
   'karpenter.sh/do-not-disrupt': 'true',
 };
-/** Nothing sets this condition: the pod is never ready, so no Service sends it traffic. */
-const NEVER_READY = { conditionType: 'ordinal.dev/never-ready' };
 
 export function helperPod(request: HelperPodRequest, settings: HelperSettings): PodTemplateSpec {
   const { member, placement, volumes } = request;

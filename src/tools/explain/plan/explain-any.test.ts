@@ -207,3 +207,16 @@ test('an init container that fails again and again is no mere wait while it runs
   );
   expect(textAbout(podAfter(1))).toContain('init container init has not finished');
 });
+
+test('the Jobs of a backup or a restore are reported only if their pod does not run', () => {
+  const template = { spec: { readinessGates: [{ conditionType: 'ordinal.dev/never-ready' }] } };
+  const jobs = Object.entries({ lock: 0, copy: 1, stuck: 1 }).map(([name, parallelism]) =>
+    build<types.Job>('Job', name, { spec: { parallelism, template } }),
+  );
+  const pods = [
+    podNamed('copy-a', { owner: jobs[1]!, status: {} }),
+    podNamed('stuck-a', { owner: jobs[2]!, status: {}, phase: 'Pending' }),
+  ];
+  const told = explainNamespace(buildFacts({ pods, jobs }));
+  expect(told.map(({ object }) => object)).toEqual(['Job/stuck']);
+});

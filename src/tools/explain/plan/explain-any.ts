@@ -1,13 +1,15 @@
 // Explains any object of a kind that is known here, and all that is wrong in a namespace.
-import type { Pod } from '../../../core/api/generated/types.ts';
+import type { Job, Pod } from '../../../core/api/generated/types.ts';
 import {
   controllerOf,
+  isControlledBy,
   nameOf,
   uidOf,
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
 import { ordinalSets, type AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { NEVER_READY } from '../../../core/api/ordinal/restore-marks.ts';
 import * as others from '../../../core/api/other-resources.ts';
 import * as resources from '../../../core/api/resources.ts';
 import { explainAutoscaler } from './kinds/explain-autoscaler.ts';
@@ -111,13 +113,25 @@ export function explainNamespace(facts: Facts): Explained[] {
     ...all('Deployment'),
     ...all('DaemonSet'),
     ...all('CronJob'),
-    ...all('Job', (job) => !cronJobs.has(controllerOf(job)?.uid ?? '')),
+    ...all(
+      'Job',
+      (job) => !cronJobs.has(controllerOf(job)?.uid ?? '') && !isSoundHelper(job, facts),
+    ),
     ...explainOthers(facts),
     ...all('PersistentVolumeClaim', (claim) => !used.has(nameOf(claim))),
     ...ways,
     ...all('HorizontalPodAutoscaler'),
   ];
   return [...all('StatefulSet'), ...all('OrdinalSet'), ...rest.filter(isUnwell)];
+}
+
+/** The pods of backups and restores are never ready, and a Job that is only a lock has none. */
+function isSoundHelper(job: Job, { pods }: Facts): boolean {
+  const { parallelism, template } = job.spec ?? {};
+  const gates = template?.spec?.readinessGates ?? [];
+  if (!gates.some(({ conditionType }) => conditionType === NEVER_READY.conditionType)) return false;
+  const runs = (pod: Pod) => isControlledBy(pod, job) && pod.status?.phase === 'Running';
+  return parallelism === 0 || pods.some(runs);
 }
 
 export const isUnwell = ({ severity }: Explained): boolean => severity !== 'well';

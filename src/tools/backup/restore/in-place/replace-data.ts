@@ -31,7 +31,7 @@ import {
 } from '../../plan/restore-record.ts';
 import { patchPod } from '../blockers/blocker.ts';
 import { checkUndisturbed, patchClaim } from '../claims/claim-identity.ts';
-import { CLAIMS, HELD_BY } from '../plan/blocker-pod.ts';
+import { CLAIMS, claimsOfBlocker, HELD_BY } from '../plan/blocker-pod.ts';
 import { heldMember } from './held-member.ts';
 import { Blockers, type BlockerOptions } from '../blockers/blockers.ts';
 import { refuseSilentNode, withLostNodeAdvice } from './lost-claims.ts';
@@ -58,6 +58,8 @@ interface Run extends Replacement {
   readonly note: (annotations: Record<string, string>) => Promise<void>;
   /** True while the application must not start. */
   isIncomplete: boolean;
+  /** An earlier run was killed while it unpacked, and the application must not find those files. */
+  hasLeftovers: boolean;
 }
 
 /** Resolves with the restored PVCs when the application may start. */
@@ -68,6 +70,8 @@ export async function replaceData(cluster: OpenCluster, wanted: Replacement, wor
   const request = helperFor(members[0]!, backup);
   const { namespace } = request;
   const template = await planHelper(client, request, work);
+  const claims = members.flatMap(({ volumes }) => volumes.map(({ stored }) => nameOf(stored)));
+  const hasLeftovers = await wasUnpacking(client, namespace, claims);
   // This Job has no pod. While it exists, no other restore takes the members over.
   const lease = { namespace, name: newJobName(), template, parallelism: 0 };
   const job = await createLeasedJob(client, lease, work);
@@ -89,7 +93,6 @@ export async function replaceData(cluster: OpenCluster, wanted: Replacement, wor
       );
     return { target, held, refill: new Refill({ cluster, backup, target, job: own }, work) };
   });
-  const claims = members.flatMap(({ volumes }) => volumes.map(({ stored }) => nameOf(stored)));
   const intact = steps.flatMap(({ refill }) => refill.claims.map(nameOf));
   const scope = { namespace, claims, intact, holder: lease.name, suspend, annotations };
   const blockers = new Blockers(
@@ -103,6 +106,7 @@ export async function replaceData(cluster: OpenCluster, wanted: Replacement, wor
     blockers,
     note: (marks: object) => annotateHeld(client, lease, marks),
     isIncomplete: members.some(({ unfinished }) => unfinished),
+    hasLeftovers,
   };
   try {
     await stopApplication(cluster, run, work);
@@ -142,6 +146,7 @@ async function writeData(cluster: OpenCluster, run: Run, work: Work) {
     for (const claim of claims) await patchClaim(client, claim, { annotations });
   }
   await run.note({ [UNPACKING]: 'true' });
+  run.hasLeftovers = false;
   await stageAll(refills, checkClaims, work);
   run.isIncomplete = true;
   for (const { held } of steps) await held?.fill(backup.name);
@@ -166,6 +171,14 @@ function hasUnsavedData({ unfinished, volumes, member: { pod } }: RestoredMember
   return volumes.some(({ loss }) => !loss) && (!unfinished || isRunning);
 }
 
+async function wasUnpacking(client: Client, namespace: string, claims: readonly string[]) {
+  return (await listPods(client, namespace)).some(
+    (pod) =>
+      pod.metadata.annotations?.[UNPACKING] &&
+      claimsOfBlocker(pod).some((claim) => claims.includes(claim)),
+  );
+}
+
 async function annotateHeld(
   client: Client,
   job: { namespace: string; name: string },
@@ -178,7 +191,7 @@ async function annotateHeld(
 }
 
 async function letStart(
-  { isIncomplete, members, steps, blockers }: Run,
+  { isIncomplete, hasLeftovers, members, steps, blockers }: Run,
   job: LeasedJob,
   work: Work,
 ) {
@@ -187,8 +200,12 @@ async function letStart(
     work.warn(
       `the data of ${names} is incomplete; it stays down until this command succeeds, or until you return to the replaced data as \`ordinal why\` shows`,
     );
+  else if (hasLeftovers)
+    work.warn(
+      `an earlier restore has left unpacked files beside the data of ${names}; it stays down until this command succeeds, or until you call it off as \`ordinal why\` shows`,
+    );
   try {
-    if (isIncomplete) await blockers.report();
+    if (isIncomplete || hasLeftovers) await blockers.report();
     else
       await allOrFirstError([
         blockers.release(),
