@@ -83,7 +83,8 @@ const OUTAGES = {
 
 /** Passes so many bytes to and from MinIO, and holds the rest until `released` resolves. */
 async function startRelay(bytes, released) {
-  const { promise: holding, resolve } = Promise.withResolvers();
+  let resolve;
+  const holding = new Promise((settle) => (resolve = settle));
   async function* pass(pieces) {
     for await (const piece of pieces) {
       if ((bytes -= piece.length) < 0) await (resolve(), released);
