@@ -83,7 +83,7 @@ export function databaseScenario(seed: number): Scenario {
   };
 }
 
-/** One OrdinalSet whose user takes back each edit, in half of the seeds while `hooks.leave` fails. */
+/** One OrdinalSet whose user takes back each edit, often while `hooks.leave` fails. */
 export function revertScenario(seed: number): Scenario {
   const random = seededRandom(seed);
   const { isDatabase: _, ...machines } = databaseScenario(seed);

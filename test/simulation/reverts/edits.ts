@@ -197,7 +197,7 @@ export const revertWorkloads: Readonly<Record<string, Workload>> = {
   },
 };
 
-/** Edits overlap, so taking back each one may not give the first spec. In the end the user applies that. */
+/** Edits overlap, so taking back each one may not give the first spec. */
 export async function applyFirstSpec(cluster: Cluster): Promise<void> {
   const { users, scenario, shards } = cluster;
   const [set, first] = [shards?.set, (scenario.sets[0] as AnySet).spec];

@@ -4,7 +4,7 @@ import type { AnySetSpec } from '../../../src/core/api/ordinal/any-set.ts';
 import { run } from '../run.ts';
 import { revertScenario, type Scenario, type Step } from '../scenario.ts';
 
-/** `hooks.leave` refuses a scale-down, the user sets `replicas` back, and deletes the leaving pod. */
+/** `hooks.leave` refuses a scale-down, and the user sets `replicas` back and deletes the pod. */
 function takenBackScaleDown(): Scenario {
   const drawn = revertScenario(1);
   const [set] = drawn.sets;

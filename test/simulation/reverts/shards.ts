@@ -1,6 +1,6 @@
 // An application in which each member has data that no other member has, as a model. A member hands
-// its data over when `hooks.leave` succeeds. The annotations are written out here as the guide names
-// them, so that the model depends on nothing of the planner.
+// its data over when `hooks.leave` succeeds. The annotations are written out here as the guide
+// names them, so that the model depends on nothing of the planner.
 import type { PersistentVolumeClaim, Pod } from '../../../src/core/api/generated/types.ts';
 import { controllerOf, isTerminating, nameOf, uidOf } from '../../../src/core/api/meta/object.ts';
 import { type AnySet, ordinalSets, type SetHook } from '../../../src/core/api/ordinal/any-set.ts';
@@ -48,7 +48,7 @@ export class Shards {
   readonly #left = new Set<string>();
   /** Until when each hook fails. */
   readonly failsUntilMs = new Map<string, number>();
-  /** `hooks.leave` never succeeds in a member that the spec asks for, so only cancelling ends it. */
+  /** `hooks.leave` never succeeds in a wanted member, so only cancelling ends it. */
   refusesWanted = false;
 
   constructor(cluster: Cluster) {

@@ -1,8 +1,7 @@
-// What the spec of a PodDisruptionBudget says about pods.
+// Which pods a PodDisruptionBudget selects.
 import type { PodDisruptionBudget } from '../../api/generated/types.ts';
 import { matches } from '../../api/meta/labels.ts';
 import { parsedSelector } from './selector.ts';
-import { shareOf } from './share.ts';
 
 export function selects(
   { spec }: PodDisruptionBudget,
@@ -10,12 +9,4 @@ export function selects(
 ): boolean {
   const selector = parsedSelector(spec?.selector);
   return selector !== undefined && matches(selector, labels);
-}
-
-/** How many of `pods` must stay ready. */
-export function keptReady({ spec = {} }: PodDisruptionBudget, pods: number): number {
-  const { minAvailable, maxUnavailable } = spec;
-  return maxUnavailable === undefined
-    ? shareOf(minAvailable, pods, 'up')
-    : pods - shareOf(maxUnavailable, pods, 'up');
 }

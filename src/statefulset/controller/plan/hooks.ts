@@ -35,7 +35,7 @@ export const hasLeft = ({ metadata }: Pod) => metadata.annotations?.[HOOK_DONE] 
 export const hasYetToLeave = ({ spec }: AnySet, pod: Pod) =>
   spec?.hooks?.leave !== undefined && !hasLeft(pod);
 
-/** A cancellation counts only while the spec asks for the member, and the hook has not succeeded. */
+/** A cancellation counts while the spec asks for the member and the hook has not succeeded. */
 export function asksToStay(set: AnySet, pod: Pod): boolean {
   const isAsked = pod.metadata.annotations?.[CANCEL_LEAVE] === 'true';
   return isAsked && isLeaving(set, pod) && !hasLeft(pod) && placesOf(set).isMember(ordinalOf(pod));

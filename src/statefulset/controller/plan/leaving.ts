@@ -1,6 +1,6 @@
-// Members in which `hooks.leave` has begun and has not succeeded (OS-308). Such a member may be half
-// out of its application's cluster, so `status.leavingMembers` remembers it beyond the end of its
-// pod, and its next pod continues to leave instead of joining.
+// Members in which `hooks.leave` has begun and has not succeeded (OS-308). Such a member may be
+// half out of its application's cluster, so `status.leavingMembers` remembers it beyond the end
+// of its pod, and its next pod continues to leave instead of joining.
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { isTerminating, nameOf } from '../../../core/api/meta/object.ts';

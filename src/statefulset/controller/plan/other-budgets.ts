@@ -5,8 +5,9 @@ import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
 import { controllerOf, nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { keptReady, selects } from '../../../core/workload/plan/budgets.ts';
-import { quorumSize } from '../../../core/workload/plan/share.ts';
+import { keptReady } from '../../../core/api/policy/kept-ready.ts';
+import { selects } from '../../../core/workload/plan/budgets.ts';
+import { quorumSize } from '../../../core/api/meta/share.ts';
 import type { Snapshot } from './snapshot.ts';
 
 /** On a budget: whose it is. One that `--cascade=orphan` has left is found again by it. */

@@ -11,9 +11,10 @@ import { identityMatches, ordinalOf, setIdentity } from './identity.ts';
 import { joinCall } from './joined.ts';
 import { withLeavingMark } from './leaving.ts';
 import type { Slot } from './member.ts';
-import { migrationOf, migrationWait } from './migration.ts';
+import { keepsOldVolume, migrationOf, migrationWait } from './migration.ts';
 import { buildPod, revisionForNewPod } from './new-pod.ts';
 import { isPending, isTerminal, isTerminating } from '../../../core/workload/plan/pod-state.ts';
+import { nextProofMs } from './proven.ts';
 import { replacementOf } from './replacement.ts';
 import { isBrokenAndOld } from './rollout-reach.ts';
 import { UNKNOWN } from './roster.ts';
@@ -100,8 +101,8 @@ function planJoining(snapshot: Snapshot, pod: Pod, call: HookCall): SlotDecision
 
 /**
  * OS-308: a member that has begun to leave continues until the user cancels that. When it has left,
- * it comes back as a new member; with its claims if nobody can take over from it. Undefined: no hook
- * can run in the pod, which is then handled like any other.
+ * it comes back as a new member; with its claims if nobody can take over from it. Undefined: no
+ * hook can run in the pod, which is then handled like any other.
  */
 function planLeaving(
   snapshot: Snapshot,
@@ -198,11 +199,12 @@ function claimsState({ set, claimsVersion }: Snapshot): string | undefined {
 
 /** `blocker`: what ends the sync's work here, in monotonic mode; `unhealthy`: its slot, if it is
  * only that its pod does not work. */
-interface ReplicasStep {
+export interface ReplicasStep {
   readonly tasks: Task[];
   readonly waits: Wait[];
   readonly blocker: Blocker | undefined;
   readonly unhealthy?: Slot | undefined;
+  readonly dueAtMs: number | undefined;
 }
 
 /** Each pod that a plan creates is built in memory. The next sync plans the rest (OS-107). */
@@ -216,6 +218,8 @@ export function planReplicas(snapshot: Snapshot, layout: Layout, monotonic: bool
   const state = claimsState(snapshot);
   let creations = 0;
   let holder: Blocker | undefined;
+  let awaitsProof = false;
+  const dueAtMs = () => (awaitsProof ? nextProofMs(snapshot, slots) : undefined);
   for (let index = 0; index < slots.length; index++) {
     // Of a large set nearly all slots are done.
     if (state !== undefined && doneWith[index] === state) continue;
@@ -229,8 +233,8 @@ export function planReplicas(snapshot: Snapshot, layout: Layout, monotonic: bool
         ? { ...replacement, stop: true, wait: ownWait('MemberReplaced', podObject(slot.podName)) }
         : planSlot(snapshot, slot, { monotonic, slots });
     if (actions[0]?.type === 'create-pod') creations++;
-    if (slot.isSettled && actions.length === 0 && !wait && !replacement)
-      doneWith[index] = state ?? UNKNOWN;
+    if (replacement || (slot.isSettled && keepsOldVolume(snapshot, slot))) awaitsProof = true;
+    else if (slot.isSettled && actions.length === 0 && !wait) doneWith[index] = state ?? UNKNOWN;
     if (actions.length > 0) tasks.push({ ordinal: slot.ordinal, actions });
     if (wait) waits.push(wait, ...claimWaits(snapshot, slot));
     if (holdsLaterSteps && monotonic) holder ??= slotBlocker(slot, wait);
@@ -238,9 +242,9 @@ export function planReplicas(snapshot: Snapshot, layout: Layout, monotonic: bool
     const blocker = slotBlocker(slot, wait);
     waits.push(...waitsBehind(snapshot, layout, { index, blocker }));
     const unhealthy = !holder && wait && isOfHealth(wait) ? slot : undefined;
-    return { tasks, waits, blocker, unhealthy };
+    return { tasks, waits, blocker, unhealthy, dueAtMs: dueAtMs() };
   }
-  return { tasks, waits, blocker: holder };
+  return { tasks, waits, blocker: holder, dueAtMs: dueAtMs() };
 }
 
 /** What the slots after the one that stops the sync wait for. */

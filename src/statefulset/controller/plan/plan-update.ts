@@ -7,7 +7,7 @@ import { sharedNameOf, type Slot } from './member.ts';
 import { isBeingResized, resizeMember } from './resize.ts';
 import { setAhead } from './rollout-group.ts';
 import { firstToUpdate, isReached } from './rollout-reach.ts';
-import { shareOf } from '../../../core/workload/plan/share.ts';
+import { shareOf } from '../../../core/api/meta/share.ts';
 import { indexFrom, staleClaim, type Layout } from './slots.ts';
 import type { Action, Snapshot, Task, Wait, WaitTarget } from './snapshot.ts';
 import {

@@ -24,7 +24,7 @@ import { type Growth, planGrowth } from './plan-growth.ts';
 import { planMarks } from './plan-marks.ts';
 import { keepQuorum } from './quorum.ts';
 import { placesOf } from './places.ts';
-import { planReplicas } from './plan-replicas.ts';
+import { planReplicas, type ReplicasStep } from './plan-replicas.ts';
 import {
   completionWait,
   hasUpdateBudget,
@@ -94,7 +94,8 @@ function planMembers(
   const { set } = snapshot;
   const growth = planGrowth(snapshot, layout.slots, isMonotonic(set));
   const verification = verificationOf(snapshot, layout.slots);
-  const { dueAtMs: restMs, ...planned } = planSteps(snapshot, layout, verification);
+  const replicas = planReplicas(snapshot, layout, isMonotonic(set));
+  const { dueAtMs: restMs, ...planned } = planSteps(snapshot, layout, { replicas, verification });
   const pending = pendingWork(layout.condemned, planned.waits, hasExtra);
   const progress = progressOf(snapshot, layout, { counted, growth, verification, pending });
   const kept = keepQuorum(snapshot, layout, planned);
@@ -110,6 +111,7 @@ function planMembers(
   const dueAtMs = earliest(
     nextLookMs(snapshot, stages) ?? progress.dueAtMs,
     restMs,
+    replicas.dueAtMs,
     brokenMs,
     drainMs,
     growth.dueAtMs,
@@ -159,13 +161,12 @@ function budgetOf(set: AnySet, { unavailable }: Layout): NonNullable<Plan['budge
 function planSteps(
   snapshot: Snapshot,
   layout: Layout,
-  { due }: Verification,
+  { replicas, verification: { due } }: { replicas: ReplicasStep; verification: Verification },
 ): { stages: Stage[]; waits: Wait[]; dueAtMs?: number } {
   const monotonic = isMonotonic(snapshot.set);
   const order = monotonic ? 'serial' : 'slow-start';
   const { condemned } = layout;
 
-  const replicas = planReplicas(snapshot, layout, monotonic);
   const kept = [...planKeptClaims(snapshot, layout), ...planReleasedClaims(snapshot)];
   if (kept.length > 0) {
     // The other steps need another sync, and a write to a claim queues none.

@@ -7,7 +7,7 @@ import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { isTerminating, nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { liesAhead, parseTime } from '../../../core/base/pure/time.ts';
-import { quorumSize } from '../../../core/workload/plan/share.ts';
+import { quorumSize } from '../../../core/api/meta/share.ts';
 import { heirWait } from './departures.ts';
 import { endPod, hasLeft, isLeaving } from './hooks.ts';
 import { ordinalOf } from './identity.ts';

@@ -3,7 +3,7 @@
 import type { Pod } from '../../../core/api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../core/api/ordinal/any-set.ts';
 import { parseRanges, type Range } from '../../../core/api/ordinal/ordinal-ranges.ts';
-import { shareOf } from '../../../core/workload/plan/share.ts';
+import { shareOf } from '../../../core/api/meta/share.ts';
 import { isAvailableSince } from '../../../core/workload/plan/pod-state.ts';
 import { isLeaving } from './hooks.ts';
 import { ordinalOf } from './identity.ts';

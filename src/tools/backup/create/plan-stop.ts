@@ -8,7 +8,7 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Member } from '../../../core/volume-copy/plan/member.ts';
 import { isRunningReady, isTerminating } from '../../../core/workload/plan/pod-state.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
-import { quorumSize } from '../../../core/workload/plan/share.ts';
+import { quorumSize } from '../../../core/api/meta/share.ts';
 import { activeOrdinalsOf } from '../objects/claim-users.ts';
 
 export const works = (pod: Pod) => isRunningReady(pod) && !isTerminating(pod);

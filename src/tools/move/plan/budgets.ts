@@ -8,8 +8,9 @@ import {
   isTerminal,
   isTerminating,
 } from '../../../core/workload/plan/pod-state.ts';
-import { keptReady, selects } from '../../../core/workload/plan/budgets.ts';
-import { quorumSize } from '../../../core/workload/plan/share.ts';
+import { keptReady } from '../../../core/api/policy/kept-ready.ts';
+import { selects } from '../../../core/workload/plan/budgets.ts';
+import { quorumSize } from '../../../core/api/meta/share.ts';
 import {
   isAtRest,
   membersOf,

@@ -2,7 +2,7 @@
 import type { DaemonSet, Node, Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { isAvailable, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
-import { shareOf } from '../../../../core/workload/plan/share.ts';
+import { shareOf } from '../../../../core/api/meta/share.ts';
 import { fitOf, isUpdated, nodeOf, type NodeFit } from './daemon-pod.ts';
 
 export interface DaemonQuestion {

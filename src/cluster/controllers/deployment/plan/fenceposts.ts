@@ -1,6 +1,6 @@
 // How far a rolling update may go beyond and below the number of replicas.
 import type { Deployment } from '../../../../core/api/generated/types.ts';
-import { shareOf } from '../../../../core/workload/plan/share.ts';
+import { shareOf } from '../../../../core/api/meta/share.ts';
 
 export function replicasOf({ spec }: Deployment): number {
   return spec?.replicas ?? 1;

@@ -9,7 +9,7 @@ import {
 import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { formatTime, liesAhead, parseTime } from '../../../../core/base/pure/time.ts';
-import { shareOf } from '../../../../core/workload/plan/share.ts';
+import { shareOf } from '../../../../core/api/meta/share.ts';
 
 export type BudgetStatus = NonNullable<PodDisruptionBudget['status']>;
 

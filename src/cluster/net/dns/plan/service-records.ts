@@ -65,7 +65,7 @@ type Port = Pick<NonNullable<EndpointSlice['ports']>[number], 'name' | 'port' | 
 
 const numbersOf = (ports: readonly Port[]) => ports.flatMap(({ port }) => port ?? []);
 
-/** SS-909: the name of a Service has all ports of `target`, and each named port has a name below it. */
+/** SS-909: the name of a Service has all ports, and each named port has a name below it. */
 export function servedRecords(
   name: string,
   { address, target, ports }: { address: string; target: string; ports: readonly Port[] },

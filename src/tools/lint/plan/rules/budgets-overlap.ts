@@ -3,8 +3,8 @@
 import type { PodDisruptionBudget } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { keptReady } from '../../../../core/workload/plan/budgets.ts';
-import { quorumSize } from '../../../../core/workload/plan/share.ts';
+import { keptReady } from '../../../../core/api/policy/kept-ready.ts';
+import { quorumSize } from '../../../../core/api/meta/share.ts';
 import { append } from '../application.ts';
 import { budgetedWorkloads } from '../budgeted-workloads.ts';
 import type { Rule } from '../change.ts';

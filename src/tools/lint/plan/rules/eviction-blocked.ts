@@ -1,5 +1,5 @@
 // Finds PodDisruptionBudgets that allow no eviction even while all pods are ready.
-import { keptReady } from '../../../../core/workload/plan/budgets.ts';
+import { keptReady } from '../../../../core/api/policy/kept-ready.ts';
 import { budgetedWorkloads } from '../budgeted-workloads.ts';
 import type { Rule } from '../change.ts';
 import type { Problem } from '../finding.ts';
