@@ -132,7 +132,7 @@ const INPUT_AND_OUTPUT = [
   'core/shell',
   'cluster/host',
   'operator/scaffold',
-  ...tools('lint/render', 'lint/repository', 'lint/github', 'dashboard/host'),
+  ...tools('lint/render', 'lint/repository', 'lint/github', 'dashboard/host', 'backup/restic'),
 ];
 
 export const builtInRules: readonly BuiltInRule[] = [

@@ -89,6 +89,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   'integration helm': ['ordinal integration helm ordinal-helm-plugin'],
   'integration backup': [
     'ordinal integration backup s3://bucket/shop oset/db --image IMAGE --s3-secret s3',
+    'ordinal integration backup restic:s3:https://HOST/bucket/prod -A --image IMAGE --restic-secret restic',
   ],
   'integration argocd': ['ordinal integration argocd >health.yaml'],
   'integration prometheus': ['ordinal integration prometheus --operator | kubectl apply -f -'],

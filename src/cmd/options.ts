@@ -39,7 +39,8 @@ export function addDryRunOption(command: Command, description: string): Command 
 
 /** For the commands that reach volumes through helper pods. */
 export function addHelperOptions(command: Command): Command {
-  const image = 'image of the helper pods that read and write volumes; it needs GNU tar';
+  const image =
+    'image of the helper pods that read and write volumes; it needs GNU tar, or restic for that format';
   const timeout = 'how long to wait for any single step (default: 10m, and 24h for a snapshot)';
   return command
     .option('--image <name>', image, nonEmpty)

@@ -16,6 +16,7 @@ import {
 import { openCluster } from '../../src/index.ts';
 import { workOf } from '../../src/core/volume-copy/work.ts';
 import { claimOf, podOf, useCluster } from './control-plane.ts';
+import { archiveReader } from '../../src/tools/backup/format/archive-reader.ts';
 
 const cluster = useCluster({ controllers: 'serviceaccount' });
 
@@ -46,6 +47,7 @@ test('a restore in place warns of the Secrets that have changed since the backup
     info: { format: 1, created: '', ordinal: '' },
     objects,
     volumes: [{ namespace, claim: 'data-db-0', kind: 'tar', compression: 'gz', files: [] }],
+    reader: archiveReader('nightly', () => expect.unreachable('a plan reads no data')),
     data: () => expect.unreachable('a plan reads no data'),
   };
   const warnings: string[] = [];

@@ -1,9 +1,6 @@
 // `ordinal backup files` and `extract`, which need no cluster.
-import {
-  openFiles,
-  visitSelected,
-  type StoredEntry,
-} from '../../tools/backup/files/backup-files.ts';
+import { openFiles, visitSelected } from '../../tools/backup/files/backup-files.ts';
+import type { StoredEntry } from '../../tools/backup/files/visit-archive.ts';
 import { extractFiles } from '../../tools/backup/files/extract-files.ts';
 import { textOf } from '../../tools/backup/files/file-paths.ts';
 import { workOf } from '../../core/volume-copy/work.ts';
@@ -46,7 +43,7 @@ export async function extract(
 /** A volume may have millions of files, so each is printed at once. */
 export async function printFiles(from: string, set: string | undefined, options: FileOptions) {
   const source = sourceOf(from, set, options);
-  const files = await openFiles(source, newWork());
+  const files = await openFiles({ ...source, isListing: true }, newWork());
   const isJson = options.output === 'json';
   print(
     isJson
@@ -80,7 +77,7 @@ function lineOf(entry: StoredEntry): string {
   const { path, type, bytes } = entry;
   const endings: Partial<Record<typeof type, string>> = {
     directory: '/',
-    symlink: ` -> ${targetOf(entry)}`,
+    symlink: ` -> ${targetOf(entry) || '?'}`,
     link: ` (a hard link to ${targetOf(entry)})`,
   };
   const size = type === 'file' ? `${bytes ?? ''}` : '';

@@ -2,7 +2,7 @@
 import { formatBytes } from '../../core/api/meta/byte-size.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { findCustomKind } from '../../core/client/served-kinds.ts';
-import { backup, type BackupOptions } from '../../tools/backup/create/backup.ts';
+import { backup, type BackupOptions, type BackupResult } from '../../tools/backup/create/backup.ts';
 import type { BackupHooks } from '../../tools/backup/create/plan-hooks.ts';
 import type { RetentionPolicy } from '../../tools/backup/retention/retention.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
@@ -15,6 +15,7 @@ import { printFirstLine } from '../first-line.ts';
 import { printJson, type OutputOption } from '../print-untrusted.ts';
 import { progressLine } from '../progress-line.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
+import { recordOnSchedule } from '../../tools/backup/create/record-on-schedule.ts';
 
 export interface BackupCommandOptions
   extends
@@ -24,6 +25,7 @@ export interface BackupCommandOptions
     OutputOption,
     Pick<BackupOptions, 'image' | 'withoutSnapshots'> {
   readonly allNamespaces?: boolean;
+  readonly cronjob?: string;
   readonly timeout?: number;
   readonly recipient?: readonly string[];
   readonly recipientsFile?: readonly string[];
@@ -31,6 +33,8 @@ export interface BackupCommandOptions
 
 /** The backup was stored, but it lacks something that could not be read. */
 const PARTIAL_EXIT_CODE = 3;
+/** The default retention keeps about 14 backups, so a bucket then holds 70 GB. */
+const PLAIN_BYTES_MAX = 5e9;
 
 /** Returns the exit code. */
 export async function backupTo(
@@ -58,9 +62,20 @@ export async function backupTo(
   if (options.output === 'json') printJson(done);
   else
     process.stdout.write(`${done.name}: ${done.objects} objects and ${amount} in ${seconds} s\n`);
+  if (to.startsWith('s3:')) noteFullCopy(done);
+  if (options.cronjob) await recordOnSchedule(openCluster(options), options.cronjob, done);
   if (done.leftOut.length === 0) return 0;
   warn(`the backup is partial; it lacks: ${done.leftOut.map(({ what }) => what).join(', ')}`);
   return PARTIAL_EXIT_CODE;
+}
+
+function noteFullCopy({ bytes, newBytes }: BackupResult): void {
+  if (newBytes === bytes && bytes < PLAIN_BYTES_MAX) return;
+  const advice =
+    bytes < PLAIN_BYTES_MAX ? '' : '; a restic: target stores unchanged data only once';
+  warn(
+    `the bucket stores all ${formatBytes(bytes)} of each such backup, not only what is new${advice}`,
+  );
 }
 
 function checkScope(set: string | undefined, { namespace, allNamespaces }: BackupCommandOptions) {

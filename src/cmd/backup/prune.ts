@@ -19,7 +19,11 @@ export async function prune(
   options: PruneOptions & OutputOption,
 ) {
   const work = workOf({ signal: untilInterrupted(), warn });
-  const result = await pruneBackups(await openPlace(from, process.env), { ...options, set }, work);
+  const result = await pruneBackups(
+    await openPlace(from, process.env, work),
+    { ...options, set },
+    work,
+  );
   const { dryRun = false } = options;
   if (options.output === 'json') printJson({ dryRun, ...result });
   else {
@@ -29,6 +33,15 @@ export async function prune(
         ? `would delete ${deleted} and keep ${kept}\n`
         : `deleted ${deleted} and kept ${kept}\n`,
     );
+    for (const { repository, share, failure } of result.repositories ?? [])
+      print(
+        `${repository}: ${failure ?? `share ${share} of the data is intact, and unused data is deleted`}\n`,
+      );
+  }
+  const failed = result.repositories?.filter(({ failure }) => failure !== undefined) ?? [];
+  if (failed.length > 0) {
+    const message = `${listOf(failed.map(({ repository }) => repository))} could not be checked and pruned`;
+    throw new OrdinalError('ORD_RESTIC', message, { action: 'run `restic check` on each of them' });
   }
   if (result.refused.length === 0) return;
   const action = 'check the permissions and the object lock of the bucket';

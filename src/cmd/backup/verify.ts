@@ -16,12 +16,15 @@ import { printFirstLine } from '../first-line.ts';
 import { counted, outputWritten, printJson, printUntrusted as print } from '../print-untrusted.ts';
 import { warn } from '../until-interrupted.ts';
 import { withSource, type SourceOptions } from './source-options.ts';
+import { verifyInTurn } from '../../tools/backup/verify/verify-in-turn.ts';
 
 const LOG_LINES = 30;
 
 export type VerifyCommandOptions = SourceOptions &
-  RetentionPolicy &
-  Pick<VerifyOptions, 'run' | 'runIn' | 'withoutIsolation' | 'newNamespace' | 'image'>;
+  RetentionPolicy & { readonly allNamespaces?: boolean } & Pick<
+    VerifyOptions,
+    'run' | 'runIn' | 'withoutIsolation' | 'newNamespace' | 'image'
+  >;
 
 export async function verify(
   from: string,
@@ -32,7 +35,11 @@ export async function verify(
   printFirstLine('verifying the backup');
   const printing = options.output === 'json' ? { onResult: printJson } : { onMember, onResult };
   try {
-    await verifyBackup(cluster, { ...wanted, ...printing, onLogs });
+    await (options.allNamespaces ? verifyInTurn : verifyBackup)(cluster, {
+      ...wanted,
+      ...printing,
+      onLogs,
+    });
   } finally {
     await outputWritten();
   }

@@ -17,6 +17,18 @@ export const identityOption = () =>
 export const allowFailedOption = () =>
   new Option('--allow-failed', 'take the newest backup even if it has failed its verification');
 
+export const shareCredentialsOption = () =>
+  new Option(
+    '--share-credentials',
+    "with restic, give helper pods your storage credentials, although they reach other namespaces' backups",
+  );
+
+export const allowDowntimeOption = () =>
+  new Option(
+    '--allow-downtime',
+    'use snapshots where the storage has them, and stop pods to copy the other volumes',
+  );
+
 export const minReadyOption = () =>
   durationOption(
     '--min-ready',

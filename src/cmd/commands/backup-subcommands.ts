@@ -26,6 +26,7 @@ import {
   addRetentionOptions,
   pathOption,
   runInOption,
+  shareCredentialsOption,
   allowFailedOption,
 } from './backup-options.ts';
 
@@ -34,7 +35,7 @@ const LOCATION_HELP = 'a target of `ordinal backup`';
 const SUBCOMMANDS: Readonly<Record<BackupVerb, (command: Command) => Command>> = {
   list: (command) =>
     addRetentionChecks(addSelection(command, LOCATION_HELP))
-      .description('list the backups in a folder, a file or a bucket')
+      .description('list the backups in a folder, a file, a bucket or a restic repository')
       .addOption(maxAgeOption())
       .option('--verified', 'with --max-age, count only backups that have passed a verification')
       .action(run(async () => (await import('../backup/list-backups.ts')).printBackups)),
@@ -44,7 +45,12 @@ const SUBCOMMANDS: Readonly<Record<BackupVerb, (command: Command) => Command>> =
       .argument('<source>', SOURCE_HELP)
       .argument('[set]', `${SUBJECTS} (default: what was backed up)`)
       .option('--new-namespace <name>', 'use this scratch namespace instead of a temporary one')
+      .option(
+        '-A, --all-namespaces',
+        'verify the namespace whose turn it is, in the last backup of the whole cluster',
+      )
       .addOption(runInOption())
+      .addOption(shareCredentialsOption())
       .addOption(minReadyOption())
       .addOption(identityOption())
       .action(run(async () => (await import('../backup/verify.ts')).verify)),
@@ -67,7 +73,9 @@ const SUBCOMMANDS: Readonly<Record<BackupVerb, (command: Command) => Command>> =
       addRetentionOptions(addSelection(command, LOCATION_HELP), 'for each application'),
       'show what would be deleted, and delete nothing',
     )
-      .description('delete the backups that no --keep option keeps')
+      .description(
+        'delete the backups that no --keep option keeps; with restic, also free their space and check a share of the data',
+      )
       .action(run(async () => (await import('../backup/prune.ts')).prune)),
 };
 

@@ -8,7 +8,12 @@ import {
   repeatable,
   outputOption,
 } from '../options.ts';
-import { SUBJECTS, addRetentionOptions } from './backup-options.ts';
+import {
+  SUBJECTS,
+  addRetentionOptions,
+  allowDowntimeOption,
+  shareCredentialsOption,
+} from './backup-options.ts';
 import { addSubcommands, folderNamedLikeVerb } from './backup-subcommands.ts';
 
 /** `words` are those that the user has typed after `backup`. */
@@ -16,7 +21,7 @@ export function backupCommand(words: readonly string[] = []): Command {
   const command = new Command('backup')
     .description('back up an application or the whole cluster, with the data of its PVCs')
     .usage('[options] <target> [set]\n       ordinal backup <command> [options] <source> [set]')
-    .argument('<target>', 'a file, a folder, or s3://bucket/prefix')
+    .argument('<target>', 'a file, a folder, s3://bucket/prefix, or restic:REPOSITORY')
     .argument('[set]', `${SUBJECTS} (default: the whole cluster)`);
   addSubcommands(command, folderNamedLikeVerb(words));
   addHelperOptions(addClusterOptions(command))
@@ -24,6 +29,13 @@ export function backupCommand(words: readonly string[] = []): Command {
     .option(
       '--without-snapshots',
       'stop one member at a time to copy its volumes, for clusters without volume snapshots',
+    )
+    .addOption(allowDowntimeOption())
+    .addOption(shareCredentialsOption())
+    .option(
+      '--cronjob <name>',
+      'record on this CronJob which PVCs were stored, for `ordinal audit`',
+      nonEmpty,
     )
     .option(
       '--before <command>',

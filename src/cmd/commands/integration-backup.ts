@@ -1,8 +1,14 @@
 // Declares the arguments and options of `ordinal integration backup`.
 import { Command, Option } from 'commander';
-import type { BackupSchedule } from '../../operator/integrations/backup-schedule.ts';
+import type { BackupSchedule } from '../../operator/integrations/backup-schedule-plan.ts';
+import { isRestic, RESTIC_IMAGE } from '../../tools/backup/plan/restic-names.ts';
 import { duration, nonEmpty } from '../options.ts';
-import { addRetentionOptions, runInOption } from './backup-options.ts';
+import {
+  addRetentionOptions,
+  allowDowntimeOption,
+  runInOption,
+  shareCredentialsOption,
+} from './backup-options.ts';
 
 type Options = Omit<BackupSchedule, 'target' | 'set' | 'flags'> & Readonly<Record<string, unknown>>;
 
@@ -12,30 +18,31 @@ const DEFAULT_RETENTION = ['--keep-daily=7', '--keep-weekly=4', '--keep-monthly=
 
 export function backupScheduleCommand(print: (...objects: object[]) => Promise<void>): Command {
   const command = new Command('backup')
-    .description('print the CronJobs and permissions that back up an application on a schedule')
-    .argument('<target>', 's3://bucket/prefix, or pvc/NAME for an existing PVC')
-    .argument('<set>', 'what to back up, as for `ordinal backup`')
+    .description(
+      'print the CronJobs and permissions that back up an application or the whole cluster on a schedule',
+    )
+    .argument('<target>', 's3://bucket/prefix, restic:REPOSITORY, or pvc/NAME for an existing PVC')
+    .argument('[set]', 'what to back up, as for `ordinal backup`')
+    .option(
+      '-A, --all-namespaces',
+      'back up the whole cluster, also namespaces that are created later',
+    )
     .requiredOption('--image <image>', "the controller's image, which the Jobs run", nonEmpty)
-    .option('-n, --namespace <name>', 'namespace of the application', nonEmpty, 'default')
+    .option(
+      '-n, --namespace <name>',
+      'namespace of the CronJobs, and of the application',
+      nonEmpty,
+      'default',
+    )
     .option('--schedule <cron>', 'when to back up', nonEmpty, '30 2 * * *')
     .option(
       '--max-age <duration>',
       'age of the last good backup at which the hourly check fails, such as 26h or 8d',
       durationText,
       '26h',
-    )
-    .option(
-      '--s3-secret <name>',
-      'Secret whose keys are the AWS_… variables for the bucket',
-      nonEmpty,
-    )
-    .option(
-      '--key-secret <name>',
-      'Secret with the age keys, as `recipients` and `identity`',
-      nonEmpty,
-    )
-    .option('--pull-secret <name>', 'pull secret for the image', nonEmpty)
-    .option('--helper-image <image>', 'image of the helper pods', nonEmpty)
+    );
+  addAccessOptions(command)
+    .addOption(allowDowntimeOption())
     .option('--without-snapshots', 'stop one member at a time to copy its volumes')
     .option(
       '--before <command>',
@@ -70,11 +77,43 @@ export function backupScheduleCommand(print: (...objects: object[]) => Promise<v
       'after',
       `\nThe Jobs use ${KEEP_RECENT} unless you specify another duration. Without any other --keep option, they also use ${DEFAULT_RETENTION.join(' ')}.`,
     )
-    .action(async (target: string, set: string, options: Options) => {
-      const { backupScheduleObjects } =
-        await import('../../operator/integrations/backup-schedule.ts');
-      await print(...backupScheduleObjects({ ...options, target, set, flags: flagsOf(options) }));
+    .action(async (target: string, set: string | undefined, options: Options) => {
+      if ((set === undefined) !== (options['allNamespaces'] === true))
+        command.error('error: name either an application, such as sts/web, or --all-namespaces');
+      await print(...(await objectsFor(target, set, options)));
     });
+}
+
+function addAccessOptions(command: Command): Command {
+  return command
+    .option(
+      '--s3-secret <name>',
+      'Secret whose keys are the AWS_… variables for the bucket',
+      nonEmpty,
+    )
+    .option(
+      '--key-secret <name>',
+      'Secret with the age keys, as `recipients` and `identity`',
+      nonEmpty,
+    )
+    .option(
+      '--restic-secret <name>',
+      "Secret whose keys are RESTIC_PASSWORD and the variables for restic's storage",
+      nonEmpty,
+    )
+    .option('--restic-image <image>', 'image with restic and a shell', nonEmpty, RESTIC_IMAGE)
+    .addOption(shareCredentialsOption())
+    .option('--pull-secret <name>', 'pull secret for the image', nonEmpty)
+    .option('--helper-image <image>', 'image of the helper pods', nonEmpty);
+}
+
+async function objectsFor(target: string, set: string | undefined, options: Options) {
+  const { backupScheduleObjects } = await import('../../operator/integrations/backup-schedule.ts');
+  const { parseLocation } = await import('../../tools/backup/restic/location.ts');
+  // A wrong location is refused now, and not by the first Job.
+  const resticImage = isRestic(target) && parseLocation(target) ? options.resticImage : undefined;
+  const derived = { resticImage, maxAgeMs: duration(options.maxAge), flags: flagsOf(options) };
+  return backupScheduleObjects({ ...options, target, set, ...derived });
 }
 
 function durationText(text: string): string {
@@ -94,9 +133,11 @@ function flagsOf(options: Options): BackupSchedule['flags'] {
   const within = options['keepWithin'] as number | undefined;
   const recent = within === undefined ? KEEP_RECENT : `--keep-within=${within / 1000}s`;
   return {
-    backup: given('withoutSnapshots', 'before', 'after'),
+    backup: given('withoutSnapshots', 'allowDowntime', 'before', 'after'),
     verify: given('run', 'runIn', 'withoutIsolation'),
     retention: [recent, ...(retention.length > 0 ? retention : DEFAULT_RETENTION)],
-    helper: given('helperImage').map((flag) => flag.replace('--helper-image', '--image')),
+    helper: given('helperImage', 'shareCredentials').map((flag) =>
+      flag.replace('--helper-image', '--image'),
+    ),
   };
 }

@@ -18,6 +18,7 @@ import {
   minReadyOption,
   maxAgeOption,
   pathOption,
+  shareCredentialsOption,
   addVerificationOptions,
 } from './backup-options.ts';
 
@@ -42,6 +43,7 @@ export function restoreCommand(): Command {
     .argument('[source]', SOURCE_HELP)
     .argument('[set]', `pvc/data, ${SUBJECTS} (default: everything in the backup)`);
   addRestoreOptions(addHelperOptions(addClusterOptions(command)));
+  command.addOption(shareCredentialsOption());
   addDryRunOption(command, 'show what would be created or overwritten, and change nothing');
   command.addOption(
     new Option(

@@ -486,6 +486,11 @@ export const ERRORS_BY_TOPIC = {
         '`--new-name` or `--new-namespace` was used for a backup with several sets or namespaces.',
       remedy: 'Name the set to restore, as in `ordinal restore SOURCE sts/web`.',
     },
+    ORD_RESTIC: {
+      cause:
+        'restic is missing or too old, its password or credentials are wrong or may not be passed to a helper pod, or a repository is unreachable, locked or damaged.',
+      remedy: 'Follow the message, which has what restic has reported.',
+    },
     ORD_S3: {
       cause:
         'The S3 location, endpoint or credentials are missing or invalid, or a request to the bucket failed.',

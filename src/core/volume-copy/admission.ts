@@ -15,6 +15,8 @@ export interface Admission extends HelperPodRequest {
   readonly namespace: string;
   /** The name of the pod in the dry run. */
   readonly name: string;
+  /** The pod runs with this ServiceAccount if it exists, for a cloud's workload identity. */
+  readonly account?: string;
   /** Called only if root is refused and the API does not show the member's user and group. */
   readonly findUser?: (() => Promise<UserIds | undefined>) | undefined;
 }
@@ -60,15 +62,18 @@ export async function readLimits(client: Client, namespace: string): Promise<Nam
 
 async function readSettings(
   client: Client,
-  { namespace, member }: Admission,
+  { namespace, member, account: wanted }: Admission,
 ): Promise<Omit<HelperSettings, 'user'>> {
   const name = member.template.spec?.serviceAccountName || 'default';
-  const [limits, account] = await Promise.all([
+  const accountNamed = (one: string) =>
+    client.resource(serviceAccounts).get({ namespace, name: one }).catch(ignoring(isHidden));
+  const [limits, account, own] = await Promise.all([
     readLimits(client, namespace),
-    client.resource(serviceAccounts).get({ namespace, name }).catch(ignoring(isHidden)),
+    accountNamed(name),
+    wanted && accountNamed(wanted),
   ]);
   const pullSecrets = account?.imagePullSecrets ?? member.pod?.spec?.imagePullSecrets ?? [];
-  return { ...limits, pullSecrets };
+  return { ...limits, pullSecrets, ...(own && { serviceAccountName: wanted }) };
 }
 
 /** The server's objection to a pod, or undefined if it has none. */

@@ -10,6 +10,8 @@ export interface Packing {
   readonly kind: DataKind;
   /** Absent: the stream is not compressed. */
   readonly compression?: Compression | undefined;
+  /** Paths in the volume that are not read. They have no quotes and no wildcards. */
+  readonly excluded?: readonly string[];
 }
 
 /** Lines of standard error that start with these come from the scripts, not from their programs. */
@@ -97,17 +99,22 @@ export function untilReceived(script: string, inputBytes: number): string {
 const copy = (bytes: string) => `dd bs=128K iflag=count_bytes,fullblock status=none count=${bytes}`;
 
 /** Writes the archive of the volume at `path` to standard output. */
-export function packScript(path: string, { kind, compression }: Packing): string {
-  const options = `${IN_RECORDS} ${WITH_CHECKPOINTS} ${EXCLUSIONS}`;
+export function packScript(path: string, { kind, compression, excluded = [] }: Packing): string {
+  const own = excluded.map((one) => ` '--exclude=./${one}'`).join('');
+  const options = `${IN_RECORDS} ${WITH_CHECKPOINTS} ${EXCLUSIONS}${own}`;
   const read =
     kind === 'raw' ? `cat ${path}` : `${TAR_CREATE} ${options} --file=- --directory=${path} .`;
   return pipeline(step(kind, read), compress(compression), withDigest(DIGEST));
 }
 
+/** The start of an expression of `find .` that skips these paths. */
+export const pruning = (paths: readonly string[]) =>
+  paths.map((one) => `-path './${one}' -prune -o`).join(' ');
+
 /** Prints a record for each file: type, links, inode, ctime, mtime, size and name. */
-export function listScript(path: string): string {
+export function listScript(path: string, excluded: readonly string[] = []): string {
   const skipped = `-path ./${STAGING} $([ "$(id -u)" = 0 ] || echo -o -path ./lost+found)`;
-  const find = `find . -xdev \\( ${skipped} \\) -prune -o ! -type s -printf '%y %n %i %C@ %T@ %s %p\\0'`;
+  const find = `find . -xdev \\( ${skipped} \\) -prune -o ${pruning(excluded)} ! -type s -printf '%y %n %i %C@ %T@ %s %p\\0'`;
   return `cd ${path} || exit\n${pipeline(step('find', find), withDigest(DIGEST))}`;
 }
 

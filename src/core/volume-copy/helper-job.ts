@@ -21,7 +21,16 @@ export interface HelperRequest extends Omit<Admission, 'name' | 'container'> {
   /** Of the Job. Default: a new one. */
   readonly name?: string;
   readonly owner?: OwnerReference;
+  /** This one takes precedence over that of the work, and the default applies on Kubernetes. */
+  readonly image?: string | undefined;
+  readonly defaultImage?: string;
 }
+
+/** What a program other than tar needs of its helper pod. */
+export type HelperNeeds = Pick<
+  HelperRequest,
+  'image' | 'defaultImage' | 'memoryLimit' | 'labels' | 'account'
+>;
 
 /** Runs shell scripts where volumes are mounted. */
 export interface Shell {
@@ -63,7 +72,9 @@ export async function planHelper(
   work: Work,
 ): Promise<PodTemplateSpec> {
   // Ordinal's nodes have the programs of their machine, and need no registry.
-  const image = work.image ?? ((await isOrdinalCluster(client)) ? 'host' : DEFAULT_HELPER_IMAGE);
+  const { defaultImage = DEFAULT_HELPER_IMAGE } = request;
+  const image =
+    request.image ?? work.image ?? ((await isOrdinalCluster(client)) ? 'host' : defaultImage);
   const container = { name: HELPER_CONTAINER, image, command: IDLE };
   const admission = { ...request, name: newJobName(), container };
   let refusal: string | undefined;

@@ -79,7 +79,7 @@ export async function readArchive(shell: Shell, volume: VolumeReader, work: Work
 export async function listFiles(shell: Shell, volume: VolumeReader, work: Work): Promise<void> {
   await readOutput(
     shell,
-    { ...volume, script: listScript(volume.path) },
+    { ...volume, script: listScript(volume.path, volume.excluded) },
     watchReading(volume, work),
   );
 }

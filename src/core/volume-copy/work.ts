@@ -7,6 +7,8 @@ export interface Work {
   readonly warn: (message: string) => void;
   /** The image of the helper pods. Default: `host` on Ordinal, and Node.js on Debian elsewhere. */
   readonly image?: string | undefined;
+  /** With restic, helper pods may get storage credentials that reach other namespaces' backups. */
+  readonly shareCredentials?: boolean | undefined;
   /** The limit of each single wait. Default: 10 minutes, and a day for snapshots. */
   readonly timeoutMs?: number | undefined;
   /** How long restored pods must stay ready without a restart. Default: 30 seconds. */
@@ -32,6 +34,6 @@ export const timeoutOf = ({ timeoutMs }: Work) => timeoutMs ?? DEFAULT_TIMEOUT_M
 /** Picks the fields from the options of a call, and fills in the defaults. */
 export function workOf(options: Partial<Work>): Work {
   const { signal = new AbortController().signal, warn = () => {}, image, timeoutMs } = options;
-  const { minReadyMs, onProgress, onHelperLost } = options;
-  return { signal, warn, image, timeoutMs, minReadyMs, onProgress, onHelperLost };
+  const { minReadyMs, onProgress, onHelperLost, shareCredentials } = options;
+  return { signal, warn, image, timeoutMs, minReadyMs, onProgress, onHelperLost, shareCredentials };
 }

@@ -1,237 +1,74 @@
-// What backs up one application on a schedule: an account with its permissions, a CronJob
-// that takes and verifies the backups, and one that fails when that or the retention has stopped.
-import { SCRATCH_LABEL } from '../../core/api/ordinal/restore-marks.ts';
-import { OrdinalError } from '../../core/base/errors.ts';
+// What backs up one application or the whole cluster on a schedule: an account with its
+// permissions, CronJobs that take and verify the backups, and one that fails when they stop.
+import { cronJobOf } from './backup-cron-job.ts';
+import { permissionsOf } from './backup-permissions.ts';
+import { AGE_CHECK, planOf, PRUNING, VERIFYING } from './backup-schedule-plan.ts';
+import type { BackupSchedule, SchedulePlan } from './backup-schedule-plan.ts';
 
-export interface BackupSchedule {
-  /** `s3://bucket/prefix` or `pvc/NAME`. */
-  readonly target: string;
-  /** `sts/web`, as `ordinal backup` takes it. */
-  readonly set: string;
-  readonly namespace: string;
-  readonly image: string;
-  readonly schedule: string;
-  readonly maxAge: string;
-  /** Options of `ordinal backup`, of `backup verify`, and for both. */
-  readonly flags: Readonly<Record<'backup' | 'verify' | 'retention' | 'helper', readonly string[]>>;
-  readonly verify: boolean;
-  readonly s3Secret?: string | undefined;
-  readonly keySecret?: string | undefined;
-  readonly pullSecret?: string | undefined;
-  readonly podSecurity?: string | undefined;
-  readonly deleteRetained?: boolean | undefined;
-}
-
-/** The alert finds the CronJobs that check the age by this ending. */
-export const AGE_CHECK = '-backup-age';
-const CRON_JOB_NAME_MAX = 52;
-const NAMESPACE_NAME_MAX = 63;
-const RBAC = 'rbac.authorization.k8s.io';
-const READ = ['get', 'list'];
-
-const rule = (group: string, resources: string, verbs: readonly string[]) => ({
-  apiGroups: [group],
-  resources: resources.split(' '),
-  verbs,
-});
-
-const SET_RULES = [
-  rule(
-    '',
-    'configmaps events limitranges namespaces resourcequotas secrets serviceaccounts services',
-    READ,
-  ),
-  rule('apps', 'controllerrevisions daemonsets deployments statefulsets', READ),
-  rule('apps.ordinal.dev', 'ordinalsets', READ),
-  rule('databases.ordinal.dev', '*', READ),
-  rule('autoscaling', 'horizontalpodautoscalers', READ),
-  rule('batch', 'cronjobs', READ),
-  rule('networking.k8s.io', 'ingresses networkpolicies', READ),
-  rule('policy', 'poddisruptionbudgets', READ),
-  rule(RBAC, 'roles rolebindings', READ),
-];
-
-const HELPER_RULES = [
-  rule('snapshot.storage.k8s.io', 'volumesnapshots', [...READ, 'create']),
-  rule('groupsnapshot.storage.k8s.io', 'volumegroupsnapshots', ['get', 'create']),
-  rule('batch', 'jobs', ['get', 'create', 'patch', 'delete']),
-  rule('batch', 'jobs/finalizers', ['update']),
-  rule('', 'persistentvolumeclaims', [...READ, 'create']),
-  rule('', 'pods', [...READ, 'create', 'patch']),
-  rule('', 'pods/exec', ['get', 'create']),
-];
-
-const CLASS_RULES = [
-  rule('storage.k8s.io', 'storageclasses', READ),
-  rule('snapshot.storage.k8s.io', 'volumesnapshotclasses', READ),
-  rule('groupsnapshot.storage.k8s.io', 'volumegroupsnapshotclasses', READ),
-];
-
-const RETAINED_RULES = [
-  rule('', 'persistentvolumes', [...READ, 'patch']),
-  rule('snapshot.storage.k8s.io', 'volumesnapshotcontents', [...READ, 'patch', 'delete']),
-  rule('groupsnapshot.storage.k8s.io', 'volumegroupsnapshotcontents', [...READ, 'patch', 'delete']),
-];
+/** Both are well apart from the default time of the backup, and from each other. */
+const [VERIFY_AT, PRUNE_AT] = ['30 12 * * *', '30 20 * * *'];
+const DAY_SECONDS = 24 * 3600;
 
 /** Throws OrdinalError `ORD_INTEGRATION`. */
 export function backupScheduleObjects(wanted: BackupSchedule): object[] {
   const plan = planOf(wanted);
-  const { name, scratch, location } = plan;
-  const { set, flags, maxAge, keySecret } = wanted;
-  const about = [location, set, `--namespace=${plan.namespace}`];
+  const { name, set, location, namespace } = plan;
+  const { checks, ...jobs } = set === undefined ? ofCluster(plan) : ofApplication(plan, set);
+  const prune = ['backup', 'prune', location, ...(set ? [`--namespace=${namespace}`] : [])];
+  return [
+    ...permissionsOf(plan),
+    cronJobOf(plan, `${name}-backup`, jobs.backup),
+    cronJobOf({ ...plan, schedule: '17 * * * *', keySecret: undefined }, name + AGE_CHECK, checks),
+    ...(jobs.verify
+      ? [cronJobOf({ ...plan, schedule: VERIFY_AT }, name + VERIFYING, jobs.verify)]
+      : []),
+    ...(plan.resticImage
+      ? [cronJobOf({ ...plan, schedule: PRUNE_AT }, name + PRUNING, { prune })]
+      : []),
+  ];
+}
+
+type Steps = Readonly<Record<string, string[]>>;
+
+interface Jobs {
+  readonly backup: Steps;
+  readonly verify?: Steps;
+  readonly checks: Steps;
+}
+
+function commandsOf({ flags, keySecret, scratch }: SchedulePlan, about: readonly string[]) {
   const backup = ['backup', ...about, ...flags.helper, ...flags.backup];
   if (keySecret) backup.push('--recipients-file=/keys/recipients');
   const verify = ['backup', 'verify', ...about, `--new-namespace=${scratch}`];
-  verify.push(
-    ...flags.helper,
-    ...flags.verify,
-    ...(keySecret ? ['--identity=/keys/identity'] : []),
-  );
-  // Old backups are deleted only after the new one has passed.
-  const steps = scratch
-    ? { backup, verify: [...verify, ...flags.retention] }
-    : { backup: [...backup, ...flags.retention] };
+  verify.push(...flags.helper, ...flags.verify);
+  if (keySecret) verify.push('--identity=/keys/identity');
+  return { backup, verify };
+}
+
+function ofApplication(plan: SchedulePlan, set: string): Jobs {
+  const { location, scratch, maxAge, flags } = plan;
+  const about = [location, set, `--namespace=${plan.namespace}`];
+  // The Secret with the credentials is in the application's own namespace.
+  const sharing = plan.resticImage ? ['--share-credentials'] : [];
+  const { backup, verify } = commandsOf(plan, [...about, ...sharing]);
   const check = ['backup', 'list', ...about, `--max-age=${maxAge}`, ...flags.retention];
-  if (scratch) check.push('--verified');
-  return [
-    ...permissionsOf(plan),
-    cronJobOf(plan, `${name}-backup`, steps),
-    cronJobOf({ ...plan, schedule: '17 * * * *', keySecret: undefined }, name + AGE_CHECK, {
-      check,
-    }),
-  ];
-}
-
-type Plan = ReturnType<typeof planOf>;
-
-function planOf(wanted: BackupSchedule) {
-  const { target, set, verify } = wanted;
-  const claim = /^pvc\/([a-z0-9][a-z0-9.-]*)$/.exec(target)?.[1];
-  if (claim === undefined && !/^s3:\/\/[A-Za-z0-9]/.test(target)) {
-    throw refusal(`a Job cannot write to ${target}`, 'specify s3://bucket/prefix or pvc/NAME');
-  }
-  const [, type, own] = /^([a-z][a-z0-9.-]*)\/([a-z0-9][a-z0-9.-]*)$/.exec(set) ?? [];
-  if (type === undefined || own === undefined) {
-    throw refusal(`"${set}" is not the name of an application`, 'specify sts/web or oset/web');
-  }
-  const isNamespace = /^(ns|namespaces?)$/.test(type);
-  const isWide = isNamespace || /^(release|helm)$/.test(type);
-  const namespace = isNamespace ? own : wanted.namespace;
-  const name = own.replaceAll('.', '-');
-  if (!verify && wanted.flags.verify.length > 0) {
-    throw refusal('--no-verify starts no copy', 'omit --run, --run-in and --without-isolation');
-  }
-  const has = (flag: string) => wanted.flags.verify.some((one) => one.startsWith(`${flag}=`));
-  if (has('--run-in') && !has('--run')) throw refusal('--run-in needs a command', 'add --run');
-  // The name of a namespace may be too long to appear twice.
-  const scratch = verify ? `${namespace}-${isNamespace ? 'backup' : name}-verify` : undefined;
-  if (
-    (name + AGE_CHECK).length > CRON_JOB_NAME_MAX ||
-    (scratch ?? '').length > NAMESPACE_NAME_MAX
-  ) {
-    throw refusal(`the names that follow from ${set} are too long`, 'use `ordinal example backup`');
-  }
-  const location = claim === undefined ? target : '/backups/scheduled/';
-  return { ...wanted, namespace, name, claim, location, scratch, isWide };
-}
-
-const refusal = (message: string, action: string) =>
-  new OrdinalError('ORD_INTEGRATION', message, { action });
-
-function permissionsOf(plan: Plan): object[] {
-  const { namespace, scratch, pullSecret, podSecurity } = plan;
-  const [name, apiVersion] = [`${plan.name}-backup`, `${RBAC}/v1`];
-  const [metadata, wide] = [
-    { name, namespace },
-    { name: `ordinal-backup:${namespace}:${plan.name}` },
-  ];
-  const binding = (kind: string, role: string) => ({
-    roleRef: { apiGroup: RBAC, kind, name: role },
-    subjects: [{ kind: 'ServiceAccount', name, namespace }],
-  });
-  const stops = plan.flags.backup.includes('--without-snapshots');
-  const rules = [
-    ...(plan.isWide ? [rule('*', '*', ['list']), ...SET_RULES] : SET_RULES),
-    ...HELPER_RULES,
-    ...(stops ? [rule('', 'pods/eviction', ['create']), rule('', 'pods', ['watch'])] : []),
-  ];
-  const labels = {
-    [SCRATCH_LABEL]: 'true',
-    ...(podSecurity && { 'pod-security.kubernetes.io/enforce': podSecurity }),
+  if (!scratch) return { backup: { backup: [...backup, ...flags.retention] }, checks: { check } };
+  // Old backups are deleted only after the new one has passed.
+  return {
+    backup: { backup, verify: [...verify, ...flags.retention] },
+    checks: { check: [...check, '--verified'] },
   };
-  const ofScratch = [
-    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: scratch, labels } },
-    {
-      apiVersion,
-      kind: 'RoleBinding',
-      metadata: { name, namespace: scratch },
-      ...binding('ClusterRole', 'admin'),
-    },
-  ];
-  const imagePullSecrets = pullSecret && [{ name: pullSecret }];
-  return [
-    {
-      apiVersion: 'v1',
-      kind: 'ServiceAccount',
-      metadata,
-      ...(imagePullSecrets && { imagePullSecrets }),
-    },
-    { apiVersion, kind: 'Role', metadata, rules },
-    { apiVersion, kind: 'RoleBinding', metadata, ...binding('Role', name) },
-    {
-      apiVersion,
-      kind: 'ClusterRole',
-      metadata: wide,
-      rules: [...CLASS_RULES, ...(plan.deleteRetained ? RETAINED_RULES : [])],
-    },
-    {
-      apiVersion,
-      kind: 'ClusterRoleBinding',
-      metadata: wide,
-      ...binding('ClusterRole', wide.name),
-    },
-    ...(scratch ? ofScratch : []),
-  ];
 }
 
-/** `steps` has the arguments of each container, in the order in which they run. */
-function cronJobOf(
-  plan: Plan,
-  name: string,
-  steps: Readonly<Record<string, string[] | undefined>>,
-): object {
-  const { namespace, image, schedule, claim, s3Secret, keySecret } = plan;
-  const volumes = [
-    ...(claim ? [{ name: 'backups', persistentVolumeClaim: { claimName: claim } }] : []),
-    ...(keySecret ? [{ name: 'keys', secret: { secretName: keySecret } }] : []),
-  ];
-  const containers = Object.entries(steps).map(([step, args = []]) => ({
-    name: step,
-    image,
-    // Kubernetes would expand `$(NAME)`, and turn `$$` into `$`.
-    args: args.map((word) => word.replaceAll(/\$(?=[$(])/g, () => '$$')),
-    ...(s3Secret && { envFrom: [{ secretRef: { name: s3Secret } }] }),
-    resources: { requests: { cpu: '100m', memory: '256Mi' }, limits: { cpu: '2', memory: '1Gi' } },
-    securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
-    volumeMounts: volumes.map((volume) => ({ name: volume.name, mountPath: `/${volume.name}` })),
-  }));
-  const pod = {
-    serviceAccountName: `${plan.name}-backup`,
-    restartPolicy: 'Never',
-    terminationGracePeriodSeconds: 120,
-    securityContext: {
-      runAsNonRoot: true,
-      runAsUser: 65_534,
-      fsGroup: 65_534,
-      fsGroupChangePolicy: 'OnRootMismatch',
-      seccompProfile: { type: 'RuntimeDefault' },
-    },
-    initContainers: containers.slice(0, -1),
-    containers: containers.slice(-1),
-    volumes,
-  };
-  // A retry would take another backup.
-  const jobTemplate = { spec: { backoffLimit: 0, template: { spec: pod } } };
-  const spec = { schedule, concurrencyPolicy: 'Forbid', jobTemplate };
-  return { apiVersion: 'batch/v1', kind: 'CronJob', metadata: { name, namespace }, spec };
+/** An application that fails must not stop the verification and the retention of the others. */
+function ofCluster(plan: SchedulePlan): Jobs {
+  const { location, name, namespace, scratch, maxAge, flags } = plan;
+  const { backup, verify } = commandsOf(plan, [location, '--all-namespaces']);
+  backup.push(`--namespace=${namespace}`, `--cronjob=${name}-backup`, ...flags.retention);
+  const list = ['backup', 'list', location];
+  const check = [...list, `--max-age=${maxAge}`, ...flags.retention];
+  if (!scratch) return { backup: { backup }, checks: { check } };
+  // The verification may come up to a day after the backup.
+  const verified = [...list, `--max-age=${plan.maxAgeMs / 1000 + DAY_SECONDS}s`, '--verified'];
+  return { backup: { backup }, verify: { verify }, checks: { check, verified } };
 }

@@ -1,7 +1,7 @@
 // Alerting rules for OrdinalSets, which the usual StatefulSet alerts do not see. The metrics are
 // those of controllers/statefulset/set-metrics.ts.
 import { CONTROLLER_NAME } from '../install/set-controller.ts';
-import { AGE_CHECK } from './backup-schedule.ts';
+import { AGE_CHECK, PRUNING, VERIFYING } from './backup-schedule-plan.ts';
 
 /** Every replica of the controller reports every set. */
 const bySet = (expression: string, ...more: string[]) =>
@@ -25,7 +25,8 @@ const LAST_AGE_CHECK = ['status_last_successful_time', 'created']
 /** A CronJob that takes backups is known by its age check, in the schedules of all releases. */
 const FAILED_BACKUP_JOB = [
   `${perCronJob('status_last_schedule_time')} and ${perCronJob('status_active')} == 0`,
-  `and label_replace(${perCronJob(`created{cronjob=~".+${AGE_CHECK}"}`)}, "cronjob", "$1", "cronjob", "(.+)-age")`,
+  `and (label_replace(${perCronJob(`created{cronjob=~".+${AGE_CHECK}"}`)}, "cronjob", "$1", "cronjob", "(.+)-age")`,
+  `or ${perCronJob(`created{cronjob=~".+(${VERIFYING}|${PRUNING})"}`)})`,
   `unless ${perCronJob('status_last_successful_time')} >= ${perCronJob('status_last_schedule_time')}`,
 ].join(' ');
 

@@ -1,4 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { EXCLUDE } from '../backup/plan/excluded-claims.ts';
+import { STORED_CLAIMS, withStoredClaims } from '../backup/plan/stored-claims.ts';
 import {
   audit,
   claim,
@@ -303,4 +305,25 @@ test.each([
   expect(verdict([...DATABASE, schedule(template(line))])).toMatch(
     isBackup ? /^found/ : /^not-found/,
   );
+});
+
+test('a schedule that records what it has stored counts for those PVCs only, even if it has failed', () => {
+  const line = 'backup restic:s3:host/bucket -A --cronjob=nightly';
+  const [cronJob, uid] = [schedule(template(line)), claim('data-db-0').metadata.uid ?? ''];
+  const recording = (uids: string[], status: object) => {
+    const seconds = Date.parse(hoursAgo(3)) / 1000;
+    const annotations = { [STORED_CLAIMS]: withStoredClaims(cronJob, { uids, seconds }) };
+    return { ...cronJob, metadata: { ...cronJob.metadata, annotations }, status };
+  };
+  expect(verdict([...DATABASE, recording([uid], {})])).toBe('found');
+  const success = { lastSuccessfulTime: hoursAgo(2) };
+  expect(verdict([...DATABASE, recording(['other'], success)])).toMatch(
+    /^not-found.*has stored it/,
+  );
+});
+
+test('no schedule counts for an excluded PVC', () => {
+  const excluded = claim('data-db-0', { annotations: { [EXCLUDE]: 'true' } });
+  const objects = [set(), member(0), excluded, persistent('data-db-0'), schedule(template(OF_DB))];
+  expect(verdict(objects)).toMatch(/^not-found.*keeps it out/);
 });

@@ -3,6 +3,7 @@ import { NEVER_READY } from '../../api/ordinal/restore-marks.ts';
 import { aggregateResources } from '../../api/core/pod/pod-resources.ts';
 import type {
   Container,
+  LabelSelector,
   PersistentVolumeClaim,
   PodSpec,
   PodTemplateSpec,
@@ -34,8 +35,8 @@ export interface HelperPodRequest {
   readonly volumes: readonly HelperVolume[];
   readonly container: Required<Pick<Container, 'name' | 'image' | 'command'>>;
   readonly labels?: Readonly<Record<string, string>> | undefined;
-  /** The member's next pod cannot be scheduled while this helper runs. */
-  readonly blocksMember?: boolean | undefined;
+  /** The next pods with these labels cannot be scheduled while this helper runs. */
+  readonly blocks?: LabelSelector | undefined;
   readonly memoryLimit?: string | undefined;
   /** How many helpers run in the namespace at the same time. Default: 1. */
   readonly count?: number | undefined;
@@ -46,9 +47,10 @@ export interface HelperSettings extends NamespaceLimits {
   /** Of the member's ServiceAccount. */
   readonly pullSecrets: NonNullable<PodSpec['imagePullSecrets']>;
   readonly user: 'root' | UserIds;
+  readonly serviceAccountName?: string | undefined;
 }
 
-/** The helper uses no network. It also works where a mesh ignores these. */
+/** The helper needs no service of the mesh. It also works where a mesh ignores these. */
 const NO_MESH_LABELS = {
   'sidecar.istio.io/inject': 'false',
   'kuma.io/sidecar-injection': 'disabled',
@@ -77,6 +79,7 @@ export function helperPod(request: HelperPodRequest, settings: HelperSettings): 
       hostUsers: own?.hostUsers,
       imagePullSecrets: [...pullSecretNames].map((name) => ({ name })),
       securityContext: podSecurityOf(request, settings.user),
+      ...(settings.serviceAccountName && { serviceAccountName: settings.serviceAccountName }),
       automountServiceAccountToken: false,
       enableServiceLinks: false,
       readinessGates: [NEVER_READY],
@@ -100,8 +103,8 @@ export function temporaryLabelsOf({
 }
 
 function withBlocking(spec: Partial<PodSpec>, request: HelperPodRequest): Partial<PodSpec> {
-  if (!request.blocksMember) return spec;
-  const required = [termAgainstSuccessor(request.member)];
+  if (!request.blocks) return spec;
+  const required = [termAgainstSuccessor(request.blocks)];
   const podAntiAffinity = { requiredDuringSchedulingIgnoredDuringExecution: required };
   return { ...spec, affinity: { ...spec.affinity, podAntiAffinity } };
 }

@@ -1,7 +1,7 @@
 // Where a helper pod runs. With `WaitForFirstConsumer` the first pod of a volume decides its node
 // or zone, so a helper that fills new volumes must be scheduled exactly as the member will be.
 import type { LabelSelector, PodAffinityTerm, PodSpec } from '../../api/generated/types.ts';
-import { POD_NAME_LABEL, type Member } from './member.ts';
+import type { Member } from './member.ts';
 
 /**
  * - `as-member`: the member does not run, and the helper takes its place.
@@ -106,10 +106,11 @@ function keysOf({ labelSelector, matchLabelKeys = [], mismatchLabelKeys = [] }: 
  * While a pod with this anti-affinity term runs, the member's next pod fits on no node. Unlike a
  * finalizer, that ends by itself when the helper is removed.
  */
-export function termAgainstSuccessor({ name }: Member): PodAffinityTerm {
+export function termAgainstSuccessor(selector: LabelSelector): PodAffinityTerm {
+  const isNew = { key: OUTGOING, operator: 'DoesNotExist' };
   const labelSelector = {
-    matchLabels: { [POD_NAME_LABEL]: name },
-    matchExpressions: [{ key: OUTGOING, operator: 'DoesNotExist' }],
+    ...selector,
+    matchExpressions: [...(selector.matchExpressions ?? []), isNew],
   };
   return { labelSelector, topologyKey: 'kubernetes.io/os' };
 }

@@ -12,7 +12,12 @@ import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { Work } from '../../../core/volume-copy/work.ts';
 import { backUpFromSnapshots, type NamespaceBackup } from './backup-snapshots.ts';
-import { backUpWithoutSnapshots, copyInUse } from './backup-stopped.ts';
+import { backUpWithoutSnapshots } from './backup-stopped.ts';
+import { copyInUse } from './copy-directly.ts';
+import { claimsBeside } from './plan-copies.ts';
+import { discardVolumes } from './write-volumes.ts';
+import { isExcluded } from '../plan/excluded-claims.ts';
+import { excludedPaths } from '../objects/exclusions.ts';
 import { byNamespace, claimUsers, templateOf } from '../objects/claim-users.ts';
 import { INCOMPLETE } from '../../../core/api/ordinal/restore-marks.ts';
 import { isClaim } from '../objects/stored-objects.ts';
@@ -21,7 +26,7 @@ import { isSet } from '../objects/set-objects.ts';
 import { claimWorkloads } from '../restore/blockers/claim-workloads.ts';
 import { unfinishedRestores } from '../restore/unfinished-restores.ts';
 import { snapshotClasses } from './snapshot-classes.ts';
-import { noSnapshot, type OnFailure } from './snapshots.ts';
+import { noSnapshot, WITHOUT_SNAPSHOTS, type OnFailure } from './snapshots.ts';
 
 /** Failures of one volume. Any other failure, such as a full target, ends the backup. */
 const VOLUME_ERRORS = [
@@ -30,6 +35,8 @@ const VOLUME_ERRORS = [
   'ORD_VOLUME_DATA',
   'ORD_TIMEOUT',
   'ORD_BACKUP_HOOK',
+  'ORD_BACKUP_STOP',
+  'ORD_RESTIC',
 ];
 
 export interface ClaimsBackup extends Pick<
@@ -37,6 +44,8 @@ export interface ClaimsBackup extends Pick<
   'objects' | 'output' | 'mayOmit' | 'hooks'
 > {
   readonly withoutSnapshots: boolean;
+  /** Stop the pods whose volumes cannot have snapshots. */
+  readonly allowDowntime: boolean;
   /** False for the backup of one set, which is of no use without the set's data. */
   readonly continuesAfterFailure: boolean;
 }
@@ -44,35 +53,68 @@ export interface ClaimsBackup extends Pick<
 /** Returns the reason for each PVC, by `namespace/name`, whose data is not in the backup. */
 export async function backUpClaims(
   cluster: OpenCluster,
-  { objects, output, mayOmit, hooks, withoutSnapshots, continuesAfterFailure }: ClaimsBackup,
+  wanted: ClaimsBackup,
   work: Work,
 ): Promise<Map<string, string>> {
+  const { objects, output, withoutSnapshots, continuesAfterFailure } = wanted;
   const missing = new Map<string, string>();
+  const mayPass = new Set<PersistentVolumeClaim>();
   const onFailure: OnFailure = (claims, error) => {
     work.signal.throwIfAborted();
     if (!continuesAfterFailure || !concernsVolume(error)) throw error;
     const action = error instanceof OrdinalError && error.action ? ` (${error.action})` : '';
     for (const claim of claims) missing.set(keyOf(claim), errorMessage(error) + action);
+    if (!isLasting(error)) for (const claim of claims) mayPass.add(claim);
   };
   const readable: PersistentVolumeClaim[] = [];
   const awaited = await claimsAwaitingRestore(cluster, objects);
   for (const claim of awaited) onFailure([claim], beingRestored(claim));
   for (const claim of objects.filter(isClaim).filter((one) => !missing.has(keyOf(one)))) {
     const phase = claim.status?.phase;
+    if (isExcluded(claim)) continue;
     if (phase === 'Lost') missing.set(keyOf(claim), 'its PersistentVolume no longer exists');
     else if (phase !== 'Bound') continue;
     else if (isTerminating(claim)) missing.set(keyOf(claim), BEING_DELETED);
     else if (claim.metadata.annotations?.[INCOMPLETE]) onFailure([claim], beingRestored(claim));
-    else readable.push(claim);
+    else if (hasValidExclusions(claim, onFailure)) readable.push(claim);
   }
   // Otherwise this work would lengthen the time for which a member is stopped.
   if (withoutSnapshots) output.idleWork?.start();
+  const copy = async (claims: readonly PersistentVolumeClaim[]) => {
+    const backUp = withoutSnapshots ? backUpWithoutSnapshots : backUpRunning;
+    await backUp(cluster, { ...wanted, claims, onFailure }, work).catch(async (error: unknown) => {
+      onFailure(claims, error);
+      await discardVolumes(output, claims);
+    });
+  };
+  for (const claims of byNamespace(readable)) await copy(claims);
   for (const claims of byNamespace(readable)) {
-    const namespace = { claims, objects, output, onFailure, mayOmit, hooks };
-    if (withoutSnapshots) await backUpWithoutSnapshots(cluster, namespace, work);
-    else await backUpRunning(cluster, namespace, work).catch((error) => onFailure(claims, error));
+    const again = claimsBeside([...mayPass], claimUsers(claims, { objects, pods: [] }));
+    if (again.length === 0) continue;
+    for (const key of again.map(keyOf)) {
+      if (missing.has(key)) work.warn(`trying PVC ${key} again: ${missing.get(key)}`);
+      missing.delete(key);
+    }
+    await Promise.all(output.cleanups ?? []);
+    await discardVolumes(output, again);
+    await copy(again);
   }
   return missing;
+}
+
+/** After a hook has failed, only its author knows whether it may run again. */
+const isLasting = (error: unknown) =>
+  error instanceof OrdinalError &&
+  (error.code === 'ORD_BACKUP_HOOK' || error.action === WITHOUT_SNAPSHOTS);
+
+function hasValidExclusions(claim: PersistentVolumeClaim, onFailure: OnFailure): boolean {
+  try {
+    excludedPaths(claim);
+    return true;
+  } catch (error) {
+    onFailure([claim], error);
+    return false;
+  }
 }
 
 /** Also those that do not exist yet. Their state is the one that the restore is meant to end. */
@@ -117,11 +159,21 @@ const concernsVolume = (error: unknown) =>
  * directly. That is never done under a running member: a database would not recover from such a
  * copy.
  */
-async function backUpRunning(cluster: OpenCluster, namespace: NamespaceBackup, work: Work) {
+async function backUpRunning(
+  cluster: OpenCluster,
+  namespace: NamespaceBackup & Pick<ClaimsBackup, 'allowDowntime'>,
+  work: Work,
+) {
   const { claims, objects, output, onFailure, hooks } = namespace;
   const classes = snapshotClasses(cluster.client);
   const [fromSnapshots, direct]: [PersistentVolumeClaim[], PersistentVolumeClaim[]] = [[], []];
-  for (const claim of claims) {
+  const without: PersistentVolumeClaim[] = [];
+  for (const claim of namespace.allowDowntime ? claims : [])
+    if (typeof (await classes.ofClaim(claim)) === 'string') without.push(claim);
+  const stopped = claimsBeside(without, claimUsers(claims, { objects, pods: [] }));
+  if (stopped.length > 0)
+    await backUpWithoutSnapshots(cluster, { ...namespace, claims: stopped }, work);
+  for (const claim of claims.filter((one) => !stopped.includes(one))) {
     const found = await classes.ofClaim(claim);
     const isDoubtful = typeof found === 'string' || found.isGuess === true;
     if (isDoubtful && !isOfRunningMember(claim, objects)) direct.push(claim);
@@ -130,7 +182,9 @@ async function backUpRunning(cluster: OpenCluster, namespace: NamespaceBackup, w
   }
   const cleanup =
     fromSnapshots.length > 0
-      ? await backUpFromSnapshots(cluster, { ...namespace, claims: fromSnapshots }, work)
+      ? await backUpFromSnapshots(cluster, { ...namespace, claims: fromSnapshots }, work).catch(
+          (error: unknown) => onFailure(fromSnapshots, error),
+        )
       : undefined;
   // A quota may not allow the next helper pod until the last one is gone.
   if (direct.length === 0 && cleanup && output.cleanups) output.cleanups.push(cleanup.done);

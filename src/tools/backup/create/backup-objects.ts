@@ -25,6 +25,7 @@ import { readRollouts } from '../objects/rollouts.ts';
 import { CLAIM_SUBJECT, otherKindHint, type SetName } from '../objects/set-name.ts';
 import { isMemberClaim, isSet } from '../objects/set-objects.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
+import { EXCLUDE, isExcluded } from '../plan/excluded-claims.ts';
 
 /** Annotations that `ordinal move` writes on the sets at both ends. */
 const MOVE = 'ordinal.dev/move';
@@ -83,6 +84,7 @@ export async function backupObjects(
       ...rollouts.notes,
       ...divided.map(dividedNote),
       ...read.objects.flatMap(volumeNote),
+      ...objects.filter(isClaim).flatMap(exclusionNote),
     ],
     divided: divided.flatMap((set) => {
       const { cluster: own, division } = set.status ?? {};
@@ -135,6 +137,13 @@ const dividedNote = (set: AnySet): LeftOut => ({
   what: titleOf(set),
   reason: `${nameOf(set)} has members in other clusters, whose data needs a backup in each of them`,
 });
+
+function exclusionNote(claim: KubernetesObject): LeftOut[] {
+  const value = claim.metadata.annotations?.[EXCLUDE]?.trim();
+  if (!value || /^false$/i.test(value)) return [];
+  const reason = `its annotation ${EXCLUDE} leaves out ${isExcluded(claim) ? 'all its data' : value}`;
+  return [{ what: `excluded data of ${titleOf(claim)}`, reason }];
+}
 
 function volumeNote(object: KubernetesObject): LeftOut[] {
   if (!isVolume(object)) return [];

@@ -20,20 +20,19 @@ import { claimGroups } from './claim-groups.ts';
 import { claimUsers, type ClaimUser } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { omissionTime } from './omitted-files.ts';
-import type { PartWriterOptions } from './part-writer.ts';
+import type { BackupOutput } from './part-writer.ts';
 import type { BackupHooks } from './plan-hooks.ts';
 import { deleteRetainedCopies, stopRetainingVolumes } from './retained-copies.ts';
 import { volumeNamesOf, type Temporary } from './retained-copies.ts';
 import { copyName, readerOf, Readers } from './snapshot-readers.ts';
 import { copyOf, planSnapshots, takeSnapshots, type ClaimSnapshot } from './snapshots.ts';
 import type { OnFailure } from './snapshots.ts';
-import { writeVolumes } from './write-volumes.ts';
 
 export interface NamespaceBackup {
   readonly claims: readonly PersistentVolumeClaim[];
   /** All objects of the backup. */
   readonly objects: readonly KubernetesObject[];
-  readonly output: PartWriterOptions;
+  readonly output: BackupOutput;
   readonly onFailure: OnFailure;
   readonly hooks: BackupHooks;
   /** Snapshots may omit files that the last backup has. Then it may throw OmittedFileNeeded. */
@@ -54,7 +53,7 @@ export async function backUpFromSnapshots(
   const { client } = cluster;
   const namespace = namespaceOf(claims[0] ?? {});
   const users = claimUsers(claims, { objects, pods: await listPods(client, namespace) });
-  const [first] = users.map((user) => readerOf(cluster, user));
+  const [first] = users.map((user) => readerOf(cluster, user, output.volumes.helper));
   if (!first) return undefined;
   const plan = await planSnapshots(client, claimGroups(claims, objects));
   const omitsUnchangedSince = mayOmit ? await omissionTime(claims, output.earlier) : undefined;
@@ -69,7 +68,7 @@ export async function backUpFromSnapshots(
     template.spec?.containers[0]?.image === 'host'
       ? undefined
       : withHelper(cluster, { request: { ...first, owner: job.owner }, work: untilFailure }, skip);
-  const readers = new Readers(cluster, job, work);
+  const readers = new Readers(cluster, { job, needs: output.volumes.helper }, work);
   const onRequested = () => {
     // A quota may not allow this pod beside the trial. It stays pending until its PVCs exist.
     const early = trial ? Promise.resolve() : readers.prepare(users[0]!);
@@ -122,7 +121,7 @@ interface MemberSnapshots {
   readonly readers: Readers;
   readonly job: LeasedJob;
   readonly omitsUnchangedSince: number | undefined;
-  readonly output: PartWriterOptions;
+  readonly output: BackupOutput;
   /** Receives the volumes of the copies. */
   readonly temporary: Temporary;
 }
@@ -140,8 +139,8 @@ async function readSnapshots(cluster: OpenCluster, member: MemberSnapshots, work
   const provisioned = await volumeNamesOf(cluster.client, namespace, copyNames);
   temporary.volumes.push(...provisioned);
   await stopRetainingVolumes(cluster.client, provisioned);
-  const mounted = { claims: user.claims, snapshotMs: job.createdMs, omitsUnchangedSince, output };
-  await writeVolumes(helper, mounted, work);
+  const mounted = { claims: user.claims, snapshotMs: job.createdMs, omitsUnchangedSince };
+  await output.volumes.write(helper, mounted, work);
 }
 
 /** The sets of one operator's object count as one application. */

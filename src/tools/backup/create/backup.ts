@@ -14,7 +14,7 @@ import { withFullSnapshotsIfNeeded } from './omitted-files.ts';
 import { restoreHookWarnings } from '../objects/restore-hooks.ts';
 import { explainFullTarget } from '../storage/full-target.ts';
 import { openPlace } from '../storage/open-place.ts';
-import type { PartWriterOptions } from './part-writer.ts';
+import type { BackupOutput } from './part-writer.ts';
 import type { BackupHooks } from './plan-hooks.ts';
 import { refuseReplacedClaims } from './record-history.ts';
 import type { RetentionPolicy } from '../retention/retention.ts';
@@ -22,16 +22,21 @@ import { isSetName, readSubject, setKeyOf } from '../objects/set-name.ts';
 import { coveredScopes } from '../objects/named-objects.ts';
 import { writeBackup, type BackupContent } from './write-backup.ts';
 import { startingAgain } from '../../../core/volume-copy/start-again.ts';
+import { keyOf, uidOf } from '../../../core/api/meta/object.ts';
+import { isClaim } from '../objects/stored-objects.ts';
+import { withoutCredentials } from './without-credentials.ts';
 
 export interface BackupOptions
   extends Partial<Work>, EncryptionOptions, RetentionPolicy, BackupHooks {
-  /** A file, a folder, or `s3://bucket/prefix`. */
+  /** A file, a folder, `s3://bucket/prefix` or `restic:REPOSITORY`. */
   readonly to: string;
   /** `sts/web`, `mongodb/shop`, `deploy/web`, `release/shop` or `ns/shop`. Default: everything. */
   readonly set?: string | undefined;
   /** Stop one member at a time to copy its volumes, instead of taking snapshots. */
   readonly withoutSnapshots?: boolean | undefined;
-  /** As `process.env`: has the address and the credentials of S3. */
+  /** Do so only where a volume cannot have snapshots. */
+  readonly allowDowntime?: boolean | undefined;
+  /** As `process.env`: has the address and the credentials of S3, and the variables of restic. */
   readonly environment?: Environment;
 }
 
@@ -45,6 +50,8 @@ export interface BackupResult {
   readonly seconds: number;
   /** What could not be read. If this is not empty, the backup is partial. */
   readonly leftOut: readonly LeftOut[];
+  /** The UIDs of the PVCs whose data is complete in the backup. */
+  readonly claims: readonly string[];
 }
 
 /** Throws OrdinalError, and then leaves nothing behind. A partial backup does not throw. */
@@ -63,28 +70,35 @@ async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: Wo
       'name the folder or bucket that contains it; a new backup gets a name of its own';
     throw new OrdinalError('ORD_BACKUP_NAME', `${target} is the name of a backup`, { action });
   }
-  const { objects, notes, divided, ...read } = await backupObjects(cluster, set);
+  const { objects, notes, divided, ...read } = withoutCredentials(
+    await backupObjects(cluster, set),
+    options,
+  );
   for (const { what, reason } of notes) work.warn(`${what}: ${reason}`);
   for (const warning of restoreHookWarnings(objects)) work.warn(warning);
   const startMs = steadyMs(systemClock);
-  const leftOut = [...read.leftOut];
-  const collect = async (output: PartWriterOptions, mayOmit: boolean): Promise<BackupContent> => {
+  let [leftOut, stored]: [LeftOut[], string[]] = [[], []];
+  const collect = async (output: BackupOutput, mayOmit: boolean): Promise<BackupContent> => {
     const readFacts = () =>
       set && readNamespaceFacts(cluster.client, { namespace: set.namespace, stored: objects });
     const facts = output.idleWork?.add(readFacts) ?? readFacts;
-    const withoutSnapshots = options.withoutSnapshots === true;
     const continuesAfterFailure = !set || set.kind === 'Namespace';
     const claims = {
       objects,
       output,
       mayOmit,
-      withoutSnapshots,
+      withoutSnapshots: options.withoutSnapshots === true,
+      allowDowntime: options.allowDowntime === true,
       continuesAfterFailure,
       hooks: options,
     };
     const missing = await backUpClaims(cluster, claims, work);
     await refuseReplacedClaims(cluster.client, objects);
-    for (const [key, reason] of missing) leftOut.push({ what: `data of PVC ${key}`, reason });
+    const unread = [...missing].map(([key, reason]) => ({ what: `data of PVC ${key}`, reason }));
+    leftOut = [...read.leftOut, ...unread, ...output.gaps.values()];
+    const isStored = (key: string) =>
+      output.measures.has(key) && !output.gaps.has(key) && !missing.has(key);
+    stored = objects.filter((one) => isClaim(one) && isStored(keyOf(one))).map(uidOf);
     for (const { what, reason } of leftOut) work.warn(`left out: ${what}: ${reason}`);
     const details = {
       ...(notes.length > 0 && { notes }),
@@ -103,7 +117,7 @@ async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: Wo
     throw explainFullTarget(error, target);
   });
   const seconds = (steadyMs(systemClock) - startMs) / 1000;
-  return { ...written, objects: objects.length, seconds, leftOut };
+  return { ...written, objects: objects.length, seconds, leftOut, claims: stored };
 }
 
 /** A backup that starts again would print its warnings again. */

@@ -12,28 +12,22 @@ import type { Encryption } from '../format/encryption.ts';
 import { PartCutter } from '../format/part-cutter.ts';
 import type { Earlier, EarlierSegment, Fingerprint } from '../format/volume-index.ts';
 import type { IndexedPart, IndexedSegment } from '../format/volume-index.ts';
-import type { VolumeMeasure } from '../format/volume-record.ts';
+import type { Tally, VolumeWriter } from '../format/volume-data.ts';
 import type { IdleWork } from './idle-work.ts';
 
 /** Each is in memory, with at most 16 MiB. */
 const WRITES_MAX = 4;
 
-export interface Written {
-  /** Of the parts, compressed. */
-  bytes: number;
-  /** Of those that had to be written. */
-  newBytes: number;
+export interface BackupOutput extends PartWriterOptions {
+  readonly volumes: VolumeWriter;
 }
 
-export interface PartWriterOptions {
+export interface PartWriterOptions extends Tally {
   readonly draft: BackupDraft;
   readonly earlier: Earlier | undefined;
   readonly encryption: Encryption | undefined;
   /** Receives the digests of a volume's files when the volume is complete. */
   readonly sums: Map<string, string>;
-  readonly written: Written;
-  /** Receives the size of each complete volume, by `namespace/name`. */
-  readonly measures: Map<string, VolumeMeasure>;
   /** To be started when the backup begins to wait for the cluster. */
   readonly idleWork?: IdleWork;
   /** Receives what may run beside the last steps of the backup. The backup waits for it. */

@@ -1,4 +1,5 @@
 // In which order a backup without snapshots copies members, and what it cannot promise. Pure.
+import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { controllerOf, keyOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import type { ClaimUser } from '../objects/claim-users.ts';
@@ -23,6 +24,18 @@ export function applicationsOf(users: readonly ClaimUser[]): Application[] {
 function titleOf({ set }: SetMember): string {
   const owner = controllerOf(set);
   return owner ? `${owner.kind} ${namespaceOf(set)}/${owner.name}` : `${set.kind} ${keyOf(set)}`;
+}
+
+/** The PVCs of all applications that use one of these, which have to be copied together. */
+export function claimsBeside(
+  some: readonly PersistentVolumeClaim[],
+  users: readonly ClaimUser[],
+): PersistentVolumeClaim[] {
+  const groups = [
+    ...applicationsOf(users).map(({ members }) => members.flatMap(({ claims }) => claims)),
+    ...users.filter(({ set }) => !set).map(({ claims }) => claims),
+  ];
+  return groups.filter((claims) => claims.some((claim) => some.includes(claim))).flat();
 }
 
 /** The highest ordinal first, because a leader that was not recognized is most often the first. */

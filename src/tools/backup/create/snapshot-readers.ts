@@ -2,7 +2,7 @@
 import { namespaceOf } from '../../../core/api/meta/object.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { createHelper, mountAll } from '../../../core/volume-copy/helper-job.ts';
-import type { Helper, HelperRequest } from '../../../core/volume-copy/helper-job.ts';
+import type { Helper, HelperNeeds, HelperRequest } from '../../../core/volume-copy/helper-job.ts';
 import type { LeasedJob } from '../../../core/volume-copy/leased-job.ts';
 import { runningUserOf } from '../../../core/volume-copy/running-user.ts';
 import type { Work } from '../../../core/volume-copy/work.ts';
@@ -11,8 +11,13 @@ import { mountsOf, type ClaimUser } from '../objects/claim-users.ts';
 /** The name of a PVC that the helper of this Job mounts. */
 export const copyName = (job: string, at: number) => `${job}-${at}`;
 
-export function readerOf(cluster: OpenCluster, { member, claims }: ClaimUser): HelperRequest {
+export function readerOf(
+  cluster: OpenCluster,
+  { member, claims }: ClaimUser,
+  needs: HelperNeeds,
+): HelperRequest {
   return {
+    ...needs,
     namespace: namespaceOf(claims[0] ?? {}),
     member,
     // The snapshots of node-local drivers can be restored on their own node only.
@@ -25,12 +30,18 @@ export function readerOf(cluster: OpenCluster, { member, claims }: ClaimUser): H
 export class Readers {
   readonly #cluster: OpenCluster;
   readonly #job: LeasedJob;
+  readonly #needs: HelperNeeds;
   readonly #work: Work;
   #current: { readonly user: ClaimUser; readonly helper: Promise<Helper | undefined> } | undefined;
   #count = 0;
 
   /** `job` owns the helpers. */
-  constructor(cluster: OpenCluster, job: LeasedJob, work: Work) {
+  constructor(
+    cluster: OpenCluster,
+    { job, needs }: { job: LeasedJob; needs: HelperNeeds },
+    work: Work,
+  ) {
+    this.#needs = needs;
     this.#cluster = cluster;
     this.#job = job;
     this.#work = work;
@@ -61,7 +72,7 @@ export class Readers {
       claim: copyName(name, at),
     }));
     const volumes = mountAll(copies, { readOnly: true });
-    const request = { ...readerOf(this.#cluster, user), name, owner, volumes };
+    const request = { ...readerOf(this.#cluster, user, this.#needs), name, owner, volumes };
     const helper = createHelper(this.#cluster, request, this.#work);
     this.#current = { user, helper: helper.catch(() => undefined) };
     return helper;

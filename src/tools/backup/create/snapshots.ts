@@ -46,7 +46,7 @@ const MISCONFIGURED = /snapshot ?class|CSI PersistentVolumeSource/i;
 /** A snapshot controller takes up a new snapshot within seconds. */
 const UNHEARD_MS = 60_000;
 
-const WITHOUT_SNAPSHOTS =
+export const WITHOUT_SNAPSHOTS =
   'use --without-snapshots, which stops one member at a time to copy its volumes';
 
 /** PVCs of one set, which should be from one moment, or a single PVC. */

@@ -1,6 +1,6 @@
 // Stops a member by an eviction, within its quorum and PodDisruptionBudgets. The anti-affinity of a
 // helper pod keeps its successor pending, so the member returns by itself if the command is killed.
-import type { Pod } from '../../../core/api/generated/types.ts';
+import type { LabelSelector, Pod } from '../../../core/api/generated/types.ts';
 import { namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import {
   ignoring,
@@ -17,7 +17,7 @@ import { formatTime } from '../../../core/base/pure/time.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { OUTAGE_MS_MAX } from '../../../core/client/outage.ts';
 import { untilSeen } from '../../../core/client/until-seen.ts';
-import type { Member } from '../../../core/volume-copy/plan/member.ts';
+import { POD_NAME_LABEL, type Member } from '../../../core/volume-copy/plan/member.ts';
 import { OUTGOING } from '../../../core/volume-copy/plan/placement.ts';
 import { timeoutOf, type Work } from '../../../core/volume-copy/work.ts';
 import { listPods } from '../objects/list-pods.ts';
@@ -25,7 +25,7 @@ import { LeaderChanged, type Leadership } from './leadership.ts';
 import { isRefusalFinal, stopVerdict, works } from './plan-stop.ts';
 
 /** Even a refusal that looks final may end, as when an operator changes its budget. */
-const REFUSED_MS_MAX = 8000;
+export const REFUSED_MS_MAX = 8000;
 const REPORT_AFTER_MS = 3000;
 /** After an outage, the helper may outlive its removal, or the scheduler may still see it. */
 const WAKE_EVERY_MS = 20_000;
@@ -36,21 +36,38 @@ interface Stopping {
   readonly leadership: Leadership;
 }
 
+export interface Stoppable {
+  /** The labels of the pods that must not start during the copy. */
+  readonly blocks: LabelSelector;
+  /** The mark exempts the present pods from the helper's anti-affinity. */
+  whileMarked(action: () => Promise<void>): Promise<void>;
+  stop(): Promise<void>;
+  checkStillStopped(): Promise<void>;
+  awaitReturn(signal?: AbortSignal): Promise<void>;
+}
+
+export async function markOutgoing({ client }: OpenCluster, pod: Pod, isOutgoing: boolean) {
+  const { namespace = '', name = '', uid } = pod.metadata;
+  const body = { metadata: { uid, labels: { [OUTGOING]: isOutgoing ? 'true' : null } } };
+  const isReplaced = (error: unknown) => isNotFound(error) || isConflict(error);
+  const api = client.resource(pods);
+  const present = await api.get({ namespace, name }).catch(ignoring(isNotFound));
+  if (present?.metadata.uid !== uid) return;
+  await api.patch({ namespace, name }, { type: 'merge', body }).catch(ignoring(isReplaced));
+}
+
 export function stoppableMember(
   cluster: OpenCluster,
   { set, member, leadership }: Stopping,
   work: Work,
-) {
+): Stoppable {
   const api = cluster.client.resource(pods);
   const name = { namespace: namespaceOf(set), name: member.name };
   const read = async () => await api.get(name).catch(ignoring(isNotFound));
   const isOutgoing = (pod: Pod | undefined) => !!pod && uidOf(pod) === uidOf(member.pod ?? {});
   const waiting = { signal: work.signal, timeoutMs: timeoutOf(work) };
-  const mark = async (value: string | null) => {
-    if (!isOutgoing(await read())) return;
-    const body = { metadata: { uid: uidOf(member.pod ?? {}), labels: { [OUTGOING]: value } } };
-    const isReplaced = (error: unknown) => isNotFound(error) || isConflict(error);
-    await api.patch(name, { type: 'merge', body }).catch(ignoring(isReplaced));
+  const mark = async (isMarked: boolean) => {
+    if (member.pod) await markOutgoing(cluster, member.pod, isMarked);
   };
   const checkStillStopped = async () => {
     if (!(await read())?.spec?.nodeName) return;
@@ -65,13 +82,13 @@ export function stoppableMember(
     await requestEviction(cluster, pod, { resourceVersion: pod.metadata.resourceVersion });
   };
   return {
-    /** The mark exempts the present pod from the helper's anti-affinity. */
-    async whileMarked(action: () => Promise<void>) {
-      await mark('true');
+    blocks: { matchLabels: { [POD_NAME_LABEL]: member.name } },
+    async whileMarked(action) {
+      await mark(true);
       try {
         await action();
       } finally {
-        await mark(null).catch(() => {});
+        await mark(false).catch(() => {});
         await wakeSuccessor().catch(() => {});
       }
     },
@@ -166,7 +183,7 @@ async function liftProtection({ client }: OpenCluster, set: AnySet, pod: Pod): P
 }
 
 /** Returns the reason if a PodDisruptionBudget forbids it. */
-async function requestEviction(
+export async function requestEviction(
   { client }: OpenCluster,
   pod: Pod,
   preconditions = {},

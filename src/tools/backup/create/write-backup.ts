@@ -36,7 +36,7 @@ import { openEncryption, type Encryption, type EncryptionOptions } from '../form
 import { fieldOwners } from '../format/field-owners.ts';
 import { groupKindOf, isClaim, portable } from '../objects/stored-objects.ts';
 import type { NamespaceFacts } from '../objects/namespace-facts.ts';
-import type { PartWriterOptions, Written } from './part-writer.ts';
+import type { BackupOutput, PartWriterOptions } from './part-writer.ts';
 import { warnOfBreaks, withHistory } from './record-history.ts';
 import { describeRelated } from '../retention/read-history.ts';
 import { removeOld } from '../retention/remove-old.ts';
@@ -45,6 +45,8 @@ import { isSet } from '../objects/set-objects.ts';
 import { IdleWork } from './idle-work.ts';
 import type { Earlier } from '../format/volume-index.ts';
 import type { VolumeMeasure } from '../format/volume-record.ts';
+import type { Tally } from '../format/volume-data.ts';
+import { archiveWriter } from './write-volumes.ts';
 
 export interface BackupContent {
   readonly objects: readonly KubernetesObject[];
@@ -61,7 +63,7 @@ export interface NewBackup extends EncryptionOptions, RetentionPolicy {
   /** As in `BackupInfo`; undefined for a backup of everything. */
   readonly set: string | undefined;
   /** Writes the data of the volumes to `output`, and returns what else the backup contains. */
-  collect(output: PartWriterOptions): Promise<BackupContent>;
+  collect(output: BackupOutput): Promise<BackupContent>;
 }
 
 /** If it throws, nothing of the new backup is left in the place. */
@@ -69,9 +71,9 @@ export async function writeBackup(
   place: BackupPlace,
   wanted: NewBackup,
   work: Work,
-): Promise<Written & { readonly name: string }> {
+): Promise<Tally['written'] & { readonly name: string }> {
   const { cluster, set } = wanted;
-  const encryption = await openEncryption(wanted);
+  const encryption = await encryptionFor(place, wanted);
   const created = new Date(systemClock.now()).toISOString();
   const [here, names] = await Promise.all([
     identityOf(cluster.client, set?.split('/')[0]),
@@ -100,15 +102,18 @@ export async function writeBackup(
     written,
     sums: new Map<string, string>(),
     measures: new Map<string, VolumeMeasure>(),
+    gaps: new Map<string, LeftOut>(),
     idleWork,
     cleanups: [] as Promise<void>[],
     onVolume: stopChecking,
   };
+  const volumes = place.engine?.writer(name, output, cluster) ?? archiveWriter(output);
   let info: BackupInfo;
   let related: DescribedBackup[];
   try {
-    const content = await wanted.collect(output);
-    info = describe(content, { created, set, here, encryption });
+    const content = await wanted.collect({ ...output, volumes });
+    const stored = await volumes.complete();
+    info = { ...describe(content, { created, set, here, encryption }), ...stored };
     related = await describeEarlier();
     const history = { ...content, ...output, name, info, earlier: related };
     if (!info.previous) info = await withHistory(place, history);
@@ -128,7 +133,14 @@ export async function writeBackup(
   }
   warnOfBreaks({ name, info, earlier: related }, work);
   await removeOld(place, { name, info, here, policy: wanted }, work);
-  return { name, ...written };
+  return { name, bytes: written.bytes, newBytes: Math.min(written.newBytes, written.bytes) };
+}
+
+async function encryptionFor(place: BackupPlace, options: EncryptionOptions) {
+  const encryption = await openEncryption(options);
+  if (!encryption || !place.engine) return encryption;
+  const message = 'restic encrypts a backup with its password, and takes no age keys';
+  throw new OrdinalError('ORD_RESTIC', message, { action: 'omit the recipients' });
 }
 
 interface Circumstances {

@@ -1,4 +1,4 @@
-// Writes the volumes that a helper pod has mounted into a backup.
+// Writes the volumes that a helper pod has mounted into a backup in the plain format.
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { LOCAL_PROVISIONER } from '../../../core/api/storage/volume-disk.ts';
@@ -7,7 +7,7 @@ import { checkTools, readArchive } from '../../../core/volume-copy/volume-archiv
 import type { Work } from '../../../core/volume-copy/work.ts';
 import { dataKindOf } from '../objects/claim-users.ts';
 import { OmittedFileNeeded } from './omitted-files.ts';
-import { PartWriter, type PartWriterOptions } from './part-writer.ts';
+import { PartWriter, type BackupOutput, type PartWriterOptions } from './part-writer.ts';
 import { driverOf } from './snapshot-classes.ts';
 import { indexFile, volumesOf } from '../format/backup-format.ts';
 import { fingerprinter, readIndex } from '../format/volume-index.ts';
@@ -18,29 +18,36 @@ import {
   type WrittenVolume,
 } from './write-segments.ts';
 import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
+import type { MountedClaims, VolumeWriter } from '../format/volume-data.ts';
+import { excludedPaths } from '../objects/exclusions.ts';
 
-export interface MountedClaims {
-  /** In the order of their mounts. */
-  readonly claims: readonly PersistentVolumeClaim[];
-  /** By the cluster's clock, not later than their snapshots. Absent: they are the live volumes. */
-  readonly snapshotMs?: number;
-  /** What the snapshots were requested with. */
-  readonly omitsUnchangedSince?: number | undefined;
-  readonly output: PartWriterOptions;
-}
+export const archiveWriter = (output: PartWriterOptions): VolumeWriter => ({
+  helper: {},
+  check: async (shell, claims) => void (await checkTools(shell, claims.map(dataKindOf))),
+  write: (shell, mounted, work) => writeVolumes(shell, { ...mounted, output }, work),
+  discard: (claims) => discardArchives(output, claims),
+  complete: async () => ({}),
+});
 
 /** A volume that fails leaves nothing in the backup. */
 export async function writeVolumes(
   shell: Shell,
-  { claims, snapshotMs, omitsUnchangedSince, output }: MountedClaims,
+  wanted: MountedClaims & { readonly output: PartWriterOptions },
   work: Work,
 ): Promise<void> {
+  const { claims, snapshotMs, omitsUnchangedSince, output } = wanted;
   const { earlier, encryption } = output;
   // The first volume is listed while the programs are checked. Without them, that fails unheard.
-  const listing =
-    claims[0] && dataKindOf(claims[0]) === 'tar'
-      ? listVolume(shell, { kind: 'tar', path: mountPathOf(0), claim: keyOf(claims[0]) }, work)
-      : undefined;
+  const places = claims.map((claim, index) => {
+    const excluded = wanted.ignoresExclusions ? [] : excludedPaths(claim);
+    return {
+      kind: dataKindOf(claim),
+      path: mountPathOf(index),
+      claim: keyOf(claim),
+      excluded,
+    } as const;
+  });
+  const listing = places[0]?.kind === 'tar' ? listVolume(shell, places[0], work) : undefined;
   listing?.catch(() => {});
   const { compression, canSelect } = await checkTools(shell, claims.map(dataKindOf));
   output.onVolume?.();
@@ -53,7 +60,7 @@ export async function writeVolumes(
     });
     const earlierSegments = await readIndex(earlier, volume, encryption !== undefined);
     const writer = new PartWriter({ volume, fingerprint, earlierSegments }, output);
-    const mounted = { ...packing, path: mountPathOf(index), claim: keyOf(claim) };
+    const mounted = { ...packing, ...places[index]! };
     // Ordinal's driver freezes the file system. The snapshots of others may contain data whose
     // change time was still in memory, or the reverse.
     const frozenMs = driverOf(claim) === LOCAL_PROVISIONER ? snapshotMs : undefined;
@@ -89,14 +96,25 @@ export async function writeVolumes(
 
 /** Takes complete volumes out of the backup, so that they can be written again. */
 export async function discardVolumes(
-  { draft, sums, measures }: PartWriterOptions,
+  { volumes, measures, gaps, written }: BackupOutput,
+  claims: readonly PersistentVolumeClaim[],
+): Promise<void> {
+  await volumes.discard(claims);
+  for (const key of claims.map(keyOf)) {
+    written.bytes -= measures.get(key)?.storedBytes ?? 0;
+    measures.delete(key);
+    gaps.delete(key);
+  }
+}
+
+async function discardArchives(
+  { draft, sums }: PartWriterOptions,
   claims: readonly PersistentVolumeClaim[],
 ): Promise<void> {
   const keys = new Set(claims.map(keyOf));
   for (const volume of volumesOf(sums)) {
     const key = `${volume.namespace}/${volume.claim}`;
     if (!keys.has(key)) continue;
-    measures.delete(key);
     for (const file of [...volume.files, indexFile(volume)]) {
       sums.delete(file);
       await draft.discard(file);

@@ -1,19 +1,17 @@
 // Finds a backup without a cluster, and reads the files of its volumes.
-import type { TarEntry } from '../../../core/archive/tar-entry.ts';
-import { TarReader } from '../../../core/archive/tar-reader.ts';
-import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
-import { decompress } from '../../../core/volume-copy/decompress.ts';
 import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
 import type { Work } from '../../../core/volume-copy/work.ts';
 import { volumeRecords } from '../create/volume-records.ts';
 import { describeBackups } from '../format/backup-description.ts';
-import { damaged, scopeName, scopeOf, type VolumeFiles } from '../format/backup-format.ts';
+import { scopeName, scopeOf, type VolumeFiles } from '../format/backup-format.ts';
 import type { DecryptionOptions } from '../format/encryption.ts';
 import { readBackup, type ReadBackup } from '../format/read-backup.ts';
 import { CLAIM_SUBJECT, otherSubject, setKeyOf } from '../objects/set-name.ts';
 import { openPlace, type OpenPlace } from '../storage/open-place.ts';
 import { bytesOf, isWithin, textOf, tidyPath } from './file-paths.ts';
+import type { Visitor } from './visit-archive.ts';
 
 export interface FileSource extends DecryptionOptions {
   readonly from: string;
@@ -23,25 +21,10 @@ export interface FileSource extends DecryptionOptions {
   /** Files or directories, such as `data-web-0/uploads`. Default: all. */
   readonly paths?: readonly string[] | undefined;
   readonly allowFailed?: boolean | undefined;
+  /** No visitor wants the data of a file. */
+  readonly isListing?: boolean;
   readonly environment?: Environment;
 }
-
-/** The paths have one character for each byte, and begin with the name of the PVC. */
-export interface StoredEntry extends Pick<TarEntry, 'type' | 'sparse' | 'linkName' | 'attributes'> {
-  readonly path: string;
-  /** The path of the volume's root directory. */
-  readonly root: string;
-  /** Undefined for a raw volume, whose size is known only when it has been read. */
-  readonly bytes: number | undefined;
-}
-
-export interface FileSink {
-  write(piece: Buffer): void;
-  end(): void;
-}
-
-/** Returns where the data of the entry goes, if it is wanted. */
-export type Visitor = (entry: StoredEntry) => FileSink | undefined;
 
 export interface BackupFiles {
   readonly backup: string;
@@ -77,8 +60,14 @@ export async function openFiles(source: FileSource, work: Work): Promise<BackupF
       const root = rootOf(volume);
       const own = paths.filter((path) => isWithin(path, root) || isWithin(root, path));
       if (paths.length > 0 && own.length === 0) continue;
-      const wanted = { root, paths: paths.length > 0 ? own : [root], unmatched, visitor };
-      await visitVolume({ backup, volume }, wanted, work);
+      const wanted = paths.length > 0 ? own : [root];
+      const begin: Visitor = (entry) => {
+        const matching = wanted.filter((path) => isWithin(entry.path, path));
+        for (const path of matching) unmatched.delete(path);
+        return matching.length > 0 ? visitor(entry) : undefined;
+      };
+      const needsData = !source.isListing;
+      await backup.reader.visit(volume, { root, paths: wanted, begin, needsData }, work);
     }
     return [...unmatched];
   };
@@ -125,85 +114,4 @@ function volumesIn(backup: ReadBackup, scope: string | undefined, namespace: str
     records.flatMap(({ claim, scopes }) => (scopes.includes(scope) ? claim : [])),
   );
   return volumes.filter((one) => claims.has(`${one.namespace}/${one.claim}`));
-}
-
-interface Wanted {
-  readonly root: string;
-  readonly paths: readonly string[];
-  readonly unmatched: Set<string>;
-  readonly visitor: Visitor;
-}
-
-const RAW_ATTRIBUTES = { mode: 0o600, uid: 0, gid: 0, mtime: '' };
-
-async function visitVolume(
-  { backup, volume }: { backup: ReadBackup; volume: VolumeFiles },
-  { root, paths, unmatched, visitor }: Wanted,
-  work: Work,
-): Promise<void> {
-  // Reading ends early when each path has turned out to be a file.
-  const open = new Set(paths);
-  let sink: FileSink | undefined;
-  const begin = (entry: StoredEntry) => {
-    const matching = paths.filter((path) => isWithin(entry.path, path));
-    for (const path of matching) unmatched.delete(path);
-    if (entry.type !== 'directory') open.delete(entry.path);
-    sink = matching.length > 0 ? visitor(entry) : undefined;
-  };
-  const end = () => {
-    sink?.end();
-    sink = undefined;
-  };
-  const reader = new TarReader({
-    entry({ name, size, ...rest }) {
-      const bytes = Number(rest.sparse?.['realsize'] ?? size);
-      begin({ ...rest, root, path: tidyPath(`${root}/${name}`), bytes });
-      if (size === 0) end();
-    },
-    data: (piece) => sink?.write(piece),
-    dataEnd: end,
-  });
-  const isRaw = volume.kind === 'raw';
-  if (isRaw)
-    begin({
-      root,
-      path: root,
-      type: 'file',
-      linkName: '',
-      attributes: RAW_ATTRIBUTES,
-      bytes: undefined,
-    });
-  const asDamage = (error: unknown) =>
-    damaged(
-      backup.name,
-      `the data of PVC ${volume.claim}`,
-      `cannot be read: ${errorMessage(error)}`,
-    );
-  try {
-    for await (const piece of piecesOf(backup.data(volume), volume, asDamage)) {
-      work.signal.throwIfAborted();
-      if (isRaw) sink?.write(piece);
-      else reader.write(piece);
-      if (open.size === 0 && !sink) return;
-    }
-    if (isRaw) end();
-    else reader.end();
-  } catch (error) {
-    // The reader of archives was made for images, and its errors say so.
-    throw error instanceof OrdinalError && error.code === 'ORD_IMAGE_LAYER'
-      ? asDamage(error)
-      : error;
-  }
-}
-
-async function* piecesOf(
-  parts: AsyncIterable<Buffer>,
-  { compression }: VolumeFiles,
-  asDamage: (error: unknown) => Error,
-): AsyncGenerator<Buffer> {
-  try {
-    yield* decompress(parts, compression);
-  } catch (error) {
-    throw error instanceof OrdinalError ? error : asDamage(error);
-  }
 }

@@ -2,7 +2,8 @@
 import { errorMessage, OrdinalError, systemErrorCode } from '../../../core/base/errors.ts';
 import type { Work } from '../../../core/volume-copy/work.ts';
 import { openFiles, visitSelected } from './backup-files.ts';
-import type { BackupFiles, FileSource, StoredEntry, Visitor } from './backup-files.ts';
+import type { BackupFiles, FileSource } from './backup-files.ts';
+import type { StoredEntry, Visitor } from './visit-archive.ts';
 import { textOf, tidyPath } from './file-paths.ts';
 import { Refusal, TargetFolder } from './target-folder.ts';
 

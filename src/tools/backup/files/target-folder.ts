@@ -4,7 +4,7 @@ import { closeSync, ftruncateSync, futimesSync, linkSync, lstatSync, mkdirSync }
 import { openSync, rmSync, symlinkSync, writeSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { systemErrorCode } from '../../../core/base/errors.ts';
-import type { FileSink, StoredEntry } from './backup-files.ts';
+import type { FileSink, StoredEntry } from './visit-archive.ts';
 import { staysInside, textOf } from './file-paths.ts';
 import { sparseWriter } from './sparse-file.ts';
 

@@ -69,9 +69,11 @@ export const isPartial = ({ leftOut = [] }: BackupInfo) => leftOut.length > 0;
 export const failureOf = ({ verifications = [] }: DescribedBackup, scope?: string) =>
   verifications.findLast((one) => one.failure !== undefined && (scope ?? one.scope) === one.scope);
 
-/** It has passed for this scope, or as a whole. */
+/** It has passed for this scope, or as a whole. A cluster is verified one namespace at a time. */
 export const isVerified = ({ name, verifications = [] }: DescribedBackup, scope: string) =>
-  verifications.some((one) => !one.failure && [scope, scopeOf(name)].includes(one.scope));
+  verifications.some(
+    (one) => !one.failure && (scope === 'all' || [scope, scopeOf(name)].includes(one.scope)),
+  );
 
 /** A backup to rely on, as far as its description shows. */
 export const isGood = (backup: DescribedBackup) =>

@@ -5,6 +5,7 @@ import { createHash } from 'node:crypto';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Compression, DataKind } from '../../../core/volume-copy/archive-scripts.ts';
 import type { Break, VolumeRecord } from './volume-record.ts';
+import type { ResticSnapshot } from './restic-snapshot.ts';
 
 export const SUMS_FILE = 'SHA256SUMS';
 export const INFO_FILE = 'backup.yaml';
@@ -30,6 +31,8 @@ export const ENCRYPTED_FORMAT = 3;
  */
 export const EXTENDED_FORMAT = 4;
 export const FORMATS = [FORMAT, RAW_FORMAT, ENCRYPTED_FORMAT, EXTENDED_FORMAT];
+/** restic has the volumes, and encrypts everything itself. */
+export const RESTIC_FORMAT = 5;
 export const ENCRYPTED = '.age';
 
 export const isEncrypted = ({ format, recipients }: BackupInfo) =>
@@ -77,6 +80,8 @@ export interface BackupInfo {
   readonly volumes?: readonly VolumeRecord[];
   /** Where the volumes of this or an earlier backup did not continue those before them. */
   readonly breaks?: readonly Break[];
+  /** The volumes of a backup in restic. */
+  readonly snapshots?: readonly ResticSnapshot[];
 }
 
 export interface ClusterIdentity {
@@ -117,7 +122,7 @@ export interface VolumeFiles {
   readonly claim: string;
   readonly kind: DataKind;
   readonly compression: Compression;
-  /** In order. */
+  /** In order. With restic, the ID of its snapshot. */
   readonly files: readonly string[];
   /** The size of these files. */
   readonly bytes?: number | undefined;
@@ -194,6 +199,15 @@ export function volumesOf(sums: Sums): VolumeFiles[] {
     }
   }
   return [...volumes.keys()].toSorted().flatMap((key) => volumes.get(key) ?? []);
+}
+
+/** The volumes of a backup in either format. */
+export function storedVolumes({ info, sums }: { info: BackupInfo; sums: Sums }): VolumeFiles[] {
+  const snapshots = info.snapshots?.map(({ claim: key, id, kind }): VolumeFiles => {
+    const [namespace = '', claim = ''] = key.split('/');
+    return { namespace, claim, kind, compression: 'zst', files: [id] };
+  });
+  return snapshots ?? volumesOf(sums);
 }
 
 /** As `sha256sum` writes and reads them. */

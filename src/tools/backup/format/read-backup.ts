@@ -7,7 +7,14 @@ import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
 import { describeBackups, readDescription } from './backup-description.ts';
 import type { DescribedBackup, Description } from './backup-description.ts';
 import { damaged, ENCRYPTED, FORMATS, isEncrypted, OBJECTS_FILE } from './backup-format.ts';
-import { NAMESPACE_FILE, OWNERS_FILE, scopeOf, sha256, volumesOf } from './backup-format.ts';
+import {
+  NAMESPACE_FILE,
+  OWNERS_FILE,
+  scopeOf,
+  sha256,
+  storedVolumes,
+  RESTIC_FORMAT,
+} from './backup-format.ts';
 import type { BackupInfo, VolumeFiles } from './backup-format.ts';
 import type { BackupPlace } from '../storage/backup-place.ts';
 import { identityOf, originOf } from './cluster-id.ts';
@@ -19,6 +26,8 @@ import { failureText, lastBackup, type Preferences } from '../retention/last-bac
 import { parseNamespaceFacts, type NamespaceFacts } from '../objects/namespace-facts.ts';
 import type { OpenPlace } from '../storage/open-place.ts';
 import { readVerifications } from './verifications.ts';
+import { archiveReader } from './archive-reader.ts';
+import type { VolumeReader } from './volume-data.ts';
 
 export interface ReadBackup {
   readonly name: string;
@@ -26,7 +35,8 @@ export interface ReadBackup {
   readonly objects: readonly KubernetesObject[];
   readonly volumes: readonly VolumeFiles[];
   readonly namespace?: NamespaceFacts | undefined;
-  /** The archive of a volume. Throws OrdinalError `ORD_BACKUP_DAMAGED`. */
+  readonly reader: VolumeReader;
+  /** The archive of a volume in the plain format. Throws OrdinalError `ORD_BACKUP_DAMAGED`. */
   data(volume: VolumeFiles): AsyncIterable<Buffer>;
 }
 
@@ -55,8 +65,11 @@ export async function readBackup(
   const description = await readDescription(place, name);
   if (!description) throw missing(`the backup ${name} does not exist or was never finished`);
   const { info, sums } = description;
-  if (!FORMATS.includes(info.format)) {
-    const action = 'use the version of Ordinal that wrote it, or a newer one';
+  if (!(place.engine ? [RESTIC_FORMAT] : FORMATS).includes(info.format)) {
+    const action =
+      info.format === RESTIC_FORMAT
+        ? 'its volumes are in restic, so name that location'
+        : 'use the version of Ordinal that wrote it, or a newer one';
     const message = `the backup ${name} has format ${info.format}, which this version does not support`;
     throw new OrdinalError('ORD_BACKUP_FORMAT', message, { action });
   }
@@ -71,13 +84,18 @@ export async function readBackup(
   const sizes = await place.sizes(name);
   const sizeOf = (files: readonly string[]) =>
     files.reduce((sum, file) => sum + (sizes.get(file) ?? 0), 0);
+  const data = ({ files }: VolumeFiles) => readAhead(files, read);
   return {
     name,
     info,
     objects: withFieldOwners(objects, parseOwners(owners.toString(), name)),
-    volumes: volumesOf(sums).map((volume) => ({ ...volume, bytes: sizeOf(volume.files) })),
+    volumes: storedVolumes(description).map((volume) => ({
+      ...volume,
+      bytes: sizeOf(volume.files),
+    })),
     namespace: facts && parseNamespaceFacts(facts.toString(), name),
-    data: ({ files }) => readAhead(files, read),
+    reader: place.engine?.reader({ name, info }) ?? archiveReader(name, data),
+    data,
   };
 }
 

@@ -1,6 +1,7 @@
 // What backup.yaml records about the volumes that a backup has read, and about breaks in their
 // history. It is never encrypted, because a nightly job has only the public key.
 import { isJsonObject } from '../../../core/api/meta/object.ts';
+import { isSnapshot } from './restic-snapshot.ts';
 
 export interface VolumeMeasure {
   /** Of its parts in the backup. */
@@ -78,5 +79,9 @@ const isBreak = (value: unknown) =>
   isListOf(value['losses'], isLoss);
 
 /** For the content of a backup.yaml, which anyone may have written. */
-export const hasValidHistory = ({ volumes = [], breaks = [] }: Readonly<Record<string, unknown>>) =>
-  isListOf(volumes, isRecord) && isListOf(breaks, isBreak);
+export const hasValidHistory = ({
+  volumes = [],
+  breaks = [],
+  snapshots = [],
+}: Readonly<Record<string, unknown>>) =>
+  isListOf(volumes, isRecord) && isListOf(breaks, isBreak) && isListOf(snapshots, isSnapshot);

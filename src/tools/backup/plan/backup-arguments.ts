@@ -13,6 +13,9 @@ export const BACKUP_FLAGS = [
   '--timeout <duration>',
   '-A, --all-namespaces',
   '--without-snapshots',
+  '--allow-downtime',
+  '--share-credentials',
+  '--cronjob <name>',
   '--before <command>',
   '--after <command>',
   '--container <name>',
@@ -37,7 +40,7 @@ export interface BackupArguments {
   /** Present if the first operand is the name of a subcommand. */
   readonly verb: BackupVerb | undefined;
   readonly operands: readonly string[];
-  readonly options: { namespace?: string; kubeconfig?: string; context?: string };
+  readonly options: { namespace?: string; kubeconfig?: string; context?: string; cronjob?: string };
 }
 
 /** Undefined if these words cannot take a backup, as with `--help` or an unknown option. */

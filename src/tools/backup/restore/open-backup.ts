@@ -7,7 +7,7 @@ import type { Environment } from '../../../core/client/connection/proxy.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { workOf, type Work } from '../../../core/volume-copy/work.ts';
 import { readDescription, type DescribedBackup } from '../format/backup-description.ts';
-import { scopeName, scopeOf, unlessDamaged, volumesOf } from '../format/backup-format.ts';
+import { scopeName, scopeOf, storedVolumes, unlessDamaged } from '../format/backup-format.ts';
 import type { DecryptionOptions } from '../format/encryption.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
 import { restoreHookWarnings } from '../objects/restore-hooks.ts';
@@ -108,7 +108,7 @@ async function scopeWithClaim({ place, backup }: OpenPlace, { namespace, name }:
     scopeOf(one) === 'all' || scopeOf(one).startsWith(`${namespace}.`);
   for (const one of (await place.list()).filter(isNear).toReversed()) {
     const description = await readDescription(place, one).catch(unlessDamaged);
-    const volumes = description && !description.info.previous ? volumesOf(description.sums) : [];
+    const volumes = description && !description.info.previous ? storedVolumes(description) : [];
     if (volumes.some((volume) => volume.namespace === namespace && volume.claim === name))
       return scopeOf(one);
   }
@@ -171,6 +171,6 @@ export function warnOfGaps({ name, info }: ReadBackup, { warn }: Work): void {
     warn(`the backup ${name} is partial; it lacks ${what}: ${reason}`);
   }
   for (const { what, reason } of info.notes ?? []) {
-    if (/^(rollout of|Helm release) /.test(what)) warn(`${what}: ${reason}`);
+    if (/^(rollout of|Helm release|excluded data of) /.test(what)) warn(`${what}: ${reason}`);
   }
 }

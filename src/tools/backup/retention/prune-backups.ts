@@ -22,7 +22,7 @@ export async function pruneBackups(
   options: PruneOptions,
   work: Work,
 ) {
-  if (backup !== undefined || !hasRules(options)) {
+  if (backup !== undefined || !(hasRules(options) || place.engine)) {
     const message = 'prune needs a whole folder or bucket, and at least one --keep option';
     const action = 'for example: ordinal backup prune SOURCE --keep 7 --dry-run';
     throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
@@ -30,7 +30,8 @@ export async function pruneBackups(
   const names = selectedNames(await place.list(), options);
   const [deleted, refused] = [new Set<string>(), new Set<string>()];
   const done: BackupInfo[] = [];
-  for (const { name, info } of (await describeBackups(place, names)).filter(isGood).toReversed()) {
+  const described = hasRules(options) ? await describeBackups(place, names) : [];
+  for (const { name, info } of described.filter(isGood).toReversed()) {
     if (!info || done.some((own) => isOfSameLine(info, own, recordedIdentity(own)))) continue;
     // No backup was just written, so nothing else shows that the one that stays can be read.
     if (!(await isIntact(place, name, work.signal))) {
@@ -47,6 +48,7 @@ export async function pruneBackups(
     deleted: [...deleted],
     kept: names.filter((name) => !deleted.has(name)),
     refused: [...refused],
+    repositories: options.dryRun ? undefined : await place.engine?.maintain(options.namespace),
   };
 }
 

@@ -3,10 +3,16 @@
 import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
-import type { Work } from '../../../core/volume-copy/work.ts';
+import { workOf, type Work } from '../../../core/volume-copy/work.ts';
 import { isGood, isPartial, readDescription } from '../format/backup-description.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
-import { scopeOf, type BackupInfo, type ClusterIdentity } from '../format/backup-format.ts';
+import {
+  scopeOf,
+  storedVolumes,
+  unlessDamaged,
+  type BackupInfo,
+  type ClusterIdentity,
+} from '../format/backup-format.ts';
 import { readIntact, type BackupPlace } from '../storage/backup-place.ts';
 import { originOf } from '../format/cluster-id.ts';
 import { heldBackups, lossText, releaseCommand } from './holds.ts';
@@ -14,6 +20,7 @@ import { describeRelated } from './read-history.ts';
 import {
   expiredBackups,
   hasRules,
+  lastWithData,
   type RetentionPolicy,
   PREVIOUS_DAYS,
   expiredPrevious,
@@ -47,7 +54,8 @@ export async function removeOld(place: BackupPlace, retention: Retention, work: 
         : 'which no --keep option keeps';
       work.warn(`${isDryRun ? 'would delete' : 'deleted'} the backup ${name}, ${reason}`);
     } catch (error) {
-      if (!(error instanceof OrdinalError) || error.code !== 'ORD_S3') throw error;
+      if (!(error instanceof OrdinalError) || !['ORD_S3', 'ORD_RESTIC'].includes(error.code))
+        throw error;
       refused.push(name);
       work.warn(`the old backup ${name} could not be deleted: ${errorMessage(error)}`);
     }
@@ -79,6 +87,7 @@ async function removable(
   if (expired.length === 0) return found;
   const lastVerified = ours.findLast((one) => isGood(one) && one.verifications?.length);
   const lastComplete = isPartial(own) ? await lastIntact(place, ours, signal) : undefined;
+  const lastCopies = lastWithData(ours);
   for (const backup of expired) {
     const { name } = backup;
     const hold = held.get(name);
@@ -91,6 +100,12 @@ async function removable(
     if (backup === lastComplete || backup === lastVerified) {
       const which = backup === lastComplete ? 'complete' : 'verified';
       warn(`the backup ${name} is kept, because it is the last ${which} one`);
+      continue;
+    }
+    if (lastCopies.has(backup)) {
+      warn(
+        `the backup ${name} is kept, because it is the last one of PVC ${lastCopies.get(backup)}`,
+      );
       continue;
     }
     if (related.some((one) => one.name > newest && one.info?.previous?.replacedBy === name)) {
@@ -118,6 +133,11 @@ export async function isIntact(
   for (const [file, digest] of description?.sums ?? []) {
     signal.throwIfAborted();
     if (!(await readIntact(place, { backup, file, digest }))) return false;
+  }
+  const reader = description && place.engine?.reader({ name: backup, info: description.info });
+  for (const volume of reader && description ? storedVolumes(description) : []) {
+    const isRead = await reader?.check(volume, workOf({ signal })).then(() => true, unlessDamaged);
+    if (!isRead) return false;
   }
   return description !== undefined;
 }

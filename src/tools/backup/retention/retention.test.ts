@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { staleBackups } from './backup-age.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
 import type { BackupInfo } from '../format/backup-format.ts';
-import { expiredBackups, expiredPrevious } from './retention.ts';
+import { expiredBackups, expiredPrevious, lastWithData } from './retention.ts';
 
 const on = (day: string, failure?: string): DescribedBackup => ({
   name: `2026${day}T020000.000Z-shop.db`,
@@ -45,4 +45,20 @@ test('replaced data expires after seven days, and only behind a good backup of i
   expect(expired({ previous }, at('09', { leftOut: [{ what: 'data', reason: '' }] }))).toBe(0);
   expect(expired({ previous, identity: { system: 'there' } })).toBe(0);
   expect(expired({ previous: { ...previous, isKept: true } })).toBe(0);
+});
+
+test('an application that keeps failing costs the cluster neither its history nor that data', () => {
+  const of = (day: string, info: object) => ({
+    name: `2026${day}T020000.000Z-all`,
+    info: info as BackupInfo,
+  });
+  const stored = of('0920', { volumes: [{ claim: 'shop/data', measure: {} }] });
+  const partial = {
+    leftOut: [{}],
+    claimsWithoutData: ['shop/data'],
+    volumes: [{ claim: 'shop/data' }],
+  };
+  const later = ['1001', '1031', '1101'].map((day) => of(day, partial));
+  expect(expiredBackups([stored, ...later], { keepMonthly: 2 })).toEqual([later[0]]);
+  expect([...lastWithData([stored, ...later])]).toEqual([[stored, 'shop/data']]);
 });

@@ -47,17 +47,35 @@ export function expiredBackups(
   const kept = new Set([...newestFirst.slice(0, count), ...working.slice(0, count)]);
   const sinceMs = timeOfName(newestFirst[0]?.name ?? '') - (policy.keepWithin ?? -1);
   for (const backup of backups) if (timeOfName(backup.name) >= sinceMs) kept.add(backup);
-  for (const [rule, periodOf] of Object.entries(PERIODS)) {
-    const periods = new Set<number>();
-    for (const backup of newestFirst.filter(isGood)) {
-      const period = periodOf(timeOfName(backup.name));
-      if (periods.has(period) || periods.size >= (policy[rule as keyof typeof PERIODS] ?? 0))
-        continue;
-      periods.add(period);
-      kept.add(backup);
-    }
-  }
+  // One application that keeps failing must not cost the others of a cluster their history.
+  const ofCluster = newestFirst.filter(({ name, info }) => info && scopeOf(name) === 'all');
+  for (const candidates of [newestFirst.filter(isGood), ofCluster])
+    for (const backup of lastOfPeriods(candidates, policy)) kept.add(backup);
   return backups.filter((backup) => !kept.has(backup));
+}
+
+function lastOfPeriods(newestFirst: readonly DescribedBackup[], policy: RetentionPolicy) {
+  return Object.entries(PERIODS).flatMap(([rule, periodOf]) => {
+    const last = new Map<number, DescribedBackup>();
+    for (const backup of newestFirst) {
+      const period = periodOf(timeOfName(backup.name));
+      if (!last.has(period)) last.set(period, backup);
+    }
+    return [...last.values()].slice(0, policy[rule as keyof typeof PERIODS] ?? 0);
+  });
+}
+
+/** For each PVC whose data the newest backup lacks, the last backup that has it. */
+export function lastWithData(backups: readonly DescribedBackup[]): Map<DescribedBackup, string> {
+  const has = (claim: string) => (one: DescribedBackup) =>
+    one.info?.volumes?.some((volume) => volume.claim === claim && volume.measure);
+  const lacking = backups.at(-1)?.info?.claimsWithoutData ?? [];
+  return new Map(
+    lacking.flatMap((claim) => {
+      const last = backups.findLast(has(claim));
+      return last ? [[last, claim] as const] : [];
+    }),
+  );
 }
 
 /** A wrong restore may be noticed only after a week. */

@@ -1,5 +1,7 @@
-// The interface between backups and the location that stores them: a folder, a file or a bucket.
+// The interface between backups and the location that stores them: a folder, a file, a bucket or
+// a restic repository.
 import { sha256, unlessDamaged } from '../format/backup-format.ts';
+import type { VolumeEngine } from '../format/volume-data.ts';
 
 export interface BackupPlace {
   /** The names of the finished backups, the oldest first. */
@@ -21,6 +23,8 @@ export interface BackupPlace {
   amend(backup: string, file: string, content: Buffer): Promise<void>;
   /** If this is interrupted, what is left does not count as a backup. */
   remove(backup: string): Promise<void>;
+  /** Absent: volumes are stored as archives among the files of a backup. */
+  readonly engine?: VolumeEngine;
 }
 
 export interface StoredFile {

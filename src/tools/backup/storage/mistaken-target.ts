@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { looksLikeObject } from '../plan/backup-arguments.ts';
+import { isRemote } from './open-place.ts';
 
 /** `gs://bucket`, `nas:/backups`, `user@host:backups`, and a URL that lacks its colon. */
 const REMOTE = /^([^/\\]+:|(s3|gs|https?)\/\/)/i;
@@ -20,13 +21,13 @@ function refusal(target: string, likeness: string, advice: string): OrdinalError
 }
 
 export function refuseRemoteTarget(target: string, warn: (message: string) => void): void {
-  if (target.startsWith('s3:') || !REMOTE.test(target) || LOCAL.test(target)) return;
+  if (isRemote(target) || !REMOTE.test(target) || LOCAL.test(target)) return;
   if (existsSync(target))
     return warn(`${target} is a folder on this machine, not a remote location`);
   throw refusal(
     target,
     'a remote location that Ordinal cannot write to',
-    'use s3://bucket/prefix, or mount the location and name its path',
+    'use s3://bucket/prefix or restic:REPOSITORY, or mount the location and name its path',
   );
 }
 

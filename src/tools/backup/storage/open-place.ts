@@ -9,6 +9,9 @@ import { isBackupName } from '../format/backup-format.ts';
 import type { BackupPlace } from './backup-place.ts';
 import { folderPlace } from './folder-place.ts';
 import { sparingFilePlace } from './spared-files.ts';
+import { workOf, type Work } from '../../../core/volume-copy/work.ts';
+import { isRestic } from '../plan/restic-names.ts';
+import { parseLocation } from '../restic/location.ts';
 
 const nowMs = () => systemClock.now();
 
@@ -19,14 +22,20 @@ export interface OpenPlace {
 }
 
 /**
- * `s3://bucket/prefix`, a folder, or a file; each may end with the name of a backup.
+ * `s3://bucket/prefix`, `restic:REPOSITORY`, a folder, or a file; each may end with the name of a
+ * backup.
  */
 export async function openPlace(
   words: string,
   environment: Environment,
-  patience?: Patience,
+  work?: Work,
 ): Promise<OpenPlace> {
-  if (words.startsWith('s3:')) return await openBucket(words, environment, patience);
+  if (words.startsWith('s3:')) return await openBucket(words, environment, work);
+  if (isRestic(words)) {
+    const { base, ...named } = parseLocation(words);
+    const { resticPlace } = await import('../restic/restic-place.ts');
+    return { place: await resticPlace(base, environment, work ?? workOf({})), ...named };
+  }
   const path = resolve(words);
   if (isBackupName(basename(path)) && !words.endsWith('.tar')) {
     const isInFile = statSync(dirname(path), { throwIfNoEntry: false })?.isFile();
@@ -35,6 +44,8 @@ export async function openPlace(
   }
   return { place: isFolder(words) ? folderPlace(path, nowMs) : sparingFilePlace(path, nowMs) };
 }
+
+export const isRemote = (words: string) => words.startsWith('s3:') || isRestic(words);
 
 /** A path that does not exist yet is a file if it has an extension. */
 export function isFolder(words: string): boolean {

@@ -32,10 +32,15 @@ export interface Isolation {
   readonly member: Member;
   /** The pods that may reach the API server. */
   readonly apiUsers: readonly LabelSelector[];
+  /** The labels of the helper pods, if they fetch the data from the storage. */
+  readonly fetchers?: Readonly<Record<string, string>> | undefined;
 }
 
 /** Creates the policy. Pods may reach each other and DNS, and nothing may reach them. */
-export async function isolate(client: Client, { scratch, apiUsers }: Isolation): Promise<void> {
+export async function isolate(
+  client: Client,
+  { scratch, apiUsers, fetchers }: Isolation,
+): Promise<void> {
   const { name: namespace, owner } = scratch;
   const inside = { matchExpressions: [{ key: OUTSIDE, operator: 'NotIn', values: [owner.uid] }] };
   const dns = { ports: ['UDP', 'TCP'].map((protocol) => ({ protocol, port: 53 })) };
@@ -52,6 +57,13 @@ export async function isolate(client: Client, { scratch, apiUsers }: Isolation):
     },
   };
   await client.resource(networkPolicies).create(policy);
+  if (fetchers) {
+    await client.resource(networkPolicies).create({
+      ...policy,
+      metadata: { namespace, name: 'ordinal-verify-storage' },
+      spec: { podSelector: { matchLabels: fetchers }, policyTypes: ['Egress'], egress: [{}] },
+    });
+  }
   for (const [index, selector] of apiUsers.entries()) {
     const matchExpressions = [...(selector.matchExpressions ?? []), ...inside.matchExpressions];
     await client.resource(networkPolicies).create({

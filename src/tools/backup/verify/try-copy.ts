@@ -48,7 +48,12 @@ export async function tryCopy(cluster: OpenCluster, attempt: Attempt, work: Work
       const action = "if an operator runs them, name the operator's object, such as mongodb/shop";
       throw new OrdinalError('ORD_VERIFY_INCONCLUSIVE', message, { action });
     }
-    const isolation = { scratch, member: withoutPlacement(member), apiUsers };
+    const isolation = {
+      scratch,
+      member: withoutPlacement(member),
+      apiUsers,
+      fetchers: backup.reader.helper.labels,
+    };
     await cutOff(cluster, { ...isolation, isChecked: !withoutIsolation }, work);
     const owners = [scratch.owner];
     try {

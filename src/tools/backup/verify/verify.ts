@@ -147,7 +147,7 @@ async function examine(
   report.notExamined =
     parts.notStarted.length > 0 ? [`not started: ${parts.notStarted.join(', ')}`] : [];
   for (const { object, volume } of parts.unused) {
-    for await (const _ of backup.data(volume!)) work.signal.throwIfAborted();
+    await backup.reader.check(volume!, work);
     report.notExamined.push(
       `no pod of the copy uses PVC ${nameOf(object)}, so only its checksums were checked`,
     );

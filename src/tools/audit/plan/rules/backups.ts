@@ -1,7 +1,7 @@
 // Finds volumes in use whose data has no backup, or only an old one.
 import type { CronJob } from '../../../../core/api/generated/types.ts';
 import { humanDuration } from '../../../../core/api/meta/duration.ts';
-import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import { nameOf } from '../../../../core/api/meta/object.ts';
 import { kubectlNear } from '../../../lint/plan/commands.ts';
 import type { Step } from '../../../lint/plan/finding.ts';
 import { labelOf } from '../../../lint/plan/object-names.ts';
@@ -62,16 +62,13 @@ function trialSteps(cronJob: CronJob, nowMs: number): Step[] {
   ];
 }
 
-function scheduleAdvice({ claim, workloads, backups: { doubts, proof } }: AuditedVolume): string {
+function scheduleAdvice({ claim, backups: { doubts, proof } }: AuditedVolume): string {
   if (proof === 'unread')
     return 'Run the audit again as a user who may read what was not examined.';
-  const namespace = namespaceOf(claim);
   if (claim.metadata.labels?.['cnpg.io/cluster'] !== undefined) {
     return 'Give its Cluster an object store, and create a ScheduledBackup.';
   }
-  const workload = workloads.find(({ kind }) => /^(StatefulSet|OrdinalSet|Deployment)$/.test(kind));
-  const subject = workload ? `${labelOf(workload)} -n ${namespace}` : `namespace/${namespace}`;
   const own =
     doubts.length > 0 ? 'Make your backup tool copy its data' : 'Add it to your backup tool';
-  return `${own}, or apply the schedule that \`ordinal integration backup s3://BUCKET/PREFIX ${subject} --image IMAGE\` prints. IMAGE is the image that \`ordinal image controller\` builds, in a registry from which your nodes can pull.`;
+  return `${own}, or apply the schedule that \`ordinal integration backup s3://BUCKET/PREFIX --all-namespaces --image IMAGE\` prints. IMAGE is the image that \`ordinal image controller\` builds, in a registry from which your nodes can pull.`;
 }

@@ -33,23 +33,16 @@ import {
 import type { HelperRequest } from '../../../../core/volume-copy/helper-job.ts';
 import type { Member } from '../../../../core/volume-copy/plan/member.ts';
 import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts';
-import {
-  checkTools,
-  emptyVolume,
-  writeArchive,
-} from '../../../../core/volume-copy/volume-archive.ts';
 import { timeoutOf, type Work } from '../../../../core/volume-copy/work.ts';
 import { transferAll } from '../../all-or-first-error.ts';
 import type { VolumeFiles } from '../../format/backup-format.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
-import { claimUsers, dataKindOf, mountsOf, type ClaimUser } from '../../objects/claim-users.ts';
-import { ownerOfArchive } from './archive-owner.ts';
+import { claimUsers, mountsOf, type ClaimUser } from '../../objects/claim-users.ts';
 import { existingClaimsError, viewNamespace } from './claim-facts.ts';
 import { checkUndisturbed, patchClaim } from './claim-identity.ts';
 import type { Blockers } from '../blockers/blockers.ts';
 import { claimState } from '../plan/next-step.ts';
 import { bindableSpec } from './restore-class.ts';
-import { repeatIfBroken } from '../../../../core/volume-copy/broken-script.ts';
 
 export interface ClaimsRestore {
   /** With their new names, also those that an operator will create. */
@@ -158,6 +151,7 @@ function requestFor(
   const [volume] = claims.flatMap((claim) => volumes.get(claim) ?? []);
   const fsGroup = member.template.spec?.securityContext?.fsGroup;
   return {
+    ...backup.reader.helper,
     namespace: namespaceOf(claims[0] ?? {}),
     member,
     // The pod affinity of a member that will not run may be impossible to satisfy.
@@ -166,8 +160,7 @@ function requestFor(
       ...mountAll(mountsOf(missing), { readOnly: false }),
       ...complete.map((claim, index) => ({ name: `complete-${index}`, claim: nameOf(claim) })),
     ],
-    findUser: async () =>
-      volume && (await ownerOfArchive(backup.data(volume), { ...volume, fsGroup })),
+    findUser: async () => volume && (await backup.reader.ownerOf(volume, fsGroup)),
   };
 }
 
@@ -214,19 +207,18 @@ async function fill(
   work: Work,
 ): Promise<void> {
   const { filling, helper, created, backup, volumes, blockers } = restore;
-  const tools = await checkTools(helper, filling.missing.map(dataKindOf));
+  const wanted = filling.missing.map((claim) => volumes.get(claim)!);
+  const namespace = namespaceOf(filling.claims[0] ?? {});
+  const target = await backup.reader.open(
+    { client, namespace, shell: helper, volumes: wanted },
+    work,
+  );
   for (const [index, claim] of filling.missing.entries()) {
-    const volume = volumes.get(claim)!;
-    const mounted = { ...volume, claim: keyOf(claim), path: mountPathOf(index), tools };
     const own = created[index]!;
     try {
       // The helper has mounted whichever PVC had the name when it started.
       await checkUndisturbed(client, { claims: [own], blockers });
-      await repeatIfBroken(async (isRepeated) => {
-        if (isRepeated) await checkUndisturbed(client, { claims: [own], blockers });
-        if (isRepeated || volume.kind === 'raw') await emptyVolume(helper, mounted);
-        await writeArchive(helper, { ...mounted, data: backup.data(volume) }, work);
-      });
+      await target.fill({ volume: wanted[index]!, claim: keyOf(claim), path: mountPathOf(index) });
       await checkUndisturbed(client, { claims: [own], blockers });
       const ownerReferences = [{ $patch: 'delete', uid: helper.owner.uid }];
       await patchClaim(client, own, {

@@ -28,6 +28,7 @@ import { claimWorkloads, isPodOf, listWorkloads } from '../blockers/claim-worklo
 import { canBeStopped, stopAdvice } from '../blockers/stop-users.ts';
 import { liveSet, restoredMembers, type RestoredMember } from './restored-members.ts';
 import { manualStopAdvice, manualStopOf } from '../operators/manual-stop.ts';
+import { isExcluded } from '../../plan/excluded-claims.ts';
 
 export interface InPlacePlan {
   /** Those that use the PVCs: as they are now, or else as in the backup. */
@@ -139,7 +140,9 @@ function refuseNewerData(plan: Surroundings, { warn }: Work): void {
   const { workloads, view, refuse } = plan;
   const [sets, restored] = [workloads.filter(isSet), restoredNames(plan)];
   const others = view.claims.filter((claim) => !restored.includes(nameOf(claim)));
-  const ofMembers = others.filter((claim) => sets.some((set) => isMemberClaim(claim, set)));
+  const ofMembers = others.filter(
+    (claim) => !isExcluded(claim) && sets.some((set) => isMemberClaim(claim, set)),
+  );
   const used = ofMembers.filter(
     (claim) => claim.spec?.volumeName && sets.some((set) => isClaimOfActiveMember(claim, set)),
   );

@@ -18,8 +18,9 @@ import type { BlockerOptions } from '../blockers/blockers.ts';
 import { coordinationRecords } from './coordination-records.ts';
 import { isClaim } from '../../objects/stored-objects.ts';
 import type { BackupSource } from '../open-backup.ts';
-import { isFolder, openPlace } from '../../storage/open-place.ts';
-import type { PartWriterOptions } from '../../create/part-writer.ts';
+import { isFolder, isRemote, openPlace } from '../../storage/open-place.ts';
+import type { BackupOutput } from '../../create/part-writer.ts';
+import { isRestic } from '../../plan/restic-names.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import type { Refill } from './refill-volumes.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
@@ -78,12 +79,17 @@ export async function previousData(
   const record = recordFor(replaced);
   if (options.discardPrevious) return { record, find: () => Promise.resolve(undefined) };
   const target = targetOf(options, backup.name);
+  if (isRestic(target) !== isRestic(options.from)) {
+    const message = 'the replaced data has to be stored in the same format as the backup';
+    const action = 'give --previous-to a location with restic: only if the source has it too';
+    throw new OrdinalError('ORD_RESTORE', message, { action });
+  }
   const { place } = await openPlace(target, options.environment ?? {}, work);
   let saved: string | undefined;
   return {
     record,
     async save(refills) {
-      const collect = (output: PartWriterOptions) =>
+      const collect = (output: BackupOutput) =>
         collectPrevious(cluster, { ...replaced, refills, output });
       const wanted = {
         cluster,
@@ -126,7 +132,7 @@ export async function previousData(
 }
 
 function sourceOf(location: string, name: string): string {
-  const path = location.startsWith('s3:') ? location.replace(/\/+$/, '') : resolve(location);
+  const path = isRemote(location) ? location.replace(/\/+$/, '') : resolve(location);
   return path.endsWith(name) ? path : `${path}/${name}`;
 }
 
@@ -135,6 +141,7 @@ function recordFor({ options, backup }: Replaced): RestoreRecord {
   const flags = [
     ordinal === undefined ? '--in-place' : `--ordinal=${ordinal}`,
     ...(suspend ? ['--suspend'] : []),
+    ...(options.shareCredentials ? ['--share-credentials'] : []),
     ...(image ? [`--image=${image}`] : []),
     ...identityFiles.map((file) => `--identity=${resolve(file)}`),
   ];
@@ -166,7 +173,7 @@ function targetOf({ from, previousTo }: Replaced['options'], backup: string): st
   const words = previousTo ?? from;
   if (words.replace(/\/+$/, '') === backup) return './';
   const location = words.replace(new RegExp(`/+${backup}/*$`), '/');
-  if (location.startsWith('s3:') || isFolder(location)) return location;
+  if (isRemote(location) || isFolder(location)) return location;
   return `${location.replace(/\/+$/, '')}.previous/`;
 }
 
@@ -193,7 +200,7 @@ async function collectPrevious(
     missing,
     refills,
     output,
-  }: Replaced & { refills: readonly Refill[]; output: PartWriterOptions },
+  }: Replaced & { refills: readonly Refill[]; output: BackupOutput },
 ) {
   const own = isSetName(subject) ? { ...subject, kind: sets[0]!.kind } : subject;
   const claims = refills.flatMap((refill) => refill.claims);
@@ -208,6 +215,8 @@ async function collectPrevious(
       : subjectObjects(backup.objects, storedSubject(backup, subject));
   const records = await coordinationRecords(cluster.client, sets);
   for (const refill of refills) await refill.save(output);
+  const [gap] = output.gaps.values();
+  if (gap) throw new OrdinalError('ORD_VOLUME_DATA', `it would lack ${gap.what}: ${gap.reason}`);
   const known = new Set(objects.map(uidOf));
   return {
     objects: [

@@ -10,35 +10,26 @@ import {
   mountPathOf,
   withHelper,
 } from '../../../../core/volume-copy/helper-job.ts';
-import type { Helper, HelperRequest } from '../../../../core/volume-copy/helper-job.ts';
+import type { Helper, HelperRequest, Shell } from '../../../../core/volume-copy/helper-job.ts';
 import { isForOnePod } from '../../../../core/volume-copy/plan/helper-pod.ts';
-import {
-  checkReplacement,
-  replace,
-  stage,
-  unstage,
-} from '../../../../core/volume-copy/replace-volume.ts';
-import type { CheckedReplacement } from '../../../../core/volume-copy/replace-volume.ts';
-import { checkTools } from '../../../../core/volume-copy/volume-archive.ts';
 import type { Work } from '../../../../core/volume-copy/work.ts';
-import { ownerOfArchive } from '../claims/archive-owner.ts';
 import { mountsOf } from '../../objects/claim-users.ts';
-import type { PartWriterOptions } from '../../create/part-writer.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import type { RestoredMember, RestoredVolume } from './restored-members.ts';
-import { writeVolumes } from '../../create/write-volumes.ts';
+import type { BackupOutput } from '../../create/part-writer.ts';
+import type { PlannedReplacement } from '../../format/volume-data.ts';
 
 /** A helper for the member that mounts nothing. */
 export function helperFor({ member, volumes }: RestoredMember, backup: ReadBackup): HelperRequest {
   const fsGroup = member.template.spec?.securityContext?.fsGroup;
   const files = volumes[0]?.files;
   return {
+    ...backup.reader.helper,
     namespace: namespaceOf(volumes[0]?.stored ?? {}),
     member,
     placement: 'beside-member',
     volumes: [],
-    findUser: async () =>
-      files && (await ownerOfArchive(backup.data(files), { ...files, fsGroup })),
+    findUser: async () => files && (await backup.reader.ownerOf(files, fsGroup)),
   };
 }
 
@@ -54,8 +45,8 @@ export class Refill {
   readonly #options: RefillOptions;
   readonly #work: Work;
   readonly #volumes: readonly RestoredVolume[];
-  readonly #checked: CheckedReplacement[] = [];
-  readonly #staged = new Set<CheckedReplacement>();
+  /** By the name of the PVC. */
+  readonly #checked = new Map<string, PlannedReplacement>();
   #helper: Helper | undefined;
 
   constructor(options: RefillOptions, work: Work) {
@@ -73,15 +64,20 @@ export class Refill {
     const request = { ...helperFor(target, backup), ...(job && { owner: job.owner }) };
     // Such a volume can be mounted only after the member has stopped.
     const isExclusive = this.claims.some(isForOnePod);
-    for (const { files } of target.volumes.filter(({ loss }) => isExclusive || loss)) {
-      for await (const _part of backup.data(files)) this.#work.signal.throwIfAborted();
+    const unmounted = target.volumes.filter(({ loss }) => isExclusive || loss);
+    const { reader } = backup;
+    const inHelper = reader.isFetchedByHelper ? unmounted : [];
+    for (const { files } of reader.isFetchedByHelper ? [] : unmounted)
+      await reader.check(files, this.#work);
+    if (isExclusive || inHelper.length > 0) {
+      // The node of a lost volume may be gone.
+      const trial = { ...request, placement: 'near-member' } as const;
+      await withHelper(cluster, { request: trial, work: this.#work }, async (shell) => {
+        const opened = await this.#open(shell);
+        for (const { files } of inHelper) await opened.check(files);
+      });
     }
     if (this.#volumes.length === 0) return;
-    if (isExclusive) {
-      await withHelper(cluster, { request, work: this.#work }, (trial) =>
-        checkTools(trial, this.#kinds),
-      );
-    }
     const volumes = mountAll(mountsOf(this.claims), { readOnly: false });
     this.#helper = await createHelper(cluster, { ...request, ...job, volumes }, this.#work);
     if (!isExclusive) await this.check();
@@ -90,54 +86,49 @@ export class Refill {
   /** Makes sure that the archives can be read and fit into the volumes. */
   async check(): Promise<void> {
     const helper = this.#helper;
-    if (!helper || this.#checked.length > 0) return;
+    if (!helper || this.#checked.size > 0) return;
     await helper.start();
-    const tools = await checkTools(helper, this.#kinds);
-    for (const [index, { files }] of this.#volumes.entries()) {
-      const open = () => this.#options.backup.data(files);
-      const mounted = { ...files, path: mountPathOf(index), tools, open };
-      this.#checked.push(await checkReplacement(helper, mounted, this.#work));
+    const target = await this.#open(helper);
+    for (const [index, { files: volume }] of this.#volumes.entries()) {
+      const { claim } = volume;
+      const path = mountPathOf(index);
+      this.#checked.set(claim, await target.planReplacement({ volume, claim, path }));
     }
   }
 
   /** Writes the present contents of the volumes into another backup. */
-  async save(output: PartWriterOptions): Promise<void> {
-    if (this.#helper) await writeVolumes(this.#helper, { claims: this.claims, output }, this.#work);
+  async save({ volumes }: BackupOutput): Promise<void> {
+    const mounted = { claims: this.claims, isStopped: true, ignoresExclusions: true };
+    if (this.#helper) await volumes.write(this.#helper, mounted, this.#work);
   }
 
-  /** Unpacks the new data beside the old, where there is room for both. */
+  /** Unpacks the new data beside the old, where the format does that and there is room for both. */
   async stage(): Promise<void> {
-    for (const volume of this.#checked) {
-      if (await stage(this.#helper!, volume, this.#work)) this.#staged.add(volume);
-    }
+    for (const replacement of this.#checked.values()) await replacement.stage();
   }
 
   async unstage(): Promise<void> {
-    for (const volume of this.#checked) {
-      await unstage(this.#helper!.uninterruptible, volume).catch(() => {
-        this.#work.warn(`the directory ${STAGING} in PVC ${volume.claim} is left over; delete it`);
+    for (const [claim, replacement] of this.#checked) {
+      await replacement.unstage(this.#helper!.uninterruptible).catch(() => {
+        this.#work.warn(`the directory ${STAGING} in PVC ${claim} is left over; delete it`);
       });
     }
   }
 
   /** Deletes the old data. It cannot be interrupted. */
   async replace(): Promise<void> {
-    for (const volume of this.#checked) {
-      const isStaged = this.#staged.has(volume);
-      if (!isStaged && volume.kind === 'tar') {
-        this.#work.warn(
-          `PVC ${volume.claim} has no room for two copies, so its old data is deleted first`,
-        );
-      }
-      await replace(this.#helper!.uninterruptible, { ...volume, isStaged }, this.#work);
-    }
+    for (const replacement of this.#checked.values())
+      await replacement.replace(this.#helper!.uninterruptible);
   }
 
   async close(): Promise<void> {
     await this.#helper?.remove();
   }
 
-  get #kinds() {
-    return this.#volumes.map(({ files }) => files.kind);
+  #open(shell: Shell) {
+    const { cluster, backup, target } = this.#options;
+    const namespace = namespaceOf(target.volumes[0]?.stored ?? {});
+    const volumes = target.volumes.map(({ files }) => files);
+    return backup.reader.open({ client: cluster.client, namespace, shell, volumes }, this.#work);
   }
 }

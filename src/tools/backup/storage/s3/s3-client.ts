@@ -275,7 +275,7 @@ function keyOf(listed: string, prefix: string): string {
 }
 
 /** The contents of all elements of a name: the answers are flat enough for that. */
-function valuesOf(xml: string, name: string): string[] {
+export function valuesOf(xml: string, name: string): string[] {
   const pieces = xml.split(`<${name}>`).slice(1);
   return pieces.map((piece) => (piece.split(`</${name}>`, 1)[0] ?? '').replaceAll('&amp;', '&'));
 }
@@ -299,7 +299,7 @@ function regionIn({ code, body, headers }: Answer): string | undefined {
   return /^[a-z0-9][a-z0-9-]{0,40}$/.exec(named ?? '')?.[0];
 }
 
-async function createDispatcher(url: URL, environment: Environment): Promise<Dispatcher> {
+export async function createDispatcher(url: URL, environment: Environment): Promise<Dispatcher> {
   const connect = { timeout: CONNECT_TIMEOUT_MS };
   const proxy = proxyFor(url, environment);
   if (!proxy) return new Agent({ connect });

@@ -17,6 +17,8 @@ export interface S3Request {
   /** In lower case. */
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Buffer;
+  /** Default: `s3`. */
+  readonly service?: string;
 }
 
 const hmac = (key: Buffer | string, text: string) =>
@@ -24,7 +26,7 @@ const hmac = (key: Buffer | string, text: string) =>
 
 /** The headers to send. */
 export function signS3(
-  { method, url, headers, body }: S3Request,
+  { method, url, headers, body, service = 's3' }: S3Request,
   credentials: S3Credentials,
   nowMs: number,
 ): Record<string, string> {
@@ -49,9 +51,9 @@ export function signS3(
     names.join(';'),
     digest,
   ].join('\n');
-  const scope = `${day}/${region}/s3/aws4_request`;
+  const scope = `${day}/${region}/${service}/aws4_request`;
   const text = ['AWS4-HMAC-SHA256', time, scope, sha256(canonical)].join('\n');
-  const key = [day, region, 's3', 'aws4_request'].reduce<Buffer | string>(
+  const key = [day, region, service, 'aws4_request'].reduce<Buffer | string>(
     hmac,
     `AWS4${secretAccessKey}`,
   );

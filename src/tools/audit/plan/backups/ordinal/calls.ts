@@ -23,6 +23,8 @@ export interface BackupCall {
   readonly subject: string;
   /** It has a kubeconfig, and so need not work on the cluster in which it runs. */
   readonly hasKubeconfig: boolean;
+  /** It records on its CronJob which PVCs it has stored. */
+  readonly isRecorded: boolean;
 }
 
 /** The calls whose failure fails the pod. That of a sidecar does not. */
@@ -65,7 +67,9 @@ function callOf(pod: PodSpec, container: Container, own: string): BackupCall | u
   const scope = scopeOf(named, namespace, isOurs);
   const hasKubeconfig =
     (kubeconfig ?? context) !== undefined || env.some(({ name }) => name === 'KUBECONFIG');
-  return scope && { pod, container, target, ...scope, hasKubeconfig };
+  return (
+    scope && { pod, container, target, ...scope, hasKubeconfig, isRecorded: !!call.options.cronjob }
+  );
 }
 
 /** A program that is not known to be ours must name its subject as only ours does. */

@@ -6,11 +6,16 @@ import { timeOf } from '../../inventory.ts';
 import { isUnchangedSince } from '../edits.ts';
 import type { Doubt } from '../source.ts';
 import { backupCallsOf, type BackupCall } from './calls.ts';
+import { keyOfUid, storedClaimsOf } from '../../../../backup/plan/stored-claims.ts';
 
 export interface Run extends BackupCall {
   readonly cronJob: CronJob;
-  readonly outcome: { readonly atMs: number; readonly startMs: number } | Doubt;
+  readonly outcome: Outcome;
+  /** Replaces `outcome`, for a schedule that records the UIDs of the PVCs that it has stored. */
+  readonly outcomeOf?: (uid: string) => Outcome;
 }
+
+type Outcome = { readonly atMs: number; readonly startMs: number } | Doubt;
 
 export const callsOfCronJob = (cronJob: CronJob) =>
   backupCallsOf(cronJob.spec?.jobTemplate.spec?.template.spec, namespaceOf(cronJob));
@@ -25,16 +30,32 @@ export function runsOf(cronJob: CronJob, jobs: readonly Job[]): Run[] {
     return { pod: spec?.template.spec, outcome: { atMs, startMs } };
   });
   const past = successes.flatMap(({ pod, outcome }) =>
-    backupCallsOf(pod, namespaceOf(cronJob)).map((call) => ({ ...call, cronJob, outcome })),
+    backupCallsOf(pod, namespaceOf(cronJob))
+      .filter(({ isRecorded }) => !isRecorded)
+      .map((call) => ({ ...call, cronJob, outcome })),
   );
   const lastMs = timeOf(cronJob.status?.lastSuccessfulTime) ?? 0;
   const hasLastJob = successes.some(({ outcome }) => outcome.atMs >= lastMs);
-  const planned = callsOfCronJob(cronJob).flatMap((call) => {
+  const planned = callsOfCronJob(cronJob).flatMap((call): Run[] => {
+    const runWith = (outcome: Outcome) => ({ ...call, cronJob, outcome });
+    const suspension = cronJob.spec?.suspend
+      ? [{ doubt: `${labelOf(cronJob)} is suspended.` }]
+      : [];
+    if (call.isRecorded) return [recordedRun(cronJob, call), ...suspension.map(runWith)];
     const outcomes = hasLastJob ? doubtsOfNewCall(cronJob, call, past) : [outcomeInStatus(cronJob)];
-    if (cronJob.spec?.suspend) outcomes.push({ doubt: `${labelOf(cronJob)} is suspended.` });
-    return outcomes.map((outcome) => ({ ...call, cronJob, outcome }));
+    return [...outcomes, ...suspension].map(runWith);
   });
   return [...past, ...planned];
+}
+
+function recordedRun(cronJob: CronJob, call: BackupCall): Run {
+  const stored = storedClaimsOf(cronJob);
+  const outcome = { doubt: `No run of ${labelOf(cronJob)} has stored it.`, untried: cronJob };
+  const outcomeOf = (uid: string): Outcome => {
+    const seconds = stored.get(keyOfUid(uid));
+    return seconds === undefined ? outcome : { atMs: seconds * 1000, startMs: seconds * 1000 };
+  };
+  return { ...call, cronJob, outcome, outcomeOf };
 }
 
 const doubtsOfNewCall = (cronJob: CronJob, call: BackupCall, past: Run[]): Run['outcome'][] =>

@@ -1,4 +1,5 @@
-// CronJobs that run `ordinal backup`. The command fails unless it has stored every volume.
+// CronJobs that run `ordinal backup`. The command fails unless it has stored every volume, and with
+// `--cronjob` it records those that it has stored.
 import type { CronJob, Job } from '../../../../../core/api/generated/types.ts';
 import { controllerOf, keyOf, namespaceOf, uidOf } from '../../../../../core/api/meta/object.ts';
 import { append } from '../../../../lint/plan/application.ts';
@@ -11,6 +12,7 @@ import { EVERYTHING, type BackupCall } from './calls.ts';
 import { callsOfCronJob, runsOf, type Run } from './runs.ts';
 import { mountChecker, REVISIONS, subjectsOf, type Subject } from './subjects.ts';
 import { doubtOfTarget, targetVolumeOf, traceOfTarget } from './targets.ts';
+import { EXCLUDE, isExcluded } from '../../../../backup/plan/excluded-claims.ts';
 
 const [CRON_JOBS, JOBS] = ['cronjobs.batch', 'jobs.batch'];
 /** A backup finds the PVCs, and reads them through helper pods. */
@@ -35,7 +37,10 @@ export const ordinalSchedules: BackupSource = {
     const byKey = new Map(volumes.map((volume) => [keyOf(volume.claim), volume]));
     const [doubtOfAccess, doubtOfMount] = [accessChecker(inventory), mountChecker(inventory)];
     const traceOf = (run: Run, volume: Volume, { through }: Subject): Trace => {
-      const { outcome, cronJob } = run;
+      const { cronJob } = run;
+      if (isExcluded(volume.claim))
+        return { doubt: `Its annotation ${EXCLUDE} keeps it out of ${labelOf(cronJob)}.` };
+      const outcome = run.outcomeOf?.(uidOf(volume.claim)) ?? run.outcome;
       const ofAccess = doubtOfAccess(run, namespaceOf(volume.claim));
       // A run does not help if the schedule cannot read the volume.
       if ('doubt' in outcome) return ofAccess ? { ...outcome, untried: undefined } : outcome;

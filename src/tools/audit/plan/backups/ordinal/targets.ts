@@ -9,12 +9,13 @@ import { dataSinceMsOf, POSSIBLE_USERS, type Volume } from '../../volume.ts';
 import type { Doubt, Trace } from '../source.ts';
 import { handlesBackups, type BackupCall } from './calls.ts';
 import type { Run } from './runs.ts';
+import { isRestic } from '../../../../backup/plan/restic-names.ts';
 
 const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
 /** Stands for the node of a hostPath, if no pod tells which it is. */
 const SOME_NODE = 'a node';
 
-const isBucket = (target: string) => target.startsWith('s3://');
+const isBucket = (target: string) => target.startsWith('s3://') || isRestic(target);
 
 /** The volume of the pod that has the target. */
 export function targetVolumeOf({ pod, container, target }: BackupCall): PodVolume | undefined {

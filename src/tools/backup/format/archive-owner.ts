@@ -1,8 +1,8 @@
 // Finds out who a member ran as from the owners of its files, for a restore that may not use root.
-import { TarReader } from '../../../../core/archive/tar-reader.ts';
-import { decompress } from '../../../../core/volume-copy/decompress.ts';
-import type { UserIds } from '../../../../core/volume-copy/plan/member.ts';
-import type { VolumeFiles } from '../../format/backup-format.ts';
+import { TarReader } from '../../../core/archive/tar-reader.ts';
+import { decompress } from '../../../core/volume-copy/decompress.ts';
+import type { UserIds } from '../../../core/volume-copy/plan/member.ts';
+import type { VolumeFiles } from './backup-format.ts';
 
 /** The start of an archive is enough. */
 const BYTES_MAX = 64 * 2 ** 20;

@@ -1,0 +1,146 @@
+// Copies the volumes of one pod without a snapshot: while it is stopped, or while it runs.
+import type { Pod } from '../../../core/api/generated/types.ts';
+import { keyOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { mountAll, withHelper } from '../../../core/volume-copy/helper-job.ts';
+import type { HelperRequest, Shell } from '../../../core/volume-copy/helper-job.ts';
+import { isForOnePod } from '../../../core/volume-copy/plan/helper-pod.ts';
+import { runningUserOf } from '../../../core/volume-copy/running-user.ts';
+import { HelperLost } from '../../../core/volume-copy/start-again.ts';
+import type { Work } from '../../../core/volume-copy/work.ts';
+import { mountsOf, podsUsing, type ClaimUser } from '../objects/claim-users.ts';
+import { listPods } from '../objects/list-pods.ts';
+import { isOfBackup } from '../objects/stored-objects.ts';
+import { withHooks } from './backup-hooks.ts';
+import type { NamespaceBackup } from './backup-snapshots.ts';
+import type { Stoppable } from './stop-member.ts';
+import { watchChanges } from './watch-changes.ts';
+import { discardVolumes } from './write-volumes.ts';
+
+export type Copying = ClaimUser & Pick<NamespaceBackup, 'output' | 'hooks'>;
+
+function readerOf(cluster: OpenCluster, { member, claims, output }: Copying): HelperRequest {
+  // A stopped member cannot be asked any more.
+  let user: ReturnType<typeof runningUserOf> | undefined;
+  return {
+    ...output.volumes.helper,
+    namespace: namespaceOf(claims[0] ?? {}),
+    member,
+    placement: 'beside-member',
+    volumes: mountAll(mountsOf(claims), { readOnly: true }),
+    findUser: () => (user ??= runningUserOf(cluster, member)),
+  };
+}
+
+/** This may take hours, so its helper pod does not keep a pod from starting. */
+export async function copyAhead(cluster: OpenCluster, copying: Copying, work: Work): Promise<void> {
+  const { member, claims, output } = copying;
+  if (!output.volumes.copyAhead || !member.pod || claims.some(isForOnePod)) return;
+  await withHelper(cluster, { request: readerOf(cluster, copying), work }, async (helper) => {
+    await output.volumes.copyAhead?.(helper, { claims }, work);
+  });
+}
+
+export async function copyStopped(
+  cluster: OpenCluster,
+  { stoppable, ...copying }: Copying & { readonly stoppable: Stoppable },
+  work: Work,
+): Promise<void> {
+  const { claims, output } = copying;
+  const reader = readerOf(cluster, copying);
+  const read = async (shell: Shell) => {
+    const isStopped = !(await warnOfWriters(cluster, copying, work));
+    await output.volumes.write(shell, { claims, isStopped }, work);
+    await stoppable.checkStillStopped();
+  };
+  // Such a volume can be mounted only after the member has stopped, by a second helper.
+  const isExclusive = claims.some(isForOnePod);
+  const blocker = { ...reader, blocks: stoppable.blocks, ...(isExclusive && { volumes: [] }) };
+  const copy = async () => {
+    await withHelper(cluster, { request: blocker, work }, async (helper) => {
+      await output.volumes.check(helper, claims, work);
+      if (!isExclusive) await output.volumes.prepare?.(helper, { claims }, work);
+      await stoppable.stop();
+      if (isExclusive) await withHelper(cluster, { request: reader, work }, read);
+      else await read(helper);
+    });
+  };
+  // Annotations usually freeze a file system, on which the member could not stop.
+  const hooks = { ...copying.hooks, ignoreHookAnnotations: true };
+  await withHooks(cluster, { claims, hooks, work }, async () => {
+    try {
+      await stoppable.whileMarked(copy);
+    } finally {
+      // The next attempt has to find the application as this one did.
+      const reason: unknown = work.signal.reason;
+      if (reason instanceof HelperLost) await stoppable.awaitReturn(reason.signal);
+    }
+    await stoppable.awaitReturn();
+  });
+}
+
+/** For pods that are not stopped. tar fails by itself if a file changes while it is being read. */
+export async function copyInUse(cluster: OpenCluster, copying: Copying, work: Work): Promise<void> {
+  const { claims, output, hooks } = copying;
+  const isInUse = await warnOfWriters(cluster, copying, work);
+  await withHelper(cluster, { request: readerOf(cluster, copying), work }, async (helper) => {
+    const isWatched = isInUse && !!output.volumes.copyAhead;
+    if (isWatched) await output.volumes.copyAhead?.(helper, { claims }, work);
+    await withHooks(cluster, { claims, hooks, work }, async () => {
+      const hasChanged = isWatched ? await watchChanges(helper, claims) : undefined;
+      await output.volumes.write(helper, { claims }, work);
+      if (!(await hasChanged?.())) return;
+      for (const key of claims.map(keyOf))
+        output.gaps.set(key, { what: `a consistent copy of PVC ${key}`, reason: KEEPS_CHANGING });
+    });
+  });
+}
+
+const KEEPS_CHANGING =
+  'its files changed while they were copied (use snapshots, let --allow-downtime stop its Deployment, or exclude those files)';
+
+/** Stops the pods only if their files keep changing. */
+export async function copyDeployment(
+  cluster: OpenCluster,
+  copying: Copying & { readonly stoppable: Stoppable },
+  work: Work,
+): Promise<void> {
+  const { claims, output, hooks } = copying;
+  const copyIfQuiet = async (helper: Shell) => {
+    const hasChanged = await watchChanges(helper, claims);
+    if (await hasChanged()) return false;
+    try {
+      await output.volumes.write(helper, { claims }, work);
+    } catch (error) {
+      const mayBeChange = error instanceof OrdinalError && error.code === 'ORD_VOLUME_DATA';
+      if (!mayBeChange || !(await hasChanged())) throw error;
+    }
+    return !(await hasChanged());
+  };
+  const copyLive = async (helper: Shell) => {
+    await output.volumes.copyAhead?.(helper, { claims }, work);
+    return await withHooks(cluster, { claims, hooks, work }, () => copyIfQuiet(helper));
+  };
+  const request = readerOf(cluster, copying);
+  if (!claims.some(isForOnePod) && (await withHelper(cluster, { request, work }, copyLive))) {
+    await warnOfWriters(cluster, copying, work);
+    return;
+  }
+  await discardVolumes(output, claims);
+  await copyStopped(cluster, copying, work);
+}
+
+/** Returns true if there is one. */
+async function warnOfWriters({ client }: OpenCluster, { claims }: ClaimUser, { warn }: Work) {
+  const pods = await listPods(client, namespaceOf(claims[0] ?? {}));
+  const others = pods.filter((pod: Pod) => !isOfBackup(pod));
+  for (const claim of claims) {
+    const [writer] = podsUsing([claim], others);
+    if (!writer) continue;
+    warn(
+      `PVC ${keyOf(claim)} is copied while pod ${writer.metadata.name} uses it, so its files may not be from one moment`,
+    );
+  }
+  return podsUsing(claims, others).length > 0;
+}

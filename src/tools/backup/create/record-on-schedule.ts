@@ -1,0 +1,19 @@
+// `backup --cronjob`: tells `ordinal audit` which PVCs this run has stored.
+import { cronJobs } from '../../../core/api/other-resources.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { timeOfName } from '../format/backup-format.ts';
+import { STORED_CLAIMS, withStoredClaims } from '../plan/stored-claims.ts';
+import type { BackupResult } from './backup.ts';
+
+export async function recordOnSchedule(
+  { client, namespace }: OpenCluster,
+  name: string,
+  backup: BackupResult,
+): Promise<void> {
+  const api = client.resource(cronJobs);
+  const stored = { uids: backup.claims, seconds: Math.floor(timeOfName(backup.name) / 1000) };
+  const annotations = {
+    [STORED_CLAIMS]: withStoredClaims(await api.get({ namespace, name }), stored),
+  };
+  await api.patch({ namespace, name }, { type: 'merge', body: { metadata: { annotations } } });
+}

@@ -1,0 +1,23 @@
+// Finds out whether anything writes to the volumes that a helper pod has mounted.
+import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import { pruning } from '../../../core/volume-copy/archive-scripts.ts';
+import { mountPathOf, outputOf, type Shell } from '../../../core/volume-copy/helper-job.ts';
+import { dataKindOf } from '../objects/claim-users.ts';
+import { excludedPaths } from '../objects/exclusions.ts';
+
+/**
+ * Takes two seconds. The result tells whether a file has changed after the first of them. A raw
+ * volume does not show that, so it always counts as changed.
+ */
+export async function watchChanges(shell: Shell, claims: readonly PersistentVolumeClaim[]) {
+  if (claims.some((claim) => dataKindOf(claim) === 'raw')) return () => Promise.resolve(true);
+  // After the flush, the next write through `mmap` changes the times of its file.
+  const flush = `sync -f ${claims.map((_, index) => mountPathOf(index)).join(' ')}`;
+  const since = Number(await outputOf(shell, `sleep 1; date +%s && ${flush} && sleep 1`));
+  const listings = claims.map(
+    (claim, index) =>
+      `cd ${mountPathOf(index)} && find . -xdev ${pruning(excludedPaths(claim))} -exec stat -c %Z {} +`,
+  );
+  const latest = `{ ${listings.join('; ')}; } 2>/dev/null | sort -n | tail -n 1`;
+  return async () => !(Number.parseInt(await outputOf(shell, latest)) < since);
+}

@@ -1,0 +1,107 @@
+// Passes the files of a volume's archive to a visitor.
+import type { TarEntry } from '../../../core/archive/tar-entry.ts';
+import { TarReader } from '../../../core/archive/tar-reader.ts';
+import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
+import { decompress } from '../../../core/volume-copy/decompress.ts';
+import type { Work } from '../../../core/volume-copy/work.ts';
+import { damaged, type VolumeFiles } from '../format/backup-format.ts';
+import { tidyPath } from './file-paths.ts';
+
+/** The paths have one character for each byte, and begin with the name of the PVC. */
+export interface StoredEntry extends Pick<TarEntry, 'type' | 'sparse' | 'linkName' | 'attributes'> {
+  readonly path: string;
+  /** The path of the volume's root directory. */
+  readonly root: string;
+  /** Undefined for a raw volume, whose size is known only when it has been read. */
+  readonly bytes: number | undefined;
+}
+
+export interface FileSink {
+  write(piece: Buffer): void;
+  end(): void;
+}
+
+/** Returns where the data of the entry goes, if it is wanted. */
+export type Visitor = (entry: StoredEntry) => FileSink | undefined;
+
+export interface Visit {
+  readonly root: string;
+  /** The files and directories that are wanted. `begin` may get other entries too. */
+  readonly paths: readonly string[];
+  readonly begin: Visitor;
+  /** False for a listing. */
+  readonly needsData: boolean;
+}
+
+export function rawEntry(root: string, bytes?: number): StoredEntry {
+  const attributes = { mode: 0o600, uid: 0, gid: 0, mtime: '' };
+  return { root, path: root, type: 'file', linkName: '', attributes, bytes };
+}
+
+/** Takes an uncompressed tar archive. It is done when each path has turned out to be a file. */
+export function archiveVisitor({ root, paths, begin }: Visit) {
+  const open = new Set(paths);
+  let sink: FileSink | undefined;
+  const end = () => {
+    sink?.end();
+    sink = undefined;
+  };
+  const reader = new TarReader({
+    entry({ name, size, ...rest }) {
+      const path = tidyPath(`${root}/${name}`);
+      if (rest.type !== 'directory') open.delete(path);
+      sink = begin({ ...rest, root, path, bytes: Number(rest.sparse?.['realsize'] ?? size) });
+      if (size === 0) end();
+    },
+    data: (piece) => sink?.write(piece),
+    dataEnd: end,
+  });
+  return {
+    write: (piece: Buffer) => reader.write(piece),
+    end: () => reader.end(),
+    isDone: () => open.size === 0 && !sink,
+  };
+}
+
+interface StoredArchive {
+  readonly backup: string;
+  readonly volume: VolumeFiles;
+  readonly parts: AsyncIterable<Buffer>;
+}
+
+export async function visitArchive(
+  { backup, volume, parts }: StoredArchive,
+  visit: Visit,
+  work: Work,
+): Promise<void> {
+  const asDamage = (error: unknown) =>
+    damaged(backup, `the data of PVC ${volume.claim}`, `cannot be read: ${errorMessage(error)}`);
+  const archive = volume.kind === 'raw' ? undefined : archiveVisitor(visit);
+  const sink = archive ?? visit.begin(rawEntry(visit.root));
+  if (!sink) return;
+  try {
+    for await (const piece of piecesOf(parts, volume, asDamage)) {
+      work.signal.throwIfAborted();
+      sink.write(piece);
+      if (archive?.isDone()) return;
+    }
+    sink.end();
+  } catch (error) {
+    // The reader of archives was made for images, and its errors say so.
+    throw error instanceof OrdinalError && error.code === 'ORD_IMAGE_LAYER'
+      ? asDamage(error)
+      : error;
+  }
+}
+
+async function* piecesOf(
+  parts: AsyncIterable<Buffer>,
+  { compression }: VolumeFiles,
+  asDamage: (error: unknown) => Error,
+): AsyncGenerator<Buffer> {
+  try {
+    yield* decompress(parts, compression);
+  } catch (error) {
+    throw error instanceof OrdinalError ? error : asDamage(error);
+  }
+}

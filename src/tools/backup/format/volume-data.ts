@@ -1,0 +1,112 @@
+// The interface between backups and the format that has the data of their volumes: Ordinal's own
+// archives, or restic. Selection, stopping, blockers, verification and retention lie above it.
+import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import type { Client } from '../../../core/client/client.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import type { HelperNeeds, Shell } from '../../../core/volume-copy/helper-job.ts';
+import type { UserIds } from '../../../core/volume-copy/plan/member.ts';
+import type { Work } from '../../../core/volume-copy/work.ts';
+import type { Visit } from '../files/visit-archive.ts';
+import type { BackupInfo, LeftOut, VolumeFiles } from './backup-format.ts';
+import type { VolumeMeasure } from './volume-record.ts';
+
+type Claims = readonly PersistentVolumeClaim[];
+
+export interface MountedClaims {
+  /** Of one namespace, in the order of their mounts. */
+  readonly claims: Claims;
+  /** By the cluster's clock, not later than their snapshots. Absent: they are the live volumes. */
+  readonly snapshotMs?: number;
+  /** What the snapshots were requested with. */
+  readonly omitsUnchangedSince?: number | undefined;
+  /** No pod uses them. */
+  readonly isStopped?: boolean;
+  /** For data that a restore is about to delete. */
+  readonly ignoresExclusions?: boolean;
+}
+
+/** Puts volumes into one new backup. */
+export interface VolumeWriter {
+  readonly helper: HelperNeeds;
+  /** Throws if this helper pod could not store them. They need not be mounted. */
+  check(shell: Shell, claims: Claims, work: Work): Promise<void>;
+  /** Copies volumes that are in use, so that `write` has less to do. That is no backup yet. */
+  copyAhead?(shell: Shell, mounted: MountedClaims, work: Work): Promise<void>;
+  /** Does the part of `write` that does not need the member to be stopped. */
+  prepare?(shell: Shell, mounted: MountedClaims, work: Work): Promise<void>;
+  /** A volume that fails leaves nothing in the backup. */
+  write(shell: Shell, mounted: MountedClaims, work: Work): Promise<void>;
+  discard(claims: Claims): Promise<void>;
+  /** Returns what the description has to record. */
+  complete(): Promise<Partial<BackupInfo>>;
+}
+
+/** What a writer reports. The maps are by `namespace/name`. */
+export interface Tally {
+  /** The size of all volumes, and how much of that had to be written. */
+  readonly written: { bytes: number; newBytes: number };
+  /** Receives the size of each complete volume. */
+  readonly measures: Map<string, VolumeMeasure>;
+  /** Receives what the stored data of a volume lacks. */
+  readonly gaps: Map<string, LeftOut>;
+}
+
+/** Gets volumes out of one backup. Damage is reported as OrdinalError `ORD_BACKUP_DAMAGED`. */
+export interface VolumeReader {
+  readonly helper: HelperNeeds;
+  /** The data does not pass through this machine. */
+  readonly isFetchedByHelper: boolean;
+  /** Who the member ran as, for a restore that may not use root. */
+  ownerOf(volume: VolumeFiles, fsGroup: number | undefined): Promise<UserIds | undefined>;
+  /** Reads all of the volume on this machine. */
+  check(volume: VolumeFiles, work: Work): Promise<void>;
+  visit(volume: VolumeFiles, visit: Visit, work: Work): Promise<void>;
+  /** Throws if this helper pod could not write the volumes. They need not be mounted. */
+  open(helper: OpenedHelper, work: Work): Promise<VolumeTarget>;
+}
+
+interface OpenedHelper {
+  readonly client: Client;
+  readonly namespace: string;
+  readonly shell: Shell;
+  readonly volumes: readonly VolumeFiles[];
+}
+
+export interface Destination {
+  readonly volume: VolumeFiles;
+  readonly path: string;
+  /** For messages. */
+  readonly claim: string;
+}
+
+export interface VolumeTarget {
+  /** Reads all of the volume, and writes nothing. */
+  check(volume: VolumeFiles): Promise<void>;
+  /** Fills a new volume. */
+  fill(destination: Destination): Promise<void>;
+  /** Checks that the data can be read and fits. It changes nothing, so the volume may be in use. */
+  planReplacement(destination: Destination): Promise<PlannedReplacement>;
+}
+
+export interface PlannedReplacement {
+  /** Does what can be done without deleting the old data. */
+  stage(): Promise<void>;
+  /** These two take a shell that cannot be interrupted. */
+  unstage(shell: Shell): Promise<void>;
+  replace(shell: Shell): Promise<void>;
+}
+
+export interface Maintained {
+  readonly repository: string;
+  /** The share of the data that was read, such as `7/30`. */
+  readonly share: string;
+  readonly failure?: string;
+}
+
+/** A place that has one stores volumes by itself, and not as files of the backup. */
+export interface VolumeEngine {
+  writer(backup: string, tally: Tally, cluster: OpenCluster): VolumeWriter;
+  reader(backup: { readonly name: string; readonly info: BackupInfo }): VolumeReader;
+  /** Frees the space of deleted backups, and checks a share of the data. */
+  maintain(namespace: string | undefined): Promise<Maintained[]>;
+}

@@ -1,0 +1,188 @@
+// The snapshots of the main repository. Each is a tar archive with files of one backup. Opening a
+// repository takes half a second, so each also repeats the small files of the snapshots before it.
+import { ARCHIVE_END, dataPadding, encodeEntry } from '../../../core/archive/tar-encode.ts';
+import { TarReader } from '../../../core/archive/tar-reader.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import { timeoutOf } from '../../../core/volume-copy/work.ts';
+import {
+  AMENDED_FILES,
+  damaged,
+  INFO_FILE,
+  SUMS_FILE,
+  unlessDamaged,
+} from '../format/backup-format.ts';
+import { backupOf, tagsOf } from './leftovers.ts';
+import { outlastingLocks, parseSnapshots, succeeded, summaryOf, type Snapshot } from './outcome.ts';
+import { isDamaged, type Repositories } from './repositories.ts';
+
+const ARCHIVE = 'backup.tar';
+/** The last entry. An archive without it is from a command that was killed. */
+const INDEX = 'index.json';
+const SMALL_FILES = [SUMS_FILE, INFO_FILE, ...AMENDED_FILES];
+
+type Files = ReadonlyMap<string, Buffer>;
+
+/** The size of each file in a snapshot, and the text of a small one. */
+type Contents = Readonly<Record<string, { readonly bytes: number; readonly text?: string }>>;
+
+interface Index {
+  /** All that have ever had a repository here. */
+  readonly namespaces: readonly string[];
+  /** By the ID of a snapshot. */
+  readonly earlier: Readonly<Record<string, Contents>>;
+}
+
+export interface Stored {
+  readonly id: string;
+  readonly backup: string;
+  readonly contents: Contents | 'damaged';
+}
+
+export class Descriptions {
+  readonly namespaces = new Set<string>();
+  /** False if restic has skipped a snapshot, which may be the description of any backup. */
+  isWhole = true;
+  readonly #repositories: Repositories;
+  readonly #known = new Map<string, Stored['contents']>();
+  #listing: Promise<Stored[]> | undefined;
+  #last: { readonly id: string; readonly files: Promise<Files> } | undefined;
+
+  constructor(repositories: Repositories, { exists }: { readonly exists: boolean }) {
+    this.#repositories = repositories;
+    if (!exists) this.#listing = Promise.resolve([]);
+  }
+
+  /** The oldest first. */
+  list(): Promise<Stored[]> {
+    return (this.#listing ??= this.#load());
+  }
+
+  /** The last version of the file. Throws OrdinalError `ORD_BACKUP_DAMAGED`. */
+  async read(backup: string, file: string): Promise<Buffer | undefined> {
+    for (const { id, contents, ...one } of (await this.list()).toReversed()) {
+      if (one.backup !== backup) continue;
+      if (contents === 'damaged') throw damaged(backup, `the restic snapshot ${id}`);
+      const { text, bytes } = contents[file] ?? {};
+      if (text !== undefined) return Buffer.from(text);
+      if (bytes !== undefined) return (await this.#filesOf(id, backup)).get(`${backup}/${file}`);
+    }
+    return undefined;
+  }
+
+  async add(backup: string, files: Files): Promise<void> {
+    const earlier = (await this.list()).flatMap(({ id, contents }) =>
+      contents === 'damaged' ? [] : [[id, contents] as const],
+    );
+    const index: Index = { namespaces: [...this.namespaces], earlier: Object.fromEntries(earlier) };
+    const entries = new Map([...files].map(([file, content]) => [`${backup}/${file}`, content]));
+    entries.set(INDEX, Buffer.from(JSON.stringify(index)));
+    const { tag, main, work } = this.#repositories;
+    const restic = outlastingLocks((words) => main(words, { stdin: pack(entries) }), {
+      ...work,
+      waitMs: timeoutOf(work),
+    });
+    const words = ['backup', '--stdin', `--stdin-filename=${ARCHIVE}`, ...tagsOf(tag, backup)];
+    const summary = summaryOf(succeeded(await restic(words), `store the backup ${backup}`));
+    this.#known.set(String(summary?.['snapshot_id']), contentsOf(entries, backup));
+    this.#listing = undefined;
+  }
+
+  async remove(backup: string): Promise<void> {
+    const ids = (await this.list()).filter((one) => one.backup === backup).map(({ id }) => id);
+    if (ids.length === 0) return;
+    const { main, work } = this.#repositories;
+    const restic = outlastingLocks(main, { ...work, waitMs: timeoutOf(work) });
+    succeeded(await restic(['forget', ...ids]), `forget the backup ${backup}`);
+    this.#listing = undefined;
+    // restic exits with 0 even if the storage has refused to delete them.
+    if ((await this.list()).some(({ id }) => ids.includes(id)))
+      throw new OrdinalError('ORD_RESTIC', 'the storage has refused to delete its snapshots');
+  }
+
+  async #load(): Promise<Stored[]> {
+    const { main, tag } = this.#repositories;
+    const stored: Stored[] = [];
+    const listing = await main(['snapshots', '--no-lock']);
+    const all = parseSnapshots(listing);
+    // restic exits with 0 if it cannot load a snapshot, and only complains.
+    if (listing.stderr.length > 0) await this.#noteSkipped(all);
+    for (const snapshot of all.filter(({ tags }) => tags?.includes(tag)).toReversed()) {
+      const [{ id }, backup] = [snapshot, backupOf(snapshot)];
+      if (backup === undefined) continue;
+      if (!this.#known.has(id)) this.#known.set(id, await this.#learn(id, backup));
+      stored.unshift({ id, backup, contents: this.#known.get(id)! });
+    }
+    return stored;
+  }
+
+  async #noteSkipped(loaded: readonly Snapshot[]): Promise<void> {
+    const { main, base, work } = this.#repositories;
+    const listing = succeeded(await main(['list', 'snapshots', '--no-lock']), 'list its snapshots');
+    const ids = listing.toString().match(/[0-9a-f]{64}/g) ?? [];
+    const skipped = ids.find((id) => !loaded.some((one) => one.id === id));
+    this.isWhole = skipped === undefined;
+    if (skipped)
+      work.warn(
+        `restic cannot read its snapshot ${skipped} in ${base}, so a backup may be missing here`,
+      );
+  }
+
+  async #learn(id: string, backup: string): Promise<Stored['contents']> {
+    const files = await this.#filesOf(id, backup).catch(unlessDamaged);
+    if (!files) return 'damaged';
+    const index = files.get(INDEX);
+    if (!index) return {};
+    const { namespaces, earlier } = JSON.parse(index.toString()) as Index;
+    for (const namespace of namespaces) this.namespaces.add(namespace);
+    for (const [other, contents] of Object.entries(earlier)) this.#known.set(other, contents);
+    return contentsOf(files, backup);
+  }
+
+  #filesOf(id: string, backup: string): Promise<Files> {
+    const download = async () => {
+      const { main } = this.#repositories;
+      const outcome = await main(['dump', '--no-lock', id, `/${ARCHIVE}`]);
+      if (outcome.exitCode !== 0 && (await isDamaged(main, id)))
+        throw damaged(backup, `the restic snapshot ${id}`);
+      return unpack(succeeded(outcome, `read the backup ${backup}`));
+    };
+    if (this.#last?.id !== id) this.#last = { id, files: download() };
+    return this.#last.files;
+  }
+}
+
+function contentsOf(entries: Files, backup: string): Contents {
+  const own = [...entries].filter(([name]) => name.startsWith(`${backup}/`));
+  return Object.fromEntries(
+    own.map(([name, content]) => {
+      const file = name.slice(backup.length + 1);
+      const text = SMALL_FILES.includes(file) && { text: content.toString() };
+      return [file, { bytes: content.length, ...text }];
+    }),
+  );
+}
+
+function pack(entries: Files): Buffer {
+  const attributes = { mode: 0o600, uid: 0, gid: 0, mtime: '0' };
+  const blocks = [...entries].flatMap(([name, content]) => [
+    encodeEntry({ name, type: 'file', attributes, size: content.length }),
+    content,
+    dataPadding(content.length),
+  ]);
+  return Buffer.concat([...blocks, ARCHIVE_END]);
+}
+
+/** Leaves out an entry that was cut off. */
+function unpack(archive: Buffer): Files {
+  const files = new Map<string, Buffer>();
+  let [name, pieces]: [string, Buffer[]] = ['', []];
+  new TarReader({
+    entry(entry) {
+      [name, pieces] = [entry.name, []];
+      if (entry.size === 0) files.set(name, Buffer.alloc(0));
+    },
+    data: (piece) => void pieces.push(piece),
+    dataEnd: () => void files.set(name, Buffer.concat(pieces)),
+  }).write(archive);
+  return files;
+}

@@ -1,0 +1,133 @@
+// Runs restic in a helper pod. Credentials and arguments arrive on the standard input of a shell,
+// so they are in no object, no log and no file.
+import { shellQuote } from '../../../core/base/pure/shell-words.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import type { ExecOutcome } from '../../../core/client/exec.ts';
+import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
+import { outputOf, type HelperNeeds, type Shell } from '../../../core/volume-copy/helper-job.ts';
+import type { Work } from '../../../core/volume-copy/work.ts';
+import { OWN_ACCESS, RESTIC_IMAGE, RESTIC_LABELS } from '../plan/restic-names.ts';
+import { FILE_VARIABLES, helperVariables } from './helper-variables.ts';
+import type { Access, Variables } from './helper-variables.ts';
+import { checkVersion, complaintsOf, EXIT, lineReader, messageOf, succeeded } from './outcome.ts';
+import type { Repositories } from './repositories.ts';
+import { isOrdinalCluster } from '../../../core/client/is-ordinal-cluster.ts';
+
+/** Enough to back up and to restore a million files. */
+const MEMORY_LIMIT = '2Gi';
+/** A NetworkPolicy drops packets, and restic would keep trying for 15 minutes. */
+const PROBE_SECONDS = 15;
+const SYSTEM_PATH = '/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin';
+const PROGRAMS = ['awk', 'find', 'stat', 'sync', 'tail', 'timeout', 'mktemp'];
+const CHOOSE_IMAGE = `set ORDINAL_RESTIC_IMAGE to a copy of ${RESTIC_IMAGE}; on the embedded cluster, install restic in /usr/local/bin`;
+
+export const helperNeeds = ({ environment }: Repositories): HelperNeeds => ({
+  image: environment['ORDINAL_RESTIC_IMAGE'] || undefined,
+  defaultImage: RESTIC_IMAGE,
+  memoryLimit: MEMORY_LIMIT,
+  labels: RESTIC_LABELS,
+  account: OWN_ACCESS,
+});
+
+export interface HelperCall {
+  /** The directory in which restic runs. */
+  readonly directory?: string;
+  /** Where the output goes, instead of the outcome. */
+  readonly outputTo?: string;
+  readonly seconds?: number;
+  /** For the progress that is reported. */
+  readonly what?: string;
+}
+
+export type HelperRestic = (words: readonly string[], call?: HelperCall) => Promise<ExecOutcome>;
+
+/** Runs a script that may be long or secret, and may run more than once. */
+export const runScript = (shell: Shell, script: string, onStdout?: (piece: Buffer) => void) =>
+  repeatIfBroken(() =>
+    // The braces keep a script that was cut off from running.
+    shell.exec('eval "$(cat)"', { stdin: `{\n${script}\n}`, ...(onStdout && { onStdout }) }),
+  );
+
+function resticScript(variables: Variables, words: readonly string[], call: HelperCall) {
+  const settings = Object.entries(variables).map(([name, value]) => {
+    const descriptor = FILE_VARIABLES.indexOf(name) + 5;
+    if (descriptor < 5) return `export ${name}=${shellQuote(value)}`;
+    return `file=${shellQuote(value)}\nexport ${name}=/dev/fd/${descriptor}\nexec ${descriptor}<<END\n$file\nEND`;
+  });
+  const limit = call.seconds ? `timeout ${call.seconds} ` : '';
+  const output = call.outputTo ? ` >${call.outputTo}` : '';
+  return `${settings.join('\n')}
+export RESTIC_CACHE_DIR=/tmp/ordinal-restic-$(id -u) RESTIC_PROGRESS_FPS=0.5 GOMAXPROCS=2 GOGC=50
+cd ${call.directory ?? '/'} && errors=$(mktemp) || exit
+${limit}restic --json ${words.map(shellQuote).join(' ')} 2>"$errors"${output}
+code=$?; tail -n 20 "$errors" >&2; rm "$errors"; exit $code`;
+}
+
+export function helperRestic(shell: Shell, variables: Variables, work: Work): HelperRestic {
+  return async (words, call = {}) => {
+    const script = resticScript(variables, words, call);
+    const { what } = call;
+    if (what === undefined) return await runScript(shell, script);
+    let rest = '';
+    const onStdout = lineReader((line) => {
+      const message = messageOf(line);
+      if (message?.['message_type'] !== 'status') return void (rest = `${line}\n`);
+      const bytes = Number(message['bytes_done'] ?? message['bytes_restored'] ?? 0);
+      work.onProgress?.({ what, bytes, totalBytes: Number(message['total_bytes']) || undefined });
+    });
+    try {
+      return { ...(await runScript(shell, script, onStdout)), stdout: Buffer.from(rest) };
+    } finally {
+      work.onProgress?.(undefined);
+    }
+  };
+}
+
+/**
+ * Checks that the pod can open the repository, and returns its variables. Throws OrdinalError
+ * `ORD_RESTIC`.
+ */
+export async function connectHelper(
+  repositories: Repositories,
+  { shell, mayCreate, ...access }: Access & { readonly shell: Shell; readonly mayCreate: boolean },
+  work: Work,
+): Promise<Variables> {
+  // The pods of the embedded cluster run this machine's programs, but have a PATH of their own.
+  const { PATH: own } = repositories.environment;
+  const path =
+    own && (await isOrdinalCluster(access.client)) ? { PATH: `${SYSTEM_PATH}:${own}` } : {};
+  await checkImage(shell, path);
+  const variables: Variables = { ...(await helperVariables(repositories, access)), ...path };
+  const restic = helperRestic(shell, variables, work);
+  const reading = ['cat', 'config', '--no-lock'];
+  const probe = () => restic(reading, { seconds: PROBE_SECONDS });
+  const isAnswer = ({ exitCode }: ExecOutcome) =>
+    [0, EXIT.noRepository, EXIT.wrongPassword].includes(exitCode);
+  let outcome = await probe();
+  if (!isAnswer(outcome)) {
+    // If the storage is down for everybody, this waits for it.
+    succeeded(await repositories.main(reading), `reach ${repositories.base}`);
+    outcome = await probe();
+  }
+  const isNew = outcome.exitCode === EXIT.noRepository;
+  if (isNew ? mayCreate : outcome.exitCode === EXIT.wrongPassword) {
+    await repositories.admit(access.owner, { isNew });
+    outcome = await probe();
+  }
+  if (outcome.exitCode === 0) return variables;
+  const label = Object.entries(RESTIC_LABELS).flat().join('=');
+  const message = `a helper pod in namespace ${access.namespace} cannot open ${variables['RESTIC_REPOSITORY']}: ${complaintsOf(outcome)}`;
+  const action = `if a NetworkPolicy is in the way, allow egress from pods with the label ${label}; if pods know the storage by another address, set ORDINAL_RESTIC_IN_PODS; otherwise check the Secret ${OWN_ACCESS}`;
+  throw new OrdinalError('ORD_RESTIC', message, { action });
+}
+
+async function checkImage(shell: Shell, { PATH }: { readonly PATH?: string }): Promise<void> {
+  const script = `${PATH ? `PATH=${shellQuote(PATH)}` : ''}
+for tool in ${PROGRAMS.join(' ')}; do command -v $tool >/dev/null || printf '%s ' $tool; done
+echo; restic version --json 2>/dev/null; exit 0`;
+  const [missing = '', version = ''] = (await outputOf(shell, script)).split('\n');
+  checkVersion(version, 'the image of the helper pod', CHOOSE_IMAGE);
+  if (missing === '') return;
+  const message = `the image of the helper pod lacks these programs: ${missing.trim()}`;
+  throw new OrdinalError('ORD_RESTIC', message, { action: CHOOSE_IMAGE });
+}

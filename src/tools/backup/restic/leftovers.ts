@@ -1,0 +1,42 @@
+// How snapshots are tagged, and which of those in a namespace's repository may be forgotten. Pure.
+import { isBackupName, timeOfName } from '../format/backup-format.ts';
+import type { Snapshot } from './outcome.ts';
+
+/** An overlapping backup has no description until it ends, and a first one may take days. */
+const UNFINISHED_MS_MAX = 7 * 24 * 3600 * 1000;
+const BACKUP = 'backup=';
+
+export const tagsOf = (location: string, backup: string) => [
+  '--host=ordinal',
+  `--tag=${location}`,
+  `--tag=${BACKUP}${backup}`,
+];
+
+/** What `rewrite` derives keeps the tags of its original, so its host names its backup. */
+export const derivedHost = (backup: string, unique: string) => `${backup}_${unique}`;
+
+export function backupOf({ hostname = '', tags }: Snapshot): string | undefined {
+  const tagged = tags?.find((tag) => tag.startsWith(BACKUP))?.slice(BACKUP.length);
+  return [hostname.split('_')[0], tagged].find((name) => name && isBackupName(name));
+}
+
+export interface Accounts {
+  /** The tag of the location. Any other snapshot is somebody else's. */
+  readonly tag: string;
+  /** The snapshots that each finished or deleted backup needs. Undefined: that is not known. */
+  readonly needed: ReadonlyMap<string, readonly string[] | undefined>;
+  /** A backup that is not among these does not exist. */
+  readonly isWhole: boolean;
+  readonly nowMs: number;
+}
+
+export function leftovers(all: readonly Snapshot[], accounts: Accounts): string[] {
+  const { tag, needed, isWhole, nowMs } = accounts;
+  const isLeftOver = (snapshot: Snapshot) => {
+    const backup = backupOf(snapshot);
+    if (backup === undefined || !snapshot.tags?.includes(tag)) return false;
+    if (!needed.has(backup)) return isWhole && nowMs - timeOfName(backup) > UNFINISHED_MS_MAX;
+    return needed.get(backup)?.includes(snapshot.id) === false;
+  };
+  return all.filter(isLeftOver).map(({ id }) => id);
+}

@@ -1,0 +1,72 @@
+// Asks the security token service for temporary S3 keys that reach only one repository.
+import { systemClock } from '../../../core/base/clock.ts';
+import { createDispatcher, valuesOf } from '../storage/s3/s3-client.ts';
+import { readUpTo } from '../storage/bounded-read.ts';
+import { encodeS3, signS3, type S3Credentials } from '../storage/s3/s3-signature.ts';
+import type { Environment } from '../../../core/client/connection/proxy.ts';
+
+/** The longest time that every service grants. The next attempt builds on a longer backup. */
+const VALID_SECONDS = 12 * 3600;
+const REQUEST_MS_MAX = 30_000;
+const RESPONSE_BYTES_MAX = 2 ** 20;
+
+export interface Prefix {
+  readonly endpoint: string;
+  readonly bucket: string;
+  readonly prefix: string;
+}
+
+function policyFor({ bucket, prefix }: Prefix, partition: string) {
+  const arn = `arn:${partition}:s3:::${bucket}`;
+  const allow = (Action: string[], Resource: string) => ({ Effect: 'Allow', Action, Resource });
+  const Statement = [
+    allow(['s3:GetObject', 's3:PutObject', 's3:DeleteObject'], `${arn}/${prefix}/*`),
+    allow(['s3:GetBucketLocation'], arn),
+    { ...allow(['s3:ListBucket'], arn), Condition: { StringLike: { 's3:prefix': `${prefix}/*` } } },
+  ];
+  return { Version: '2012-10-17', Statement };
+}
+
+/** Throws an Error with the service's reason. */
+export async function limitedKeys(
+  wanted: Prefix,
+  { keys, environment }: { keys: S3Credentials; environment: Environment },
+): Promise<Omit<S3Credentials, 'region'>> {
+  const amazon = /\.(amazonaws\.com(\.cn)?)$/.exec(wanted.endpoint);
+  const own = amazon ? `https://sts.${keys.region}.${amazon[1]}` : wanted.endpoint;
+  const url = new URL(environment['AWS_ENDPOINT_URL_STS'] || own);
+  const parameters = {
+    // MinIO takes the user's own permissions for the role.
+    ...(amazon ? { Action: 'GetFederationToken', Name: 'ordinal' } : { Action: 'AssumeRole' }),
+    Version: '2011-06-15',
+    DurationSeconds: `${VALID_SECONDS}`,
+    Policy: JSON.stringify(policyFor(wanted, amazon?.[2] ? 'aws-cn' : 'aws')),
+  };
+  const form = Object.entries(parameters).map(([name, value]) => `${name}=${encodeS3(value)}`);
+  const [method, body] = ['POST', Buffer.from(form.join('&'))] as const;
+  const type = { 'content-type': 'application/x-www-form-urlencoded' };
+  const request = { method, url, headers: type, body, service: 'sts' };
+  const dispatcher = await createDispatcher(url, environment);
+  try {
+    const response = await dispatcher.request({
+      origin: url.origin,
+      path: url.pathname,
+      method,
+      body,
+      headers: signS3(request, keys, systemClock.now()),
+      signal: AbortSignal.timeout(REQUEST_MS_MAX),
+    });
+    const xml = (await readUpTo(response.body, RESPONSE_BYTES_MAX))?.toString() ?? '';
+    const [accessKeyId, secretAccessKey, sessionToken, message] = [
+      'AccessKeyId',
+      'SecretAccessKey',
+      'SessionToken',
+      'Message',
+    ].map((name) => valuesOf(xml, name)[0]);
+    if (accessKeyId && secretAccessKey && sessionToken)
+      return { accessKeyId, secretAccessKey, sessionToken };
+    throw new Error(message?.slice(0, 300) ?? `HTTP status ${response.statusCode}`);
+  } finally {
+    await dispatcher.destroy();
+  }
+}

@@ -1,0 +1,58 @@
+// Runs the restic of this machine.
+import { spawn } from 'node:child_process';
+import { systemErrorCode } from '../../../core/base/errors.ts';
+import type { Environment } from '../../../core/client/connection/proxy.ts';
+import type { ExecOutcome } from '../../../core/client/exec.ts';
+
+export interface LocalCall {
+  readonly environment: Environment;
+  readonly signal: AbortSignal;
+  readonly stdin?: Buffer | string | undefined;
+  /** Receives the output instead of the outcome. */
+  readonly onStdout?: ((piece: Buffer) => void) | undefined;
+  /** restic repeats every failed request for 15 minutes, also one with wrong credentials. */
+  readonly timeoutMs?: number | undefined;
+}
+
+/** As the program `timeout` and the shell report these. */
+export const [TIMED_OUT, NOT_FOUND] = [124, 127];
+/** More than the objects of a backup may have. */
+const STDOUT_BYTES_MAX = 2 ** 30;
+const STDERR_BYTES_MAX = 16_384;
+
+export async function runRestic(words: readonly string[], call: LocalCall): Promise<ExecOutcome> {
+  const { environment, signal, stdin, onStdout, timeoutMs } = call;
+  signal.throwIfAborted();
+  const child = spawn('restic', ['--json', ...words], { env: environment, windowsHide: true });
+  const pieces: Buffer[] = [];
+  let [stderr, bytes, isLate] = [Buffer.alloc(0), 0, false];
+  // On this signal, restic removes its lock.
+  const stop = () => void child.kill('SIGINT');
+  const timer = timeoutMs && setTimeout(() => ((isLate = true), stop()), timeoutMs);
+  signal.addEventListener('abort', stop);
+  child.stdin.on('error', () => {}).end(stdin);
+  child.stderr.on('data', (piece: Buffer) => {
+    stderr = Buffer.concat([stderr, piece]).subarray(-STDERR_BYTES_MAX);
+  });
+  const ended = new Promise<number>((resolve, reject) => {
+    child.on('close', (code) => resolve(code ?? 137));
+    child.on('error', (error) =>
+      systemErrorCode(error) === 'ENOENT' ? resolve(NOT_FOUND) : reject(error),
+    );
+  });
+  ended.catch(() => {});
+  try {
+    for await (const piece of child.stdout as AsyncIterable<Buffer>) {
+      if (onStdout) onStdout(piece);
+      else if ((bytes += piece.length) <= STDOUT_BYTES_MAX) pieces.push(piece);
+      else stop();
+    }
+    const exitCode = await ended;
+    signal.throwIfAborted();
+    return { exitCode: isLate ? TIMED_OUT : exitCode, stdout: Buffer.concat(pieces), stderr };
+  } finally {
+    stop();
+    clearTimeout(timer);
+    signal.removeEventListener('abort', stop);
+  }
+}

@@ -1,0 +1,38 @@
+import { expect, test } from 'vitest';
+import { parseLocation, volumeRepository } from './location.ts';
+
+const NAME = '20261221T023000.000Z-shop.web';
+
+test.each([
+  ['s3:https://host:9000/bucket/prod/', 's3:https://host:9000/bucket/prod/volumes-shop'],
+  ['s3:s3.amazonaws.com/bucket', 's3:s3.amazonaws.com/bucket/volumes-shop'],
+  ['azure:container:/', 'azure:container:/volumes-shop'],
+  ['gs:bucket:/prod', 'gs:bucket:/prod/volumes-shop'],
+  ['b2:bucket', 'b2:bucket:volumes-shop'],
+  ['rest:https://host/prod', 'rest:https://host/prod/volumes-shop'],
+])('%s has a repository for each namespace', (address, repository) => {
+  const { base } = parseLocation(`restic:${address}`);
+  expect(volumeRepository(base, 'shop')).toBe(repository);
+  expect(parseLocation(`restic:${address.replace(/\/$/, '')}/${NAME}/`)).toEqual({
+    base,
+    backup: NAME,
+  });
+});
+
+test.each([
+  '',
+  '/srv/restic',
+  'sftp:me@host:/x',
+  'rclone:remote:x',
+  's3:https://host',
+  's3://bucket/x',
+  's3:host/bucket/*',
+])('helper pods cannot use "%s"', (address) =>
+  expect(() => parseLocation(`restic:${address}`)).toThrow('not a remote restic'),
+);
+
+test('a password in the location is refused without being printed', () => {
+  expect(() => parseLocation('restic:rest:https://me:hunter2@host/')).toThrow(
+    /^the restic location contains credentials$/,
+  );
+});

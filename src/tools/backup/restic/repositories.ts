@@ -1,0 +1,126 @@
+// The repositories of one location, as this machine reaches them. The key of a namespace's
+// repository is derived from the master key of the main one, so it reveals no password.
+import { createHmac } from 'node:crypto';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import type { Environment } from '../../../core/client/connection/proxy.ts';
+import type { ExecOutcome } from '../../../core/client/exec.ts';
+import { timeoutOf, type Work } from '../../../core/volume-copy/work.ts';
+import { runRestic, TIMED_OUT, type LocalCall } from './local-restic.ts';
+import { volumeRepository } from './location.ts';
+import { checkVersion, complaintsOf, EXIT, succeeded, summaryOf } from './outcome.ts';
+
+export type LocalRestic = (
+  words: readonly string[],
+  streams?: Pick<LocalCall, 'stdin' | 'onStdout' | 'timeoutMs'>,
+) => Promise<ExecOutcome>;
+
+/** Once a location has answered, restic's own patience applies. */
+const FIRST_CONTACT_MS_MAX = 30_000;
+const PASSWORDS = ['RESTIC_PASSWORD', 'RESTIC_PASSWORD_FILE', 'RESTIC_PASSWORD_COMMAND'];
+const OF_ONE_REPOSITORY = ['RESTIC_REPOSITORY', 'RESTIC_REPOSITORY_FILE', 'RESTIC_KEY_HINT'];
+
+const without = (environment: Environment, names: readonly string[]) =>
+  Object.fromEntries(Object.entries(environment).filter(([name]) => !names.includes(name)));
+
+export class Repositories {
+  readonly base: string;
+  readonly environment: Environment;
+  readonly work: Work;
+  /** Has the descriptions and the objects. Its password never leaves this machine. */
+  readonly main: LocalRestic;
+  #masterKey: string | undefined;
+
+  constructor(base: string, environment: Environment, work: Work) {
+    [this.base, this.environment, this.work] = [base, environment, work];
+    this.main = this.#restic(base);
+  }
+
+  /** Returns false if there is no repository yet. Throws OrdinalError `ORD_RESTIC`. */
+  async open(): Promise<boolean> {
+    const { stdout } = await this.main(['version']);
+    checkVersion(stdout.toString(), 'this machine', 'install restic, and put it on the PATH');
+    if (!PASSWORDS.some((name) => this.environment[name])) {
+      const action = 'set RESTIC_PASSWORD or RESTIC_PASSWORD_FILE, and keep a copy in a safe place';
+      throw new OrdinalError('ORD_RESTIC', `there is no password for ${this.base}`, { action });
+    }
+    const timeoutMs = Math.min(timeoutOf(this.work), FIRST_CONTACT_MS_MAX);
+    const outcome = await this.main(['cat', 'masterkey', '--no-lock'], { timeoutMs });
+    if (outcome.exitCode === EXIT.noRepository) return false;
+    if (outcome.exitCode === TIMED_OUT) {
+      const message = `restic cannot reach ${this.base}: ${complaintsOf(outcome)}`;
+      throw new OrdinalError('ORD_RESTIC', message, {
+        action: 'check the location, and the credentials of the storage',
+      });
+    }
+    const key = JSON.parse(succeeded(outcome, `open ${this.base}`).toString()) as {
+      encrypt: string;
+    };
+    this.#masterKey = key.encrypt;
+    return true;
+  }
+
+  async create(): Promise<void> {
+    if (this.#masterKey !== undefined) return;
+    // An overlapping command may have been faster.
+    const outcome = await this.main(['init']);
+    if (!(await this.open())) succeeded(outcome, `create ${this.base}`);
+  }
+
+  /** Marks the snapshots that the descriptions of this main repository account for. */
+  get tag(): string {
+    return `ordinal=${this.#derive('location').slice(0, 8)}`;
+  }
+
+  keyOf(namespace: string): string {
+    return this.#derive(`namespace ${namespace}`);
+  }
+
+  /** A tenant can remove one of the two keys, so the other one is tried too. */
+  volumes(namespace: string): LocalRestic {
+    const address = volumeRepository(this.base, namespace);
+    const [admin, tenant] = [this.#restic(address), this.#restic(address, this.keyOf(namespace))];
+    return async (words, streams) => {
+      const outcome = await admin(words, streams);
+      return outcome.exitCode === EXIT.wrongPassword ? await tenant(words, streams) : outcome;
+    };
+  }
+
+  /** Lets the key of a namespace open its repository. */
+  async admit(namespace: string, { isNew }: { readonly isNew: boolean }): Promise<void> {
+    const address = volumeRepository(this.base, namespace);
+    const restic = this.#restic(address);
+    if (isNew) await restic(['init']);
+    const stdin = `${this.keyOf(namespace)}\n`;
+    const words = ['key', 'add', '--host=ordinal', `--user=${namespace}`];
+    succeeded(await restic(words, { stdin }), `add a key to ${address}`);
+  }
+
+  #derive(purpose: string): string {
+    if (this.#masterKey === undefined) throw new Error('the repository is not open');
+    return createHmac('sha256', this.#masterKey).update(purpose).digest('hex');
+  }
+
+  #restic(address: string, password?: string): LocalRestic {
+    const environment = {
+      ...without(this.environment, [...OF_ONE_REPOSITORY, ...(password ? PASSWORDS : [])]),
+      ...(password && { RESTIC_PASSWORD: password }),
+      RESTIC_REPOSITORY: address,
+    };
+    return (words, streams) =>
+      runRestic(words, { ...streams, environment, signal: this.work.signal });
+  }
+}
+
+/**
+ * restic has one exit code for damage and for a failed connection. A snapshot counts as damaged
+ * only if a complete check finds errors, and the snapshot cannot be read afterwards either.
+ */
+export async function isDamaged(restic: LocalRestic, snapshot: string): Promise<boolean> {
+  const isUnreadable = async () =>
+    (await restic(readingAll(snapshot), { onStdout: () => {} })).exitCode === 1;
+  if (!(await isUnreadable())) return false;
+  const { stdout } = await restic(['check', '--read-data', '--no-lock']);
+  return Number(summaryOf(stdout)?.['num_errors']) > 0 && (await isUnreadable());
+}
+
+export const readingAll = (snapshot: string) => ['dump', '--no-lock', snapshot, '/'];

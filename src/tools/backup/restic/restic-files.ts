@@ -1,0 +1,98 @@
+// Lists and reads the files of one snapshot on this machine, and downloads only those.
+import { posix } from 'node:path';
+import type { TarEntryType } from '../../../core/archive/tar-entry.ts';
+import type { ExecOutcome } from '../../../core/client/exec.ts';
+import { archiveVisitor, rawEntry, type StoredEntry, type Visit } from '../files/visit-archive.ts';
+import { bytesOf, isWithin } from '../files/file-paths.ts';
+import { RAW_FILE, type ResticSnapshot } from '../format/restic-snapshot.ts';
+import { lineReader, messageOf, type Message } from './outcome.ts';
+import type { LocalRestic } from './repositories.ts';
+
+interface Source {
+  readonly restic: LocalRestic;
+  readonly snapshot: ResticSnapshot;
+  /** Throws unless restic has succeeded. */
+  readonly check: (outcome: ExecOutcome) => Promise<void>;
+}
+
+const TYPES: Readonly<Record<string, TarEntryType>> = {
+  file: 'file',
+  dir: 'directory',
+  symlink: 'symlink',
+  dev: 'block-device',
+  chardev: 'character-device',
+};
+
+export async function visitSnapshot(source: Source, visit: Visit): Promise<void> {
+  const { restic, snapshot, check } = source;
+  const { root, begin, needsData } = visit;
+  const dump = async (path: string, onStdout: (piece: Buffer) => void) =>
+    await check(await restic(['dump', '--no-lock', snapshot.id, path], { onStdout }));
+  const copy = async (entry: StoredEntry, path: string) => {
+    const sink = begin(entry);
+    if (sink && entry.type === 'file') await dump(path, (piece) => sink.write(piece));
+    sink?.end();
+  };
+  if (snapshot.kind === 'raw') return await copy(rawEntry(root, snapshot.bytes), `/${RAW_FILE}`);
+  const paths = outermost(visit);
+  const nodes: Message[] = [];
+  const onNode = lineReader((line) => {
+    const node = messageOf(line);
+    if (node?.['message_type'] !== 'node') return;
+    if (!needsData) begin(entryOf(node, root));
+    else if (paths.includes(String(node['path']))) nodes.push(node);
+  });
+  const isWhole = paths.includes('/');
+  if (isWhole) begin({ ...rawEntry(root), type: 'directory' });
+  if (!needsData || !isWhole) {
+    // A node is listed with its directory.
+    const listed = needsData ? paths.map(posix.dirname) : ['--recursive', ...paths];
+    await check(await restic(['ls', '--no-lock', snapshot.id, ...listed], { onStdout: onNode }));
+  }
+  if (!needsData) return;
+  for (const node of isWhole ? [{ path: '/', type: 'dir' }] : nodes) {
+    const [entry, path] = [entryOf(node, root), String(node['path'])];
+    if (entry.type === 'directory') {
+      if (!isWhole) begin(entry);
+      const reader = archiveVisitor(visit);
+      await dump(path, (piece) => reader.write(piece));
+      reader.end();
+    } else {
+      const linkName = entry.type === 'symlink' ? await targetOfLink(source, path) : '';
+      await copy({ ...entry, linkName }, path);
+    }
+  }
+}
+
+/** The wanted paths as restic names them, without those that are within another. */
+function outermost({ root, paths }: Visit): string[] {
+  const own = [...new Set(paths.map((path) => (isWithin(root, path) ? root : path)))];
+  return own
+    .filter((path) => !own.some((other) => other !== path && isWithin(path, other)))
+    .map((path) => Buffer.from(path.slice(root.length) || '/', 'latin1').toString());
+}
+
+function entryOf(node: Message, root: string): StoredEntry {
+  const mtime = `${Date.parse(String(node['mtime'])) / 1000}`;
+  return {
+    root,
+    path: root + bytesOf(String(node['path'])),
+    type: TYPES[String(node['type'])] ?? 'fifo',
+    linkName: '',
+    bytes: Number(node['size'] ?? 0),
+    attributes: { mode: Number(node['mode']) & 0o777, uid: 0, gid: 0, mtime },
+  };
+}
+
+async function targetOfLink({ restic, snapshot, check }: Source, path: string): Promise<string> {
+  const outcome = await restic([
+    'cat',
+    '--no-lock',
+    'tree',
+    `${snapshot.id}:${posix.dirname(path)}`,
+  ]);
+  await check(outcome);
+  type Tree = { nodes: { name: string; linktarget?: string }[] };
+  const { nodes } = JSON.parse(outcome.stdout.toString()) as Tree;
+  return bytesOf(nodes.find(({ name }) => name === posix.basename(path))?.linktarget ?? '');
+}

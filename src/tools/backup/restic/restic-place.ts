@@ -1,0 +1,84 @@
+// Backups in restic repositories. A backup exists once its description has been stored.
+import { errorMessage } from '../../../core/base/errors.ts';
+import type { Environment } from '../../../core/client/connection/proxy.ts';
+import type { Work } from '../../../core/volume-copy/work.ts';
+import { readDescription } from '../format/backup-description.ts';
+import { SUMS_FILE, unlessDamaged } from '../format/backup-format.ts';
+import { namespaceOfSnapshot } from '../format/restic-snapshot.ts';
+import type { BackupDraft, BackupPlace } from '../storage/backup-place.ts';
+import { Descriptions } from './descriptions.ts';
+import { maintain } from './maintain.ts';
+import { Repositories } from './repositories.ts';
+import { resticReader } from './restic-reader.ts';
+import { forgetLeftovers, type ResticStore } from './restic-store.ts';
+import { ResticWriter } from './restic-writer.ts';
+
+/** Throws OrdinalError `ORD_RESTIC`. The repository is created with the first backup. */
+export async function resticPlace(
+  base: string,
+  environment: Environment,
+  work: Work,
+): Promise<BackupPlace> {
+  const repositories = new Repositories(base, environment, work);
+  const descriptions = new Descriptions(repositories, { exists: await repositories.open() });
+  const snapshotsOf = async (backup: string) =>
+    (await readDescription(place, backup).catch(unlessDamaged))?.info.snapshots ?? [];
+  const place: BackupPlace = {
+    async list() {
+      const finished = (await descriptions.list()).filter(
+        ({ contents }) => contents === 'damaged' || SUMS_FILE in contents,
+      );
+      return [...new Set(finished.map(({ backup }) => backup))].toSorted();
+    },
+    read: (backup, file) => descriptions.read(backup, file),
+    async sizes(backup) {
+      const own = (await descriptions.list()).filter((one) => one.backup === backup);
+      const files = own.flatMap(({ contents }) =>
+        contents === 'damaged' ? [] : Object.entries(contents),
+      );
+      return new Map([
+        ...files.map(([file, { bytes }]) => [file, bytes] as const),
+        ...(await snapshotsOf(backup)).map(({ id, bytes }) => [id, bytes] as const),
+      ]);
+    },
+    async create(backup) {
+      await repositories.create();
+      return draftOf(descriptions, backup);
+    },
+    amend: (backup, file, content) => descriptions.add(backup, new Map([[file, content]])),
+    async remove(backup) {
+      const namespaces = new Set((await snapshotsOf(backup)).map(namespaceOfSnapshot));
+      await descriptions.remove(backup);
+      for (const namespace of namespaces) {
+        await forgetLeftovers(store, { namespace, own: new Map([[backup, []]]) }).catch(
+          (error: unknown) => {
+            work.signal.throwIfAborted();
+            work.warn(
+              `the volumes of ${backup} are left for a later prune: ${errorMessage(error)}`,
+            );
+          },
+        );
+      }
+    },
+    engine: {
+      writer: (backup, tally, cluster) => new ResticWriter(store, { backup, tally, cluster }),
+      reader: (backup) => resticReader(store, backup),
+      maintain: (namespace) => maintain(store, namespace),
+    },
+  };
+  const store: ResticStore = { place, repositories, descriptions };
+  return place;
+}
+
+/** The files stay in memory, so that no Secret is ever on this machine's disk. */
+function draftOf(descriptions: Descriptions, backup: string): BackupDraft {
+  const files = new Map<string, Buffer>();
+  return {
+    write: async (file, content) => void files.set(file, content),
+    reuse: async () => false,
+    discard: async (file) => void files.delete(file),
+    finish: (sums) => descriptions.add(backup, files.set(SUMS_FILE, sums)),
+    // The volumes that were stored spare the next attempt their upload.
+    abandon: async () => {},
+  };
+}

@@ -1,0 +1,162 @@
+// Restores volumes with restic, which runs in the helper pod. Reading takes no lock, so neither a
+// stale one nor credentials that may only read can keep a restore from running.
+import { formatBytes } from '../../../core/api/meta/byte-size.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import type { ExecOutcome } from '../../../core/client/exec.ts';
+import { topLevel } from '../../../core/volume-copy/archive-scripts.ts';
+import { outputOf, type Shell } from '../../../core/volume-copy/helper-job.ts';
+import type { Work } from '../../../core/volume-copy/work.ts';
+import { damaged, type BackupInfo, type VolumeFiles } from '../format/backup-format.ts';
+import { RAW_FILE, type ResticSnapshot } from '../format/restic-snapshot.ts';
+import type { Destination, VolumeReader, VolumeTarget } from '../format/volume-data.ts';
+import { connectHelper, helperNeeds, helperRestic, type HelperRestic } from './helper-restic.ts';
+import { listSnapshots, succeeded } from './outcome.ts';
+import { isDamaged, readingAll } from './repositories.ts';
+import { visitSnapshot } from './restic-files.ts';
+import type { ResticStore } from './restic-store.ts';
+
+/** Throws unless restic has succeeded: `ORD_BACKUP_DAMAGED` if the data is the cause. */
+type Judge = (outcome: ExecOutcome, volume: VolumeFiles, what: string) => Promise<void>;
+
+export function resticReader(
+  { repositories }: ResticStore,
+  { name, info }: { readonly name: string; readonly info: BackupInfo },
+): VolumeReader {
+  const snapshotOf = ({ files }: VolumeFiles) => info.snapshots!.find(({ id }) => id === files[0])!;
+  const judge: Judge = async (outcome, volume, what) => {
+    if (outcome.exitCode === 0) return;
+    const [restic, { id }] = [repositories.volumes(volume.namespace), snapshotOf(volume)];
+    const fault = (text: string) => damaged(name, id, `(PVC ${volume.claim}) ${text}`);
+    if (!(await listSnapshots(restic)).some((one) => one.id === id)) throw fault('is missing');
+    if (await isDamaged(restic, id)) throw fault('cannot be read; see `restic check`');
+    succeeded(outcome, what);
+  };
+  return {
+    helper: helperNeeds(repositories),
+    isFetchedByHelper: true,
+    ownerOf: async (volume) => snapshotOf(volume).user,
+    async check(volume) {
+      const restic = repositories.volumes(volume.namespace);
+      const outcome = await restic(readingAll(snapshotOf(volume).id), { onStdout: () => {} });
+      await judge(outcome, volume, `read PVC ${volume.claim}`);
+    },
+    async visit(volume, wanted) {
+      const restic = repositories.volumes(volume.namespace);
+      const check = (outcome: ExecOutcome) => judge(outcome, volume, `read PVC ${volume.claim}`);
+      await visitSnapshot({ restic, snapshot: snapshotOf(volume), check }, wanted);
+    },
+    async open({ client, namespace, shell, volumes }, work) {
+      const owner = volumes[0]?.namespace ?? namespace;
+      const access = { client, namespace, owner, shell, mayCreate: false };
+      const variables = await connectHelper(repositories, access, work);
+      const resticIn = (one: Shell) => helperRestic(one, variables, work);
+      return targetOf({ shell, resticIn, snapshotOf, judge }, work);
+    },
+  };
+}
+
+interface Connection {
+  readonly shell: Shell;
+  readonly resticIn: (shell: Shell) => HelperRestic;
+  readonly snapshotOf: (volume: VolumeFiles) => ResticSnapshot;
+  readonly judge: Judge;
+}
+
+function targetOf(connection: Connection, work: Work): VolumeTarget {
+  const { shell, resticIn, snapshotOf, judge } = connection;
+  const check = async (volume: VolumeFiles) => {
+    const outcome = await resticIn(shell)(readingAll(snapshotOf(volume).id), {
+      outputTo: '/dev/null',
+    });
+    await judge(outcome, volume, `read PVC ${volume.claim}`);
+  };
+  return {
+    check,
+    async fill(destination) {
+      await write(connection, { ...destination, mayEmpty: false }, work);
+    },
+    async planReplacement(destination) {
+      await checkFits(shell, destination, snapshotOf(destination.volume));
+      await check(destination.volume);
+      return {
+        stage: async () => {},
+        unstage: async () => {},
+        replace: (one) =>
+          write({ ...connection, shell: one }, { ...destination, mayEmpty: true }, work),
+      };
+    },
+  };
+}
+
+/** restic compares the content of each file that exists, and writes only what differs. */
+async function write(
+  { shell, resticIn, snapshotOf, judge }: Connection,
+  { volume, path, claim, mayEmpty }: Destination & { readonly mayEmpty: boolean },
+  work: Work,
+): Promise<void> {
+  const [restic, snapshot] = [resticIn(shell), snapshotOf(volume)];
+  const { id, bytes, diskBytes, root } = snapshot;
+  const what = `write PVC ${claim}`;
+  if (volume.kind === 'raw') {
+    await judge(
+      await restic(['dump', '--no-lock', id, `/${RAW_FILE}`], { outputTo: path }),
+      volume,
+      what,
+    );
+    const rest = `$(($(blockdev --getsize64 ${path}) - ${bytes}))`;
+    const zeros = `head -c ${rest} /dev/zero | dd of=${path} bs=1M seek=${bytes} oflag=seek_bytes conv=notrunc,fsync`;
+    return void (await outputOf(shell, zeros));
+  }
+  const words = [
+    ...['restore', '--no-lock', id, `--target=${path}`, '--overwrite=always', '--delete'],
+    ...['--exclude=/lost+found', '--exclude-xattr=security.selinux'],
+    // Holes would take away the space that a database has allocated for its log.
+    ...(diskBytes < bytes * SPARSE_SHARE ? ['--sparse'] : []),
+  ];
+  const restore = () => restic(words, { what: `writing PVC ${claim}` });
+  let outcome = await restore();
+  // restic deletes surplus files last, and cannot change the files of another user.
+  if (outcome.exitCode === 1 && mayEmpty) {
+    await judge(await restic(readingAll(id), { outputTo: '/dev/null' }), volume, what);
+    work.warn(`PVC ${claim} cannot be changed file by file, so its old data is deleted first`);
+    const unlock = `${topLevel(path)} -type d -exec chmod -R u+rwX {} + 2>/dev/null`;
+    await outputOf(shell, `${unlock}\n${topLevel(path)} -exec rm -rf {} +`);
+    outcome = await restore();
+  }
+  await judge(outcome, volume, what);
+  const attributes =
+    root &&
+    `chown ${root.uid}:${root.gid} ${path} && chmod 0${root.mode.toString(8).padStart(4, '0')} ${path}`;
+  await outputOf(
+    shell,
+    `{ ${attributes ?? ':'}; } 2>/dev/null || [ "$(id -u)" != 0 ] || exit\nsync -f ${path}`,
+  );
+}
+
+/** Below this share of their size on disk, the files are taken for sparse ones. */
+const SPARSE_SHARE = 0.95;
+
+/** Changes nothing. Throws OrdinalError `ORD_VOLUME_DATA`. */
+async function checkFits(shell: Shell, { path, claim }: Destination, snapshot: ResticSnapshot) {
+  const script =
+    snapshot.kind === 'raw'
+      ? `blockdev --getsize64 ${path}`
+      : `set -- $(stat -f -c '%S %a' ${path}) $(du -skx ${path} 2>/dev/null); echo $(($1 * $2 + $3 * 1024))`;
+  const available = Number(await outputOf(shell, script));
+  if (snapshot.diskBytes > available) {
+    const message = `PVC ${claim} is too small: the backup needs ${formatBytes(snapshot.diskBytes)}, and the volume can hold ${formatBytes(available)}`;
+    throw new OrdinalError('ORD_VOLUME_DATA', message, {
+      action: 'expand the PVC, then try again',
+    });
+  }
+  if (snapshot.kind === 'raw') return;
+  const locked = await outputOf(shell, lockedScript(path));
+  if (locked === '') return;
+  const message = `the helper pod may not run as root, and cannot change the directory .${locked.trim().slice(path.length)} of PVC ${claim}`;
+  throw new OrdinalError('ORD_VOLUME_DATA', message);
+}
+
+/** Prints the first directory whose files this user could not delete. */
+const lockedScript = (path: string) => `[ "$(id -u)" = 0 ] ||
+  find ${path} -xdev -path ${path}/lost+found -prune -o -type d ! -user "$(id -u)" -exec sh -c '
+    for one; do [ -r "$one" ] && [ -w "$one" ] && [ -x "$one" ] || echo "$one"; done' sh {} + 2>/dev/null | head -n 1`;

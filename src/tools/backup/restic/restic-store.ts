@@ -1,0 +1,53 @@
+// What the place, the writer and the reader of a restic location share.
+import { systemClock } from '../../../core/base/clock.ts';
+import { describeBackups } from '../format/backup-description.ts';
+import type { ResticSnapshot } from '../format/restic-snapshot.ts';
+import type { BackupPlace } from '../storage/backup-place.ts';
+import type { Descriptions } from './descriptions.ts';
+import { leftovers } from './leftovers.ts';
+import { volumeRepository } from './location.ts';
+import { complaintsOf, EXIT, listSnapshots, type Snapshot } from './outcome.ts';
+import type { Repositories } from './repositories.ts';
+
+export interface ResticStore {
+  readonly place: BackupPlace;
+  readonly repositories: Repositories;
+  readonly descriptions: Descriptions;
+}
+
+/** The snapshots of each backup, the oldest first. Undefined if its description is damaged. */
+export async function storedSnapshots({ place }: ResticStore) {
+  const all = await describeBackups(place, await place.list());
+  return new Map(all.map(({ name, info }) => [name, info && (info.snapshots ?? [])]));
+}
+
+export interface Tidying {
+  readonly namespace: string;
+  /** The backups that this command has written or deleted, and what they need now. */
+  readonly own: ReadonlyMap<string, readonly ResticSnapshot[]>;
+  /** Those of the repository, if they have just been listed. */
+  readonly snapshots?: readonly Snapshot[];
+}
+
+/** Forgets what no backup needs. If that fails, a later command does it. */
+export async function forgetLeftovers(store: ResticStore, tidying: Tidying): Promise<void> {
+  const { namespace, own } = tidying;
+  const { tag, base, work } = store.repositories;
+  const restic = store.repositories.volumes(namespace);
+  const snapshots = tidying.snapshots ?? (await listSnapshots(restic));
+  const all = [...(await storedSnapshots(store)), ...own];
+  const needed = new Map(all.map(([name, some]) => [name, some?.map(({ id }) => id)]));
+  const { isWhole } = store.descriptions;
+  const ids = leftovers(snapshots, { tag, needed, isWhole, nowMs: systemClock.now() });
+  if (ids.length === 0) return;
+  let outcome = await restic(['forget', ...ids]);
+  if (outcome.exitCode === EXIT.locked) {
+    await restic(['unlock']);
+    outcome = await restic(['forget', ...ids]);
+  }
+  if (outcome.exitCode === 0) return;
+  const reason = outcome.exitCode === EXIT.locked ? 'it is in use' : complaintsOf(outcome);
+  work.warn(
+    `unneeded snapshots stay in ${volumeRepository(base, namespace)} until a later backup or prune: ${reason}`,
+  );
+}

@@ -1,0 +1,238 @@
+// Stores volumes with restic, which runs in the helper pod. restic skips a file whose times equal
+// those in the parent snapshot, so files whose times prove nothing are taken out of that parent.
+import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import { keyOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import { nameSuffix, systemRandom } from '../../../core/base/random.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { STAGING } from '../../../core/volume-copy/archive-scripts.ts';
+import { mountPathOf, outputOf, successOf } from '../../../core/volume-copy/helper-job.ts';
+import type { HelperNeeds, Shell } from '../../../core/volume-copy/helper-job.ts';
+import { timeoutOf, type Work } from '../../../core/volume-copy/work.ts';
+import { RESTIC_FORMAT, sha256 } from '../format/backup-format.ts';
+import { isSnapshot, namespaceOfSnapshot, RAW_FILE } from '../format/restic-snapshot.ts';
+import type { ResticSnapshot, Seconds } from '../format/restic-snapshot.ts';
+import type { MountedClaims, Tally, VolumeWriter } from '../format/volume-data.ts';
+import { dataKindOf } from '../objects/claim-users.ts';
+import { excludedPaths } from '../objects/exclusions.ts';
+import { connectHelper, helperNeeds, helperRestic, runScript } from './helper-restic.ts';
+import type { HelperRestic } from './helper-restic.ts';
+import type { Variables } from './helper-variables.ts';
+import { derivedHost, tagsOf } from './leftovers.ts';
+import { complaintsOf, EXIT, listSnapshots, outlastingLocks } from './outcome.ts';
+import { succeeded, summaryOf } from './outcome.ts';
+import { forgetLeftovers, storedSnapshots, type ResticStore } from './restic-store.ts';
+import { parseSurvey, surveyScript, type Survey } from './survey.ts';
+
+/** Some file systems keep whole seconds only. */
+const TICK_SECONDS = 2;
+/** Linux writes a dirty page back within 35 seconds, and the journal soon after. */
+const WRITEBACK_SECONDS = 120;
+/** A stopped member does not wait long for the lock of a prune. */
+const STOPPED_LOCK_MS_MAX = 30_000;
+
+interface NewBackup {
+  readonly backup: string;
+  readonly tally: Tally;
+  readonly cluster: OpenCluster;
+}
+
+interface Volume {
+  readonly shell: Shell;
+  readonly restic: HelperRestic;
+  readonly claim: PersistentVolumeClaim;
+  readonly path: string;
+  readonly excluded: readonly string[];
+}
+
+interface Preparation {
+  readonly survey?: Survey;
+  /** Absent: every file is read. */
+  readonly parent?: string | undefined;
+}
+
+export class ResticWriter implements VolumeWriter {
+  readonly helper: HelperNeeds;
+  readonly #store: ResticStore;
+  readonly #wanted: NewBackup;
+  readonly #connections = new WeakMap<Shell, Promise<Variables>>();
+  /** These three are by `namespace/name`. */
+  readonly #lastPasses = new Map<string, ResticSnapshot>();
+  readonly #prepared = new Map<string, Preparation & { readonly shell: Shell }>();
+  readonly #written = new Map<string, ResticSnapshot>();
+
+  constructor(store: ResticStore, wanted: NewBackup) {
+    [this.#store, this.#wanted] = [store, wanted];
+    this.helper = helperNeeds(store.repositories);
+  }
+
+  async check(shell: Shell, claims: readonly PersistentVolumeClaim[], work: Work): Promise<void> {
+    const restic = helperRestic(shell, await this.#connect(shell, claims, work), work);
+    // A prune keeps a backup from starting.
+    const locking = outlastingLocks(restic, { ...work, waitMs: timeoutOf(work) });
+    succeeded(await locking(['cat', 'config']), 'lock its repository');
+  }
+
+  async copyAhead(shell: Shell, mounted: MountedClaims, work: Work): Promise<void> {
+    for (const volume of await this.#volumesOf(shell, mounted, work))
+      await this.#pass(volume, mounted, work);
+  }
+
+  async prepare(shell: Shell, mounted: MountedClaims, work: Work): Promise<void> {
+    for (const volume of await this.#volumesOf(shell, mounted, work))
+      this.#prepared.set(keyOf(volume.claim), { ...(await this.#prepare(volume, work)), shell });
+  }
+
+  async write(shell: Shell, mounted: MountedClaims, work: Work): Promise<void> {
+    const { measures, written, gaps } = this.#wanted.tally;
+    for (const volume of await this.#volumesOf(shell, mounted, work)) {
+      const { snapshot, contents, unread } = await this.#pass(volume, mounted, work);
+      const { claim, bytes } = snapshot;
+      this.#written.set(claim, snapshot);
+      written.bytes += bytes;
+      measures.set(claim, { storedBytes: bytes, compression: 'restic', ...contents });
+      if (unread) gaps.set(claim, { what: `some files of PVC ${claim}`, reason: unread });
+    }
+  }
+
+  async discard(claims: readonly PersistentVolumeClaim[]): Promise<void> {
+    for (const claim of claims) this.#written.delete(keyOf(claim));
+  }
+
+  /** A helper pod may be a tenant's, so its word alone does not count. */
+  async complete() {
+    const { repositories, descriptions } = this.#store;
+    const snapshots = [...this.#written.values()];
+    for (const namespace of new Set(snapshots.map(namespaceOfSnapshot))) {
+      const present = await listSnapshots(repositories.volumes(namespace));
+      const missing = snapshots.find(
+        (one) => namespaceOfSnapshot(one) === namespace && !present.some(({ id }) => id === one.id),
+      );
+      if (missing) {
+        const message = `the snapshot of PVC ${missing.claim} is not below ${repositories.base}`;
+        const action = 'check that helper pods reach the same storage as this machine';
+        throw new OrdinalError('ORD_RESTIC', message, { action });
+      }
+      descriptions.namespaces.add(namespace);
+      const own = new Map([[this.#wanted.backup, snapshots]]);
+      await forgetLeftovers(this.#store, { namespace, own, snapshots: present });
+    }
+    return { format: RESTIC_FORMAT, snapshots };
+  }
+
+  #connect(shell: Shell, claims: readonly PersistentVolumeClaim[], work: Work) {
+    const namespace = namespaceOf(claims[0] ?? {});
+    const access = { client: this.#wanted.cluster.client, namespace, owner: namespace };
+    const connection =
+      this.#connections.get(shell) ??
+      connectHelper(this.#store.repositories, { ...access, shell, mayCreate: true }, work);
+    this.#connections.set(shell, connection);
+    return connection;
+  }
+
+  async #volumesOf(shell: Shell, { claims, ignoresExclusions }: MountedClaims, work: Work) {
+    const restic = helperRestic(shell, await this.#connect(shell, claims, work), work);
+    return claims.map((claim, index): Volume => {
+      const own = ignoresExclusions ? [] : excludedPaths(claim);
+      const excluded = ['lost+found', STAGING, ...own];
+      return { shell, restic, claim, path: mountPathOf(index), excluded };
+    });
+  }
+
+  async #prepare(
+    { shell, restic, claim, path, excluded }: Volume,
+    work: Work,
+  ): Promise<Preparation> {
+    if (dataKindOf(claim) === 'raw') return {};
+    const stored = [...(await storedSnapshots(this.#store)).values()].flatMap((all) => all ?? []);
+    const last =
+      this.#lastPasses.get(keyOf(claim)) ?? stored.findLast(({ of }) => of === identityOf(claim));
+    const outcome = await runScript(shell, surveyScript(path, excluded, last?.doubt));
+    successOf(outcome);
+    const survey = parseSurvey(outcome.stdout.toString('latin1'));
+    if (!survey)
+      throw new OrdinalError(
+        'ORD_VOLUME_DATA',
+        `the files of PVC ${keyOf(claim)} cannot be listed`,
+      );
+    if (!last || !survey.doubtful) return { survey };
+    let filter = [last.id];
+    // After a first pass, this also fills the cache while the member still runs.
+    if (survey.doubtful.length > 0 || this.#lastPasses.has(keyOf(claim))) {
+      const host = derivedHost(this.#wanted.backup, nameSuffix(systemRandom));
+      const exclusions = ['/lost+found', ...survey.doubtful].map((one) => `--exclude=${one}`);
+      const locking = outlastingLocks(restic, { ...work, waitMs: timeoutOf(work) });
+      await locking(['rewrite', '--quiet', `--new-host=${host}`, ...exclusions, last.id]);
+      filter = [`--host=${host}`];
+    }
+    return { survey, parent: (await listSnapshots(restic, filter))[0]?.id };
+  }
+
+  async #pass(volume: Volume, { snapshotMs, isStopped }: MountedClaims, work: Work) {
+    const { shell, claim, path } = volume;
+    const key = keyOf(claim);
+    const prepared = this.#prepared.get(key);
+    this.#prepared.delete(key);
+    const { survey, parent } =
+      prepared?.shell === shell ? prepared : await this.#prepare(volume, work);
+    const clock = async (then = ':') => Number(await outputOf(shell, `date +%s && ${then}`));
+    let from: number | undefined;
+    if (survey && snapshotMs !== undefined)
+      from = Math.floor(snapshotMs / 1000) - WRITEBACK_SECONDS;
+    // After the flush, the next write through `mmap` changes the times of its file.
+    else if (survey && !isStopped) from = (await clock(`sync -f ${path}`)) - TICK_SECONDS;
+    const waitMs = isStopped ? STOPPED_LOCK_MS_MAX : timeoutOf(work);
+    const { summary, unread } = await this.#backUp(volume, { parent, waitMs }, work);
+    const doubt: Seconds | undefined =
+      from === undefined ? undefined : [from, (await clock()) + TICK_SECONDS];
+    const bytes = Number(summary['total_bytes_processed']);
+    const { databases, doubtful: _doubtful, ...facts } = survey ?? { diskBytes: bytes };
+    const snapshot: ResticSnapshot = {
+      claim: key,
+      of: identityOf(claim),
+      id: String(summary['snapshot_id']),
+      kind: dataKindOf(claim),
+      bytes,
+      ...facts,
+      ...(doubt && { doubt }),
+    };
+    // A tenant may have changed the pod, and one wrong value would spoil the whole description.
+    if (!isSnapshot(snapshot))
+      throw new OrdinalError('ORD_RESTIC', `restic has reported no snapshot of PVC ${key}`);
+    this.#lastPasses.set(key, snapshot);
+    this.#wanted.tally.written.newBytes += Number(summary['data_added_packed']);
+    const files = Number(summary['total_files_processed']);
+    const contents = survey && { files, fileBytes: bytes, ...(databases && { databases }) };
+    return { snapshot, contents, unread };
+  }
+
+  async #backUp(
+    { restic, claim, path, excluded }: Volume,
+    { parent, waitMs }: { readonly parent: string | undefined; readonly waitMs: number },
+    work: Work,
+  ) {
+    const isRaw = dataKindOf(claim) === 'raw';
+    const what = `reading PVC ${keyOf(claim)}`;
+    const source = isRaw
+      ? ['--stdin-from-command', `--stdin-filename=${RAW_FILE}`, '--', 'cat', path]
+      : ['--one-file-system', ...excluded.map((one) => `--exclude=${path}/${one}`), '.'];
+    const run = outlastingLocks(
+      (words) => restic(words, { what, ...(!isRaw && { directory: path }) }),
+      { ...work, waitMs },
+    );
+    const outcome = await run([
+      'backup',
+      ...tagsOf(this.#store.repositories.tag, this.#wanted.backup),
+      `--tag=pvc=${nameOf(claim)}`,
+      // Counting the files in advance would lengthen the downtime.
+      ...(parent ? [`--parent=${parent}`, '--no-scan'] : ['--force']),
+      ...source,
+    ]);
+    const isIncomplete = outcome.exitCode === EXIT.incomplete;
+    if (!isIncomplete) succeeded(outcome, `store PVC ${keyOf(claim)}`);
+    const unread = isIncomplete ? complaintsOf(outcome) : undefined;
+    return { summary: summaryOf(outcome.stdout) ?? {}, unread };
+  }
+}
+
+const identityOf = (claim: PersistentVolumeClaim) => sha256(uidOf(claim)).slice(0, 16);

@@ -1,0 +1,73 @@
+// Looks at the files of a volume inside the helper pod, and reports only a summary. It works with
+// BusyBox, which restic's image has. Pure.
+import { pruning } from '../../../core/volume-copy/archive-scripts.ts';
+import { ContentsCounter } from '../create/volume-contents.ts';
+import type { ResticSnapshot, Seconds } from '../format/restic-snapshot.ts';
+
+/**
+ * ext2 to ext4, XFS and Btrfs protect a mapped page when they write it back, so the next write
+ * through `mmap` changes the file's times. tmpfs never does, and a network file system caches them.
+ */
+const RELIABLE_FILE_SYSTEMS = ['ef53', '58465342', '9123683e'];
+/** restic compares each file with each pattern, so reading everything is soon faster. */
+const DOUBTFUL_MAX = 2000;
+
+export interface Survey extends Pick<ResticSnapshot, 'root' | 'user' | 'diskBytes'> {
+  readonly databases: readonly number[] | undefined;
+  /**
+   * Patterns for the files that may have changed although their times have not. Undefined: that
+   * goes for all files.
+   */
+  readonly doubtful: readonly string[] | undefined;
+}
+
+/** `doubt` has the change times that prove nothing. A line that lacks `//` ends at a line break. */
+export function surveyScript(path: string, excluded: readonly string[], doubt?: Seconds): string {
+  const [from, to] = doubt ?? [1, 0];
+  return `export LC_ALL=C; cd ${path} || exit
+stat -c 'root %a %u %g' . && stat -f -c 'type %t' . || exit
+find . -xdev ${pruning(excluded)} -exec stat -c '%f %Z %Y %b %h %u %g %n//' {} + 2>/dev/null | awk '
+  $6 > 0 { owners[$6 " " $7]++ }
+  $1 !~ /^8/ || $5 < 1 { blocks += $4; next }
+  { blocks += $4 / $5 }
+  /\\/(PG_VERSION|auto\\.cnf|WiredTiger)\\/\\/$/ && markers++ < 1000 { print "marker " $0 }
+  $2 >= ${from} && $2 <= ${to} && doubtful++ <= ${DOUBTFUL_MAX} { print "doubtful " $0 }
+  END {
+    for (one in owners) if (owners[one] > most) { most = owners[one]; user = one }
+    printf "user %s\\nend %.0f\\n", user, blocks
+  }'`;
+}
+
+/** `output` has one character for each byte. Returns undefined if it was cut off. */
+export function parseSurvey(output: string): Survey | undefined {
+  const lines = output.split('\n');
+  const valuesOf = (kind: string) =>
+    lines.flatMap((line) => (line.startsWith(`${kind} `) ? line.slice(kind.length + 1) : []));
+  const wordsOf = (kind: string) => valuesOf(kind)[0]?.split(' ').filter(Boolean) ?? [];
+  const filesOf = (kind: string) =>
+    valuesOf(kind)
+      .map((line) => line.split(' '))
+      .map((words) => ({ modified: words[2] ?? '', name: words.slice(7).join(' ') }));
+  const [[blocks], [mode = '', ...owner], [uid, gid]] = [
+    wordsOf('end'),
+    wordsOf('root'),
+    wordsOf('user').map(Number),
+  ];
+  if (blocks === undefined) return undefined;
+  const counter = new ContentsCounter();
+  for (const { name, modified } of filesOf('marker'))
+    counter.addFile(name.slice(0, -2), { bytes: 0, modified });
+  const doubtful = filesOf('doubtful').map(({ name }) => patternFor(name));
+  const isReliable = RELIABLE_FILE_SYSTEMS.includes(wordsOf('type')[0] ?? '');
+  return {
+    root: { mode: Number.parseInt(mode, 8), uid: Number(owner[0]), gid: Number(owner[1]) },
+    ...(uid && gid !== undefined && Number.isInteger(uid + gid) && { user: { uid, gid } }),
+    diskBytes: Number(blocks) * 512,
+    databases: counter.result().databases?.filter(Number.isFinite),
+    doubtful: isReliable && doubtful.length <= DOUBTFUL_MAX ? doubtful : undefined,
+  };
+}
+
+/** It may match other files too, which only makes restic read them. */
+const patternFor = (name: string) =>
+  (name.endsWith('//') ? name.slice(1, -2) : `${name.slice(1)}*`).replaceAll(/[^\w./-]+/g, '*');

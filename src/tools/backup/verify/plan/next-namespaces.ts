@@ -1,0 +1,20 @@
+// The order in which the namespaces in the backups of a cluster are verified.
+
+interface Backup {
+  readonly info?: { readonly volumes?: readonly { claim: string; measure?: object }[] } | undefined;
+  readonly verifications?: readonly { scope: string; time: string; foundBy?: string }[];
+}
+
+/** Those of `newest` that have data, beginning after the one that was verified last. */
+export function nextNamespaces(newest: Backup, all: readonly Backup[]): string[] {
+  const withData = (newest.info?.volumes ?? []).filter(({ measure }) => measure);
+  const namespaces = [...new Set(withData.map(({ claim }) => claim.split('/')[0]!))].toSorted();
+  const last = all
+    .flatMap(({ verifications = [] }) => verifications)
+    .filter(({ scope, foundBy }) => !foundBy && /^([^.]+)\.namespace\.\1$/.test(scope))
+    .toSorted((one, other) => Date.parse(one.time) - Date.parse(other.time))
+    .at(-1)
+    ?.scope.split('.')[0];
+  const isLater = (namespace: string) => namespace > (last ?? '');
+  return [...namespaces.filter(isLater), ...namespaces.filter((one) => !isLater(one))];
+}

@@ -1,0 +1,71 @@
+// `backup verify --all-namespaces`: verifies the next namespace in the last backup of a cluster.
+import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { workOf } from '../../../core/volume-copy/work.ts';
+import { describeBackups } from '../format/backup-description.ts';
+import { scopeOf } from '../format/backup-format.ts';
+import { identityOf, originOf } from '../format/cluster-id.ts';
+import { hasRules } from '../retention/retention.ts';
+import { openPlace } from '../storage/open-place.ts';
+import { nextNamespaces } from './plan/next-namespaces.ts';
+import { verifyBackup, type VerifyOptions, type VerifyResult } from './verify.ts';
+
+/**
+ * An inconclusive result is not stored, so that namespace would be next for ever. The following
+ * ones are therefore tried until one has a result. Throws unless all that were tried have passed.
+ */
+export async function verifyInTurn(cluster: OpenCluster, options: VerifyOptions): Promise<void> {
+  const work = workOf(options);
+  const { from, order } = await planTurn(cluster, options);
+  const inconclusive: string[] = [];
+  for (const namespace of order) {
+    work.warn(`it is the turn of namespace ${namespace}`);
+    let result: VerifyResult['result'] | undefined;
+    const onResult = (report: VerifyResult) => {
+      result = report.result;
+      options.onResult?.(report);
+    };
+    try {
+      await verifyBackup(cluster, { ...options, from, set: `namespace/${namespace}`, onResult });
+      break;
+    } catch (error) {
+      work.signal.throwIfAborted();
+      if (result !== 'inconclusive') throw error;
+      work.warn(errorMessage(error));
+      inconclusive.push(namespace);
+    }
+  }
+  if (inconclusive.length === 0) return;
+  const message = `these namespaces could not be verified: ${inconclusive.join(', ')}`;
+  throw new OrdinalError('ORD_VERIFY_INCONCLUSIVE', message, { action: 'see the reasons above' });
+}
+
+async function planTurn({ client }: OpenCluster, options: VerifyOptions) {
+  if (
+    options.set !== undefined ||
+    hasRules(options) ||
+    (options.run ?? options.runIn) !== undefined
+  ) {
+    const message = '--all-namespaces takes no application, no --run and no --keep option';
+    throw new OrdinalError('ORD_BACKUP_WHAT', message, { action: 'remove one of them' });
+  }
+  const { place, backup } = await openPlace(
+    options.from,
+    options.environment ?? {},
+    workOf(options),
+  );
+  const names = (await place.list()).filter((name) => scopeOf(name) === 'all');
+  const [all, here] = [await describeBackups(place, names), await identityOf(client, undefined)];
+  const newest = backup
+    ? all.find(({ name }) => name === backup)
+    : (all.findLast(({ info }) => originOf(info, here) === 'own') ?? all.at(-1));
+  const order = newest ? nextNamespaces(newest, all) : [];
+  if (!newest || order.length === 0) {
+    const message = `${options.from} has no backup of a whole cluster with the data of a volume`;
+    throw new OrdinalError('ORD_BACKUP_MISSING', message, { action: 'see `ordinal backup list`' });
+  }
+  return {
+    from: backup ? options.from : `${options.from.replace(/\/+$/, '')}/${newest.name}`,
+    order,
+  };
+}
