@@ -89,6 +89,15 @@ install_kubernetes() {
     conda kubernetes kubernetes-server=1.34 kubernetes-node=1.34 etcd coredns
 }
 
+install_restic() {
+  conda_program restic restic=0.18 '^restic 0\.18\.' version && conda_program minio minio-server
+}
+
+install_azurite() {
+  npm install --prefix "$tools/azurite" --no-audit --no-fund azurite@3.35.0 &&
+    ln -s "$tools/azurite/node_modules/.bin/azurite-blob" "$tools/bin"
+}
+
 install_mongodb() {
   conda mongodb mongodb
 }

@@ -151,6 +151,7 @@ try {
   runProgram('snapshots.mjs');
   runProgram('backup.mjs', { words: against });
   runProgram('backup.mjs', { words: ['--mebibytes', '5120', '--rounds', '1', ...against] });
+  runProgram('restic.mjs');
   runProgram('move.mjs');
   runProgram('move-memory.mjs');
   runProgram('memory.mjs');

@@ -61,6 +61,7 @@ const entryPoints = [
   'test/installs/installed-suite.ts',
   'test/installs/vitest.config.ts',
   'test/minio/minio-suite.ts',
+  'test/minio/restic-suite.ts',
   'test/minio/vitest.config.ts',
   'test/mongodb/vitest.config.ts',
   'test/move/vitest.config.ts',

@@ -3,7 +3,7 @@ import { defineConfig } from 'vitest/config';
 export default defineConfig({
   json: { namedExports: false },
   test: {
-    include: ['test/minio/minio-suite.ts'],
+    include: ['test/minio/*-suite.ts'],
     testTimeout: 300_000,
     hookTimeout: 120_000,
     reporters: ['verbose'],

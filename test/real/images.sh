@@ -7,6 +7,7 @@
 #   busybox      localhost/busybox:1                       Debian's busybox-static
 #   node         docker.io/library/node:22-bookworm-slim   Node.js, sh, GNU tar, gzip, coreutils, findutils, util-linux
 #   node-zstd    localhost/node-zstd:1                     the same with zstd, which the official image lacks
+#   restic       docker.io/restic/restic:0.18.1            busybox, and the restic on the PATH
 #   postgresql   ghcr.io/zalando/spilo-17:4.0-p3           Debian's PostgreSQL and Patroni, for examples/postgresql.yaml
 #   mongodb      docker.io/library/mongo:8.0               the mongod on the PATH, or MONGOD=FILE
 #   mongosh      localhost/mongosh:1                       MongoDB's shell, from npm
@@ -65,6 +66,14 @@ build_busybox() {
   add_base
   cp "$(command -v busybox)" "$root/bin"
   for applet in $(busybox --list); do [ -e "$root/bin/$applet" ] || ln -s busybox "$root/bin/$applet"; done
+}
+
+build_restic() {
+  build_busybox
+  cp "$(command -v restic || fail 'there is no restic on the PATH')" "$root/usr/bin/restic"
+  # conda-forge's build loads no library, but it needs the dynamic loader.
+  libraries_of /bin/sh | grep /ld-linux | add_files
+  config='{ "Entrypoint": ["/usr/bin/restic"] }'
 }
 
 build_node() {
@@ -160,6 +169,7 @@ case $name in
   pause | busybox | node-zstd | mongosh | redis | etcd | mariadb) tag=localhost/$name:1 ;;
   node) tag=docker.io/library/node:22-bookworm-slim ;;
   postgresql) tag=$(sed -n 's/^ *image: \([^ ]*\).*/\1/p' "$project/examples/postgresql.yaml") ;;
+  restic) tag=docker.io/restic/restic:0.18.1 ;;
   mongodb) tag=docker.io/library/mongo:8.0 ;;
   controller) tag=localhost/ordinal:test ;;
   *) fail "unknown image $name; run $0 without arguments for the list" ;;

@@ -138,7 +138,7 @@ function databaseIn(namespace: TestNamespace) {
 
 /** A pod that names its node cannot be kept pending, so Argo CD has to be suspended. */
 async function recoverPinned(
-  { namespace, directory }: { namespace: TestNamespace; directory: string },
+  { namespace, location }: { namespace: TestNamespace; location: string },
   argo: Awaited<ReturnType<typeof deployWithArgoCd>>,
   expectBackedUp: () => Promise<void>,
 ) {
@@ -148,8 +148,8 @@ async function recoverPinned(
   await argo.push([claim, deployment]);
   await namespace.until('the pod is replaced', () => !namespace.pod(unpinned));
   await inWeb(namespace, 'rm -r /data/pages');
-  const web = { namespace, directory, word: 'deploy/web' };
-  await expect(namespace.ordinal('restore', web.directory, web.word, '--in-place')).rejects.toThrow(
+  const web = { namespace, location, word: 'deploy/web' };
+  await expect(namespace.ordinal('restore', web.location, web.word, '--in-place')).rejects.toThrow(
     `kubectl patch applications.argoproj.io ${namespace.name} -n default`,
   );
   await restoreTwice(web, ['--in-place', '--suspend'], () => isBeingWritten(namespace, 'files'));
@@ -162,18 +162,19 @@ async function recoverPinned(
 
 export const argoCdScenario: Scenario = {
   name: 'argo-cd',
+  alsoWithRestic: true,
   withoutController: true,
   profiles: ['hardened'],
   runsAlone: true,
   needsRealCluster: true,
   timeoutMs: 1_800_000,
   images: ['postgresql', 'node'],
-  async run({ cluster, namespace, directory, afterwards }) {
+  async run({ cluster, namespace, directory, location, afterwards }) {
     const argo = await deployWithArgoCd(namespace);
     const { early, stop } = watchEarlyStarts(namespace);
     afterwards(() => argo.remove().finally(stop));
     const tenant = withToken(cluster.api, join(directory, 'kubeconfig'), argo.token);
-    const [backups, word] = [join(directory, 'backups'), `namespace/${namespace.name}`];
+    const [backups, word] = [`${location}/backups`, `namespace/${namespace.name}`];
     const { write, allShow } = databaseIn(namespace);
     const isWriting = (claim: string) => () => isBeingWritten(namespace, claim);
 
@@ -205,7 +206,7 @@ export const argoCdScenario: Scenario = {
     await write('delete from ledger where id > 100');
     await inWeb(namespace, 'rm -r /data/pages');
     await restoreTwice(
-      { namespace, directory: backups, word, api: tenant },
+      { namespace, location: backups, word, api: tenant },
       ['--in-place'],
       isWriting('files'),
     );
@@ -218,7 +219,7 @@ export const argoCdScenario: Scenario = {
     await inWeb(namespace, 'test ! -e /data/pages');
     await namespace.ordinal('backup', backups, word, '--keep=1', ...TIMEOUT);
     await expect(namespace.ordinal('restore', backups, word, '--in-place')).rejects.toThrow(good);
-    const fromGood = { namespace, directory: `${backups}/${good}`, word };
+    const fromGood = { namespace, location: `${backups}/${good}`, word };
     await restoreTwice(
       { ...fromGood, api: tenant },
       ['--in-place'],

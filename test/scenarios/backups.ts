@@ -66,17 +66,18 @@ export const backupScenarios: readonly Scenario[] = [
   },
   {
     name: 'restore-in-part',
+    alsoWithRestic: true,
     alsoWithoutController: true,
     images: ['node'],
-    async run({ db, namespace, directory, otherNamespace }) {
+    async run({ db, namespace, location, otherNamespace }) {
       await db.start(2);
-      await namespace.ordinal('backup', directory, db.word, ...TIMEOUT);
+      await namespace.ordinal('backup', location, db.word, ...TIMEOUT);
       const [saved, copy] = [db.copyIn(namespace), db.copyIn(await otherNamespace())];
       await db.writeData([0, 1]);
       await db.shell(1, 'touch /data/later');
       const other = db.identities([0]);
 
-      const restore = ['restore', directory, db.word, ...TIMEOUT];
+      const restore = ['restore', location, db.word, ...TIMEOUT];
       await namespace.ordinal(...restore, '--new-namespace', copy.namespace.name);
       await copy.running([0, 1]);
       await copy.expectData([0, 1]);
@@ -92,14 +93,15 @@ export const backupScenarios: readonly Scenario[] = [
   },
   {
     name: 'without-snapshots',
+    alsoWithRestic: true,
     alsoWithoutController: true,
     images: ['node'],
-    async run({ cluster, db, namespace, directory }) {
+    async run({ cluster, db, namespace, location }) {
       const claims = { data: { storageClassName: cluster.localClass } };
       const hasOwnBudget = namespace.setKind === 'OrdinalSet';
       if (!hasOwnBudget) await namespace.apply([budget(1)]);
       await db.start(2, { claims, spec: hasOwnBudget ? { minAvailable: 1 } : {} });
-      const backup = ['backup', directory, db.word, ...TIMEOUT];
+      const backup = ['backup', location, db.word, ...TIMEOUT];
       if (cluster.kind === 'real') {
         await expect(namespace.ordinal(...backup)).rejects.toThrow('--without-snapshots');
         expect(db.stops).toEqual([]);
@@ -113,7 +115,7 @@ export const backupScenarios: readonly Scenario[] = [
       ]);
 
       await deleteWithClaims(db);
-      await namespace.ordinal('restore', directory, db.word, ...TIMEOUT);
+      await namespace.ordinal('restore', location, db.word, ...TIMEOUT);
       await db.running([0, 1]);
       await db.expectData([0, 1]);
     },

@@ -4,8 +4,10 @@ import { auditScenario } from './audit.ts';
 import { backupGuideScenario } from './backup-guide.ts';
 import { backupScenarios } from './backups.ts';
 import { changeOfMindScenarios } from './changes-of-mind.ts';
+import { busyVolumeScenarios } from './busy-volumes.ts';
 import { chartUpgradeScenarios } from './chart-upgrades.ts';
 import type { Cluster } from './cluster.ts';
+import { clusterScheduleScenario } from './cluster-schedule.ts';
 import { databaseRecoveryScenarios } from './database-recoveries.ts';
 import { fencingScenario } from './fencing.ts';
 import { hookScenarios } from './hooks.ts';
@@ -48,6 +50,8 @@ const written: readonly Scenario[] = [
   backupGuideScenario,
   ...namespaceVerificationScenarios,
   ...changeOfMindScenarios,
+  ...busyVolumeScenarios,
+  clusterScheduleScenario,
 ];
 
 export const scenarios: readonly Scenario[] = [
@@ -59,6 +63,15 @@ export const scenarios: readonly Scenario[] = [
       name: `${one.name}-sts`,
       needsRealCluster: true,
       withoutController: true,
+    })),
+  ...written
+    .filter(({ alsoWithRestic }) => alsoWithRestic)
+    .map((one): Scenario => ({
+      ...one,
+      name: `${one.name}-restic`,
+      rows: [],
+      needsRealCluster: true,
+      usesRestic: true,
     })),
 ];
 

@@ -2,6 +2,7 @@
 import { openCluster, type OpenCluster } from 'ordinalset';
 import { runCommand, type CommandResult } from '../e2e/kubectl.ts';
 import { ordinal } from '../e2e/server.ts';
+import { resticVariables } from './restic-storage.ts';
 
 /** Longer than the `--timeout` that scenarios pass to a command. */
 const COMMAND_TIMEOUT_MS = 420_000;
@@ -32,8 +33,12 @@ export class Api {
     await this.kubectl(['apply', '-f', '-', ...args], text);
   }
 
+  variablesFor(args: readonly string[]): Record<string, string> {
+    return { KUBECONFIG: this.kubeconfig, ...resticVariables(args) };
+  }
+
   tryOrdinal(args: readonly string[]): Promise<CommandResult> {
-    return ordinal(args, { env: { KUBECONFIG: this.kubeconfig }, timeoutMs: COMMAND_TIMEOUT_MS });
+    return ordinal(args, { env: this.variablesFor(args), timeoutMs: COMMAND_TIMEOUT_MS });
   }
 
   /** Throws unless `ordinal` succeeds, and returns its output. */

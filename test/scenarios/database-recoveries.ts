@@ -15,7 +15,7 @@ const SMALL_JOURNAL = '--wiredTigerEngineConfigString=log=(file_max=1MB,prealloc
 
 async function recoverFromAll(app: Recoverable, lostOrdinal?: number): Promise<void> {
   await app.expectBackedUp();
-  await app.namespace.ordinal('backup', app.directory, app.word, ...TIMEOUT);
+  await app.namespace.ordinal('backup', app.location, app.word, ...TIMEOUT);
   await recoverLostVolume(app, lostOrdinal);
   await recoverDeletedRows(app);
   await replaceLostMember(app, 'annotate');
@@ -29,8 +29,9 @@ export const databaseRecoveryScenarios: readonly Scenario[] = [
   {
     ...common,
     name: 'recover-postgresql',
+    alsoWithRestic: true,
     images: ['postgresql', 'node'],
-    async run({ namespace, directory }) {
+    async run({ namespace, location }) {
       const members = [0, 1, 2].map((ordinal) => `postgresql-${ordinal}`);
       const sql = (pod: string, query: string) =>
         namespace.shell(pod, `psql -h /tmp -U postgres -Atc "${query}"`, 'postgresql');
@@ -49,7 +50,7 @@ export const databaseRecoveryScenarios: readonly Scenario[] = [
       let beat = 0;
       const app: Recoverable = {
         namespace,
-        directory,
+        location,
         word: 'oset/postgresql',
         name: 'postgresql',
         async damage() {
@@ -72,14 +73,14 @@ export const databaseRecoveryScenarios: readonly Scenario[] = [
     ...common,
     name: 'recover-mongodb',
     images: ['mongodb', 'node'],
-    async run({ namespace, directory }) {
+    async run({ namespace, location }) {
       const shop = await startMongodb(namespace, [SMALL_JOURNAL]);
       await shop.at((await shop.ready()).primary, async (run) => {
         for (let id = 0; id < DOCUMENTS; id++) await shop.insert(run, id);
       });
       await recoverFromAll({
         namespace,
-        directory,
+        location,
         word: 'mongodb/shop',
         name: 'shop',
         async damage() {

@@ -62,10 +62,11 @@ const note = (word: string) => `echo ${word} >>/data/log; sync /data/log`;
 export const installedApplicationScenarios: readonly Scenario[] = [
   {
     name: 'deployment-hooks',
+    alsoWithRestic: true,
     withoutController: true,
     profiles: ['hardened'],
     images: ['node'],
-    async run({ namespace, directory }) {
+    async run({ namespace, location }) {
       const hook = (word: string) => JSON.stringify(['sh', '-c', note(word)]);
       await namespace.apply(
         deploymentIn(namespace, {
@@ -77,7 +78,7 @@ export const installedApplicationScenarios: readonly Scenario[] = [
       );
       await inWeb(namespace, note('start'));
       const backup = (...more: string[]) =>
-        namespace.ordinal('backup', directory, 'deploy/web', ...more, ...TIMEOUT);
+        namespace.ordinal('backup', location, 'deploy/web', ...more, ...TIMEOUT);
       await expect(backup('--before', 'exit 7', '--after', note('after'))).rejects.toThrow(
         /before the backup failed .*exit code 7/,
       );
@@ -85,22 +86,23 @@ export const installedApplicationScenarios: readonly Scenario[] = [
       expect(await inWeb(namespace, 'xargs </data/log')).toBe('start after frozen thawed');
 
       await namespace.kubectl('delete', 'deploy/web', 'pvc/files', '--timeout=120s');
-      await namespace.ordinal('restore', directory, 'deploy/web', ...TIMEOUT);
+      await namespace.ordinal('restore', location, 'deploy/web', ...TIMEOUT);
       expect(await inWeb(namespace, 'xargs </data/log')).toBe('start after frozen');
 
       await inWeb(namespace, 'rm /data/log');
-      await namespace.ordinal('restore', directory, 'deploy/web', '--in-place', ...TIMEOUT);
+      await namespace.ordinal('restore', location, 'deploy/web', '--in-place', ...TIMEOUT);
       expect(await inWeb(namespace, 'xargs </data/log')).toBe('start after frozen');
     },
   },
   {
     name: 'helm-release',
+    alsoWithRestic: true,
     withoutController: true,
     profiles: ['hardened'],
     images: ['node'],
     needsHelm: true,
-    async run({ db, namespace, directory }) {
-      const [release, target] = [chartOf(namespace, join(directory, 'chart')), `${directory}/b/`];
+    async run({ db, namespace, directory, location }) {
+      const [release, target] = [chartOf(namespace, join(directory, 'chart')), `${location}/b/`];
       const setting = () => namespace.kubectl('get', 'cm/settings', '-o=jsonpath={.data.color}');
       await release('red');
       await db.running([0]);

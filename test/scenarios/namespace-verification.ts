@@ -15,7 +15,7 @@ type Verify = (...options: string[]) => Promise<VerifyResult & { stderr: string 
 
 /** Backs up the namespace with its schedule in it. */
 async function withBackup(
-  { cluster, namespace, directory }: Stage,
+  { cluster, namespace, directory, location }: Stage,
   use: (verify: Verify) => Promise<void>,
 ) {
   const [{ api }, { name }] = [cluster, namespace];
@@ -30,11 +30,11 @@ async function withBackup(
   await api.apply(printed.replaceAll('  concurrencyPolicy:', '  suspend: true\n$&'));
   try {
     const job = await apiOf(cluster, [`${name}-backup`, '-n', name], join(directory, 'kubeconfig'));
-    await job.ordinal(['backup', `${directory}/backups/`, subject, ...TIMEOUT]);
+    await job.ordinal(['backup', `${location}/backups/`, subject, ...TIMEOUT]);
     const words = [
       'backup',
       'verify',
-      `${directory}/backups/`,
+      `${location}/backups/`,
       `--new-namespace=${scratch}`,
       '--output=json',
     ];
@@ -62,6 +62,7 @@ export const namespaceVerificationScenarios: readonly Scenario[] = [
   {
     ...common,
     name: 'verify-as-job',
+    alsoWithRestic: true,
     async run(stage) {
       await stage.db.start(1);
       await withBackup(stage, async (verify) => {
@@ -75,14 +76,14 @@ export const namespaceVerificationScenarios: readonly Scenario[] = [
     ...common,
     name: 'verify-results',
     async run(stage) {
-      const { db, namespace, directory } = stage;
+      const { db, namespace, directory, location } = stage;
       await namespace.apply(deploymentIn(namespace, {}));
       await db.start(1, { container: { command: ['sh', '-c', SERVER] } });
       await namespace.kubectl('rollout', 'status', 'deploy/web', '--timeout=180s');
       const preview = (word: string) =>
         namespace.ordinal(
           'restore',
-          `${directory}/backups/`,
+          `${location}/backups/`,
           word,
           '--new-namespace=unused',
           '--dry-run',

@@ -11,7 +11,7 @@ import type { TestNamespace } from './test-namespace.ts';
 /** An application with three members. */
 export interface Recoverable {
   readonly namespace: TestNamespace;
-  readonly directory: string;
+  readonly location: string;
   /** `oset/db`. */
   readonly word: string;
   /** The name of its set. */
@@ -24,13 +24,13 @@ export interface Recoverable {
 
 /** Kills the restore as soon as it has reached a state, and runs it again. Returns its output. */
 export async function restoreTwice(
-  app: Pick<Recoverable, 'namespace' | 'directory' | 'word'> & { readonly api?: Api },
+  app: Pick<Recoverable, 'namespace' | 'location' | 'word'> & { readonly api?: Api },
   options: string[],
   isMidway: () => boolean,
 ) {
-  const { namespace, directory, word, api: user = namespace.cluster.api } = app;
-  const args = ['restore', directory, word, ...options, ...TIMEOUT];
-  const env = { KUBECONFIG: user.kubeconfig };
+  const { namespace, location, word, api: user = namespace.cluster.api } = app;
+  const args = ['restore', location, word, ...options, ...TIMEOUT];
+  const env = user.variablesFor(args);
   const first = follow([...ordinalWords, ...args, '-n', namespace.name], env);
   try {
     await namespace.until('the restore is midway', isMidway).catch((error: unknown) => {
@@ -58,14 +58,14 @@ const annotationOf = ({ namespace, name }: Recoverable, ordinal: number, key: st
   namespace.claim(`data-${name}-${ordinal}`)?.metadata.annotations?.[`ordinal.dev/${key}`];
 
 export async function recoverDeletedRows(app: Recoverable): Promise<void> {
-  const { namespace, directory, word, name } = app;
+  const { namespace, location, word, name } = app;
   await app.damage();
-  await expect(namespace.ordinal('restore', directory, word)).rejects.toThrow('--in-place');
+  await expect(namespace.ordinal('restore', location, word)).rejects.toThrow('--in-place');
   const isMarked = () =>
     !!namespace.pod(`${name}-2`)?.metadata.annotations?.['ordinal.dev/filled-from'];
   expect(await restoreTwice(app, ['--in-place'], isMarked)).toContain(`the data of ${name}-0, `);
   await app.expectBackedUp();
-  expect(await namespace.ordinal('restore', directory, '--list')).toContain('replaced data');
+  expect(await namespace.ordinal('restore', location, '--list')).toContain('replaced data');
 }
 
 /** The member's volume is tied to a node that no longer exists. The node itself has to stay. */
@@ -148,18 +148,19 @@ const ALL = [0, 1, 2];
 export const recoveryScenarios: readonly Scenario[] = [
   {
     name: 'restore-in-place',
+    alsoWithRestic: true,
     alsoWithoutController: true,
     profiles: ['placed'],
     images: ['node'],
-    async run({ db, namespace, directory }) {
+    async run({ db, namespace, location }) {
       await db.start(3);
-      await namespace.ordinal('backup', directory, db.word, ...TIMEOUT);
+      await namespace.ordinal('backup', location, db.word, ...TIMEOUT);
       const saved = db.copyIn(namespace);
       const expectBackedUp = () => db.running(ALL).then(() => saved.expectData(ALL));
       const damage = () => db.writeData(ALL);
       await recoverDeletedRows({
         namespace,
-        directory,
+        location,
         word: db.word,
         name: 'db',
         damage,
@@ -170,7 +171,7 @@ export const recoveryScenarios: readonly Scenario[] = [
       await damage();
       const output = await namespace.ordinal(
         'restore',
-        directory,
+        location,
         db.word,
         '--in-place',
         ...TIMEOUT,
@@ -183,17 +184,18 @@ export const recoveryScenarios: readonly Scenario[] = [
   },
   {
     name: 'lost-volume',
+    alsoWithRestic: true,
     profiles: ['hardened'],
     rows: ['Replace a member whose volume is lost'],
     images: ['node'],
     needsRealCluster: true,
-    async run({ cluster, db, namespace, directory }) {
+    async run({ cluster, db, namespace, location }) {
       await db.start(3, { claims: { data: { storageClassName: cluster.localClass } } });
-      await namespace.ordinal('backup', directory, db.word, '--without-snapshots', ...TIMEOUT);
+      await namespace.ordinal('backup', location, db.word, '--without-snapshots', ...TIMEOUT);
       const expectBackedUp = () => db.running(ALL).then(() => db.expectData(ALL));
       const app = {
         namespace,
-        directory,
+        location,
         word: db.word,
         name: 'db',
         damage: () => db.writeData(ALL),

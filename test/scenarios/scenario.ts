@@ -19,6 +19,10 @@ export interface Scenario {
   readonly withoutController?: true;
   /** On the real cluster, it runs once more `withoutController`, as `NAME-sts`. */
   readonly alsoWithoutController?: true;
+  /** Its backups are in restic, on MinIO. Only the real cluster has that. */
+  readonly usesRestic?: true;
+  /** On the real cluster, it runs once more with `usesRestic`, as `NAME-restic`. */
+  readonly alsoWithRestic?: true;
   readonly needsPeer?: boolean;
   /** The programs of the machine cannot replace its images, so the quick part leaves it out. */
   readonly needsImages?: true;
@@ -36,6 +40,8 @@ export interface Stage {
   readonly db: TestSet;
   /** An empty directory on this machine. */
   readonly directory: string;
+  /** Where its backups go: that directory, or a restic location. */
+  readonly location: string;
   /** Creates another namespace with the same profile. */
   readonly otherNamespace: () => Promise<TestNamespace>;
   /** Creates the same namespace in a second cluster, which is always an embedded one. */

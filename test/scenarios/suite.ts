@@ -8,6 +8,7 @@ import type { Cluster } from './cluster.ts';
 import { startEmbeddedCluster } from './embedded-cluster.ts';
 import type { Profile } from './profiles.ts';
 import { Rendezvous } from './rendezvous.ts';
+import { resticStorage, stopResticStorage } from './restic-storage.ts';
 import type { Scenario } from './scenario.ts';
 import { TestNamespace } from './test-namespace.ts';
 import { TestSet } from './test-set.ts';
@@ -37,7 +38,10 @@ export function defineSuite(
     if (!runs.some(({ scenario }) => scenario.needsPeer)) return;
     clusters.peer = await startEmbeddedCluster({ isPeer: true });
   }, SETUP_MS);
-  afterAll(() => Promise.all([clusters.main?.stop(), clusters.peer?.stop()]), SETUP_MS);
+  afterAll(
+    () => Promise.all([clusters.main?.stop(), clusters.peer?.stop(), stopResticStorage()]),
+    SETUP_MS,
+  );
 
   const early = runs.filter(({ scenario }) => kind === 'real' && scenario.withoutController);
   const late = runs.filter((run) => !early.includes(run));
@@ -107,11 +111,13 @@ async function perform({ scenario, profile }: Run, clusters: Clusters, rendezvou
   };
   try {
     const namespace = await create(clusters.main, name);
+    const storage = scenario.usesRestic && (await resticStorage(namespace.cluster));
     await scenario.run({
       cluster: namespace.cluster,
       namespace,
       db: new TestSet(namespace),
       directory,
+      location: storage ? storage.locationOf(name) : directory,
       otherNamespace: () => create(clusters.main, `${name}-other`),
       peerNamespace: () => create(clusters.peer, name),
       together: (step, action) => rendezvous.meet(step, action),

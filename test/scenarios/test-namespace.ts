@@ -146,10 +146,11 @@ export class TestNamespace {
   }
 
   /** `succeeded/failed` and the log of a Job, which is then deleted. */
-  async jobResult(job: string): Promise<string> {
+  async jobResult(job: string, namespace = this.name): Promise<string> {
+    const kubectl = (...args: string[]) => this.cluster.api.kubectl(['-n', namespace, ...args]);
     const look = async () => {
       const path = 'jsonpath={.status.succeeded}/{.status.failed}';
-      const counts = await this.kubectl('get', 'job', job, '-o', path);
+      const counts = await kubectl('get', 'job', job, '-o', path);
       return counts !== '/' && counts;
     };
     // A Job of the schedule has two steps.
@@ -157,9 +158,9 @@ export class TestNamespace {
       seconds: 2 * WAIT_SECONDS,
       everyMs: 2000,
     });
-    const selector = ['-l', `job-name=${job}`, '--all-containers', '--ignore-errors'];
-    const log = await this.kubectl('logs', ...selector);
-    await this.kubectl('delete', 'job', job, '--cascade=foreground');
+    const selector = ['-l', `job-name=${job}`, '--all-containers', '--ignore-errors', '--tail=-1'];
+    const log = await kubectl('logs', ...selector);
+    await kubectl('delete', 'job', job, '--cascade=foreground');
     return `${outcome} ${log}`;
   }
 

@@ -1,6 +1,6 @@
 // Scenarios of `ordinal backup verify`. The embedded cluster enforces NetworkPolicies and the
 // real one does not, so together they cover both answers of the isolation check.
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import { TIMEOUT } from './backups.ts';
 import type { Scenario } from './scenario.ts';
@@ -11,11 +11,12 @@ const HAS_ROW = 'grep -q kept /data/row';
 export const verificationScenarios: readonly Scenario[] = [
   {
     name: 'restore-verify',
+    alsoWithRestic: true,
     alsoWithoutController: true,
     needsImages: true,
     images: ['node'],
     profiles: ['hardened'],
-    async run({ cluster, db, namespace, directory }) {
+    async run({ cluster, db, namespace, location }) {
       await db.start(2);
       for (const ordinal of [0, 1]) await db.shell(ordinal, 'echo kept >/data/row; sync /data/row');
       await db.shell(0, 'httpd -p 8080 -h /data </dev/null >/dev/null 2>&1');
@@ -31,10 +32,10 @@ export const verificationScenarios: readonly Scenario[] = [
         () => db.pod(1)?.spec?.containers[0]?.env?.[0]?.value === 'new',
       );
       await db.running([0, 1]);
-      for (const _ of [1, 2]) await namespace.ordinal('backup', directory, db.word, ...TIMEOUT);
+      for (const _ of [1, 2]) await namespace.ordinal('backup', location, db.word, ...TIMEOUT);
       const before = db.identities([0, 1]);
 
-      const verify = ['restore', directory, db.word, '--verify', '--keep=1', ...TIMEOUT];
+      const verify = ['restore', location, db.word, '--verify', '--keep=1', ...TIMEOUT];
       if (cluster.kind === 'real') {
         await expect(namespace.ordinal(...verify)).rejects.toThrow(
           'does not enforce NetworkPolicies',
@@ -46,7 +47,8 @@ export const verificationScenarios: readonly Scenario[] = [
       await expect(namespace.ordinal(...verify, '--run', run)).rejects.toThrow(
         /db-0 is ready, and the command succeeded.*the command failed in db-1 /s,
       );
-      expect(readdirSync(directory)).toHaveLength(2);
+      const listed = await namespace.ordinal('backup', 'list', location, '--output=json');
+      expect(JSON.parse(listed)).toMatchObject({ backups: [{}, {}] });
       expect(db.identities([0, 1])).toEqual(before);
       // Other scenarios may have such a namespace at this moment.
       await namespace.until('no temporary namespace is left', async () => {

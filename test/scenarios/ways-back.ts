@@ -8,9 +8,9 @@ import { expireJobs } from './recoveries.ts';
 import type { Scenario, Stage } from './scenario.ts';
 import { sized } from './test-set.ts';
 
-const inPlace = ({ directory, namespace }: Stage) => [
+const inPlace = ({ location, namespace }: Stage) => [
   'restore',
-  directory,
+  location,
   'sts/db',
   '--in-place',
   '-n',
@@ -20,9 +20,10 @@ const inPlace = ({ directory, namespace }: Stage) => [
 /** Sends the signal when the stopped member gets this annotation. */
 async function interrupt(stage: Stage, signal: NodeJS.Signals, mark: string) {
   const { cluster, db, namespace } = stage;
-  const command = follow([...ordinalWords, ...inPlace(stage)], {
-    KUBECONFIG: cluster.api.kubeconfig,
-  });
+  const command = follow(
+    [...ordinalWords, ...inPlace(stage)],
+    cluster.api.variablesFor(inPlace(stage)),
+  );
   try {
     const isMarked = () => db.pod(0)?.metadata.annotations?.[`ordinal.dev/${mark}`];
     await until(`db-0 is marked as ${mark}`, isMarked, { seconds: 300, everyMs: 2 });
@@ -48,12 +49,13 @@ const CRASHES_ON_OLD_FILES =
 export const wayBackScenarios: readonly Scenario[] = [
   {
     name: 'restore-abort',
+    alsoWithRestic: true,
     withoutController: true,
     profiles: ['hardened'],
     images: ['node'],
     needsRealCluster: true,
     async run(stage) {
-      const { cluster, db, namespace, directory } = stage;
+      const { cluster, db, namespace, location } = stage;
       const attempt = (...args: string[]) =>
         cluster.api.tryOrdinal([...args, '-n', namespace.name]);
       const expectPresentData = async () => {
@@ -63,15 +65,17 @@ export const wayBackScenarios: readonly Scenario[] = [
       };
       await db.start(1, { kind: 'StatefulSet', claims: { data: sized('128Mi') } });
       await db.shell(0, BALLAST);
-      const [backup] = (await namespace.ordinal('backup', directory, 'sts/db', ...TIMEOUT)).split(
+      const [backup] = (await namespace.ordinal('backup', location, 'sts/db', ...TIMEOUT)).split(
         ':',
       );
       await db.writeData([0]);
 
-      await interrupt(stage, 'SIGHUP', 'unpacking');
+      // restic unpacks nothing beside the old data, so its last harmless step is an earlier one.
+      const beforeWriting = location.startsWith('restic:') ? 'restore-record' : 'unpacking';
+      await interrupt(stage, 'SIGHUP', beforeWriting);
       await expectPresentData();
 
-      await interrupt(stage, 'SIGKILL', 'unpacking');
+      await interrupt(stage, 'SIGKILL', beforeWriting);
       const untouched = new RegExp(`${backup}.*untouched`, 's');
       expect((await attempt('audit')).stdout).toMatch(untouched);
       const why = await attempt('why', 'sts/db');
@@ -87,7 +91,7 @@ export const wayBackScenarios: readonly Scenario[] = [
 
       await runAdvice(
         stage,
-        (await attempt('restore', directory, 'sts/db', '--ordinal=0')).stdout,
+        (await attempt('restore', location, 'sts/db', '--ordinal=0')).stdout,
         'To undo',
       );
       await expectPresentData();
@@ -100,17 +104,18 @@ export const wayBackScenarios: readonly Scenario[] = [
   },
   {
     name: 'restore-crashes',
+    alsoWithRestic: true,
     withoutController: true,
     profiles: ['hardened'],
     images: ['node'],
     async run(stage) {
-      const { cluster, db, namespace, directory } = stage;
+      const { cluster, db, namespace, location } = stage;
       await db.start(1, {
         kind: 'StatefulSet',
         container: { command: ['sh', '-c', CRASHES_ON_OLD_FILES] },
       });
       await db.shell(0, 'touch /data/old; sync');
-      await namespace.ordinal('backup', directory, 'sts/db', ...TIMEOUT);
+      await namespace.ordinal('backup', location, 'sts/db', ...TIMEOUT);
       await db.shell(0, 'rm /data/old');
       await db.writeData([0]);
       const { code, stderr } = await cluster.api.tryOrdinal([...inPlace(stage), '--min-ready=30s']);
