@@ -60,7 +60,7 @@ export function keyfileOf({ mongodb, pods }: Pick<Facts, 'mongodb' | 'pods'>, co
 }
 
 /** `hadSecret` means that clients may know a password, which a generated one would replace. */
-export function passwordOf(
+export async function passwordOf(
   mongodb: MongoDB,
   user: { readonly name: string; readonly hadSecret: boolean },
   context: Context,
@@ -74,5 +74,28 @@ export function passwordOf(
       `generic ${secretName} --from-literal=username=${user.name} --from-literal=password=PASSWORD`;
     throw new BlockedError(needsAction('SecretMissing', message));
   };
-  return readOrCreate(mongodb, { secretName, field: 'password', generate }, context);
+  const password = await readOrCreate(
+    mongodb,
+    { secretName, field: 'password', generate },
+    context,
+  );
+  // MongoDB refuses control characters, with an error that names neither them nor the user.
+  if (!/\p{Cc}/u.test(password)) return password;
+  const problem = `In Secret ${secretName}, the password of ${user.name}`;
+  const message = /^\P{Cc}+[\r\n]+$/u.test(password)
+    ? `${problem} ends in a newline, which MongoDB refuses. Remove it: ${trimCommand(mongodb, secretName)}`
+    : `${problem} has a control character, which MongoDB refuses. Choose another password`;
+  throw new BlockedError(needsAction('InvalidPassword', message));
+}
+
+/** The password passes through pipes only, so it is in no argument and on no screen. */
+function trimCommand(mongodb: MongoDB, secretName: string): string {
+  const kubectl = `kubectl -n ${namespaceOf(mongodb)}`;
+  return [
+    `${kubectl} get secret ${secretName} -o 'jsonpath={.data.password}'`,
+    'base64 -d',
+    String.raw`tr -d '\r\n'`,
+    `${kubectl} create secret generic ${secretName} --from-file=password=/dev/stdin --dry-run=client -o json`,
+    `${kubectl} patch secret ${secretName} --patch-file=/dev/stdin`,
+  ].join(' | ');
 }

@@ -31,3 +31,26 @@ test('a PVC has the usage of its mount, and its pods; without a mount it has onl
     { namespace: 'shop', claim: 'unused', capacityBytes: 2 ** 30, pods: [] },
   ]);
 });
+
+const GIB = 2 ** 30;
+const disk = (size: number, free: number) => ({
+  capacityBytes: size * GIB,
+  usedBytes: (size - free) * GIB,
+  availableBytes: free * GIB,
+});
+
+test.each([
+  { what: 'a much larger file system', volume: disk(80, 50), node: disk(20, 5), isShared: true },
+  { what: "the node's small disk", volume: disk(1, 0.5), node: disk(1, 0.49), isShared: true },
+  { what: "a disk as large as the node's", volume: disk(1, 0.9), node: disk(1, 0.2) },
+  { what: 'a disk that was rounded up', volume: disk(1.2, 1), node: disk(20, 5) },
+])('a PVC of 1Gi on $what', ({ volume, node, isShared }) => {
+  const pvcRef = { namespace: 'shop', name: 'data' };
+  const pods = [{ podRef: { namespace: 'shop', name: 'a' }, volume: [{ pvcRef, ...volume }] }];
+  const [fill] = fillOf([claim('data')], [{ node: { fs: node }, pods }]);
+  const { availableBytes } = volume;
+  const figures = isShared
+    ? { capacityBytes: GIB, availableBytes, sharesFileSystem: true }
+    : volume;
+  expect(fill).toEqual({ namespace: 'shop', claim: 'data', pods: ['a'], ...figures });
+});

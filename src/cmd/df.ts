@@ -1,17 +1,18 @@
 // `ordinal df`: how full the volumes of claims are, as the nodes tell that have them mounted.
 import type { PersistentVolumeClaim } from '../core/api/generated/types.ts';
 import { formatBinary } from '../core/api/meta/byte-size.ts';
-import { nameOf, namespaceOf } from '../core/api/meta/object.ts';
+import { keyOf, nameOf, namespaceOf } from '../core/api/meta/object.ts';
 import { nodes, persistentVolumeClaims } from '../core/api/resources.ts';
 import {
   capacityOf,
   percentagesOf,
+  sharesFileSystem,
   usageOf,
   type Usage,
 } from '../core/api/storage/volume-usage.ts';
 import { errorMessage } from '../core/base/errors.ts';
 import type { Client } from '../core/client/client.ts';
-import { readNodeSummary, type NodeSummary } from '../core/client/node-summary.ts';
+import { mountedClaims, readNodeSummary, type NodeSummary } from '../core/client/node-summary.ts';
 import type { ClusterOptions } from '../core/client/open-cluster.ts';
 import { openCluster } from '../cluster/host/connection/open-cluster.ts';
 import { textTable } from './text-table.ts';
@@ -26,6 +27,8 @@ export interface ClaimFill extends Usage {
   readonly claim: string;
   /** What was asked for, while no pod has it mounted. */
   readonly capacityBytes: number;
+  /** Then only the free space is known, which other volumes use too. */
+  readonly sharesFileSystem?: true;
   readonly pods: readonly string[];
 }
 
@@ -60,19 +63,17 @@ export function fillOf(
   claims: readonly PersistentVolumeClaim[],
   told: readonly NodeSummary[],
 ): ClaimFill[] {
-  const mounts = told.flatMap(({ pods = [] }) =>
-    pods.flatMap(({ podRef, volume = [] }) => volume.map((one) => ({ pod: podRef.name, ...one }))),
-  );
+  const mounts = told.flatMap(mountedClaims);
   return claims.map((claim) => {
-    const [namespace, name] = [namespaceOf(claim), nameOf(claim)];
-    const own = mounts.filter(
-      ({ pvcRef }) => pvcRef?.name === name && pvcRef.namespace === namespace,
-    );
+    const own = mounts.filter(({ key }) => key === keyOf(claim));
+    const usage = usageOf(own[0]?.stats ?? {});
+    const { availableBytes } = usage;
+    const free = availableBytes === undefined ? {} : { availableBytes };
     return {
-      namespace,
-      claim: name,
-      capacityBytes: own[0]?.capacityBytes ?? capacityOf(claim),
-      ...usageOf(own[0] ?? {}),
+      namespace: namespaceOf(claim),
+      claim: nameOf(claim),
+      capacityBytes: capacityOf(claim),
+      ...(sharesFileSystem(claim, usage) ? { ...free, sharesFileSystem: true as const } : usage),
       pods: own.map(({ pod }) => pod),
     };
   });
@@ -81,7 +82,7 @@ export function fillOf(
 function table(fills: readonly ClaimFill[]): string {
   const bytes = (value?: number) => (value === undefined ? '-' : formatBinary(value));
   const percent = (value?: number) => (value === undefined ? '-' : `${value}%`);
-  return textTable([
+  const text = textTable([
     ['NAMESPACE', 'CLAIM', 'SIZE', 'USED', 'FREE', 'USE%', 'PODS', 'INODES%'],
     ...fills.map((fill) => [
       fill.namespace,
@@ -89,9 +90,13 @@ function table(fills: readonly ClaimFill[]): string {
       bytes(fill.capacityBytes),
       bytes(fill.usedBytes),
       bytes(fill.availableBytes),
-      percent(percentagesOf(fill).bytes),
+      fill.sharesFileSystem ? 'shared' : percent(percentagesOf(fill).bytes),
       fill.pods.join(',') || '-',
       percent(percentagesOf(fill).inodes),
     ]),
   ]);
+  return fills.some((fill) => fill.sharesFileSystem) ? `${text}\n${SHARED_NOTE}\n` : text;
 }
+
+const SHARED_NOTE =
+  'A shared volume is a directory on a larger file system. Its size is not enforced, and FREE is that of the file system.';

@@ -30,10 +30,12 @@ function writer(name: string, node: string) {
   const volumeMounts = [
     { name: 'data', mountPath: '/data' },
     { name: 'scratch', mountPath: '/scratch' },
+    { name: 'memory', mountPath: '/memory' },
   ];
   const volumes = [
     { name: 'data', persistentVolumeClaim: { claimName: 'data' } },
     { name: 'scratch', emptyDir: {} },
+    { name: 'memory', emptyDir: { medium: 'Memory' } },
   ];
   const nodeSelector = { 'kubernetes.io/hostname': node };
   return pod(name, shell(script, { volumeMounts }), { volumes, nodeSelector });
@@ -76,6 +78,28 @@ describeWithPods('a cloud disk', () => {
 
   test('SS-876: has a lost+found, and belongs to root', async () => {
     expect(await sh('a', 'stat -c "%u %a" /data /data/lost+found')).toBe('0 755\n0 700\n');
+  });
+
+  test('the classes of other local clusters are writable for any user, unlike ours', async () => {
+    const classes = ['local', 'standard', 'local-path', 'k3d'];
+    await server.apply({
+      apiVersion: 'storage.k8s.io/v1',
+      kind: 'StorageClass',
+      metadata: { name: 'k3d' },
+      provisioner: 'rancher.io/local-path',
+      volumeBindingMode: 'WaitForFirstConsumer',
+    });
+    const resources = { requests: { storage: '8Mi' } };
+    const volumes = classes.map((name) => {
+      const spec = { storageClassName: name, accessModes: ['ReadWriteOnce'], resources };
+      return { name, ephemeral: { volumeClaimTemplate: { spec } } };
+    });
+    const volumeMounts = classes.map((name) => ({ name, mountPath: `/${name}` }));
+    const idle = shell('trap exit TERM; sleep 999 & wait', { volumeMounts });
+    await server.apply(pod('modes', idle, { volumes }));
+    await runs('modes');
+    expect(await sh('modes', `cd /; stat -c %a ${classes.join(' ')}`)).toBe('755\n777\n777\n777\n');
+    await server.kubectl('delete', 'pod', 'modes');
   });
 
   test('SS-876: cannot be ReadWriteMany', async () => {
@@ -139,7 +163,7 @@ describeWithPods('a cloud disk', () => {
   test('a power loss drops what was not flushed, or is refused for a directory', async () => {
     await sh('b', 'echo flushed >/data/file; sync -f /data');
     // Linux writes the data of a new file back only after 30 seconds.
-    await sh('b', 'echo unflushed >/data/file2');
+    await sh('b', 'echo unflushed >/data/file2; touch /scratch/kept /memory/lost');
     const { code, text } = await run('break', 'node/ordinal-1', '--power-loss');
     if (!volumeSizes) {
       expect([code, text]).toEqual([1, expect.stringMatching(/PVC default\/data is a directory/)]);
@@ -150,6 +174,9 @@ describeWithPods('a cloud disk', () => {
     await run('heal');
     await runs('b', 1);
     expect(await sh('b', 'cat /data/file*')).toBe('flushed\n');
+    expect(await sh('b', 'ls /scratch/kept; touch /memory/new; ls /memory')).toBe(
+      '/scratch/kept\nnew\n',
+    );
   });
 
   test('SS-948: stays on a node that is cut off, until that is declared out of service', async () => {

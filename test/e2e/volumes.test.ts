@@ -257,7 +257,8 @@ done`;
     if (volumeSizes) expect(bytes).toBe(80 * 2 ** 20);
     else expect(bytes).toBeGreaterThan(0);
     const { stdout } = await ordinal(['df'], { env: server.environment });
-    expect(stdout).toMatch(/^default +sized +[0-9.]+[MGT]i .* [0-9]+% +writer +([0-9]+%|-)$/m);
+    const usage = volumeSizes ? '.* [0-9]+% +writer +([0-9]+%|-)' : '+- .* shared +writer +-';
+    expect(stdout).toMatch(new RegExp(`^default +sized +[0-9.]+[MGT]i ${usage}$`, 'm'));
   });
 
   test('a pod that writes more than its limits is evicted', async () => {

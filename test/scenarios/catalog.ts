@@ -1,4 +1,5 @@
 // All scenarios, and the ways to choose among them.
+import { adviceScenarios } from './advice/table.ts';
 import { argoCdScenario } from './argo-cd.ts';
 import { auditScenario } from './audit.ts';
 import { backupGuideScenario } from './backup-guide.ts';
@@ -46,6 +47,7 @@ const written: readonly Scenario[] = [
   auditScenario,
   backupGuideScenario,
   ...namespaceVerificationScenarios,
+  ...adviceScenarios,
 ];
 
 export const scenarios: readonly Scenario[] = [
@@ -62,7 +64,7 @@ export const scenarios: readonly Scenario[] = [
 
 export interface Selection {
   readonly cluster: Cluster['kind'];
-  /** Default: all. */
+  /** Default: all. `advice` stands for all whose names begin with that word. */
   readonly scenarios?: readonly string[];
   readonly profiles?: readonly string[];
   /**
@@ -74,14 +76,18 @@ export interface Selection {
 
 /** Throws if a name is unknown or nothing is left to run. */
 export function selectRuns(selection: Selection): Run[] {
-  const known = [...scenarios.map(({ name }) => name), ...PROFILES, 'production'];
+  const known = [...scenarios.map(({ name }) => name), 'advice', ...PROFILES, 'production'];
   const names = [...(selection.scenarios ?? []), ...(selection.profiles ?? [])];
   const unknown = names.find((name) => !known.includes(name));
   if (unknown) throw new Error(`${unknown} is none of: ${known.join(', ')}`);
 
   const chosen = scenarios
     .filter(({ needsRealCluster }) => selection.cluster === 'real' || !needsRealCluster)
-    .filter(({ name }) => selection.scenarios?.includes(name) ?? true);
+    .filter(({ needsEmbeddedCluster }) => selection.cluster !== 'real' || !needsEmbeddedCluster)
+    .filter(({ name }) => {
+      const words = [name, name.replace(/^advice-.*/, 'advice')];
+      return selection.scenarios?.some((word) => words.includes(word)) ?? true;
+    });
   const alone = chosen.filter(({ runsAlone }) => runsAlone);
   const runs = chosen.flatMap((scenario, index) => {
     const all = (scenario.profiles ?? PROFILES)

@@ -6,8 +6,8 @@ import { startEmbeddedCluster } from './embedded-cluster.ts';
 import { defineSuite } from './suite.ts';
 
 const runs = selectRuns({ cluster: 'embedded', slice: 0 }).filter(
-  ({ scenario: { runsAlone, needsPeer, needsImages, needsHelm } }) =>
-    !runsAlone && !needsPeer && !needsImages && !needsHelm,
+  ({ scenario: { runsAlone, needsPeer, needsImages, needsHelm, onlyInFullRun } }) =>
+    !runsAlone && !needsPeer && !needsImages && !needsHelm && !onlyInFullRun,
 );
 const noRoot = isRootless ? 'volume sizes and fsGroup need root' : undefined;
 

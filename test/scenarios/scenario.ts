@@ -15,6 +15,9 @@ export interface Scenario {
   /** Default: 15 minutes. */
   readonly timeoutMs?: number;
   readonly needsRealCluster?: boolean;
+  readonly needsEmbeddedCluster?: true;
+  /** The quick part leaves it out, to stay quick. */
+  readonly onlyInFullRun?: true;
   /** It runs before anything of Ordinal is installed, and its sets are StatefulSets. */
   readonly withoutController?: true;
   /** On the real cluster, it runs once more `withoutController`, as `NAME-sts`. */

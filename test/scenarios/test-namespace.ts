@@ -102,6 +102,23 @@ export class TestNamespace {
     return namesOf(this.#pods.lister.list().filter(filter));
   }
 
+  /** The function that it returns gives the fewest of these pods that have been ready since. */
+  watchReady(names: readonly string[]): () => number {
+    const isMeant = ({ metadata }: Pod) => names.includes(metadata.name ?? '');
+    const ready = new Set(this.podNames((pod) => isMeant(pod) && isRunning(pod)));
+    let fewest = ready.size;
+    const note = (pod: Pod, isReady: boolean) => {
+      if (isReady && isMeant(pod)) ready.add(pod.metadata.name ?? '');
+      else ready.delete(pod.metadata.name ?? '');
+      fewest = Math.min(fewest, ready.size);
+    };
+    this.#pods.addEventHandler({
+      update: (_, pod) => note(pod, isRunning(pod)),
+      delete: (pod) => note(pod, false),
+    });
+    return () => fewest;
+  }
+
   claimNames(): string[] {
     return namesOf(this.#claims.lister.list());
   }

@@ -20,7 +20,7 @@ export interface SetOptions {
 }
 
 /** The characters `&`, `<` and `>` are here on purpose: the API server escapes them in JSON. */
-const SLEEP = 'trap exit TERM; sleep 86400 </dev/null >/dev/null & wait';
+export const SLEEP = 'trap exit TERM; sleep 86400 </dev/null >/dev/null & wait';
 
 export const NEVER_READY = { readinessProbe: { tcpSocket: { port: 1 } } };
 export const sized = (storage: string) => ({ resources: { requests: { storage } } });
@@ -56,11 +56,16 @@ export class TestSet {
     return copy;
   }
 
-  /** Applies the last manifest with these changes. Fields of `spec` are replaced one by one. */
-  async apply(changes: SetOptions): Promise<void> {
+  /** Changes the last manifest, without applying it. Fields of `spec` are replaced one by one. */
+  edit(changes: SetOptions) {
     const spec = { ...this.#options.spec, ...changes.spec };
     this.#options = { ...this.#options, ...changes, spec };
-    const manifest = manifestOf(this.namespace, this.name, this.#options);
+    return manifestOf(this.namespace, this.name, this.#options);
+  }
+
+  /** Applies the last manifest with these changes. */
+  async apply(changes: SetOptions): Promise<void> {
+    const manifest = this.edit(changes);
     await this.namespace.apply([manifest]);
     if (manifest.kind !== 'OrdinalSet') return;
     const name = { namespace: this.namespace.name, name: this.name };
@@ -141,6 +146,11 @@ export class TestSet {
       const found = await this.shell(ordinal, FINGERPRINT);
       expect(found, `the data of ${this.podName(ordinal)}`).toBe(this.#data.get(ordinal));
     }
+  }
+
+  /** The members to which data has been written. */
+  get written(): number[] {
+    return [...this.#data.keys()];
   }
 
   versions(ordinals: readonly number[]): Promise<string[]> {

@@ -31,7 +31,7 @@ import {
   volumeSnapshotClasses,
   type VolumeSnapshotClass,
 } from '../../core/api/snapshot/snapshot-resources.ts';
-import { LOCAL_PROVISIONER } from '../../core/api/storage/volume-disk.ts';
+import { LOCAL_PROVISIONER, WORLD_WRITABLE } from '../../core/api/storage/volume-disk.ts';
 import { createKnown, type KnownOptions } from '../apiserver/defaults/create-known.ts';
 import { ensureStored } from '../apiserver/registry/ensure-stored.ts';
 import { listObjects } from '../apiserver/registry/object-store.ts';
@@ -220,12 +220,11 @@ function metricsReader(): ClusterRole {
 /** What the default class is called elsewhere (kind, minikube, Docker Desktop, k3s). */
 const OTHER_CLASSES = ['standard', 'hostpath', 'local-path'];
 
-function storageClass(name: string, { isDefault }: { isDefault: boolean }): StorageClass {
-  const annotations = { 'storageclass.kubernetes.io/is-default-class': 'true' };
+function storageClass(name: string, annotations: Record<string, string>): StorageClass {
   return {
     apiVersion: 'storage.k8s.io/v1',
     kind: 'StorageClass',
-    metadata: { name, ...(isDefault ? { annotations } : {}) },
+    metadata: { name, annotations },
     provisioner: LOCAL_PROVISIONER,
     reclaimPolicy: 'Delete',
     volumeBindingMode: 'WaitForFirstConsumer',
@@ -234,6 +233,6 @@ function storageClass(name: string, { isDefault }: { isDefault: boolean }): Stor
 }
 
 const STORAGE_CLASSES: StorageClass[] = [
-  storageClass('local', { isDefault: true }),
-  ...OTHER_CLASSES.map((name) => storageClass(name, { isDefault: false })),
+  storageClass('local', { 'storageclass.kubernetes.io/is-default-class': 'true' }),
+  ...OTHER_CLASSES.map((name) => storageClass(name, { [WORLD_WRITABLE]: 'true' })),
 ];

@@ -41,9 +41,10 @@ export function measureOnNodes(connections: ReadonlyMap<string, NodeConnection>)
       ({ namespace, name }) => namespace === namespaceOf(pod) && name === nameOf(pod),
     );
     const levels = (own?.volumes ?? []).map((volume) => {
-      const { claim, usedBytes, availableBytes, inodes, inodesFree } = volume;
+      const { claim, capacityBytes, usedBytes, availableBytes, inodes, inodesFree } = volume;
       const ofInodes = { used: inodes - inodesFree, free: inodesFree };
-      return [claim, fullerOf({ used: usedBytes, free: availableBytes }, ofInodes)] as const;
+      const ofBytes = { used: usedBytes, free: availableBytes, capacityBytes };
+      return [claim, fullerOf(ofBytes, ofInodes)] as const;
     });
     return new Map(levels);
   };

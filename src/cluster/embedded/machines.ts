@@ -6,7 +6,7 @@ import { breakagesOf, NOT_RUNNING } from '../../core/api/ordinal/breakage.ts';
 import { uidOf } from '../../core/api/meta/object.ts';
 import type { RuleContext } from '../../core/api/kind-rules.ts';
 import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
-import { nodes } from '../../core/api/resources.ts';
+import { nodes, pods } from '../../core/api/resources.ts';
 import type { ApiHandler } from '../apiserver/api-request.ts';
 import { nodeUser } from '../apiserver/authorization/node-identity.ts';
 import type { NodeConnection } from '../../core/base/node-connection.ts';
@@ -33,6 +33,7 @@ import type { KubeletSettings, NodeAgent, NodeAgentOptions } from '../node/kubel
 import { podDirectories } from '../node/pod-directories.ts';
 import type { ContainerRuntime } from '../node/runtime/runtime.ts';
 import { holdersOf } from '../node/volume/disk-holders.ts';
+import { loseMemory } from '../node/volume/lose-memory.ts';
 import type { VolumeDisks } from '../node/volume/volume-disks.ts';
 import { linkedVolumes } from '../node/volume/volume-users.ts';
 
@@ -234,6 +235,10 @@ export class Machine implements Runnable {
     await node.runtime.start();
     try {
       await (fault === 'power-loss' ? this.#losePower() : this.#stopPods());
+      const onNode = await admin
+        .resource(pods)
+        .list({ fieldSelector: `spec.nodeName=${node.name}` });
+      await loseMemory(podDirectories(node.stateDir).podsDirectory, onNode.items);
     } finally {
       await node.runtime.stop();
     }

@@ -33,7 +33,7 @@ function textOf(forecast: Forecast): string {
   for (const { how, commands } of forecast.wayAround ?? []) {
     lines.push(`  → ${how}`, ...commands.map((command) => `      ${command}`));
   }
-  if (rollout) lines.push(...rolloutLines(rollout, immutable.length > 0));
+  if (rollout) lines.push(...rolloutLines(rollout, (forecast.wayAround ?? []).length > 0));
   lines.push(...(forecast.notes ?? []).map((note) => `  ${note}`));
   return `${lines.map(terminalLine).join('\n')}\n`;
 }
@@ -57,14 +57,20 @@ function valueText(value: Json | undefined): string {
 
 function rolloutLines(rollout: Rollout<string>, isAround: boolean): string[] {
   const { steps, replicas, leastAvailable, takesMs, isMeasured, stuck } = rollout;
-  const { newClaims, grownClaims, migratedClaims, runsHooks } = rollout;
+  const { newClaims, grownClaims, migratedClaims, mayRestart, runsHooks } = rollout;
   const end = rollout.reachesEnd
     ? `done in ${aboutText(takesMs)}`
     : 'the rollout will not complete';
-  const lines = steps.length === 0 ? ['  no pod is affected'] : stepLines(steps);
+  const isQuiet = steps.length === 0 && mayRestart.length === 0;
+  const lines = isQuiet ? ['  no pod is affected'] : stepLines(steps);
   if (isAround) lines.unshift('  with these steps:');
   if (newClaims.length > 0) lines.push(`  new PVCs: ${listText(newClaims)}`);
   if (grownClaims.length > 0) lines.push(`  PVCs to expand: ${listText(grownClaims)}`);
+  if (mayRestart.length > 0) {
+    lines.push(
+      `  if their file systems cannot grow while mounted, the set restarts ${listText(mayRestart)}; at least ${leastAvailable} of ${replicas} pods stay available`,
+    );
+  }
   if (migratedClaims.length > 0) {
     lines.push(`  PVCs to migrate to another storage class: ${listText(migratedClaims)}`);
   }

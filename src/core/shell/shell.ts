@@ -5,18 +5,24 @@ export interface Shell {
   /** `text` as one argument of a program. */
   word(text: string): string;
   setVariable(name: string, value: string): string;
-  /** Runs `argv` for each number; `$i` in its words stands for that. */
-  loop(range: { readonly first: number; readonly last: number }, argv: readonly string[]): string;
+  /** Runs the commands for each number; `$i` in their words stands for that. */
+  loop(
+    range: { readonly first: number; readonly last: number },
+    ...commands: (readonly string[])[]
+  ): string;
   kill(pid: number): string;
 }
+
+const linesOf = (commands: readonly (readonly string[])[], write: (word: string) => string) =>
+  commands.map((argv) => argv.map(write).join(' '));
 
 const posix: Shell = {
   // zsh takes `=name` for the path of a program.
   word: (text) => (text.startsWith('=') ? shellQuote(text) : shellWord(text)),
   setVariable: (name, value) => `export ${name}=${posix.word(value)}`,
-  loop({ first, last }, argv) {
-    const words = argv.map((word) => (word.includes('$i') ? `"${word}"` : posix.word(word)));
-    return `for i in $(seq ${first} ${last}); do ${words.join(' ')}; done`;
+  loop({ first, last }, ...commands) {
+    const write = (word: string) => (word.includes('$i') ? `"${word}"` : posix.word(word));
+    return `for i in $(seq ${first} ${last}); do ${linesOf(commands, write).join('; ')}; done`;
   },
   kill: (pid) => `kill -9 ${pid}`,
 };
@@ -29,11 +35,11 @@ const powershell: Shell = {
   // `-a.b` and `-a:b` would be cut in two.
   word: (text) => (/^(?!-[^-].*[.:])[\w+=:./\\-]+$/.test(text) ? text : literal(text)),
   setVariable: (name, value) => `$env:${name} = ${literal(value)}`,
-  loop({ first, last }, argv) {
+  loop({ first, last }, ...commands) {
     const counted = (word: string) =>
       `"${word.replaceAll(/["`$]/g, '`$&').replaceAll('`$i', '${i}')}"`;
-    const words = argv.map((word) => (word.includes('$i') ? counted(word) : powershell.word(word)));
-    return `foreach ($i in ${first}..${last}) { ${words.join(' ')} }`;
+    const write = (word: string) => (word.includes('$i') ? counted(word) : powershell.word(word));
+    return `foreach ($i in ${first}..${last}) { ${linesOf(commands, write).join('; ')} }`;
   },
   kill: taskkill,
 };
@@ -53,9 +59,9 @@ const cmd: Shell = {
     /[%"]/.test(value)
       ? `set ${name}=${value.replaceAll(/[%"^&|<>()]/g, '^$&')}`
       : `set "${name}=${value}"`,
-  loop({ first, last }, argv) {
-    const words = argv.map((word) => cmd.word(word).replaceAll('$i', '%i'));
-    return `for /L %i in (${first},1,${last}) do ${words.join(' ')}`;
+  loop({ first, last }, ...commands) {
+    const write = (word: string) => cmd.word(word).replaceAll('$i', '%i');
+    return `for /L %i in (${first},1,${last}) do ${linesOf(commands, write).join(' & ')}`;
   },
   kill: taskkill,
 };

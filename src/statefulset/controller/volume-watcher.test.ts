@@ -142,3 +142,11 @@ it('OS-408, SS-801: the controller learns of its own writes outside a sync', asy
   await new Promise((resolve) => setImmediate(resolve));
   expect(told).toEqual([stored]);
 });
+
+it('OS-408: a volume that shares a larger file system does not grow', async () => {
+  answer = filled(90 * 2 ** 20, 10 * 2 ** 20);
+  await create({ limit: '10Gi' });
+  await kit.pass(MINUTE_MS);
+  expect(asked).not.toEqual([]);
+  expect(size()).toBe('1Gi');
+});

@@ -5,6 +5,7 @@ import { isTerminating, keyOf, nameOf, namespaceOf } from '../../core/api/meta/o
 import { isConflict } from '../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import { persistentVolumeClaims } from '../../core/api/resources.ts';
+import { sharesFileSystem } from '../../core/api/storage/volume-usage.ts';
 import type { Clock, Timer } from '../../core/base/clock.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
@@ -106,7 +107,11 @@ export class VolumeWatcher {
     if (exitCode !== 0 || !level) throw new Error(output.trim());
     // Not every df has this option, and not every file system counts inodes.
     const inodes = await df('-Pi').catch(() => undefined);
-    return fullerOf(level, inodes?.exitCode === 0 ? fillLevel(inodes.output) : undefined);
+    const capacityBytes = 1024 * (level.used + level.free);
+    return fullerOf(
+      { ...level, capacityBytes },
+      inodes?.exitCode === 0 ? fillLevel(inodes.output) : undefined,
+    );
   }
 
   async #keepRoom(
@@ -124,6 +129,11 @@ export class VolumeWatcher {
     const fill = level.isOfInodes
       ? `uses ${percentOf(level)} % of its inodes`
       : `is ${percentOf(level)} % full`;
+    if (sharesFileSystem(claim, level)) {
+      const message = `PVC ${name.name} shares a file system that ${fill}; expanding it would add no space`;
+      this.#say(set, 'Warning', 'SharedFileSystemFull', message);
+      return;
+    }
     const what = `PVC ${name.name} of ${before} ${fill}`;
     if (size === before) {
       this.#say(set, 'Warning', 'VolumeAtLimit', `${what}, and has reached its limit`);

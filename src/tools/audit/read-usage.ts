@@ -5,7 +5,11 @@ import { usageOf, type Usage } from '../../core/api/storage/volume-usage.ts';
 import { sleep, type Clock } from '../../core/base/clock.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
-import { readNodeSummary, type NodeSummary } from '../../core/client/node-summary.ts';
+import {
+  mountedClaims,
+  readNodeSummary,
+  type NodeSummary,
+} from '../../core/client/node-summary.ts';
 import { listText } from '../lint/plan/object-names.ts';
 import type { Gap } from './plan/inventory.ts';
 import { claimNamesOf, isActive } from './plan/volume.ts';
@@ -59,9 +63,8 @@ async function summaryOf(node: string, { client, clock, signal }: Reading): Prom
   }
 }
 
-function addUsage({ pods = [] }: NodeSummary, usage: Map<string, Usage>): void {
-  for (const { pvcRef, ...stats } of pods.flatMap((pod) => pod.volume ?? [])) {
-    if (!pvcRef || stats.usedBytes === undefined) continue;
-    usage.set(`${pvcRef.namespace}/${pvcRef.name}`, usageOf(stats));
+function addUsage(summary: NodeSummary, usage: Map<string, Usage>): void {
+  for (const { key, stats } of mountedClaims(summary)) {
+    if (stats.usedBytes !== undefined) usage.set(key, usageOf(stats));
   }
 }

@@ -106,6 +106,10 @@ test.each([
     { usedBytes: 1, availableBytes: 99, inodesUsed: 97, inodesFree: 3 },
     ['error 97% of its inodes are used.'],
   ],
+  [
+    { capacityBytes: 1e12, usedBytes: 9e11, availableBytes: 1e11 },
+    ['warning It shares a file system with other data, and 90% of the bytes there are used.'],
+  ],
 ])('a volume with %j', (usage, expected) => {
   const findings = found(DATABASE, { usage: { 'shop/data-db-0': usage } });
   expect(findings.map(({ severity, message }) => `${severity} ${message}`)).toEqual(expected);

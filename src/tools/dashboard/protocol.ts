@@ -80,6 +80,8 @@ export interface ClaimView {
   readonly phase: string;
   readonly capacityBytes: number;
   readonly usedBytes: number | undefined;
+  /** What is free on the file system, if the volume shares that. Its own usage is then unknown. */
+  readonly sharedFreeBytes: number | undefined;
   /** Of what programs can use, in percent. */
   readonly full: number | undefined;
   /** The requested size, while the volume is still smaller. */
@@ -193,7 +195,12 @@ export interface Meter {
 export interface MetersView {
   readonly cpu: Meter;
   readonly memory: Meter;
-  readonly volumes: { readonly usedBytes: number; readonly capacityBytes: number };
+  /** The bytes are those of the volumes whose usage is known, if there are any. */
+  readonly volumes: {
+    readonly usedBytes: number;
+    readonly capacityBytes: number;
+    readonly shared: number;
+  };
   readonly fullest: ClaimView | undefined;
   readonly left: { readonly count: number; readonly bytes: number };
 }

@@ -2,7 +2,11 @@
 import { claimNames } from '../../core/api/core/volume/claims-of-pod.ts';
 import type { Pod } from '../../core/api/generated/types.ts';
 import type { Client } from '../../core/client/client.ts';
-import { readNodeSummary } from '../../core/client/node-summary.ts';
+import {
+  mountedClaims,
+  readNodeSummary,
+  type NodeSummary,
+} from '../../core/client/node-summary.ts';
 import { isRunningReady } from '../../core/workload/plan/pod-state.ts';
 import type { VolumeFill } from './plan/facts.ts';
 
@@ -26,16 +30,17 @@ export async function readFills(
   const asked = [...new Set(names)].slice(0, NODES_MAX);
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   const summaries = await Promise.all(
-    asked.map((name) => readNodeSummary(client, name, signal).catch(() => undefined)),
+    asked.map((name) => readNodeSummary(client, name, signal).catch(() => ({}))),
   );
+  return fillsIn(summaries);
+}
+
+export function fillsIn(summaries: readonly NodeSummary[]): Map<string, VolumeFill> {
   const fills = new Map<string, VolumeFill>();
-  const volumes = summaries.flatMap((one) => one?.pods ?? []).flatMap((pod) => pod.volume ?? []);
-  for (const { pvcRef, capacityBytes, availableBytes, inodes, inodesFree } of volumes) {
-    if (!pvcRef || capacityBytes === undefined || availableBytes === undefined) continue;
-    const fill = { capacityBytes: Number(capacityBytes), availableBytes: Number(availableBytes) };
-    const files = inodes &&
-      inodesFree !== undefined && { inodes: Number(inodes), inodesFree: Number(inodesFree) };
-    fills.set(`${pvcRef.namespace}/${pvcRef.name}`, { ...fill, ...files });
+  for (const { key, stats } of summaries.flatMap(mountedClaims)) {
+    const { capacityBytes, availableBytes } = stats;
+    if (capacityBytes === undefined || availableBytes === undefined) continue;
+    fills.set(key, { ...stats, capacityBytes, availableBytes });
   }
   return fills;
 }

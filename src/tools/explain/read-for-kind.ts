@@ -15,10 +15,12 @@ import {
   pods,
   secrets,
   statefulSets,
+  storageClasses,
 } from '../../core/api/resources.ts';
 import type { Client, ListSelection } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import type { ExplainedKind } from './plan/explain-any.ts';
+import { isFull } from './plan/explain-full-volume.ts';
 import type { Facts } from './plan/facts.ts';
 import { readFacts, readServer, unlessForbidden } from './read-facts.ts';
 import { readFills } from './read-fills.ts';
@@ -60,7 +62,7 @@ export async function readForKind(question: Question): Promise<Read> {
   const isWanted = (pod: Pod) => name !== undefined && nameOf(pod).startsWith(name);
   const [base, plain, ordinal, lists] = await Promise.all([
     readFacts({ client, namespace, nowMs, isWanted }),
-    read(statefulSets, 'OrdinalSet', 'Pod', 'Service', 'Ingress'),
+    read(statefulSets, 'OrdinalSet', 'Pod', 'PersistentVolumeClaim', 'Service', 'Ingress'),
     listOrdinalSets(client, selection),
     allOf({
       deployments: read(deployments, 'Service', 'Ingress'),
@@ -74,8 +76,10 @@ export async function readForKind(question: Question): Promise<Read> {
   ]);
   const { daemonSets = [], ingresses = [] } = lists;
   const asked = base.facts.pods.filter(isWanted);
+  const fills = readFills(client, asked.length > 0 ? asked : base.facts.pods);
   const more = await allOf({
-    fills: readFills(client, asked.length > 0 ? asked : base.facts.pods),
+    fills,
+    storageClasses: base.facts.storageClasses ?? fills.then((all) => readClasses(client, all)),
     releasedVolumes: readReleased(question, base.facts),
     nodes:
       daemonSets.length > 0
@@ -107,6 +111,12 @@ async function readReleased({ client, kind }: Question, { claims, volumes }: Fac
     ({ spec, status }) =>
       status?.phase === 'Released' && spec?.persistentVolumeReclaimPolicy === 'Retain',
   );
+}
+
+/** They tell whether a full volume can be expanded. Without them, that is assumed. */
+async function readClasses(client: Client, fills: NonNullable<Facts['fills']>) {
+  if (![...fills.values()].some(isFull)) return undefined;
+  return await listOf(client, storageClasses, {}).catch(ignoring(isHidden));
 }
 
 async function allOf<T extends object>(parts: T): Promise<{ [K in keyof T]: Awaited<T[K]> }> {

@@ -9,17 +9,12 @@ export function stepWriter({ kubeconfig, context }: ClusterOptions): WriteStep {
     ...(kubeconfig === undefined ? [] : ['--kubeconfig', kubeconfig]),
     ...(context === undefined ? [] : ['--context', context]),
   ];
-  return ({ how, commands }) => ({
-    how: asCalledHere(how),
-    commands: commands.map((command) =>
-      command.program === 'ordinal'
-        ? ordinalCommand(...command.args, ...cluster)
-        : commandText({ ...command, args: [...cluster, ...command.args] }),
-    ),
-  });
-}
-
-function commandText({ program, args, ordinals }: Command): string {
-  const argv = [program, ...args];
-  return ordinals ? shell.loop(ordinals, argv) : argv.map(word).join(' ');
+  const argvOf = ({ program, args }: Command) => [program, ...cluster, ...args];
+  const textOf = (command: Command) => {
+    const { program, args, ordinals, followedBy = [] } = command;
+    if (program === 'ordinal') return ordinalCommand(...args, ...cluster);
+    if (ordinals) return shell.loop(ordinals, ...[command, ...followedBy].map(argvOf));
+    return argvOf(command).map(word).join(' ');
+  };
+  return ({ how, commands }) => ({ how: asCalledHere(how), commands: commands.map(textOf) });
 }

@@ -13,11 +13,14 @@ export type Explanation = planned.Explanation<string>;
 export type WriteStep = (step: planned.Step) => Step;
 
 /** A line for a shell. */
-export function commandText({ program, args, ordinals }: Command): string {
+export function commandText(command: Command): string {
+  const { program, args, ordinals, followedBy = [] } = command;
   if (!ordinals) return [program, ...args].map(shellWord).join(' ');
-  const words = args.map((word) => (word.includes('$i') ? `"${word}"` : shellWord(word)));
-  const { first, last } = ordinals;
-  return `for i in $(seq ${first} ${last}); do ${[program, ...words].join(' ')}; done`;
+  const write = (word: string) => (word.includes('$i') ? `"${word}"` : shellWord(word));
+  const lines = [command, ...followedBy].map((one) =>
+    [one.program, ...one.args.map(write)].join(' '),
+  );
+  return `for i in $(seq ${ordinals.first} ${ordinals.last}); do ${lines.join('; ')}; done`;
 }
 
 export const writeStep: WriteStep = ({ how, commands }) => ({
@@ -26,11 +29,13 @@ export const writeStep: WriteStep = ({ how, commands }) => ({
 });
 
 export function writeExplanation(
-  { waits, members, ...rest }: planned.Explanation,
+  { waits, members, notes, ...rest }: planned.Explanation,
   write: WriteStep,
 ): Explanation {
   return {
     ...rest,
+    // A note may name commands too.
+    ...(notes && { notes: notes.map((how) => write({ how, commands: [] }).how) }),
     waits: writeReasons(waits, write),
     members: members.map((member) => ({ ...member, waits: writeReasons(member.waits, write) })),
   };

@@ -9,7 +9,11 @@ import { isConditionTrue } from '../../../core/api/meta/conditions.ts';
 import { isTerminating, nameOf } from '../../../core/api/meta/object.ts';
 import { isAlreadyExists } from '../../../core/api/meta/status-error.ts';
 import { isCloudClass } from '../../../core/api/storage/cloud-disk.ts';
-import { STORAGE_PROVISIONER } from '../../../core/api/storage/volume-disk.ts';
+import {
+  isWorldWritable,
+  LOCAL_PROVISIONER,
+  STORAGE_PROVISIONER,
+} from '../../../core/api/storage/volume-disk.ts';
 import type { Clock } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { TransientError } from '../../../core/client/controller-context.ts';
@@ -76,7 +80,11 @@ export async function provision(
   if (!node) return fail('no node is ready to hold the volume');
   if (waitsForConsumer(storageClass) && selected === '') return undefined;
   const directory = context.volumesDirectory;
-  const volume = localVolume(told, { storageClass, node, directory });
+  // A class that names the provisioner of another local cluster behaves like our `local-path`.
+  const model =
+    provisioner === LOCAL_PROVISIONER ? storageClass : store.classes.get({ name: 'local-path' });
+  const mode = { isWorldWritable: model !== undefined && isWorldWritable(model) };
+  const volume = localVolume(told, { storageClass, node, directory, ...mode });
   try {
     return await makeVolume(told, { volume, origin: await originOf(told, store) }, context);
   } catch (error) {

@@ -2,13 +2,12 @@
 import { mkdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { PersistentVolume } from '../../../core/api/generated/types.ts';
-import { isCloudDisk } from '../../../core/api/storage/cloud-disk.ts';
 import { hasOwnDisk } from '../../../core/api/storage/volume-disk.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { exists } from '../../../core/base/path-exists.ts';
 import type { SnapshotBackend } from '../../controllers/volumesnapshot/snapshot-backend.ts';
-import { provideDirectory } from '../../node/volume/volume-directory.ts';
+import { provideDirectory, whenEmpty } from '../../node/volume/volume-directory.ts';
 import { removeCopy, type CopyVolumes } from '../../node/volume/volume-copies.ts';
 import { diskFile } from '../../node/volume/volume-disks.ts';
 
@@ -54,7 +53,7 @@ export function createSnapshotBackend({
 export async function provideVolume(volume: PersistentVolume): Promise<void> {
   const path = volume.spec?.local?.path;
   if (path === undefined || hasOwnDisk(volume)) return;
-  await provideDirectory(path, { lostAndFound: isCloudDisk(volume) });
+  await provideDirectory(path, whenEmpty(volume));
 }
 
 const NO_SNAPSHOTS =

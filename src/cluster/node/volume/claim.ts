@@ -9,7 +9,7 @@ import type {
 } from '../../../core/api/generated/types.ts';
 import { matchesNodeSelector } from '../../../core/api/core/node/node-affinity.ts';
 import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
-import { isCloudDisk, isExclusiveDisk } from '../../../core/api/storage/cloud-disk.ts';
+import { isExclusiveDisk } from '../../../core/api/storage/cloud-disk.ts';
 import { hasOwnDisk, isBlock, isOurs } from '../../../core/api/storage/volume-disk.ts';
 import { LOCAL_PROVISIONER, PROVISIONED_BY } from '../../../core/api/storage/volume-disk.ts';
 import { exists } from '../../../core/base/path-exists.ts';
@@ -20,7 +20,7 @@ import { prepareHostPath } from './host-path.ts';
 import type { ObjectReader } from './object-reader.ts';
 import { diskFile, type VolumeDisks } from './volume-disks.ts';
 import { mountedPath, type NodeMount } from './node-mounts.ts';
-import { provideDirectory } from './volume-directory.ts';
+import { provideDirectory, whenEmpty } from './volume-directory.ts';
 import { VolumeError } from './volume-error.ts';
 import type { VolumeUsers } from './volume-users.ts';
 
@@ -126,7 +126,7 @@ async function provideVolume(
 ): Promise<ClaimedDirectory> {
   const { disks, csi } = sources;
   const { claim, volume, link, readOnly, running } = use;
-  const lostAndFound = isCloudDisk(volume);
+  const empty = whenEmpty(volume);
   const { local, hostPath } = volume.spec ?? {};
   await requireAccess(volume, sources, { podUid: uidOf(pod), link });
   if (local !== undefined && isBlock(volume)) {
@@ -135,9 +135,7 @@ async function provideVolume(
   }
   if (local !== undefined && hasOwnDisk(volume)) {
     if (disks === undefined) throw noDisks(volume);
-    const isWritable = await disks.attach(local.path, local.fsType ?? '', uidOf(pod), {
-      lostAndFound,
-    });
+    const isWritable = await disks.attach(local.path, local.fsType ?? '', uidOf(pod), empty);
     return { path: local.path, ownable: isWritable };
   }
   const onNode = isOurs(volume) ? undefined : (local ?? hostPath)?.path;
@@ -149,7 +147,7 @@ async function provideVolume(
   }
   if (local !== undefined) {
     if (local.fsType !== undefined && (await exists(diskFile(local.path)))) throw notMarked(volume);
-    await provideDirectory(local.path, { lostAndFound });
+    await provideDirectory(local.path, empty);
     return { path: local.path, ownable: true };
   }
   if (hostPath !== undefined) {

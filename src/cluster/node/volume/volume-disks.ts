@@ -16,6 +16,7 @@ import {
 import { attachDevice, detachDevices, growDevices } from './loop-devices.ts';
 import { installShutDown, shutDownCommand } from './shut-down.ts';
 import { Turns } from './turns.ts';
+import type { EmptyVolume } from './volume-directory.ts';
 
 /** `path` is always that of the volume's directory. All throw OrdinalError `ORD_VOLUME_DISK`. */
 export interface VolumeDisks {
@@ -34,7 +35,7 @@ export interface VolumeDisks {
    * Mounts the disk for a pod, and first finishes an expansion that had to wait for that. If the
    * pod already has it, repairs the effects of a full host disk. Returns false if it is read-only.
    */
-  attach(path: string, format: string, podUid: string, options?: MountOptions): Promise<boolean>;
+  attach(path: string, format: string, podUid: string, options?: EmptyVolume): Promise<boolean>;
   /** A pod has it since an earlier server. */
   recall(path: string, podUid: string): void;
   /** Unmounts what no other pod uses; `only` limits that to the volume at this path. */
@@ -51,11 +52,6 @@ export interface VolumeDisks {
   remove(path: string): Promise<void>;
 }
 
-interface MountOptions {
-  /** An empty file system has a `lost+found`, as on a cloud disk. Otherwise that is removed. */
-  readonly lostAndFound?: boolean;
-}
-
 export interface VolumeDisksOptions extends DiskTools {
   readonly runner: CommandRunner;
   readonly clock: Clock;
@@ -68,6 +64,8 @@ const UNMOUNT_WAIT_MS_MAX = 20_000;
 const UNMOUNT_POLL_MS = 20;
 /** Only for an empty file system: a program may have removed the directory on purpose. */
 const ADD_LOST_AND_FOUND = '[ -n "$(ls -A "$1" | head -n 1)" ] || mkdir -m 700 "$1/lost+found"';
+/** Likewise, because a program may have closed its directory on purpose. */
+const OPEN_TO_ALL = '[ -n "$(ls -A "$1" | head -n 1)" ] || chmod 777 "$1"';
 
 /** The file that is the disk of the volume at `path`. */
 export const diskFile = (path: string): string => `${path}.disk`;
@@ -154,7 +152,7 @@ class Disks implements VolumeDisks {
     path: string,
     format: string,
     podUid: string,
-    { lostAndFound = false }: MountOptions = {},
+    { lostAndFound, worldWritable }: EmptyVolume = {},
   ): Promise<boolean> {
     return this.#turns.take(path, async () => {
       const isOwn = !(await exists(sharedFile(path)));
@@ -168,6 +166,7 @@ class Disks implements VolumeDisks {
         const remove = ['rmdir', `${path}/lost+found`];
         const add = ['sh', '-c', ADD_LOST_AND_FOUND, 'sh', path];
         await this.#options.runner.run(lostAndFound ? add : remove);
+        if (worldWritable) await this.#options.runner.run(['sh', '-c', OPEN_TO_ALL, 'sh', path]);
       }
       this.recall(path, podUid);
       return isOwn;

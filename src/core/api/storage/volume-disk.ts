@@ -46,3 +46,9 @@ export function isBlock({ spec }: PersistentVolume | PersistentVolumeClaim): boo
 export function hasOwnDisk(volume: PersistentVolume): boolean {
   return isOurs(volume) && (isBlock(volume) || volume.spec?.local?.fsType !== undefined);
 }
+
+/** `"true"` on a StorageClass, and from there on its volumes: any user can write to a new one. */
+export const WORLD_WRITABLE = 'ordinal.dev/world-writable';
+
+export const isWorldWritable = ({ metadata }: { metadata: ObjectMeta }): boolean =>
+  metadata.annotations?.[WORLD_WRITABLE] === 'true';

@@ -2,8 +2,14 @@
 import type { PersistentVolumeClaim } from '../generated/types.ts';
 import { parseQuantity, quantityToNumber } from '../meta/quantity.ts';
 
-export interface VolumeStats {
+/** The file system that a volume is on, which may hold more than this volume. */
+export interface FileSystem {
   readonly capacityBytes?: number;
+  /** It is the one on which the node keeps its own files. */
+  readonly isOfNode?: true;
+}
+
+export interface VolumeStats extends FileSystem {
   readonly usedBytes?: number;
   readonly availableBytes?: number;
   readonly inodes?: number;
@@ -11,7 +17,7 @@ export interface VolumeStats {
 }
 
 /** What the kubelet has not reported is absent. */
-export interface Usage {
+export interface Usage extends FileSystem {
   readonly usedBytes?: number;
   readonly availableBytes?: number;
   /** Absent for a file system that has no fixed number of them. */
@@ -19,9 +25,8 @@ export interface Usage {
   readonly inodesFree?: number;
 }
 
-export const usageOf = ({ usedBytes, availableBytes, inodes, inodesFree }: VolumeStats): Usage => ({
-  ...(usedBytes !== undefined && { usedBytes }),
-  ...(availableBytes !== undefined && { availableBytes }),
+export const usageOf = ({ inodes, inodesFree, ...bytes }: VolumeStats): Usage => ({
+  ...bytes,
   ...(inodes && inodesFree !== undefined && { inodesUsed: inodes - inodesFree, inodesFree }),
 });
 
@@ -42,3 +47,20 @@ export const bytesOf = (resources: Readonly<Record<string, string>> | undefined)
 /** The requested size, until the PVC is bound. */
 export const capacityOf = ({ spec, status }: PersistentVolumeClaim) =>
   bytesOf({ ...spec?.resources?.requests, ...status?.capacity });
+
+/** Provisioners round a size up, and no file system is smaller than a few mebibytes. */
+const ROUNDING = { factor: 1.25, bytes: 8 * 2 ** 20 };
+
+/**
+ * True for a volume that is a directory on a larger file system, such as a local path or an NFS
+ * export. The usage that is reported for it is that of the whole file system, and a larger PVC
+ * gives it no more room.
+ */
+export function sharesFileSystem(
+  claim: PersistentVolumeClaim,
+  { capacityBytes = 0, isOfNode }: FileSystem = {},
+): boolean {
+  // During an expansion, the file system grows before the PVC's status does.
+  const ownBytes = Math.max(capacityOf(claim), bytesOf(claim.spec?.resources?.requests));
+  return isOfNode ?? (ownBytes > 0 && capacityBytes > ROUNDING.factor * ownBytes + ROUNDING.bytes);
+}

@@ -8,6 +8,8 @@ import { sizeOf } from './claim-size.ts';
 export interface FillLevel {
   readonly used: number;
   readonly free: number;
+  /** The size of the file system. */
+  readonly capacityBytes?: number;
   /** It counts inodes instead of bytes. */
   readonly isOfInodes?: true;
 }
@@ -23,7 +25,9 @@ export const percentOf = ({ used, free }: FillLevel): number =>
 
 /** A volume is full when it runs out of either. */
 export const fullerOf = (bytes: FillLevel, inodes: FillLevel | undefined): FillLevel =>
-  inodes && percentOf(inodes) > percentOf(bytes) ? { ...inodes, isOfInodes: true } : bytes;
+  inodes && percentOf(inodes) > percentOf(bytes)
+    ? { ...bytes, ...inodes, isOfInodes: true }
+    : bytes;
 
 /** The size that a claim gets now; its own if it has reached the limit; absent: it has room. */
 export function sizeWhenFull(

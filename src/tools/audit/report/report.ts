@@ -19,6 +19,8 @@ export interface VolumeRow {
   /** These and the reclaim policy are null if they are unknown. */
   readonly usedPercent: number | null;
   readonly inodesPercent: number | null;
+  /** It is a directory on a larger file system, so its own usage is unknown. */
+  readonly sharesFileSystem?: true;
   readonly reclaimPolicy: string | null;
   readonly backup: 'found' | 'not-found' | 'unknown' | 'not-needed';
   readonly lastBackup: { readonly by: string; readonly time: string } | null;

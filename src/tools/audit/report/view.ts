@@ -73,6 +73,7 @@ export function viewOf(report: AuditReport, limits?: Limits): AuditView {
         `Not examined: ${resource}: ${reason}${why === undefined ? '' : ` (accepted: ${why})`}.`,
     ),
     ...unmeasuredNote(report),
+    ...sharedNote(report),
     searchText(report),
   ];
   const table = rows.length === 0 ? [] : [HEAD, ...rows.map((row) => cellsOf(row, report))];
@@ -84,7 +85,7 @@ const hasVolume = ({ status }: VolumeRow) => status !== 'Pending' && status !== 
 function cellsOf(row: VolumeRow, { examined }: AuditReport): string[] {
   const { status, usedPercent, inodesPercent, lastBackup, backup, deletedBy, reclaimPolicy } = row;
   const hasFewInodes = (inodesPercent ?? 0) > Math.max(usedPercent ?? 0, 50);
-  const bytes = usedPercent === null ? '-' : `${usedPercent}%`;
+  const bytes = usedPercent === null ? (row.sharesFileSystem ? 'shared' : '-') : `${usedPercent}%`;
   const isUnknown = reclaimPolicy === null && hasVolume(row);
   return [
     row.namespace,
@@ -129,12 +130,20 @@ function objectsText(findings: readonly Finding[], list = listText): string {
 }
 
 function unmeasuredNote({ volumes }: AuditReport): string[] {
-  const { length } = volumes.filter(
-    (row) => hasVolume(row) && row.usedBy.length > 0 && row.usedPercent === null,
-  );
+  const { length } = volumes
+    .filter((row) => hasVolume(row) && row.usedBy.length > 0)
+    .filter((row) => row.usedPercent === null && !row.sharesFileSystem);
   return length === 0
     ? []
     : [`No node has reported the usage of ${counted(length, 'volume')} in use.`];
+}
+
+function sharedNote({ volumes }: AuditReport): string[] {
+  const { length } = volumes.filter((row) => row.sharesFileSystem);
+  if (length === 0) return [];
+  return [
+    `The usage of ${counted(length, 'shared volume')} is unknown, because each is a directory on a larger file system.`,
+  ];
 }
 
 function searchText({ backupTools: { searched, notInstalled } }: AuditReport): string {

@@ -6,7 +6,12 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
-import { bytesOf, capacityOf, percentagesOf } from '../../../core/api/storage/volume-usage.ts';
+import {
+  bytesOf,
+  capacityOf,
+  percentagesOf,
+  sharesFileSystem,
+} from '../../../core/api/storage/volume-usage.ts';
 import { append } from '../../lint/plan/application.ts';
 import type { Command } from '../../lint/plan/finding.ts';
 import { identityOf, labelOf } from '../../lint/plan/object-names.ts';
@@ -94,7 +99,8 @@ function rowsOf(facts: Facts, open: readonly AuditFinding[]): VolumeRow[] {
 
 function claimRow(volume: AuditedVolume, { search }: Facts): Omit<VolumeRow, 'findings'> {
   const { claim, persistent, backups, deleters } = volume;
-  const { bytes = null, inodes = null } = percentagesOf(volume.usage);
+  const isShared = sharesFileSystem(claim, volume.usage);
+  const { bytes = null, inodes = null } = percentagesOf(isShared ? {} : volume.usage);
   const { last } = backups;
   const missing = search.unreadable.length > 0 || backups.proof ? 'unknown' : 'not-found';
   const withoutBackup = needsBackup(volume) || volume.ephemeralStore ? missing : 'not-needed';
@@ -106,6 +112,7 @@ function claimRow(volume: AuditedVolume, { search }: Facts): Omit<VolumeRow, 'fi
     capacityBytes: capacityOf(claim),
     usedPercent: bytes,
     inodesPercent: inodes,
+    ...(isShared && { sharesFileSystem: true }),
     reclaimPolicy: persistent?.spec?.persistentVolumeReclaimPolicy ?? null,
     backup: last ? 'found' : withoutBackup,
     lastBackup: last ? { by: last.by, time: new Date(last.atMs).toISOString() } : null,

@@ -3,7 +3,7 @@ import type { StorageClass } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { csiDrivers } from '../../../core/api/other-resources.ts';
 import { persistentVolumeClaims, storageClasses } from '../../../core/api/resources.ts';
-import { LOCAL_PROVISIONER } from '../../../core/api/storage/volume-disk.ts';
+import { LOCAL_PROVISIONER, WORLD_WRITABLE } from '../../../core/api/storage/volume-disk.ts';
 import type { Client } from '../../../core/client/client.ts';
 
 const IS_DEFAULT = 'storageclass.kubernetes.io/is-default-class';
@@ -15,7 +15,7 @@ export async function useCloudDisks(client: Client): Promise<void> {
   const api = client.resource(storageClasses);
   for (const existing of (await api.list()).items) {
     const name = nameOf(existing);
-    const body = { metadata: { annotations: { [IS_DEFAULT]: null } } };
+    const body = { metadata: { annotations: { [IS_DEFAULT]: null, [WORLD_WRITABLE]: null } } };
     if (name === DEFAULT_CLASS) await api.delete({ name });
     else await api.patch({ name }, { type: 'merge', body });
   }

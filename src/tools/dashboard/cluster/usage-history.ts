@@ -6,8 +6,13 @@ import { podMetrics } from '../../../core/api/metrics/metrics-resources.ts';
 import { sleep, type Clock } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
-import { readNodeSummary } from '../../../core/client/node-summary.ts';
+import {
+  mountedClaims,
+  readNodeSummary,
+  type NodeSummary,
+} from '../../../core/client/node-summary.ts';
 import type { VolumeFill } from '../../explain/plan/facts.ts';
+import { fillsIn } from '../../explain/read-fills.ts';
 import type { ClusterCache } from './cluster-cache.ts';
 
 const PERIOD_MS = 5000;
@@ -22,6 +27,8 @@ type Note = (figure: Figure, key: string, value: number | bigint | undefined) =>
 
 export interface Usage {
   readonly timesMs: readonly number[];
+  /** As of the last sample, by `namespace/claim`. */
+  readonly fills: ReadonlyMap<string, VolumeFill>;
   /** One for each time, NaN where nothing was reported; `key` is `namespace/name`. */
   values(figure: Figure, key: string): readonly number[];
 }
@@ -30,7 +37,6 @@ export class UsageHistory implements Usage {
   readonly timesMs: number[] = [];
   /** Of all pods together. */
   readonly totals = { cpu: [] as number[], memory: [] as number[] };
-  /** As of the last sample, by `namespace/claim`. */
   fills: ReadonlyMap<string, VolumeFill> = new Map();
   /** Why nothing is known. */
   missing: string | undefined;
@@ -50,52 +56,50 @@ export class UsageHistory implements Usage {
     await cache.synced(signal);
     while (!signal.aborted) {
       const sample = new Map<string, number>();
-      await this.#measure((figure, key, value) => {
+      const summaries = await this.#measure((figure, key, value) => {
         if (value !== undefined) sample.set(`${figure} ${key}`, Number(value));
       });
       this.#add(sample);
-      this.fills = fillsOf(sample);
+      this.fills = fillsIn(summaries);
       cache.changed();
       const rounds = Math.ceil(Math.min(cache.kinds.nodes.list().length, NODES_MAX) / 25);
       await sleep(clock, PERIOD_MS * Math.max(rounds, 1), signal);
     }
   }
 
-  async #measure(note: Note): Promise<void> {
+  async #measure(note: Note): Promise<NodeSummary[]> {
     const names = this.#tools.cache.kinds.nodes.list().map(nameOf);
-    let isTold = false;
+    const summaries: NodeSummary[] = [];
     for (let at = 0; at < names.length && names.length <= NODES_MAX; at += NODES_AT_ONCE) {
       const asked = names.slice(at, at + NODES_AT_ONCE).map((name) => this.#askNode(name, note));
-      const answers = await Promise.allSettled(asked);
-      isTold ||= answers.some(({ status }) => status === 'fulfilled');
-      if (!isTold) break;
+      for (const answer of await Promise.allSettled(asked)) {
+        if (answer.status === 'fulfilled') summaries.push(answer.value);
+      }
+      if (summaries.length === 0) break;
     }
     try {
-      if (!isTold) await this.#askMetrics(note);
+      if (summaries.length === 0) await this.#askMetrics(note);
       this.missing = undefined;
     } catch (error) {
       const why = isNotFound(error) ? 'install metrics-server' : errorMessage(error);
       this.missing = `Metrics are not available from the nodes or from the metrics API: ${why}`;
     }
+    return summaries;
   }
 
-  async #askNode(name: string, note: Note): Promise<void> {
-    const { pods = [] } = await readNodeSummary(
-      this.#tools.client,
-      name,
-      AbortSignal.timeout(PERIOD_MS),
-    );
-    for (const { podRef, cpu, memory, volume = [] } of pods) {
+  async #askNode(name: string, note: Note): Promise<NodeSummary> {
+    const summary = await readNodeSummary(this.#tools.client, name, AbortSignal.timeout(PERIOD_MS));
+    for (const { podRef, cpu, memory } of summary.pods ?? []) {
       const key = `${podRef.namespace}/${podRef.name}`;
       const nanoCores = cpu?.usageNanoCores;
       note('cpu', key, nanoCores === undefined ? undefined : Number(nanoCores) / 1e9);
       note('memory', key, memory?.workingSetBytes);
-      for (const { pvcRef, usedBytes, availableBytes } of volume) {
-        if (!pvcRef) continue;
-        note('disk', `${pvcRef.namespace}/${pvcRef.name}`, usedBytes);
-        note('room', `${pvcRef.namespace}/${pvcRef.name}`, availableBytes);
-      }
     }
+    for (const { key, stats } of mountedClaims(summary)) {
+      note('disk', key, stats.usedBytes);
+      note('room', key, stats.availableBytes);
+    }
+    return summary;
   }
 
   async #askMetrics(note: Note): Promise<void> {
@@ -134,17 +138,6 @@ export class UsageHistory implements Usage {
     append(this.totals.cpu, totals.cpu);
     append(this.totals.memory, totals.memory);
   }
-}
-
-function fillsOf(sample: ReadonlyMap<string, number>): Map<string, VolumeFill> {
-  const fills = new Map<string, VolumeFill>();
-  for (const [key, availableBytes] of sample) {
-    if (!key.startsWith('room ')) continue;
-    const claim = key.slice('room '.length);
-    const capacityBytes = availableBytes + (sample.get(`disk ${claim}`) ?? 0);
-    fills.set(claim, { capacityBytes, availableBytes });
-  }
-  return fills;
 }
 
 export const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);

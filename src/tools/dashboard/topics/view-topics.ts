@@ -144,12 +144,14 @@ function meters(state: ClusterState): MetersView {
   const rows = allVolumes(state);
   const left = rows.filter(({ isLeft }) => isLeft);
   const used = rows.filter(({ isLeft }) => !isLeft);
+  const measured = used.filter(({ usedBytes }) => usedBytes !== undefined);
   return {
     cpu: meter('cpu'),
     memory: meter('memory'),
     volumes: {
-      usedBytes: sum(used.map(({ usedBytes = 0 }) => usedBytes)),
-      capacityBytes: sum(used.map(({ capacityBytes }) => capacityBytes)),
+      usedBytes: sum(measured.map(({ usedBytes = 0 }) => usedBytes)),
+      capacityBytes: sum((measured.length > 0 ? measured : used).map((row) => row.capacityBytes)),
+      shared: used.filter(({ sharedFreeBytes }) => sharedFreeBytes !== undefined).length,
     },
     fullest: used.find(({ full }) => full !== undefined),
     left: { count: left.length, bytes: sum(left.map(({ capacityBytes }) => capacityBytes)) },

@@ -13,6 +13,7 @@ const claim: PersistentVolumeClaim = {
 /** A sample each second. */
 const usageOf = (disk: number[], room = 1e9): Usage => ({
   timesMs: disk.map((_, at) => 1000 * at),
+  fills: new Map(),
   values: (figure) => (figure === 'disk' ? disk : [room]),
 });
 
@@ -31,4 +32,15 @@ test('a volume is as full as its claim, or its file system, whichever has less r
   expect(claimView(claim, usageOf([250])).full).toBe(25);
   expect(claimView(claim, usageOf([250], 0)).full).toBe(100);
   expect(claimView(claim, usageOf([])).full).toBe(undefined);
+});
+
+test('a volume that shares its file system has no usage of its own', () => {
+  const fills = new Map([['shop/data', { capacityBytes: 8e10, availableBytes: 5e10 }]]);
+  const view = claimView(claim, { ...usageOf([3e10, 3.1e10, 3.2e10, 3.3e10], 5e10), fills });
+  expect(view).toMatchObject({
+    usedBytes: undefined,
+    full: undefined,
+    fullInMs: undefined,
+    sharedFreeBytes: 5e10,
+  });
 });

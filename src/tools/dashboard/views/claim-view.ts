@@ -2,6 +2,7 @@
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { keyOf, nameOf } from '../../../core/api/meta/object.ts';
 import { breakagesOf } from '../../../core/api/ordinal/breakage.ts';
+import { sharesFileSystem } from '../../../core/api/storage/volume-usage.ts';
 import { amountOf, sum, type Usage } from '../cluster/usage-history.ts';
 import type { ClaimView } from '../protocol.ts';
 
@@ -9,11 +10,11 @@ export function claimView(claim: PersistentVolumeClaim, usage: Usage): ClaimView
   const { spec, status } = claim;
   const requested = spec?.resources?.requests?.['storage'];
   const capacityBytes = amountOf(status?.capacity?.['storage'] ?? requested);
-  const used = usage.values('disk', keyOf(claim));
+  const fill = usage.fills.get(keyOf(claim));
+  const isShared = sharesFileSystem(claim, fill);
+  const used = isShared ? [] : usage.values('disk', keyOf(claim));
   const usedBytes = lastOf(used);
   const room = lastOf(usage.values('room', keyOf(claim))) ?? Infinity;
-  // A directory volume reports the capacity of the whole disk, so the size of its PVC is used
-  // instead.
   const roomBytes = Math.max(Math.min(room, capacityBytes - (usedBytes ?? 0)), 0);
   const pace = bytesPerMs(usage.timesMs, used);
   const fullInMs = pace > 0 && roomBytes > capacityBytes / 100 ? roomBytes / pace : Infinity;
@@ -23,6 +24,7 @@ export function claimView(claim: PersistentVolumeClaim, usage: Usage): ClaimView
     capacityBytes,
     growsToBytes: amountOf(requested) > capacityBytes ? amountOf(requested) : undefined,
     usedBytes,
+    sharedFreeBytes: isShared ? fill?.availableBytes : undefined,
     full:
       usedBytes === undefined
         ? undefined

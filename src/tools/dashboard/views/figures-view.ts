@@ -34,7 +34,8 @@ export function figuresView(
       limit: limits.length === 0 ? undefined : Math.min(...limits),
     };
   };
-  const disk = chart('disk', claims, (claim) => claimView(claim, usage).capacityBytes);
+  const own = claims.filter((claim) => claimView(claim, usage).sharedFreeBytes === undefined);
+  const disk = chart('disk', own, (claim) => claimView(claim, usage).capacityBytes);
   const charts: Chart[] = [
     { title: 'CPU', unit: 'cores', ...chart('cpu', pods, (pod) => limitOf(pod, 'cpu')) },
     { title: 'Memory', unit: 'bytes', ...chart('memory', pods, (pod) => limitOf(pod, 'memory')) },

@@ -45,11 +45,13 @@ function rolloutNotes(rollout: Rollout<string>, isNew: boolean): string[] {
   const listed = (what: string, names: readonly string[]) =>
     names.length > 0 && `${what}: ${names.join(', ')}`;
   const moves = steps.length > 0;
+  const mayMove = rollout.mayRestart.length > 0;
   const stops = steps.some(({ does }) => does === 'restart' || does === 'end');
   const time = takesMs < 1000 ? 'less than 1s' : `about ${durationText(takesMs)}`;
   return [
-    !moves && 'no pod is affected',
-    moves && !isNew && `at least ${leastAvailable} of ${replicas} pods stay available`,
+    !moves && !mayMove && 'no pod is affected',
+    listed('pods that restart if their file systems cannot grow while mounted', rollout.mayRestart),
+    (moves || mayMove) && !isNew && `at least ${leastAvailable} of ${replicas} pods stay available`,
     moves && reachesEnd && isMeasured.start && `done in ${time}`,
     !reachesEnd && 'the rollout will not complete',
     moves &&

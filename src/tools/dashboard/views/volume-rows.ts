@@ -87,6 +87,7 @@ function releasedRow(volume: PersistentVolume): VolumeRow {
     capacityBytes: amountOf(volume.spec?.capacity?.['storage']),
     growsToBytes: undefined,
     usedBytes: undefined,
+    sharedFreeBytes: undefined,
     full: undefined,
     fullInMs: undefined,
     isBroken: false,

@@ -7,7 +7,7 @@ import { withSetDefaults } from '../../explain/read-for-kind.ts';
 import type { Usage } from '../cluster/usage-history.ts';
 import { refOf, type Workload } from '../cluster/workloads.ts';
 
-export const noUsage: Usage = { timesMs: [], values: () => [] };
+export const noUsage: Usage = { timesMs: [], fills: new Map(), values: () => [] };
 
 export const claimNamed = (name: string, labels = {}): PersistentVolumeClaim => ({
   apiVersion: 'v1',

@@ -8,6 +8,8 @@ export interface Command {
   readonly args: readonly string[];
   /** Once for each of these; the arguments say `$i` for it. */
   readonly ordinals?: { readonly first: number; readonly last: number };
+  /** With `ordinals`: what runs after it each time, before the next one's turn. */
+  readonly followedBy?: readonly Command[];
 }
 
 /** Of words that need no object: `kubectlWords('get', 'nodes')`. */
@@ -49,4 +51,15 @@ export function whyCommand(object: KubernetesObject): Command {
 /** Takes all finalizers off. */
 export function unfinalizeCommand(object: KubernetesObject): Command {
   return patchCommand(object, { metadata: { finalizers: null } });
+}
+
+/** Most manifests name no namespace, and kubectl would then use that of the context. */
+export function applyCommand(object: KubernetesObject): Command {
+  return kubectlWords('apply', '-f', 'MANIFEST', '-n', namespaceOf(object));
+}
+
+/** kubectl cannot roll out a custom kind. */
+export function rolloutCommand(verb: string, set: KubernetesObject, ...rest: string[]): Command {
+  const program = set.kind === 'StatefulSet' ? 'kubectl' : 'ordinal';
+  return { program, args: ['rollout', verb, ...wordsFor(set), ...rest] };
 }

@@ -5,13 +5,15 @@ import type {
   Pod,
   StorageClass,
 } from '../../../core/api/generated/types.ts';
-import { isTerminating, nameOf } from '../../../core/api/meta/object.ts';
+import { controllerOf, isTerminating, nameOf } from '../../../core/api/meta/object.ts';
 import { classOf, waitsForConsumer } from '../../../core/api/storage/match-volume.ts';
+import { capacityOf } from '../../../core/api/storage/volume-usage.ts';
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
 import { defaultClassOf } from '../../../cluster/controllers/persistentvolume/plan/plan-claim.ts';
 import { SELECTED_NODE } from '../../../cluster/controllers/scheduler/plan/pod-volumes.ts';
 import { newestWarning, type Facts } from './facts.ts';
 import {
+  applyCommand,
   type Command,
   kubectl,
   kubectlWords,
@@ -21,6 +23,9 @@ import {
 } from './command.ts';
 import { pendingResize } from './pending-resize.ts';
 import { makeReason, type Reason } from './reason.ts';
+import { isUp } from './restarts.ts';
+
+const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
 
 /** What the claim itself waits for; nothing when it is bound, or waits for its pod only. */
 export function explainClaim(claim: PersistentVolumeClaim, facts: Facts): Reason | undefined {
@@ -30,11 +35,16 @@ export function explainClaim(claim: PersistentVolumeClaim, facts: Facts): Reason
   const since = claim.metadata.creationTimestamp;
   const volume = claim.spec?.volumeName ?? '';
   if (phase === 'Lost') {
+    const users = facts.pods.filter((pod) => claimNames(pod).includes(nameOf(claim)));
+    const rescue = users.some(isUp) ? 'first copy what its pod can still read. Then ' : '';
     return makeReason('VolumeLost', {
       message: `the volume ${volume} of PVC ${nameOf(claim)} no longer exists, and its data is lost`,
       since,
-      opens: 'delete this PVC and its pod to get an empty PVC, or restore one from a backup:',
-      commands: [kubectl('delete', claim, '--wait=false')],
+      opens: `${rescue}restore a backup, or delete this PVC and its pod, which is down until it has an empty PVC:`,
+      commands: [
+        kubectl('delete', claim, '--wait=false'),
+        ...users.map((pod) => kubectl('delete', pod)),
+      ],
     });
   }
   return explainUnbound(claim, facts);
@@ -60,7 +70,7 @@ function explainUnbound(claim: PersistentVolumeClaim, facts: Facts): Reason | un
   const selected = claim.metadata.annotations?.[SELECTED_NODE] ?? '';
   if (waitsForConsumer(storageClass) && selected === '') return undefined;
   const provisioner = storageClass?.provisioner ?? 'its provisioner';
-  if (provisioner === 'kubernetes.io/no-provisioner') return explainByHand(claim, className);
+  if (provisioner === NO_PROVISIONER) return explainByHand(claim, className);
   return makeReason('VolumeNotProvisioned', {
     message: `PVC ${nameOf(claim)} is waiting for a volume from ${provisioner}${said}`,
     since,
@@ -90,7 +100,7 @@ function explainNoClass(claim: PersistentVolumeClaim, facts: Facts): Reason {
   const classes = facts.storageClasses ?? [];
   if (claim.spec?.storageClassName === '') return explainByHand(claim, '""');
   const usual = defaultClassOf(classes);
-  const [first] = classes;
+  const first = classes.find(({ provisioner }) => provisioner !== NO_PROVISIONER) ?? classes[0];
   if (usual || !first) {
     return makeReason(usual ? 'ClassComing' : 'NoDefaultClass', {
       message: usual
@@ -128,23 +138,22 @@ function explainUnknownClass(claim: PersistentVolumeClaim, facts: Facts): Reason
     since: claim.metadata.creationTimestamp,
     opens:
       'create this StorageClass, or specify another one in the manifest ' +
-      `(${known}) and recreate the set and its PVC, which keeps the pods:`,
-    commands: [
-      ...(ownerSet(claim, facts) ?? []),
-      kubectl('delete', claim, '--wait=false'),
-      kubectlWords('apply', '-f', 'MANIFEST'),
-    ],
+      `(${known}) and have the PVC recreated, which keeps the pods:`,
+    commands: recreationOf(claim, facts),
   });
 }
 
-/** The deletion of the set that the claim was made for, which leaves its pods. */
-function ownerSet(claim: PersistentVolumeClaim, { pods }: Facts): Command[] | undefined {
+/** A StatefulSet would create the PVC again at once, so it must be gone first. */
+function recreationOf(claim: PersistentVolumeClaim, { pods }: Facts): Command[] {
   const user = pods.find((pod) => claimNames(pod).includes(nameOf(claim)));
-  const owner = user?.metadata.ownerReferences?.find(({ kind }) => kind === 'StatefulSet');
-  if (!owner) return undefined;
-  const metadata = { name: owner.name, namespace: claim.metadata.namespace };
-  const set = { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata };
-  return [kubectl('delete', set, '--cascade=orphan')];
+  const isOfTemplate = user !== undefined && nameOf(claim).endsWith(`-${nameOf(user)}`);
+  const { kind = '', name } = (isOfTemplate ? controllerOf(user) : undefined) ?? {};
+  const [deletion, apply] = [kubectl('delete', claim), applyCommand(claim)];
+  // It replaces the PVC itself (OS-412), so a deletion could hit the new one.
+  if (kind === 'OrdinalSet') return [apply];
+  if (kind !== 'StatefulSet') return [deletion, apply];
+  const set = { apiVersion: 'apps/v1', kind, metadata: { ...claim.metadata, name } };
+  return [kubectl('delete', set, '--cascade=orphan'), deletion, apply];
 }
 
 function explainDeletion(claim: PersistentVolumeClaim, { pods }: Facts): Reason {
@@ -205,27 +214,26 @@ function explainGrowth(claim: PersistentVolumeClaim, facts: Facts): Reason | und
       `the volume of PVC ${nameOf(claim)} is being expanded ` +
       `to ${wanted}${said ? `: ${said}` : ''}`,
     since: condition.lastTransitionTime,
-    opens: resize
-      ? 'restart the pod, unless the storage driver can expand a mounted volume:'
-      : `wait for the ${needsPod ? 'node to resize the file system' : 'provisioner'}`,
-    commands: resize?.restarts ?? [],
-    byItself: warning === undefined && !resize?.isOverdue,
+    opens: `wait for the ${needsPod ? 'node to resize the file system' : 'provisioner'}`,
+    ...resize,
+    byItself: warning === undefined && resize?.byItself !== false,
   });
 }
 
-/** Nothing has grown yet, so the claim may ask for what it has. */
+/** Kubernetes lets a request be lowered only to more than the PVC has. */
 function explainRefusedGrowth(
   claim: PersistentVolumeClaim,
   { message, lastTransitionTime }: PersistentVolumeClaimCondition,
 ): Reason {
   const wanted = claim.spec?.resources?.requests?.['storage'];
-  const storage = claim.status?.capacity?.['storage'] ?? '';
+  const size = claim.status?.capacity?.['storage'] ?? '';
+  const storage = `${Math.floor(capacityOf(claim) / 2 ** 20) + 1}Mi`;
   return makeReason('VolumeCannotGrow', {
     message:
       `the volume of PVC ${nameOf(claim)} cannot be expanded ` +
-      `from ${storage} to ${wanted}: ${message}`,
+      `from ${size} to ${wanted}: ${message}`,
     since: lastTransitionTime,
-    opens: 'request a smaller size, such as the current one:',
+    opens: 'request a smaller size, which must be more than the current one:',
     commands: [patchCommand(claim, { spec: { resources: { requests: { storage } } } })],
   });
 }

@@ -131,6 +131,23 @@ const OUTSIDE: readonly [RegExp, (suspects: () => string[]) => string][] = [
 /** The exit code after SIGKILL. */
 const KILLED = 137;
 
+function outputOf(pod: Pod, { name, state, lastState }: ContainerStatus, { logs }: Facts): string {
+  const ended = state?.terminated ?? lastState?.terminated;
+  return `${logs?.get(logKey(pod, name)) ?? ''}\n${ended?.message ?? ''}`;
+}
+
+/** True if the program has failed by itself, and no other cause than its version is known. */
+export function mayRefuseItsData(pod: Pod, status: ContainerStatus, facts: Facts): boolean {
+  const ended = status.state?.terminated ?? status.lastState?.terminated;
+  if (!ended || [0, KILLED].includes(ended.exitCode) || NEVER_RAN.includes(ended.reason ?? '')) {
+    return false;
+  }
+  const said = outputOf(pod, status, facts);
+  const { cause = 'version' } = LOGGED_CAUSES.find(({ sign }) => sign.test(said)) ?? {};
+  const isOutside = OUTSIDE.some(([pattern]) => pattern.test(said));
+  return cause === 'version' && !isOutside && !deadlyProbe(pod, status, facts);
+}
+
 function remedyOf(pod: Pod, status: ContainerStatus, facts: Facts): { opens: string } {
   const ended = status.state?.terminated ?? status.lastState?.terminated;
   if (NEVER_RAN.includes(ended?.reason ?? ''))
@@ -139,7 +156,7 @@ function remedyOf(pod: Pod, status: ContainerStatus, facts: Facts): { opens: str
     const how = 'raise resources.limits.memory, or reduce the memory that the application uses';
     return { opens: `${how}; see the logs:` };
   }
-  const said = `${facts.logs?.get(logKey(pod, status.name)) ?? ''}\n${ended?.message ?? ''}`;
+  const said = outputOf(pod, status, facts);
   const outside = OUTSIDE.find(([pattern]) => pattern.test(said));
   if (outside) return { opens: outside[1](() => suspectedClaims(pod, said, facts)) };
   const logged = LOGGED_CAUSES.find(({ sign }) => sign.test(said));

@@ -45,3 +45,15 @@ test('a volume without free inodes is full, whatever room it has', () => {
   expect(messagesFor(0)).toEqual(['it can take no more files: all of its 2048 inodes are used']);
   expect(messagesFor(500)).toEqual([]);
 });
+
+test('no expansion is advised for a volume that shares a full file system', () => {
+  const fills = new Map([['shop/data', { capacityBytes: 2 ** 36, availableBytes: 0 }]]);
+  const claim = {
+    kind: 'PersistentVolumeClaim',
+    metadata: { namespace: 'shop', name: 'data' },
+    status: { capacity: { storage: '64Mi' } },
+  } as unknown as PersistentVolumeClaim;
+  expect(explainFullClaim(claim, 'it', { ...facts, fills })).toMatchObject([
+    { message: expect.stringContaining('shares a file system'), opens: [{ commands: [] }] },
+  ]);
+});

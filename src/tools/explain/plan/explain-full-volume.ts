@@ -3,11 +3,14 @@ import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { parseQuantity, quantityToNumber } from '../../../core/api/meta/quantity.ts';
+import { classOf } from '../../../core/api/storage/match-volume.ts';
+import { sharesFileSystem } from '../../../core/api/storage/volume-usage.ts';
 import { patchCommand, kubectl } from './command.ts';
 import { explainBreakage } from './explain-breakage.ts';
 import type { Facts, VolumeFill } from './facts.ts';
 import { pendingResize } from './pending-resize.ts';
 import { makeReason, type Reason } from './reason.ts';
+import { canGrow } from './workarounds.ts';
 
 const MIB = 2 ** 20;
 /** A file system refuses before its last block is used; of a large one, a share is still much. */
@@ -24,7 +27,7 @@ const lacksInodes = (fill: VolumeFill | undefined) =>
   !!fill?.inodes &&
   (fill.inodesFree ?? Infinity) <= Math.min(fill.inodes * FULL.share, FULL.inodes);
 
-const isFull = (fill: VolumeFill | undefined) => lacksBytes(fill) || lacksInodes(fill);
+export const isFull = (fill: VolumeFill | undefined) => lacksBytes(fill) || lacksInodes(fill);
 
 /** `what`: `its volume`. */
 export function explainFullClaim(
@@ -35,6 +38,14 @@ export function explainFullClaim(
   const broken = explainBreakage(claim, what);
   const fill = facts.fills?.get(keyOf(claim));
   if (broken.length > 0 || !isFull(fill)) return broken;
+  if (sharesFileSystem(claim, fill)) {
+    return [
+      makeReason('VolumeFull', {
+        message: `${what} shares a file system with other data, and that has no free ${lacksBytes(fill) ? 'space' : 'inodes'}`,
+        opens: 'free up space on that file system, or enlarge it; expanding the PVC adds no space',
+      }),
+    ];
+  }
   const size = claim.status?.capacity?.['storage'] ?? '0';
   const message = lacksBytes(fill)
     ? `${what} is full: all of its ${size} are used`
@@ -42,18 +53,24 @@ export function explainFullClaim(
   const requested = claim.spec?.resources?.requests?.['storage'] ?? size;
   if (bytesOf(requested) > bytesOf(size)) {
     const resize = pendingResize(claim, facts);
-    const opens = resize
-      ? `restart the pod, so that the file system is expanded to ${requested}:`
-      : `an expansion to ${requested} has been requested; see its progress:`;
-    const commands = resize?.restarts ?? [kubectl('describe', claim)];
-    return [makeReason('VolumeFull', { message, opens, commands })];
+    const { opens, commands } = resize ?? {
+      opens: 'see its progress:',
+      commands: [kubectl('describe', claim)],
+    };
+    const asked = `an expansion to ${requested} has been requested; ${opens}`;
+    return [makeReason('VolumeFull', { message, opens: asked, commands })];
+  }
+  const cleanUp = lacksBytes(fill) ? 'free up space' : 'delete files';
+  if (!canGrow(claim, facts)) {
+    const opens = `${cleanUp}, or restore a backup to a larger volume; the StorageClass ${classOf(claim)} does not allow volume expansion`;
+    return [makeReason('VolumeFull', { message, opens })];
   }
   const twiceMib = Math.ceil((2 * bytesOf(size)) / MIB);
   const storage = twiceMib % 1024 === 0 ? `${twiceMib / 1024}Gi` : `${twiceMib}Mi`;
   return [
     makeReason('VolumeFull', {
       message,
-      opens: `${lacksBytes(fill) ? 'free up space' : 'delete files'}, or expand the volume:`,
+      opens: `${cleanUp}, or expand the volume:`,
       commands: [patchCommand(claim, { spec: { resources: { requests: { storage } } } })],
     }),
   ];

@@ -3,15 +3,21 @@
 import { setObject } from '../../../statefulset/controller/plan/waits.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import { findCondition } from '../../../core/api/meta/conditions.ts';
-import { nameOf } from '../../../core/api/meta/object.ts';
+import type { Pod } from '../../../core/api/generated/types.ts';
+import { isTerminating, nameOf } from '../../../core/api/meta/object.ts';
 import { GATES, type GateName } from '../../../statefulset/controller/plan/gates.ts';
 import { leads } from '../../../statefulset/controller/plan/hooks.ts';
-import { parsePodName, podNameOf } from '../../../statefulset/controller/plan/identity.ts';
+import {
+  ordinalOf,
+  parsePodName,
+  revisionOf,
+} from '../../../statefulset/controller/plan/identity.ts';
 import { neededByAll } from '../../../statefulset/controller/plan/quorum.ts';
 import type { Snapshot, Wait } from '../../../statefulset/controller/plan/snapshot.ts';
 import { failureIn } from '../../../statefulset/controller/plan/verify.ts';
 import { type Command, kubectl, patchCommand } from './command.ts';
 import { makeReason, type Reason } from './reason.ts';
+import { isUp, paceOf, restartsInTurn } from './restarts.ts';
 import { placesOf } from '../../../statefulset/controller/plan/places.ts';
 
 /** The pod's own state, which explain-pod.ts looks into, and its claims. */
@@ -117,7 +123,7 @@ function tellUpdate(snapshot: Snapshot, wait: Wait, name: string): Explanation {
     case 'Partition':
       return {
         message: `partition ${partitionOf(set)} keeps it on the old template`,
-        opens: 'lower the partition:',
+        opens: `lower the partition, and the set updates the pods ${paceOf(set)}:`,
         byItself: false,
         commands: [
           patchCommand(set, { spec: { updateStrategy: { rollingUpdate: { partition: 0 } } } }),
@@ -126,18 +132,20 @@ function tellUpdate(snapshot: Snapshot, wait: Wait, name: string): Explanation {
     case 'Paused':
       return {
         message: 'the set is paused, so the pod keeps the old template',
-        opens: 'resume the rollout:',
+        opens: `resume the rollout, which updates the pods ${paceOf(set)}:`,
         byItself: false,
         commands: [patchCommand(set, { spec: { paused: false } })],
       };
     case 'OnDelete': {
-      const { first, last } = ordinals ?? { first: 0, last: 0 };
-      const metadata = { ...set.metadata, name: podNameOf(set, last) };
+      const waiting = snapshot.pods.filter((pod) => isAmong(pod, ordinals));
+      const next = waiting.find((pod) => !isUp(pod)) ?? waiting.at(-1);
+      const isOld = (pod: Pod) => revisionOf(pod) !== nameOf(snapshot.revisions.update);
+      const restart = next && restartsInTurn(snapshot, snapshot.pods.findLast(isOld))(next);
       return {
         message: 'it keeps the old template until you delete it (update strategy OnDelete)',
-        opens: last > first ? 'delete the pods one at a time, for example:' : 'delete it:',
+        opens: 'delete the pods one at a time',
+        ...restart,
         byItself: false,
-        commands: [kubectl('delete', { apiVersion: 'v1', kind: 'Pod', metadata })],
       };
     }
     case 'RecreateOldPods':
@@ -155,6 +163,9 @@ function tellUpdate(snapshot: Snapshot, wait: Wait, name: string): Explanation {
       );
   }
 }
+
+const isAmong = (pod: Pod, { first, last }: Wait['ordinals'] = { first: 0, last: 0 }) =>
+  first <= ordinalOf(pod) && ordinalOf(pod) <= last && !isTerminating(pod);
 
 function turnOf({ waitsFor: { field } }: Wait): string {
   if (field === GATES.MemberVerifies.field) return 'in which hooks.verify must succeed';
@@ -204,8 +215,7 @@ function tellHook({ set, pods }: Snapshot, gate: GateName, name: string): Explan
       const failure = pod && failureIn(pod);
       if (!failure)
         return { message: 'hooks.verify checks it before the update continues', ...hookEvents };
-      const opens =
-        'fix the template so that the check passes; the hook is also retried every 10 s:';
+      const opens = `the hook is retried every 10 s. If the template is at fault, fix it, and the set updates the pods ${paceOf(set)}:`;
       return { message: failure, opens, byItself: false, commands: [kubectl('edit', set)] };
     }
     case 'HookRefused':
@@ -268,9 +278,11 @@ function tellOrdinal(
         message: neededByAll(set) ?? GATES[gate].why,
         opens: rests
           ? 'bring the offline members back, or lower minAvailable:'
-          : 'lower minAvailable:',
+          : 'lower minAvailable, so that members can be down one at a time:',
         byItself: false,
-        commands: [patchCommand(set, { spec: rests ? wake : { minAvailable: 1 } })],
+        commands: [
+          patchCommand(set, { spec: rests ? wake : { minAvailable: placesOf(set).count - 1 } }),
+        ],
       };
     }
     case 'GroupTurn':

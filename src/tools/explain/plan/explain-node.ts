@@ -1,13 +1,14 @@
 // What a node does to its pods: a silent one keeps them, a cordoned one is to lose them.
-import type { Node, Pod } from '../../../core/api/generated/types.ts';
+import type { Node, Pod, PodDisruptionBudget } from '../../../core/api/generated/types.ts';
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { matches, selectorFromObject } from '../../../core/api/meta/labels.ts';
-import { controllerOf, nameOf } from '../../../core/api/meta/object.ts';
+import { controllerOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { POD_NAME_LABEL } from '../../../statefulset/controller/plan/identity.ts';
 import { fencedSecondsOf } from '../../../statefulset/controller/plan/guard-container.ts';
 import type { Facts } from './facts.ts';
-import { kubectl, kubectlWords, nameWord } from './command.ts';
-import { counted, makeReason, type Reason } from './reason.ts';
+import { kubectl, kubectlWords, nameWord, patchCommand } from './command.ts';
+import { counted, listed, makeReason, type Reason } from './reason.ts';
+import { isUp } from './restarts.ts';
 
 /** The node that the pod is on, if it is known. */
 function nodeOf(pod: Pod, { nodes = [] }: Facts): Node | undefined {
@@ -90,12 +91,43 @@ export function explainEviction(pod: Pod, facts: Facts): Reason | undefined {
     message:
       `its node ${pod.spec?.nodeName} is cordoned, but the ` +
       `PodDisruptionBudget ${nameOf(budget)} blocks the eviction: ${counts}`,
-    // Deleting a member of such a set would take its quorum.
-    ...(isOfSet
-      ? { opens: 'wait for another member to become ready' }
-      : {
-          opens: 'make more pods healthy, or relax the PDB. Deleting the pod bypasses the PDB:',
-          commands: [kubectl('delete', pod)],
-        }),
+    ...remedyOfBudget(pod, budget, facts),
   });
+}
+
+/** Deleting a working pod would bypass the budget, and cause the outage that it prevents. */
+function remedyOfBudget(pod: Pod, budget: PodDisruptionBudget, { pods }: Facts) {
+  if (!isUp(pod)) {
+    return {
+      opens: 'delete the pod, which is not ready anyway:',
+      commands: [kubectl('delete', pod)],
+    };
+  }
+  const { expectedPods = Infinity, desiredHealthy = 0 } = budget.status ?? {};
+  const owner = controllerOf(pod);
+  if (expectedPods <= desiredHealthy) {
+    const never = 'it allows no eviction even when all pods are healthy';
+    const manager = controllerOf(budget);
+    if (manager)
+      return {
+        opens: `${never}; change that in ${manager.kind.toLowerCase()}/${manager.name}, which manages it`,
+      };
+    // Without a controller, Kubernetes cannot tell how many pods are missing.
+    const spec = owner
+      ? { minAvailable: null, maxUnavailable: 1 }
+      : { minAvailable: expectedPods - 1, maxUnavailable: null };
+    return {
+      opens: `${never}. If the application can bear it, let pods be evicted one at a time:`,
+      commands: [patchCommand(budget, { spec })],
+    };
+  }
+  const selector = selectorFromObject(budget.spec?.selector);
+  const down = pods
+    .filter((one) => namespaceOf(one) === namespaceOf(pod) && !isUp(one))
+    .filter((one) => matches(selector, one.metadata.labels));
+  const which = down.length > 0 ? listed(down.map(nameOf)) : 'the other pods';
+  return {
+    opens: `make ${which} ready, and do not delete this pod meanwhile; find the cause with:`,
+    commands: [{ program: 'ordinal', args: ['why', '-n', namespaceOf(pod)] } as const],
+  };
 }

@@ -24,7 +24,7 @@ import type { Facts } from './facts.ts';
 import { kubectl, kubectlWords, whyCommand } from './command.ts';
 import { recoveriesOf } from './lost-volume.ts';
 import { counted, makeReason, type Reason } from './reason.ts';
-import { explainUnfit } from './unfit-nodes.ts';
+import { explainUnfit, LASTING, TOLERABLE } from './unfit-nodes.ts';
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 
 /** What keeps the pod from getting a node. */
@@ -104,9 +104,10 @@ function explainNodes(pod: Pod, facts: Facts): Reason {
   const view = viewOf(pod, facts);
   const decision = view && chooseNode(podFacts(pod), view);
   const said = condition?.status === 'False' ? (condition.message ?? '') : '';
-  if (decision && !decision.node) {
+  if (view && decision && !decision.node) {
     const own = podFacts(pod);
-    if (decision.unfit.length > 0) return explainRefusal(own, decision.unfit, since);
+    if (decision.unfit.length > 0)
+      return explainRefusal(own, lastingCauses(pod, decision.unfit, view), since);
     return makeReason('NoNodeFits', {
       message: decision.message.replace(/\.$/, ''),
       since,
@@ -126,6 +127,25 @@ function explainNodes(pod: Pod, facts: Facts): Reason {
     byItself: said === '',
     commands: said ? [kubectl('describe', pod)] : [],
   });
+}
+
+/**
+ * The scheduler names only the first obstacle of each node. Removing a taint or a cordon is of no
+ * use on a node that the pod's volume or selector rules out, so that is named instead.
+ */
+function lastingCauses(pod: Pod, unfit: readonly UnfitNode[], view: ClusterView): UnfitNode[] {
+  const spec = { containers: [], ...pod.spec, tolerations: [{ operator: 'Exists' }] };
+  const tolerant = podFacts({ ...pod, spec });
+  const [same, others]: [UnfitNode[], UnfitNode[]] = [[], []];
+  for (const one of unfit) {
+    const decision = one.reasons.some((reason) => TOLERABLE.includes(reason))
+      ? chooseNode(tolerant, { ...view, nodes: [one.node] })
+      : undefined;
+    const [deeper] = !decision || decision.node ? [] : decision.unfit;
+    if (deeper?.reasons.some((reason) => LASTING.includes(reason))) others.push(deeper);
+    else same.push(one);
+  }
+  return [...same, ...others];
 }
 
 function explainRefusal(

@@ -1,11 +1,21 @@
 // The Service that gives the members of a set their names: a misspelt one is noticed by nobody but
 // the members that look for each other.
 import type { Service } from '../../../core/api/generated/types.ts';
-import { nameOf } from '../../../core/api/meta/object.ts';
+import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import type { Facts } from './facts.ts';
-import { kubectl } from './command.ts';
-import { makeReason, type Reason } from './reason.ts';
+import {
+  applyCommand,
+  kubectl,
+  kubectlWords,
+  nameWord,
+  patchCommand,
+  rolloutCommand,
+  type Command,
+} from './command.ts';
+import { membersOf } from './engine-view.ts';
+import { makeReason, type Reason, type Step } from './reason.ts';
+import { isUp, paceOf } from './restarts.ts';
 
 /** `isQuiet`: nothing else is wrong. Many sets name a Service that they never use. */
 export function explainSetService(set: AnySet, facts: Facts, isQuiet: boolean): Reason | undefined {
@@ -16,17 +26,49 @@ export function explainSetService(set: AnySet, facts: Facts, isQuiet: boolean): 
   }
   const own = services.find((service) => selects(service, set));
   if (!own && !isQuiet) return undefined;
-  const isFixed = set.kind === 'StatefulSet';
-  return makeReason('ServiceMissing', {
+  const missing = makeReason('ServiceMissing', {
     message:
       `the Service ${wanted} does not exist, so the pods have no DNS ` +
       `names${own ? `; perhaps serviceName should be ${nameOf(own)}, which selects them` : ''}`,
-    opens: isFixed
-      ? `create the headless Service ${wanted}, or correct serviceName. That field is ` +
-        'immutable, so delete the set without its pods and apply it again:'
-      : `create the headless Service ${wanted}, or correct serviceName:`,
-    commands: [isFixed ? kubectl('delete', set, '--cascade=orphan') : kubectl('edit', set)],
+    opens: `${own ? 'or ' : ''}create the headless Service ${wanted}, which needs no restart:`,
+    commands: creationOf(wanted, set),
   });
+  return own
+    ? { ...missing, opens: [correctionOf(set, nameOf(own), facts), ...missing.opens] }
+    : missing;
+}
+
+function creationOf(service: string, set: AnySet): Command[] {
+  const labels = set.spec?.selector.matchLabels ?? set.spec?.template.metadata?.labels ?? {};
+  const selector = Object.entries(labels)
+    .map((pair) => pair.join('='))
+    .join(',');
+  const [name, place] = [nameWord(service), ['-n', namespaceOf(set)]];
+  return [
+    kubectlWords('create', 'service', 'clusterip', name, '--clusterip=None', ...place),
+    kubectlWords('set', 'selector', `service/${name}`, nameWord(selector), ...place),
+  ];
+}
+
+/** A pod gets its DNS name when it is created. */
+function correctionOf(set: AnySet, serviceName: string, { pods }: Facts): Step {
+  const isFixed = set.kind === 'StatefulSet';
+  const change = isFixed
+    ? [kubectl('delete', set, '--cascade=orphan'), applyCommand(set)]
+    : [patchCommand(set, { spec: { serviceName } })];
+  // A StatefulSet would wait for them to become ready, which they may not without their names.
+  const unready = isFixed ? membersOf(set, pods).filter((pod) => !isUp(pod)) : [];
+  const how = isFixed
+    ? 'correct serviceName in the manifest. That field is immutable, so recreate the set without its pods'
+    : 'correct serviceName';
+  return {
+    how: `${how}. The pods get their names only when they restart, ${paceOf(set)}:`,
+    commands: [
+      ...change,
+      rolloutCommand('restart', set),
+      ...unready.map((pod) => kubectl('delete', pod)),
+    ],
+  };
 }
 
 function selects({ spec }: Service, set: AnySet): boolean {

@@ -21,13 +21,16 @@ import { membersOf, snapshotOf } from './engine-view.ts';
 import { explainCreation } from './explain-creation.ts';
 import { explainGate, isOfOne } from './explain-gate.ts';
 import { explainMove } from './explain-move.ts';
+import { explainPeers } from './explain-peers.ts';
 import { explainPod, stateOf, stateSince } from './explain-pod.ts';
+import { explainRollback } from './explain-rollback.ts';
 import { explainSetService } from './explain-set-service.ts';
 import { explainWhole } from './explain-whole.ts';
 import type { Facts } from './facts.ts';
 import { withHelmRemedies } from './helm-remedies.ts';
 import { explainDivided } from './kinds/explain-divided.ts';
 import { mergeMembers } from './merge-members.ts';
+import { explainOutdated } from './outdated-pods.ts';
 import { explainReplacement, isStuck } from './replacement.ts';
 import {
   makeReason,
@@ -55,9 +58,13 @@ function explainMembers(set: AnySet, facts: Facts): ExplainedSet {
   const pods = new Map(snapshot.pods.map((pod) => [ordinalOf(pod), pod]));
   const gates = gatesByOrdinal(snapshot, decided, facts);
   const creations = creationsOf(snapshot, decided, facts);
+  const outdated = explainOutdated(snapshot, facts);
   const reports = ordinalsOf(set, pods).map((ordinal): MemberReport => {
     const pod = pods.get(ordinal);
     const own = pod ? explainMember(pod, snapshot, facts) : (creations.get(ordinal) ?? []);
+    const overriding = outdated.get(ordinal);
+    // A pod that keeps itself waiting waits for nobody else.
+    const others = own.some(isStuck) ? [] : (gates.get(ordinal) ?? []);
     const state = stateOf(pod);
     const since = pod && state !== 'ready' ? stateSince(pod) : undefined;
     return {
@@ -65,18 +72,20 @@ function explainMembers(set: AnySet, facts: Facts): ExplainedSet {
       ordinals: { first: ordinal, last: ordinal },
       state,
       ...(since === undefined ? {} : { since }),
-      // A pod that keeps itself waiting waits for nobody else.
-      waits: own.some(isStuck) ? own : [...own, ...(gates.get(ordinal) ?? [])],
+      waits: overriding
+        ? [overriding, ...(pod ? explainPod(pod, facts) : [])]
+        : [...own, ...others],
     };
   });
   const members = mergeMembers(reports);
   const whole = explainWhole(snapshot, decided);
   const isQuiet = whole.length === 0 && members.every((member) => member.waits.length === 0);
   const service = explainSetService(set, facts, isQuiet);
+  const peers = explainPeers(snapshot, members, facts);
   const move = explainMove(set);
   const released = notesOnReleased(namespaceOf(set), (name) => isClaimOfSet(set, name), facts);
-  const notes = [...notesOnFailure(set), ...released];
-  const waits = [...(move ? [move] : []), ...whole, ...(service ? [service] : [])];
+  const notes = [...notesOnFailure(set), ...peers.notes, ...released];
+  const waits = [...(move ? [move] : []), ...whole, ...(service ? [service] : []), ...peers.waits];
   return {
     object: `${set.kind}/${nameOf(set)}`,
     namespace: namespaceOf(set),
@@ -146,7 +155,10 @@ function ordinalsOf(set: AnySet, pods: ReadonlyMap<number, Pod>): number[] {
 }
 
 function explainMember(pod: Pod, snapshot: Snapshot, facts: Facts): Reason[] {
-  return explainReplacement(pod, explainPod(pod, facts), snapshot);
+  const reasons = explainPod(pod, facts);
+  return (
+    explainRollback(pod, reasons, { snapshot, facts }) ?? explainReplacement(pod, reasons, snapshot)
+  );
 }
 
 /** What the controller makes pods wait for, besides their own state. */

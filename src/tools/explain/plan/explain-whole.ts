@@ -7,6 +7,7 @@ import type { Plan, Snapshot } from '../../../statefulset/controller/plan/snapsh
 import { explainSilence, isObserved } from './controller-silence.ts';
 import { kubectl, unfinalizeCommand } from './command.ts';
 import { listed, makeReason, type Reason } from './reason.ts';
+import { paceOf } from './restarts.ts';
 
 export function explainWhole(snapshot: Snapshot, { refusal, stages }: Plan): Reason[] {
   const { set } = snapshot;
@@ -22,7 +23,7 @@ export function explainWhole(snapshot: Snapshot, { refusal, stages }: Plan): Rea
         opens: isOurs
           ? 'wait for the garbage collector to finish with its pods'
           : `wait for the controller that added ${finalizer}. Remove the ` +
-            'finalizer only if that controller is permanently gone:',
+            'finalizer only if that controller is permanently gone; the pods are then deleted too:',
         byItself: isOurs,
         commands: isOurs ? [] : [unfinalizeCommand(set)],
       }),
@@ -54,7 +55,7 @@ function explainUnknownFields(set: AnySet): Reason[] {
   return [
     makeReason(UNKNOWN_FIELDS, {
       message: `an override may have no effect: ${listed(unknown)}`,
-      opens: 'correct it, unless your version of Kubernetes has that field:',
+      opens: `correct it, unless your version of Kubernetes has that field; its members then restart ${paceOf(set)}:`,
       commands: [kubectl('edit', set)],
     }),
   ];
@@ -77,7 +78,7 @@ function explainUndone(set: AnySet, { lastTransitionTime, message = '' }: AnySet
   return makeReason('UpdateUndone', {
     message: `its last update ${what}; that template will not be tried again`,
     since: lastTransitionTime,
-    opens: 'fix the template:',
+    opens: `fix the template, and the set updates the pods ${paceOf(set)}:`,
     commands: [kubectl('edit', set)],
   });
 }

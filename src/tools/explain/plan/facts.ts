@@ -23,6 +23,7 @@ import type {
 import { keyOf, nameOf, uidOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import type { UnfitSecret } from '../../../core/api/networking/tls-secret.ts';
+import type { FileSystem } from '../../../core/api/storage/volume-usage.ts';
 import type { EngineOptions } from '../../../statefulset/controller/plan/snapshot.ts';
 
 /** A list that is undefined was not read: it may be forbidden, or nothing asked for it. */
@@ -64,7 +65,7 @@ export interface Facts {
   readonly logs?: ReadonlyMap<string, string> | undefined;
 }
 
-export interface VolumeFill {
+export interface VolumeFill extends FileSystem {
   readonly capacityBytes: number;
   readonly availableBytes: number;
   /** Absent for a file system that has no fixed number of them. */

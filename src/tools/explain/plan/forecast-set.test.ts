@@ -22,7 +22,7 @@ const SECOND_MS = 1000;
 /** Ready pods that took 20 s to start; the one before stopped within 5 s. */
 function readyPods(set: StatefulSet, count = set.spec?.replicas ?? 0): Pod[] {
   return Array.from({ length: count }, (_, ordinal) => {
-    const pod = memberOf(set, ordinal);
+    const pod = memberOf(set, ordinal, { spec: { volumes: volumesWithClaims(set, ordinal, []) } });
     const creationTimestamp = formatTime(NOW_MS - 3600 * SECOND_MS - 20 * SECOND_MS);
     return { ...pod, metadata: { ...pod.metadata, creationTimestamp } };
   });
@@ -178,7 +178,7 @@ describe('fields that can not change', () => {
     expect(wayAround.flatMap(({ commands }) => commands)).toEqual([
       'kubectl delete statefulset/web -n shop --cascade=orphan',
       expect.stringMatching(/seq 0 2.*kubectl delete pod "web-\$i" -n shop/),
-      'kubectl apply -f MANIFEST',
+      'kubectl apply -f MANIFEST -n shop',
     ]);
   });
 
@@ -187,7 +187,7 @@ describe('fields that can not change', () => {
     expect(immutable).toEqual(['spec.serviceName']);
     expect(wayAround.flatMap(({ commands }) => commands)).toEqual([
       'kubectl delete statefulset/web -n shop --cascade=orphan',
-      'kubectl apply -f MANIFEST',
+      'kubectl apply -f MANIFEST -n shop',
     ]);
     expect(rollout).toMatchObject({ leastAvailable: 3 });
   });

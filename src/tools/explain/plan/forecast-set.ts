@@ -24,13 +24,16 @@ import { explainPod } from './explain-pod.ts';
 import type { Facts } from './facts.ts';
 import { foresee, type ForecastStep } from './foresee.ts';
 import { type Command, kubectl } from './command.ts';
+import { explainReverts, podsLackingVolumes } from './outdated-pods.ts';
 import { timingsOf } from './pod-timings.ts';
-import type { Reason, Step } from './reason.ts';
+import { listed, type Reason, type Step } from './reason.ts';
 import {
   canGrow,
+  catchUpStep,
   growthObstacle,
   immutableChanges,
   losesPods,
+  replacementSteps,
   workaroundFor,
 } from './workarounds.ts';
 import { placesOf } from '../../../statefulset/controller/plan/places.ts';
@@ -47,6 +50,8 @@ export interface Rollout<C = Command> {
   readonly newClaims: readonly string[];
   /** Those that get more room: of an OrdinalSet. */
   readonly grownClaims: readonly string[];
+  /** Pods that the set restarts in addition, if their file systems cannot grow while mounted. */
+  readonly mayRestart: readonly string[];
   /** Claims that get another class, with their data. */
   readonly migratedClaims: readonly string[];
   /** True when commands of the set run in pods before they end; their time is not counted. */
@@ -61,7 +66,7 @@ export interface SetForecast<C = Command> {
   readonly fields: readonly FieldChange[];
   /** Those of `fields` that the API server refuses to change. */
   readonly immutable: readonly string[];
-  /** What it takes to change them all the same. */
+  /** What the change takes besides an apply, or instead of it. */
   // Programs read this key in the output of `ordinal plan`.
   readonly wayAround: readonly Step<C>[];
   readonly rollout: Rollout<C>;
@@ -76,18 +81,21 @@ export function forecastSet(
   const fields = live ? changedFields(live, wanted) : [];
   const immutable = wanted.kind === 'OrdinalSet' ? [] : immutableChanges(fields);
   const isCreated = live === undefined || immutable.length > 0;
-  const next = isCreated ? bornAgain(wanted) : withGeneration(wanted, live);
+  const members = membersOf(live ?? bornAgain(wanted), facts.pods);
+  const catchUp = isCreated ? undefined : catchUpStep(live, wanted, members);
+  const next = isCreated
+    ? bornAgain(wanted)
+    : withGeneration(wanted, catchUp ? caughtUp(live) : live);
   const known = isCreated ? withOrphans(live, facts, losesPods(immutable)) : facts;
   const steps =
     live && immutable.length > 0 ? workaroundFor(live, { changes: immutable, facts }) : [];
   // Pods that go with their set have shown how long they take, too.
-  const rollout =
-    unforeseen(next) ??
-    rolloutOf(snapshotOf(next, known), membersOf(live ?? next, facts.pods), known);
+  const rollout = unforeseen(next) ?? rolloutOf(snapshotOf(next, known), members, known);
+  const lacking = podsLackingVolumes({ set: next, pods: membersOf(next, known.pods) });
   return {
     fields,
     immutable: immutable.map(({ field }) => field),
-    wayAround: steps,
+    wayAround: [...(catchUp ? [catchUp] : []), ...steps, ...replacementSteps(next, lacking)],
     rollout,
     notes: [...releasedBy(rollout, facts), ...notesOn({ live, wanted, fields, facts })],
   };
@@ -131,6 +139,7 @@ function unforeseen(set: AnySet): Rollout | undefined {
     isMeasured: { start: false, stop: false },
     newClaims: [],
     grownClaims: [],
+    mayRestart: [],
     migratedClaims: [],
     runsHooks: false,
     reachesEnd: false,
@@ -144,6 +153,11 @@ function withGeneration(wanted: AnySet, live: AnySet): AnySet {
   const { uid } = live.metadata;
   const metadata = { ...wanted.metadata, generation, ...(uid === undefined ? {} : { uid }) };
   return { ...wanted, metadata, ...(live.status ? { status: live.status } : {}) };
+}
+
+function caughtUp(set: AnySet): AnySet {
+  const { status } = set;
+  return status ? { ...set, status: { ...status, currentRevision: status.updateRevision } } : set;
 }
 
 function bornAgain({ status: _status, ...set }: AnySet): AnySet {
@@ -186,23 +200,51 @@ function rolloutOf(snapshot: Snapshot, known: readonly Pod[], facts: Facts): Rol
   const left = [...broken.values()].filter(
     (pod) => !touched.has(nameOf(pod)) && revisionOf(pod) !== update,
   );
+  const grown = new Set(seen.grownClaims);
+  const mayRestart = pods
+    .filter((pod) => !touched.has(nameOf(pod)) && claimNames(pod).some((name) => grown.has(name)))
+    .map(nameOf);
+  const reverts = new Map(explainReverts(snapshot));
   return {
     steps: seen.steps,
-    leastAvailable: seen.leastAvailable,
+    leastAvailable: Math.min(seen.leastAvailable, leastDuringRestarts(set, mayRestart.length)),
     replicas: placesOf(set).count,
     takesMs: seen.takesMs,
     isMeasured: { start: timings.startMs !== undefined, stop: timings.hasStopped },
     newClaims: seen.newClaims,
     grownClaims: seen.grownClaims,
+    mayRestart,
     migratedClaims: seen.migratedClaims,
     runsHooks: seen.runsHooks,
     reachesEnd: left.length === 0 && seen.unplaced.size === 0,
     stuck: [
       ...left.map(deletionOf),
       ...[...seen.unplaced].map(homeless),
-      ...seen.waits.flatMap((wait) => heldBack(snapshot, wait)),
+      ...revertStep(set, reverts),
+      // A pod that reverts does not keep its template.
+      ...seen.waits
+        .filter(({ gate }) => gate !== 'Partition' || reverts.size === 0)
+        .flatMap((wait) => heldBack(snapshot, wait)),
     ],
   };
+}
+
+/** OS-410: they are restarted as in an update. */
+function leastDuringRestarts(set: AnySet, restarts: number): number {
+  const { count } = placesOf(set);
+  const most = set.spec?.updateStrategy?.rollingUpdate?.maxUnavailable ?? 1;
+  const atOnce = typeof most === 'number' ? most : Math.ceil((count * Number.parseInt(most)) / 100);
+  return restarts === 0 ? Infinity : count - Math.min(Math.max(atOnce, 1), restarts);
+}
+
+function revertStep(set: AnySet, reverts: ReadonlyMap<number, Reason>): Step[] {
+  const [reason] = reverts.values();
+  if (!reason) return [];
+  const who = listed([...reverts.keys()].map((ordinal) => podNameOf(set, ordinal)));
+  return reason.opens.map(({ how, commands }) => ({
+    how: `${who}: ${reason.message}; ${how}`,
+    commands,
+  }));
 }
 
 function deletionOf(pod: Pod): Step {

@@ -7,7 +7,7 @@ import type {
 } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
-import { REVISION_LABEL } from '../../../statefulset/controller/plan/identity.ts';
+import { ordinalOf, REVISION_LABEL } from '../../../statefulset/controller/plan/identity.ts';
 import { HOOK_DONE } from '../../../statefulset/controller/plan/hooks.ts';
 import { membersOf } from '../../../statefulset/controller/plan/member.ts';
 import { asChecked, nextClaim, nextName } from '../../../statefulset/controller/plan/migration.ts';
@@ -29,8 +29,10 @@ import {
   isTerminating,
 } from '../../../core/workload/plan/pod-state.ts';
 import type { Placement } from './explain-placement.ts';
+import { podsLackingVolumes } from './outdated-pods.ts';
 import type { PodTimings } from './pod-timings.ts';
 import type { Reason } from './reason.ts';
+import { isUp } from './restarts.ts';
 import { placesOf } from '../../../statefulset/controller/plan/places.ts';
 
 /** One pod that comes, goes, or does both. */
@@ -155,7 +157,6 @@ class World {
 
   /** The set's own, as the server keeps it. */
   #budget(): PodDisruptionBudget {
-    const isWell = (pod: Pod) => isRunningReady(pod) && !isTerminating(pod);
     return {
       apiVersion: 'policy/v1',
       kind: 'PodDisruptionBudget',
@@ -163,7 +164,7 @@ class World {
       spec: { minAvailable: this.#minAvailable },
       status: {
         observedGeneration: 1,
-        currentHealthy: this.#list().filter(isWell).length,
+        currentHealthy: this.#list().filter(isUp).length,
         desiredHealthy: this.#minAvailable ?? 0,
         disruptionsAllowed: 0,
         expectedPods: this.#pods.size,
@@ -188,8 +189,13 @@ class World {
     let hasActed = minAvailable !== this.#minAvailable;
     this.#minAvailable = minAvailable;
     let updateDeletions = 0;
+    const [lacking] = podsLackingVolumes({ set: this.#set, pods: this.#list() });
+    if (lacking && this.#deleteByHand(lacking)) hasActed = true;
     for (const { step, tasks } of stages) {
-      for (const action of tasks.flatMap(({ actions }) => actions)) {
+      const reached = lacking
+        ? tasks.filter(({ ordinal }) => step === 'replicas' && ordinal < ordinalOf(lacking))
+        : tasks;
+      for (const action of reached.flatMap(({ actions }) => actions)) {
         if (!this.#act(action)) continue;
         hasActed = true;
         if (step === 'update' && action.type === 'delete-pod') updateDeletions++;
@@ -230,6 +236,13 @@ class World {
       unplaced: this.#unplaced,
       waits,
     };
+  }
+
+  /** As `replacementSteps` tells the user: when the pods below it are ready. */
+  #deleteByHand(pod: Pod): boolean {
+    const below = this.#list().filter((one) => ordinalOf(one) < ordinalOf(pod) && isUp(one));
+    const isDue = below.length >= placesOf(this.#set).indexOf(ordinalOf(pod));
+    return isDue && this.#delete(nameOf(pod), 'update');
   }
 
   #act(action: Action): boolean {

@@ -1,27 +1,28 @@
 // A file system that can be expanded only while no pod has it mounted.
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
-import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { findCondition } from '../../../core/api/meta/conditions.ts';
-import { isTerminating, nameOf } from '../../../core/api/meta/object.ts';
+import { isControlledBy, isTerminating, nameOf } from '../../../core/api/meta/object.ts';
 import { parseTime } from '../../../core/base/pure/time.ts';
-import { kubectl, type Command } from './command.ts';
+import { isGrowthHeld } from '../../../statefulset/controller/plan/held-growth.ts';
+import { kubectl } from './command.ts';
 import type { Facts } from './facts.ts';
+import { paceOf, restartsInTurn, type Restart } from './restarts.ts';
 
 /** A kubelet that can expand a mounted file system does so at the next sync of the pod. */
 const ONLINE_MS_MAX = 120_000;
 
-export interface PendingResize {
-  /** They restart the running pods that use the PVC. */
-  readonly restarts: readonly Command[];
-  /** It has waited for longer than an online expansion takes. */
-  readonly isOverdue: boolean;
+export interface PendingResize extends Restart {
+  /** The set restarts the pod, or an online expansion may still happen. */
+  readonly byItself: boolean;
 }
 
 /** Undefined unless the file system waits for a node, and a running pod has it mounted. */
 export function pendingResize(
   claim: PersistentVolumeClaim,
-  { pods, nowMs }: Pick<Facts, 'pods' | 'nowMs'>,
+  facts: Facts,
 ): PendingResize | undefined {
+  const { pods, nowMs, sets = [] } = facts;
   const pending = findCondition(claim.status?.conditions, 'FileSystemResizePending');
   if (pending?.status !== 'True') return undefined;
   const users = pods.filter(
@@ -30,7 +31,27 @@ export function pendingResize(
       !isTerminating(pod) &&
       claimNames(pod).includes(nameOf(claim)),
   );
-  if (users.length === 0) return undefined;
+  const [user] = users;
+  if (!user) return undefined;
+  const set = sets.find((one) => isControlledBy(user, one));
+  // OS-410.
+  if (set?.kind === 'OrdinalSet' && nameOf(claim).endsWith(`-${nameOf(user)}`)) {
+    const opens = `wait; if the file system needs a restart, the set restarts its members ${paceOf(set)}`;
+    return { opens, commands: [], byItself: true };
+  }
+  const members = set ? pods.filter((pod) => isControlledBy(pod, set)) : [];
+  const { opens, commands } = set
+    ? restartsInTurn({ set, pods: members }, firstWaiting(members, facts))(user)
+    : { opens: 'restart the pod:', commands: users.map((pod) => kubectl('delete', pod)) };
   const isOverdue = nowMs - (parseTime(pending.lastTransitionTime) ?? nowMs) > ONLINE_MS_MAX;
-  return { restarts: users.map((pod) => kubectl('delete', pod)), isOverdue };
+  return {
+    opens: `unless the storage driver can expand a mounted volume, ${opens}`,
+    commands,
+    byItself: !isOverdue,
+  };
+}
+
+function firstWaiting(members: readonly Pod[], { claims = [] }: Facts): Pod | undefined {
+  const held = new Set(claims.filter(isGrowthHeld).map(nameOf));
+  return members.find((pod) => claimNames(pod).some((name) => held.has(name)));
 }

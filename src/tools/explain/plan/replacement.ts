@@ -8,7 +8,7 @@ import { ordinalOf, revisionOf } from '../../../statefulset/controller/plan/iden
 import { plan } from '../../../statefulset/controller/plan/plan.ts';
 import type { Snapshot, Wait } from '../../../statefulset/controller/plan/snapshot.ts';
 import { podObject } from '../../../statefulset/controller/plan/waits.ts';
-import { kubectl, wordsFor } from './command.ts';
+import { kubectl, rolloutCommand } from './command.ts';
 import { makeReason, type Reason, type Step } from './reason.ts';
 
 const STUCK = 'StuckRollout';
@@ -45,11 +45,9 @@ function stepsAfter(pod: Pod, snapshot: Snapshot): Step[] {
   const { set, revisions } = snapshot;
   const { current, update } = revisions;
   const isRolling = nameOf(current) !== nameOf(update) && revisionOf(pod) === nameOf(update);
-  // kubectl cannot undo the rollout of a custom kind.
-  const program = set.kind === 'StatefulSet' ? 'kubectl' : 'ordinal';
   const undo: Step = {
     how: 'or roll back to the previous template:',
-    commands: [{ program, args: ['rollout', 'undo', ...wordsFor(set)] }],
+    commands: [rolloutCommand('undo', set)],
   };
   const deletion = {
     how:
@@ -57,11 +55,14 @@ function stepsAfter(pod: Pod, snapshot: Snapshot): Step[] {
       'does not replace a pod that is not ready:',
     commands: [kubectl('delete', pod)],
   };
-  const needsHand = holdsItself(pod, withNextTemplate(snapshot));
   // An operator would restore its template.
   const canUndo = isRolling && !controllerOf(set);
-  return [...(canUndo ? [undo] : []), ...(needsHand ? [deletion] : [])];
+  return [...(canUndo ? [undo] : []), ...(needsDeletion(pod, snapshot) ? [deletion] : [])];
 }
+
+/** True if the set would not replace this broken pod after a change of its template. */
+export const needsDeletion = (pod: Pod, snapshot: Snapshot): boolean =>
+  holdsItself(pod, withNextTemplate(snapshot));
 
 /** True when the pod would come back from another template than it has. */
 function hasNewTemplate(pod: Pod, { set, revisions }: Snapshot): boolean {

@@ -19,6 +19,16 @@ export interface UnfitPart {
   readonly command?: Command;
 }
 
+const CORDONED = 'node(s) were unschedulable';
+const TAINTED = 'node(s) had untolerated taint(s)';
+const NOT_SELECTED = "node(s) didn't match Pod's node affinity/selector";
+
+export const TOLERABLE: readonly string[] = [CORDONED, TAINTED];
+export const LASTING: readonly string[] = [NOT_SELECTED, UNREACHABLE];
+
+/** Such a label says what a node is, such as its name or zone, and must not be set at will. */
+const OWN_LABEL = /^((topology|node|beta)\.)?kubernetes\.io\//;
+
 /** One part for each reason, the most frequent first. */
 export function explainUnfit(pod: PodFacts, unfit: readonly UnfitNode[]): UnfitPart[] {
   const groups = new Map<string, NodeFacts[]>();
@@ -37,15 +47,15 @@ function explainGroup(pod: PodFacts, reason: string, nodes: readonly NodeFacts[]
   if (resource !== undefined) return explainShortage(pod, resource, nodes);
   const isOne = count === 1;
   switch (reason) {
-    case 'node(s) were unschedulable':
+    case CORDONED:
       return {
         text: `${names} ${isOne ? 'is' : 'are'} cordoned`,
         remedy: 'uncordon the node',
         command: kubectlWords('uncordon', nodes[0]?.name ?? ''),
       };
-    case 'node(s) had untolerated taint(s)':
+    case TAINTED:
       return explainTaint(pod, nodes);
-    case "node(s) didn't match Pod's node affinity/selector":
+    case NOT_SELECTED:
       return {
         text:
           `${names} ${isOne ? 'lacks' : 'lack'} the labels that ` +
@@ -95,7 +105,7 @@ function labelCommand(pod: PodFacts, [first]: readonly NodeFacts[]): { command?:
   if (!first) return {};
   const missing = missingLabels(pod, first);
   const labels = missing.length > 0 ? missing : affinityLabels(pod, first);
-  if (labels.length === 0) return {};
+  if (labels.length === 0 || labels.some(([key]) => OWN_LABEL.test(key))) return {};
   const has = first.node.metadata.labels ?? {};
   const words = labels.map(([key, value]) => `${key}=${value}`);
   const flag = labels.some(([key]) => key in has) ? ['--overwrite'] : [];

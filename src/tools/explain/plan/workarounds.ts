@@ -1,16 +1,20 @@
 // Changes that a StatefulSet rejects, and the commands that make them anyway.
-import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { compareQuantities, parseQuantity } from '../../../core/api/meta/quantity.ts';
 import { classOf } from '../../../core/api/storage/match-volume.ts';
 import { claimName } from '../../../statefulset/controller/plan/claims.ts';
-import type { FieldChange } from '../../../core/api/meta/changed-fields.ts';
+import { changedFields, type FieldChange } from '../../../core/api/meta/changed-fields.ts';
 import type { Facts } from './facts.ts';
-import { kubectl, kubectlWords } from './command.ts';
+import { applyCommand, kubectl, kubectlWords, patchCommand } from './command.ts';
 import type { Step } from './reason.ts';
 import { ordinalStart, placesOf } from '../../../statefulset/controller/plan/places.ts';
-import { parsePodName } from '../../../statefulset/controller/plan/identity.ts';
+import {
+  ordinalOf,
+  parsePodName,
+  revisionOf,
+} from '../../../statefulset/controller/plan/identity.ts';
 
 const IMMUTABLE = /^spec\.(selector|serviceName|podManagementPolicy|volumeClaimTemplates)\b/;
 
@@ -34,12 +38,12 @@ export function workaroundFor(
   const recreation: Step = {
     how: isLost
       ? 'the selector does not match the running pods, so recreate ' +
-        'the set and its pods; the PVCs are retained:'
+        'the set and its pods; all members are down meanwhile, and the PVCs are retained:'
       : 'recreate the set; its pods keep running, but a pod that ' +
         'fails in the meantime is not replaced:',
     commands: [
       ...(isLost ? deletionWithPods(live) : [kubectl('delete', live, '--cascade=orphan')]),
-      kubectlWords('apply', '-f', 'MANIFEST'),
+      applyCommand(live),
     ],
   };
   return [...growth, recreation];
@@ -56,6 +60,53 @@ function deletionWithPods(live: AnySet): Step['commands'] {
     kubectl('delete', live, '--cascade=orphan'),
     { ...kubectlWords('delete', ...pod), ordinals },
   ];
+}
+
+/** `lacking`: the pods without the volume of a new claim template, in ascending order. */
+export function replacementSteps(set: AnySet, lacking: readonly Pod[]): Step[] {
+  const [first, last] = [lacking[0], lacking.at(-1)];
+  if (!first || !last) return [];
+  const pod = [`pod/${nameOf(set)}-$i`, '-n', namespaceOf(set)];
+  // The next pod must not be deleted merely because this one is slow.
+  const waitFor = (what: string) => kubectlWords('wait', ...pod, `--for=${what}`, '--timeout=24h');
+  const deletion = {
+    ...kubectlWords('delete', ...pod),
+    ordinals: { first: ordinalOf(first), last: ordinalOf(last) },
+    followedBy: [waitFor('create'), waitFor('condition=Ready')],
+  };
+  const how =
+    'a StatefulSet cannot add a volume to a running pod, so after the apply, delete the pods one ' +
+    'at a time, the lowest first (an OrdinalSet does all this itself; see `ordinal adopt`):';
+  return [{ how, commands: [deletion] }];
+}
+
+/**
+ * An update with `OnDelete` leaves `currentRevision` as it was, and a partition recreates pods from
+ * that. If all pods are updated, a moment of `RollingUpdate` advances it.
+ */
+export function catchUpStep(live: AnySet, wanted: AnySet, pods: readonly Pod[]): Step | undefined {
+  const { currentRevision, updateRevision } = live.status ?? {};
+  const isBehind =
+    live.spec?.updateStrategy?.type === 'OnDelete' &&
+    currentRevision !== updateRevision &&
+    pods.length > 0 &&
+    pods.every((pod) => revisionOf(pod) === updateRevision);
+  // With the same template, the controller finds all pods updated and advances it anyway.
+  const isNewer = changedFields(live, wanted).some(({ field }) =>
+    field.startsWith('spec.template'),
+  );
+  const hasPartition = (wanted.spec?.updateStrategy?.rollingUpdate?.partition ?? 0) > 0;
+  if (!isBehind || !isNewer || !hasPartition) return undefined;
+  const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { partition: 0 } };
+  return {
+    how:
+      'OnDelete has left currentRevision on an older template, to which the pods below the partition ' +
+      'would return at their next restart. Before you apply this, advance it; no pod restarts:',
+    commands: [
+      patchCommand(live, { spec: { updateStrategy } }),
+      kubectl('wait', live, `--for=jsonpath={.status.currentRevision}=${updateRevision}`),
+    ],
+  };
 }
 
 const STORAGE = /^spec\.volumeClaimTemplates\[([^\]]+)\]\.spec\.resources\.requests\.storage$/;
@@ -75,7 +126,7 @@ function growthSteps(live: AnySet, { field, from, to }: FieldChange, facts: Fact
     {
       how:
         `expand the PVCs of ${template} from ${from} to ${to}; ` +
-        'most provisioners need no restart for this:',
+        'if a file system then needs a restart of its pod, `ordinal why` says so:',
       commands: [
         {
           ...kubectlWords('patch', ...claim, '--type=merge', '-p', change),

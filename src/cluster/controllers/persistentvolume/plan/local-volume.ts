@@ -8,14 +8,18 @@ import type {
 import { nameOf, namespaceOf, uidOf } from '../../../../core/api/meta/object.ts';
 import { compareQuantities, parseQuantity } from '../../../../core/api/meta/quantity.ts';
 import { CLOUD, DISK_TYPE, isCloudClass } from '../../../../core/api/storage/cloud-disk.ts';
-import { LOCAL_PROVISIONER, PROVISIONED_BY } from '../../../../core/api/storage/volume-disk.ts';
+import {
+  LOCAL_PROVISIONER,
+  PROVISIONED_BY,
+  WORLD_WRITABLE,
+} from '../../../../core/api/storage/volume-disk.ts';
 
 const HOST_NAME = 'kubernetes.io/hostname';
 
 /** A volume for the claim on the node, at a directory of the volume's name. */
 export function localVolume(
   claim: PersistentVolumeClaim,
-  options: { storageClass: StorageClass; node: Node; directory: string },
+  options: { storageClass: StorageClass; node: Node; directory: string; isWorldWritable?: boolean },
 ): PersistentVolume {
   const { storageClass, node, directory } = options;
   const name = `pvc-${uidOf(claim)}`;
@@ -24,10 +28,11 @@ export function localVolume(
   // The API requires a node affinity for a `local` volume. That of a cloud disk matches every node.
   const nodes = isCloud ? { operator: 'Exists' } : { operator: 'In', values: [hostName] };
   const type = isCloud ? { [DISK_TYPE]: CLOUD } : {};
+  const mode = options.isWorldWritable && !isCloud ? { [WORLD_WRITABLE]: 'true' } : {};
   return {
     apiVersion: 'v1',
     kind: 'PersistentVolume',
-    metadata: { name, annotations: { [PROVISIONED_BY]: LOCAL_PROVISIONER, ...type } },
+    metadata: { name, annotations: { [PROVISIONED_BY]: LOCAL_PROVISIONER, ...type, ...mode } },
     spec: {
       capacity: { storage: requestedStorage(claim) },
       accessModes: claim.spec?.accessModes,

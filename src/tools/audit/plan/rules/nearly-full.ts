@@ -1,7 +1,12 @@
 // Finds volumes that have few free bytes or inodes.
 import type { StorageClass } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
-import { bytesOf, capacityOf, percentagesOf } from '../../../../core/api/storage/volume-usage.ts';
+import {
+  bytesOf,
+  capacityOf,
+  percentagesOf,
+  sharesFileSystem,
+} from '../../../../core/api/storage/volume-usage.ts';
 import { kubectlNear } from '../../../lint/plan/commands.ts';
 import type { Step } from '../../../lint/plan/finding.ts';
 import type { AuditRule } from '../finding.ts';
@@ -16,15 +21,23 @@ export const nearlyFull: AuditRule = ({ volumes, inventory }) =>
     const { bytes = 0, inodes = 0 } = percentagesOf(volume.usage);
     const percent = Math.max(bytes, inodes);
     if (percent < WARNING_PERCENT) return [];
+    const what = inodes > bytes ? 'inodes' : 'bytes';
+    const isShared = sharesFileSystem(volume.claim, volume.usage);
     return {
       rule: 'volume-nearly-full',
       severity: percent < ERROR_PERCENT ? 'warning' : 'error',
       object: volume.claim,
       related: volume.workloads,
-      message: `${percent}% of its ${inodes > bytes ? 'inodes' : 'bytes'} are used.`,
-      steps: [remedy(volume, inventory)],
+      message: isShared
+        ? `It shares a file system with other data, and ${percent}% of the ${what} there are used.`
+        : `${percent}% of its ${what} are used.`,
+      steps: [isShared ? FREE_SHARED_SPACE : remedy(volume, inventory)],
     };
   });
+
+const FREE_SHARED_SPACE: Step = {
+  how: 'Free up space on that file system, or enlarge it. Expanding the PVC adds no space.',
+};
 
 function remedy(volume: Volume, inventory: Inventory): Step {
   const { claim } = volume;

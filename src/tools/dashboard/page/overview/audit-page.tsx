@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import type { RiskView } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
-import { Failure } from '../parts/marks.tsx';
+import { Failure, Prose, State } from '../parts/marks.tsx';
 import { Steps } from '../parts/reasons.tsx';
 import { chosenNamespace } from '../place.ts';
 
@@ -24,21 +24,22 @@ export function AuditPage() {
       ))}
       {data?.notes.map((note) => (
         <p key={note} class="soft">
-          {note}
+          <Prose text={note} />
         </p>
       ))}
     </>
   );
 }
 
-function Table({ rows: [head = [], ...rows] }: { rows: RiskView['table'] }) {
+function Table({ rows: [capitals = [], ...rows] }: { rows: RiskView['table'] }) {
+  const head = capitals.map((text) => text.charAt(0) + text.slice(1).toLowerCase());
   return (
     <section class="card">
-      <table>
+      <table class="labelled">
         <thead>
           <tr>
             {head.map((text) => (
-              <th key={text}>{text.charAt(0) + text.slice(1).toLowerCase()}</th>
+              <th key={text}>{text}</th>
             ))}
           </tr>
         </thead>
@@ -46,7 +47,9 @@ function Table({ rows: [head = [], ...rows] }: { rows: RiskView['table'] }) {
           {rows.map((cells) => (
             <tr key={cells.slice(0, 2).join('/')}>
               {cells.map((text, column) => (
-                <td key={head[column]}>{text}</td>
+                <td key={head[column]} data-label={head[column]}>
+                  {text}
+                </td>
               ))}
             </tr>
           ))}
@@ -63,11 +66,18 @@ function Finding({ group }: { group: RiskView['groups'][number] }) {
     commands: commands.map((text) => ({ text, canRun: false })),
   }));
   return (
-    <section class="card">
+    <section class={`card finding ${severity}`}>
       <h2>
-        {severity === 'error' ? 'Error' : 'Warning'}: {objects} <span class="soft">{rule}</span>
+        {severity === 'error' ? (
+          <State tone="bad">Error</State>
+        ) : (
+          <State tone="wait">Warning</State>
+        )}{' '}
+        {objects} <span class="soft">{rule}</span>
       </h2>
-      <p>{message}</p>
+      <p>
+        <Prose text={message} />
+      </p>
       <Steps advice={advice} />
     </section>
   );

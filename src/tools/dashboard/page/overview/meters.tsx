@@ -25,6 +25,9 @@ export function Meters() {
             the fullest is {fullest.name}: {fullest.full} %{forecast}
           </span>
         )}
+        {volumes.shared > 0 && (
+          <span class="soft">{counted(volumes.shared, 'volume')} on a shared file system</span>
+        )}
       </a>
       <a class="card" href={linkTo('volumes')}>
         <span class="soft">Unused volumes</span>

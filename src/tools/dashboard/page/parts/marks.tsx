@@ -8,6 +8,12 @@ export function State({ tone, children }: { tone: Tone; children: string }) {
   return <span class={`state ${tone}`}>{children}</span>;
 }
 
+/** Messages are written for a terminal, with commands and names in backticks. */
+export function Prose({ text }: { text: string }) {
+  const parts = text.split(/`([^`]+)`/);
+  return <>{parts.map((part, at) => (at % 2 === 0 ? part : <code key={at}>{part}</code>))}</>;
+}
+
 export function Age({ sinceMs }: { sinceMs: number }) {
   return <>{durationText(second.value - sinceMs)}</>;
 }
@@ -28,7 +34,7 @@ export function Total({ list }: { list: Listed<unknown> | undefined }) {
 export const HIGH_PERCENT = 85;
 
 export function Fill({ claim }: { claim: ClaimView }) {
-  const { usedBytes, capacityBytes, growsToBytes, full, fullInMs, phase } = claim;
+  const { usedBytes, capacityBytes, growsToBytes, full, fullInMs, phase, sharedFreeBytes } = claim;
   const isHigh = (full ?? 0) >= HIGH_PERCENT;
   const size = bytesText(capacityBytes);
   return (
@@ -38,9 +44,13 @@ export function Fill({ claim }: { claim: ClaimView }) {
         {isHigh && `, ${full} % full`}
         {phase !== 'Bound' && `, ${phase.toLowerCase()}`}
       </span>
-      <span class="disk">
-        <i class={isHigh ? 'high' : undefined} style={{ width: `${full ?? 0}%` }} />
-      </span>
+      {sharedFreeBytes === undefined ? (
+        <span class="disk">
+          <i class={isHigh ? 'high' : undefined} style={{ width: `${full ?? 0}%` }} />
+        </span>
+      ) : (
+        <span class="soft">on a shared file system with {bytesText(sharedFreeBytes)} free</span>
+      )}
       {growsToBytes !== undefined && (
         <span class="soft">waiting to expand to {bytesText(growsToBytes)}</span>
       )}

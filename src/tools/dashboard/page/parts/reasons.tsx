@@ -3,7 +3,7 @@ import type { Advice, Ref, WaitView } from '../../protocol.ts';
 import { second } from '../browser/browser-clock.ts';
 import { durationText, sentence } from '../words.ts';
 import { ActionButton } from './action-dialog.tsx';
-import { CommandLine } from './marks.tsx';
+import { CommandLine, Prose } from './marks.tsx';
 
 /** With a `target`, commands that need nothing else can be run. */
 export function Reason({ wait, target }: { wait: WaitView; target?: Ref }) {
@@ -18,7 +18,8 @@ export function Reason({ wait, target }: { wait: WaitView; target?: Ref }) {
   return (
     <div class="reason">
       <p class="says">
-        {who === '' ? sentence(message) : [<b key="who">{who}</b>, `: ${message}`]}
+        {who !== '' && <b>{who}</b>}
+        <Prose text={who === '' ? sentence(message) : `: ${message}`} />
       </p>
       {wait.lastLines.length > 1 && <pre class="output soft">{wait.lastLines.join('\n')}</pre>}
       {when.length > 0 && <p class="soft">{when.join(' ')}</p>}
@@ -32,7 +33,9 @@ export function Steps({ advice, target }: { advice: readonly Advice[]; target?: 
     <>
       {advice.map(({ how, commands }) => (
         <div key={how} class="advice">
-          <span>→ {how}</span>
+          <span>
+            → <Prose text={how} />
+          </span>
           {commands.map(({ text, canRun }) => (
             <span key={text} class="run">
               <CommandLine text={text} />

@@ -3,7 +3,7 @@ import type { Job, JobCondition, Pod } from '../../../../core/api/generated/type
 import { isConditionTrue, findCondition } from '../../../../core/api/meta/conditions.ts';
 import { endOf } from '../../../../core/workload/plan/job-end.ts';
 import { isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
-import { kubectl, kubectlWords, patchCommand } from '../command.ts';
+import { applyCommand, kubectl, patchCommand } from '../command.ts';
 import { explainDeletion, explainFailedCreate, explainUnseen } from './explain-controller.ts';
 import type { Facts } from '../facts.ts';
 import { explainPods, podsOf } from '../owned-pods.ts';
@@ -100,6 +100,6 @@ function explainFailure(job: Job, end: JobCondition, pods: readonly Pod[]): Reas
     message: `the Job has failed: ${causes[end.reason ?? ''] ?? end.message ?? end.reason}${logs}`,
     since: end.lastTransitionTime,
     opens: 'a failed Job is not retried: correct it and recreate it:',
-    commands: [kubectl('delete', job), kubectlWords('apply', '-f', 'MANIFEST')],
+    commands: [kubectl('delete', job), applyCommand(job)],
   });
 }

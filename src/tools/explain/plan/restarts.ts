@@ -1,0 +1,55 @@
+// Advice that restarts members. It says how many are down, and never takes down a second one.
+import type { Pod } from '../../../core/api/generated/types.ts';
+import { nameOf } from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { isRunningReady, isTerminating } from '../../../core/workload/plan/pod-state.ts';
+import { ordinalOf, podNameOf } from '../../../statefulset/controller/plan/identity.ts';
+import { placesOf } from '../../../statefulset/controller/plan/places.ts';
+import { kubectl, type Command } from './command.ts';
+
+export interface Restart {
+  readonly opens: string;
+  readonly commands: readonly Command[];
+}
+
+export const isUp = (pod: Pod): boolean => isRunningReady(pod) && !isTerminating(pod);
+
+/**
+ * Returns the advice for each of the members that need a restart. `first` is the one whose turn it
+ * is, so that one answer has one deletion of a working pod at most.
+ */
+export function restartsInTurn(
+  { set, pods }: { readonly set: AnySet; readonly pods: readonly Pod[] },
+  first: Pod | undefined,
+): (pod: Pod) => Restart {
+  const up = new Set(pods.filter(isUp).map(ordinalOf));
+  const { count, ordinalAt } = placesOf(set);
+  const wanted = Array.from({ length: count }, (_, index) => ordinalAt(index));
+  const down = wanted.find((ordinal) => !up.has(ordinal));
+  return (pod) => {
+    const commands = [kubectl('delete', pod)];
+    if (!isUp(pod)) return { opens: 'delete the pod, which is not ready anyway:', commands };
+    if (down !== undefined) {
+      const other = podNameOf(set, down);
+      return {
+        opens: `restart it only after ${other} is ready, or two members are down`,
+        commands: [],
+      };
+    }
+    if (first && nameOf(first) !== nameOf(pod)) {
+      return { opens: `restart it after ${nameOf(first)}`, commands: [] };
+    }
+    return {
+      opens: 'delete the pods one at a time, and ask again when this one is ready:',
+      commands,
+    };
+  };
+}
+
+/** `one at a time`: how the set replaces its pods in an update. */
+export function paceOf({ spec }: AnySet): string {
+  const { type, rollingUpdate } = spec?.updateStrategy ?? {};
+  if (type === 'Recreate') return 'all at once';
+  const most = rollingUpdate?.maxUnavailable ?? 1;
+  return most === 1 || most === 0 ? 'one at a time' : `up to ${most} at a time`;
+}

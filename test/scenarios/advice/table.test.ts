@@ -1,0 +1,44 @@
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { problems } from './table.ts';
+
+/** The files that explain sets, volumes, Services and drains. */
+const FILES = [
+  ...['set', 'set-service', 'whole', 'creation', 'placement', 'pod', 'peers', 'rollback'],
+  ...['claim', 'full-volume', 'policies', 'node', 'breakage'],
+]
+  .map((name) => `explain-${name}`)
+  .concat('outdated-pods', 'kinds/explain-service', 'kinds/explain-node-object');
+
+const ONLY_WAITS = [
+  'AboutToBeCreated',
+  'ClassComing',
+  'NodeGone',
+  'NotScheduled',
+  'PodStops',
+  'PodEnded',
+  'PodEvicted',
+];
+
+/** Their commands change nothing, and the remedy lies with another program or its owner. */
+const ONLY_SHOW = [
+  ...['NodeNotReady', 'PodNotGone', 'NoLoadBalancer', 'WebhookDenies', 'WebhookFails'],
+  ...['Unschedulable', 'SchedulingGated', 'RecreateGateOff'],
+];
+
+/** The scenarios of `restore` and `move` have them. */
+const OF_OTHER_COMMANDS = ['RestoreBlocker', 'Moved'];
+
+function reasonsIn(file: string): string[] {
+  const url = new URL(`../../../src/tools/explain/plan/${file}.ts`, import.meta.url);
+  const heads = readFileSync(url, 'utf8').match(/(makeReason\(|reason: )[^,{]*/g) ?? [];
+  return heads.flatMap((head) => head.match(/(?<=(?<!=== )')[A-Z]\w+(?=')/g) ?? []);
+}
+
+test('each kind of advice has a row in the table', () => {
+  const covered = problems.flatMap(({ reasons }) => reasons);
+  const known = new Set([...covered, ...ONLY_WAITS, ...ONLY_SHOW, ...OF_OTHER_COMMANDS]);
+  const all = FILES.flatMap(reasonsIn);
+  expect(all).toContain('BudgetSpent');
+  expect(all.filter((reason) => !known.has(reason))).toEqual([]);
+});

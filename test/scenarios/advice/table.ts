@@ -1,0 +1,40 @@
+// The table of situations in which the advice of `why` and `plan` is followed to the letter.
+import type { Scenario } from '../scenario.ts';
+import { changeOfKind, changes } from './changes.ts';
+import { databaseProblems, passwordWithNewline } from './database-problems.ts';
+import { followPlan } from './follow-plan.ts';
+import { followWhy } from './follow-why.ts';
+import { nodeProblems } from './node-problems.ts';
+import { serviceProblems } from './service-problems.ts';
+import { setProblems } from './set-problems.ts';
+import type { Problem } from './situation.ts';
+import { volumeProblems } from './volume-problems.ts';
+
+export const problems: readonly Problem[] = [
+  ...databaseProblems,
+  ...volumeProblems,
+  ...setProblems,
+  ...serviceProblems,
+  ...nodeProblems,
+];
+
+type Row = Scenario & { readonly isQuick?: true };
+
+const rows: readonly Row[] = [
+  ...problems.map((one): Row => ({ ...one, run: (stage) => followWhy(one, stage) })),
+  passwordWithNewline,
+  ...changes.map((one): Row => ({
+    ...one,
+    name: `plan-${one.name}`,
+    run: (stage) => followPlan(one, stage),
+  })),
+  changeOfKind,
+];
+
+/** The advice does not depend on the kind of namespace, so one profile is enough. */
+export const adviceScenarios = rows.map((row): Scenario => ({
+  ...row,
+  name: `advice-${row.name}`,
+  profiles: ['plain'],
+  ...(!row.isQuick && { onlyInFullRun: true }),
+}));
