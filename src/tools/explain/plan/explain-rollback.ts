@@ -15,7 +15,7 @@ import type { Facts } from './facts.ts';
 import type { Reason, Step } from './reason.ts';
 import { needsDeletion } from './replacement.ts';
 
-/** The longest back-off is five minutes. A pod that has crashed less often has worked for a time. */
+/** The longest back-off is five minutes, so a pod with fewer crashes has worked for a time. */
 const CRASH_PERIOD_MS = 360_000;
 /** A set creates a pod right after its new PVC. */
 const CREATION_MS = 2000;
