@@ -4,8 +4,19 @@ import { problems } from './table.ts';
 
 /** The files that explain sets, volumes, Services and drains. */
 const FILES = [
-  ...['set', 'set-service', 'whole', 'creation', 'placement', 'pod', 'peers', 'rollback'],
-  ...['claim', 'full-volume', 'policies', 'node', 'breakage'],
+  'set',
+  'set-service',
+  'whole',
+  'creation',
+  'placement',
+  'pod',
+  'peers',
+  'rollback',
+  'claim',
+  'full-volume',
+  'policies',
+  'node',
+  'breakage',
 ]
   .map((name) => `explain-${name}`)
   .concat('outdated-pods', 'kinds/explain-service', 'kinds/explain-node-object');
@@ -22,8 +33,14 @@ const ONLY_WAITS = [
 
 /** Their commands change nothing, and the remedy lies with another program or its owner. */
 const ONLY_SHOW = [
-  ...['NodeNotReady', 'PodNotGone', 'NoLoadBalancer', 'WebhookDenies', 'WebhookFails'],
-  ...['Unschedulable', 'SchedulingGated', 'RecreateGateOff'],
+  'NodeNotReady',
+  'PodNotGone',
+  'NoLoadBalancer',
+  'WebhookDenies',
+  'WebhookFails',
+  'Unschedulable',
+  'SchedulingGated',
+  'RecreateGateOff',
 ];
 
 /** The scenarios of `restore` and `move` have them. */
