@@ -154,6 +154,8 @@ const bindings: readonly Problem[] = [
       await unmark();
       await db.apply({ ...STS, spec: { replicas: 1 } });
     },
+    next: ({ namespace }) =>
+      namespace.kubectl('wait', 'pod/db-0', '--for=condition=PodScheduled', '--timeout=400s'),
     solved: oneRuns,
   },
   {

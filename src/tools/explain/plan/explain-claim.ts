@@ -116,7 +116,7 @@ function explainNoClass(claim: PersistentVolumeClaim, facts: Facts): Reason {
   return makeReason('NoDefaultClass', {
     message: `PVC ${nameOf(claim)} specifies no StorageClass, and none is the default`,
     since,
-    opens: `mark one as the default (there ${namesOf(classes)}); the PVC then uses it automatically:`,
+    opens: `mark one as the default (there ${namesOf(classes)}); the PVC then uses it automatically, but the scheduler may take five minutes to try its pod again:`,
     commands: [
       patchCommand(first, {
         metadata: { annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
