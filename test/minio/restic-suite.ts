@@ -63,6 +63,15 @@ test('a volume comes back exactly, and a restore in place goes by content', asyn
   expect(stage.warnings).toEqual([]);
 });
 
+test('an empty volume is stored, and comes back empty', async () => {
+  const stage = newStage();
+  stage.sh('mkdir lost+found; touch lost+found/1');
+  await stage.backUp();
+  stage.sh('mkdir later; touch later/file');
+  await stage.restoreInPlace();
+  expect(stage.sh('find . | sort | xargs')).toBe('. ./lost+found ./lost+found/1\n');
+});
+
 test('the second pass has a write through mmap that left the times unchanged', async () => {
   const stage = newStage();
   const program = `import mmap, sys

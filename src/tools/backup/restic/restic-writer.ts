@@ -5,7 +5,7 @@ import { keyOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { nameSuffix, systemRandom } from '../../../core/base/random.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import { STAGING } from '../../../core/volume-copy/archive-scripts.ts';
+import { pruning, STAGING } from '../../../core/volume-copy/archive-scripts.ts';
 import { mountPathOf, outputOf, successOf } from '../../../core/volume-copy/helper-job.ts';
 import type { HelperNeeds, Shell } from '../../../core/volume-copy/helper-job.ts';
 import { timeoutOf, type Work } from '../../../core/volume-copy/work.ts';
@@ -207,7 +207,7 @@ export class ResticWriter implements VolumeWriter {
   }
 
   async #backUp(
-    { restic, claim, path, excluded }: Volume,
+    { shell, restic, claim, path, excluded }: Volume,
     { parent, waitMs }: { readonly parent: string | undefined; readonly waitMs: number },
     work: Work,
   ) {
@@ -216,23 +216,34 @@ export class ResticWriter implements VolumeWriter {
     const source = isRaw
       ? ['--stdin-from-command', `--stdin-filename=${RAW_FILE}`, '--', 'cat', path]
       : ['--one-file-system', ...excluded.map((one) => `--exclude=${path}/${one}`), '.'];
-    const run = outlastingLocks(
-      (words) => restic(words, { what, ...(!isRaw && { directory: path }) }),
-      { ...work, waitMs },
-    );
-    const outcome = await run([
+    const words = [
       'backup',
       ...tagsOf(this.#store.repositories.tag, this.#wanted.backup),
       `--tag=pvc=${nameOf(claim)}`,
       // Counting the files in advance would lengthen the downtime.
       ...(parent ? [`--parent=${parent}`, '--no-scan'] : ['--force']),
       ...source,
-    ]);
+    ];
+    const runIn = (directory: string) =>
+      outlastingLocks((all) => restic(all, { what, directory }), { ...work, waitMs })(words);
+    let outcome = await runIn(isRaw ? '/' : path);
+    if (outcome.exitCode === 1 && !isRaw) {
+      const standIn = (await outputOf(shell, standInScript(path, excluded))).trim();
+      if (standIn !== '') outcome = await runIn(standIn);
+    }
     const isIncomplete = outcome.exitCode === EXIT.incomplete;
     if (!isIncomplete) succeeded(outcome, `store PVC ${keyOf(claim)}`);
     const unread = isIncomplete ? complaintsOf(outcome) : undefined;
     return { summary: summaryOf(outcome.stdout) ?? {}, unread };
   }
 }
+
+/**
+ * restic refuses to store nothing. If the volume is empty, this prints a directory to store
+ * instead, whose only entry a restore leaves out.
+ */
+const standInScript = (path: string, excluded: readonly string[]) =>
+  `cd ${path} && entries=$(find . -mindepth 1 -maxdepth 1 ${pruning(excluded)} -print) || exit
+[ -n "$entries" ] || { empty=$(mktemp -d) && mkdir "$empty/lost+found" && echo "$empty"; }`;
 
 const identityOf = (claim: PersistentVolumeClaim) => sha256(uidOf(claim)).slice(0, 16);
