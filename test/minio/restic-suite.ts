@@ -55,7 +55,7 @@ test('a volume comes back exactly, and a restore in place goes by content', asyn
 
   const { ino } = statSync(join(stage.volume, 'sparse'));
   stage.sh(
-    `cd 'a b'; cp -p ./?x* ../times; echo same >'[x]*$y'; touch -r ../times ./?x*; mkdir ../lost+found`,
+    `cd 'a b'; cp -p ./?x* ../times; echo same >'[x]*$y'; touch -r ../times ./?x*; touch empty/later; mkdir ../lost+found`,
   );
   await stage.restoreInPlace();
   expect(stage.sh(`rmdir lost+found; ${STATE}`)).toBe(state);
@@ -83,7 +83,7 @@ for line in sys.stdin: page[:1] = line[:1].encode(); print(flush=True)`;
   const write = (text: string) => (writer.stdin.write(`${text}\n`), once(writer.stdout, 'data'));
   const changed = () => statSync(join(stage.volume, 'new\nline')).ctimeMs;
   const { shell, work } = stage;
-  const { exec } = shell;
+  const exec = shell.exec.bind(shell);
   // The page is dirty again when restic reads it.
   shell.exec = async (script, streams) => {
     const outcome = await exec(script, streams);
@@ -248,7 +248,7 @@ test('a raw block volume is restored onto a larger device, whose rest is cleared
 
 test("on Azure, a namespace gets its own credentials, or the administrator's only if asked", async () => {
   const azurite = await startAzurite();
-  onTestFinished(azurite.stop);
+  onTestFinished(() => azurite.stop());
   const stage = new ResticStage('azure:backups:/prod', azurite.environment);
   const state = stage.sh(`${FILL}; ${STATE}`);
   await expect(stage.backUp()).rejects.toMatchObject({

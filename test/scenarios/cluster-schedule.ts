@@ -56,7 +56,7 @@ export const clusterScheduleScenario: Scenario = {
       // Both are younger than the schedule. The second has no snapshots, and may not be stopped.
       await db.start(1);
       const other = new TestSet(await stage.otherNamespace());
-      await other.namespace.apply([budget(1)]);
+      await other.namespace.apply([budget(0)]);
       await other.start(1, { claims: { data: { storageClassName: cluster.localClass } } });
       expect(await run('backup')).toMatch(
         /^\/1 .*trying PVC \S+-other\/data-db-0 again.*is partial/s,

@@ -7,7 +7,7 @@ export interface ResticStorage {
   /** A location that ends with this name. */
   locationOf(name: string): string;
   /** The same location, as pods know it. */
-  inPods(location: string): string;
+  readonly inPods: (location: string) => string;
   readonly variables: Readonly<Record<string, string>>;
 }
 

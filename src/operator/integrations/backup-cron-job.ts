@@ -3,7 +3,7 @@ import type { SchedulePlan } from './backup-schedule-plan.ts';
 
 /** The controller's image has no restic, so each pod copies it from restic's own image. */
 const COPY_RESTIC =
-  'cp "$(command -v restic)" /restic/ && { cp /etc/ssl/certs/ca-certificates.crt /restic/ || :; }';
+  'cp "$(command -v restic)" /restic/ && { cp /etc/ssl/certs/ca-certificates.crt /restic/ 2>/dev/null || :; }';
 const RESTIC_VARIABLES = {
   PATH: '/restic',
   TMPDIR: '/restic',

@@ -35,8 +35,10 @@ export function isSnapshot(value: unknown): boolean {
   const { claim, id, kind, bytes, diskBytes, root, user, doubt } = value;
   const nested = [root, user, doubt].flatMap((one) => Object.values(one ?? {}) as unknown[]);
   return (
-    /^[a-z0-9-]+\/[a-z0-9.-]+$/.test(String(claim)) &&
-    /^[0-9a-f]{64}$/.test(String(id)) &&
+    typeof claim === 'string' &&
+    /^[a-z0-9-]+\/[a-z0-9.-]+$/.test(claim) &&
+    typeof id === 'string' &&
+    /^[0-9a-f]{64}$/.test(id) &&
     (kind === 'tar' || kind === 'raw') &&
     [bytes, diskBytes, ...nested].every(Number.isSafeInteger)
   );

@@ -46,7 +46,7 @@ export async function visitSnapshot(source: Source, visit: Visit): Promise<void>
   if (isWhole) begin({ ...rawEntry(root), type: 'directory' });
   if (!needsData || !isWhole) {
     // A node is listed with its directory.
-    const listed = needsData ? paths.map(posix.dirname) : ['--recursive', ...paths];
+    const listed = needsData ? paths.map((path) => posix.dirname(path)) : ['--recursive', ...paths];
     await check(await restic(['ls', '--no-lock', snapshot.id, ...listed], { onStdout: onNode }));
   }
   if (!needsData) return;

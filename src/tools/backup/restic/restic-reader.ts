@@ -108,19 +108,26 @@ async function write(
     return void (await outputOf(shell, zeros));
   }
   const words = [
-    ...['restore', '--no-lock', id, `--target=${path}`, '--overwrite=always', '--delete'],
-    ...['--exclude=/lost+found', '--exclude-xattr=security.selinux'],
+    'restore',
+    '--no-lock',
+    id,
+    `--target=${path}`,
+    '--overwrite=always',
+    '--delete',
+    '--exclude=/lost+found',
+    '--exclude-xattr=security.selinux',
     // Holes would take away the space that a database has allocated for its log.
     ...(diskBytes < bytes * SPARSE_SHARE ? ['--sparse'] : []),
   ];
   const restore = () => restic(words, { what: `writing PVC ${claim}` });
+  // restic deletes nothing if it has nothing to restore.
+  if (mayEmpty && bytes === 0) await outputOf(shell, emptyingScript(path));
   let outcome = await restore();
   // restic deletes surplus files last, and cannot change the files of another user.
   if (outcome.exitCode === 1 && mayEmpty) {
     await judge(await restic(readingAll(id), { outputTo: '/dev/null' }), volume, what);
     work.warn(`PVC ${claim} cannot be changed file by file, so its old data is deleted first`);
-    const unlock = `${topLevel(path)} -type d -exec chmod -R u+rwX {} + 2>/dev/null`;
-    await outputOf(shell, `${unlock}\n${topLevel(path)} -exec rm -rf {} +`);
+    await outputOf(shell, emptyingScript(path));
     outcome = await restore();
   }
   await judge(outcome, volume, what);
@@ -132,6 +139,11 @@ async function write(
     `{ ${attributes ?? ':'}; } 2>/dev/null || [ "$(id -u)" != 0 ] || exit\nsync -f ${path}`,
   );
 }
+
+/** A user other than root cannot delete in its own read-only directories. */
+const emptyingScript = (path: string) =>
+  `${topLevel(path)} -type d -exec chmod -R u+rwX {} + 2>/dev/null
+${topLevel(path)} -exec rm -rf {} +`;
 
 /** Below this share of their size on disk, the files are taken for sparse ones. */
 const SPARSE_SHARE = 0.95;
