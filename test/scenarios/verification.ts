@@ -47,6 +47,7 @@ export const verificationScenarios: readonly Scenario[] = [
       await expect(namespace.ordinal(...verify, '--run', run)).rejects.toThrow(
         /db-0 is ready, and the command succeeded.*the command failed in db-1 /s,
       );
+      await expect(namespace.ordinal(...verify)).rejects.toThrow('only a pass with --run');
       const listed = await namespace.ordinal('backup', 'list', location, '--output=json');
       expect(JSON.parse(listed)).toMatchObject({ backups: [{}, {}] });
       expect(db.identities([0, 1])).toEqual(before);

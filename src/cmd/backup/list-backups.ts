@@ -134,12 +134,14 @@ function rowOf({ name, created, contents, membersIn, bytes, state, ...one }: Sum
     one.held && 'held',
     one.archived && 'archived',
   ];
+  const tried = new Set(one.verifications.map(({ scope }) => scope.split('.')[0]));
+  const isShare = contents === 'everything' && one.verification === 'passed';
   return [
     name,
     `${created}`,
     membersIn ? `${contents} (members in ${membersIn})` : contents,
     formatBytes(bytes),
     [state, ...remarks].filter(Boolean).join(', '),
-    one.verification,
+    isShare ? `passed in ${[...tried].join(', ')}` : one.verification,
   ];
 }

@@ -3,7 +3,12 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import { workOf } from '../../../core/volume-copy/work.ts';
 import { openPlace } from '../storage/open-place.ts';
 import { startS3Server } from '../testing/s3-server.ts';
-import { readVerifications, storeFailure, storeSuccess } from './verifications.ts';
+import {
+  commandFailureOf,
+  readVerifications,
+  storeFailure,
+  storeSuccess,
+} from './verifications.ts';
 
 const backup = '20261220T010000.000Z-shop.web';
 const failed = new OrdinalError('ORD_VERIFY', 'the command failed');
@@ -66,4 +71,15 @@ it('a timeout that an earlier release has stored is neither a failure nor a pass
   const entry = { scope: 'shop.web', time: '', failure: 'the members did not become ready' };
   await subject.place.amend(backup, 'verification.json', Buffer.from(JSON.stringify([entry])));
   expect(await readVerifications(subject.place, backup)).toEqual([]);
+});
+
+it('finds the failure of a command that a later pass would erase', async () => {
+  const whole = { ...subject, scope: 'shop.namespace.shop' };
+  await storeFailure(subject, 'it crashed', failed);
+  expect(await commandFailureOf(subject)).toBeUndefined();
+  const reason = 'the command failed in db-0';
+  await storeFailure({ ...whole, affected: ['shop.db'] }, reason, failed);
+  expect(await commandFailureOf(whole)).toEqual({ reason, affected: ['shop.db', whole.scope] });
+  expect(await commandFailureOf({ ...whole, scope: 'shop.db' })).toMatchObject({ reason });
+  expect(await commandFailureOf(subject)).toBeUndefined();
 });

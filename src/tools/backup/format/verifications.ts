@@ -5,6 +5,7 @@ import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Work } from '../../../core/volume-copy/work.ts';
 import { unlessDamaged, VERIFICATION_FILE } from './backup-format.ts';
 import type { BackupPlace } from '../storage/backup-place.ts';
+import { COMMAND_FAILED } from '../verify/plan/verdict.ts';
 
 export interface Verification {
   /** `shop.web`: the set that was started. A backup may contain several. */
@@ -63,6 +64,14 @@ export async function storeSuccess(subject: Subject, { warn }: Work): Promise<vo
   warn(
     `the backup has passed, but that could not be stored with it (${refusal}), so ${consequence}`,
   );
+}
+
+/** The failure of a `--run` command that a pass for this scope would erase, and its scopes. */
+export async function commandFailureOf({ place, backup, scope }: Subject) {
+  const found = (await readEntries(place, backup)).filter(
+    (one) => [one.scope, one.foundBy].includes(scope) && one.failure?.startsWith(COMMAND_FAILED),
+  );
+  return found[0] && { reason: found[0].failure!, affected: found.map((one) => one.scope) };
 }
 
 /** Replaces the earlier result for the same set. Returns the cause if that fails. */

@@ -60,6 +60,7 @@ export function complaintsOf({ exitCode, stderr }: ExecOutcome): string {
     })
     .map((text) => text.replace(/^Fatal: |^.* retrying after \S+: /, '').slice(0, 300))
     .filter((text) => text !== '' && !/context canceled|received, cleaning up/.test(text));
+  if (exitCode === 124) texts.push('it timed out');
   if (exitCode === 137) texts.push('restic was killed, probably for lack of memory');
   return [...new Set(texts)].slice(-3).join('; ') || `exit code ${exitCode}`;
 }

@@ -166,11 +166,13 @@ async function linkNameOf({ client }: OpenCluster): Promise<string | undefined> 
 }
 
 /** A partial backup is never restored silently. */
-export function warnOfGaps({ name, info }: ReadBackup, { warn }: Work): void {
+export function warnOfGaps({ name, info }: ReadBackup, set: SetName | undefined, { warn }: Work) {
   for (const { what, reason } of info.leftOut ?? []) {
     warn(`the backup ${name} is partial; it lacks ${what}: ${reason}`);
   }
   for (const { what, reason } of info.notes ?? []) {
+    const namespace = /(\S+)\/\S+$/.exec(what)?.[1];
+    if (set && namespace && !info.set && namespace !== set.namespace) continue;
     if (/^(rollout of|Helm release|excluded data of) /.test(what)) warn(`${what}: ${reason}`);
   }
 }

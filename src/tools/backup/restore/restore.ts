@@ -97,7 +97,7 @@ export async function openForRestore(cluster: OpenCluster, options: RestoreOptio
   refuseMemberElsewhere(options);
   const isOriginal = options.newName === undefined && options.newNamespace === undefined;
   const { backup, set } = await openBackup(cluster, { ...options, mayContinue: isOriginal });
-  warnOfGaps(backup, work);
+  warnOfGaps(backup, set, work);
   if (isOriginal) await reportOwners(cluster.client, { backup, set }, work);
   return {
     set,

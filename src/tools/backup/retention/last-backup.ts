@@ -81,7 +81,9 @@ export function lastBackup(
 /** Undefined unless the backup has failed its verification. */
 export function failureText(backup: DescribedBackup, scope?: string): string | undefined {
   const found = failureOf(backup, scope);
-  return found && `${backup.name} failed its verification at ${found.time}: ${found.failure}`;
+  if (!found) return undefined;
+  const where = scopeOf(backup.name) === 'all' ? ` in namespace ${found.scope.split('.')[0]}` : '';
+  return `${backup.name} failed its verification${where} at ${found.time}: ${found.failure}`;
 }
 
 function allFailed(newest: DescribedBackup, scope: string | undefined): OrdinalError {

@@ -11,7 +11,7 @@ import { readDescription } from '../format/backup-description.ts';
 import { DamagedBackup, scopeName, scopeOf, unlessDamaged } from '../format/backup-format.ts';
 import { recordedIdentity } from '../format/cluster-id.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
-import { storeFailure, storeSuccess } from '../format/verifications.ts';
+import { commandFailureOf, storeFailure, storeSuccess } from '../format/verifications.ts';
 import { ownerOfSets } from '../objects/operated-objects.ts';
 import { CLAIM_SUBJECT, otherSubject, setKeyOf, type SetName } from '../objects/set-name.ts';
 import { isSet } from '../objects/set-objects.ts';
@@ -106,7 +106,7 @@ async function verifyAndStore(cluster: OpenCluster, options: VerifyOptions, find
   report.backup = name;
   const set = opened.set ?? (await subjectOf(cluster, backup));
   checkSubject(set, backup, options);
-  warnOfGaps(backup, work);
+  warnOfGaps(backup, set, work);
   const subject = { place, backup: name, scope: scopeName(setKeyOf(set)) };
   const affecting = (claims: readonly string[]) => {
     const keys = claims.map((claim) => `${set.namespace}/${claim}`);
@@ -129,6 +129,12 @@ async function verifyAndStore(cluster: OpenCluster, options: VerifyOptions, find
     if (report.result !== 'failed') throw error;
     throw await storeFailure(affecting(findings.failedClaims), report.reason!, errorOf(report));
   });
+  const earlier = options.run === undefined && (await commandFailureOf(subject));
+  if (earlier) {
+    const reason = `${earlier.reason} earlier, and only a pass with --run takes that back`;
+    Object.assign(report, { result: 'failed', reason });
+    throw await storeFailure({ ...subject, ...earlier }, earlier.reason, errorOf(report));
+  }
   report.result = 'passed';
   await storeSuccess(subject, work);
   await removeOld(place, { name, info, here: recordedIdentity(info), policy: options }, work);

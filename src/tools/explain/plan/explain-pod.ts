@@ -86,8 +86,7 @@ function explainTermination(pod: Pod, facts: Facts): Reason {
       message:
         '`ordinal restore --ordinal` or `--in-place` keeps it down until its data has been replaced',
       since,
-      opens:
-        'finish that restore or call it off, as `ordinal why` shows. Do not remove the finalizer yourself',
+      opens: 'end that restore as `ordinal why` shows. Do not remove the finalizer yourself',
     });
   }
   const [finalizer] = finalizers;

@@ -124,7 +124,8 @@ export async function previousData(
         work.warn(
           `the data from before an earlier restore of this backup is in ${listOf(earlier)}`,
         );
-      return source === undefined
+      // The way back from an unfinished restore has stored nothing, and would name itself.
+      return source === undefined || source.endsWith(backup.name)
         ? undefined
         : { source, undo: undoOf({ ...record, source }, replaced) };
     },

@@ -6,6 +6,8 @@ import { isUp, MIN_READY_MS } from '../../../../core/workload/plan/working-pods.
 import { FOREIGN_EXIT_CODES, lastCrashOf, UNRESOLVED } from './server-crash.ts';
 import type { Crash, SeenCopy } from './server-crash.ts';
 
+export const COMMAND_FAILED = 'the command failed in';
+
 export interface MemberResult {
   readonly member: string;
   /** Undefined if there is no command, or if it is not known to have finished. */
@@ -54,7 +56,7 @@ export function verdictOf(seen: Observation): Verdict {
   const failing = seen.members.filter(({ failure }) => failure !== undefined);
   const culprits = failing.filter(isAnswer).map(({ member }) => member);
   if (culprits.length > 0)
-    return { result: 'failed', reason: `the command failed in ${culprits.join(', ')}`, culprits };
+    return { result: 'failed', reason: `${COMMAND_FAILED} ${culprits.join(', ')}`, culprits };
   if (failing.length > 0) {
     const names = listOf(failing.map(({ member, failure }) => `${member} (${failure})`));
     const hint = failing.some(({ output }) => UNRESOLVED.test(output)) ? [ISOLATED] : [];
