@@ -15,6 +15,7 @@ import { asksToStay, CANCEL_LEAVE, hasLeft, isLeaving, LEAVE_FAILED, LEAVING } f
 import { ordinalOf } from './identity.ts';
 import { nextName } from './migration.ts';
 import { placesOf } from './places.ts';
+import { retentionPolicy } from './retention.ts';
 import type { Snapshot, Stage } from './snapshot.ts';
 
 /** The recorded members that have no pod, and still have data. */
@@ -93,5 +94,7 @@ export function wantedLeaverMessage(snapshot: Snapshot): string | undefined {
   if (hasLeft(pod)) return `pod ${name} has left (hooks.leave), and returns as a new member`;
   const state = `pod ${name} is still leaving, although the spec asks for it again: ${leaveObstacle(set, pod)}`;
   if (asksToStay(set, pod)) return state;
-  return `${state}. To keep the member with its data, annotate the pod with ${CANCEL_LEAVE}=true`;
+  const isAtRisk = set.spec?.hooks?.leave && retentionPolicy(set).whenScaled === 'Delete';
+  const risk = isAtRisk ? '. If the hook succeeds, its PVCs are deleted' : '';
+  return `${state}${risk}. To keep the member with its data, annotate the pod with ${CANCEL_LEAVE}=true`;
 }

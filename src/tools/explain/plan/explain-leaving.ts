@@ -47,7 +47,7 @@ export function tellLeaving(set: AnySet, pod: Pod) {
       ...events,
       message: `${message}; the hook has failed (${failure})`,
       opens:
-        'fix the cause, or take the change back; its data is kept until the hook succeeds. The events show each attempt:',
+        'fix the cause, or take the change back and then cancel the leaving; its data is kept until the hook succeeds. The events show each attempt:',
       byItself: false,
     };
   }
@@ -76,9 +76,13 @@ export function notesOnLeaving(snapshot: Snapshot, waits: readonly Wait[]): stri
       const cancel = ` To keep it with its data, annotate its pod with ${CANCEL_LEAVE}=true.`;
       return `${nameOf(pod)}: ${tellLeaving(set, pod).message}.${asksToStay(set, pod) ? '' : cancel}`;
     });
+  const risk =
+    retentionPolicy(set).whenScaled === 'Delete'
+      ? ' If the hook succeeds first, that data is deleted, unless you change whenScaled to Retain before the pod returns.'
+      : '';
   const ofLost = leavingWithoutPod(snapshot).map((ordinal) => {
     const claims = listed(claimNames(set, ordinal));
-    return `${podNameOf(set, ordinal)} lost its pod before hooks.leave succeeded, so its data in ${claims} is kept. A new pod on that data continues to leave until you cancel that.`;
+    return `${podNameOf(set, ordinal)} lost its pod before hooks.leave succeeded, so its data in ${claims} is kept. A new pod on that data continues to leave until you cancel that.${risk}`;
   });
   return [...ofPods, ...ofLost];
 }

@@ -17,6 +17,7 @@ import {
 } from '../../../statefulset/controller/plan/identity.ts';
 
 const IMMUTABLE = /^spec\.(selector|serviceName|podManagementPolicy|volumeClaimTemplates)\b/;
+const TEMPLATE = /^spec\.volumeClaimTemplates\[([^\]]+)\]$/;
 
 /** The changes that require the set to be recreated. */
 export function immutableChanges(changes: readonly FieldChange[]): FieldChange[] {
@@ -46,7 +47,20 @@ export function workaroundFor(
       applyCommand(live),
     ],
   };
-  return [...growth, recreation];
+  return [...renameWarning(changes), ...growth, recreation];
+}
+
+function renameWarning(changes: readonly FieldChange[]): Step[] {
+  const templatesWithout = (side: 'from' | 'to') =>
+    changes.flatMap((change) =>
+      change[side] === undefined ? (TEMPLATE.exec(change.field)?.[1] ?? []) : [],
+    );
+  const [[added], [removed]] = [templatesWithout('from'), templatesWithout('to')];
+  if (added === undefined || removed === undefined) return [];
+  const how =
+    `the next steps start every member on an empty volume ${added}, and leave the PVCs of ${removed} unused. ` +
+    'To keep using that data, skip them, and follow the finding data-left-behind instead';
+  return [{ how, commands: [] }];
 }
 
 /** With `whenDeleted: Delete` the set owns its PVCs, so they must be orphaned with the pods. */

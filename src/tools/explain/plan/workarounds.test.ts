@@ -1,0 +1,20 @@
+import { expect, it } from 'vitest';
+import { changedFields } from '../../../core/api/meta/changed-fields.ts';
+import {
+  buildOrdinalSet,
+  claimTemplate,
+} from '../../../statefulset/controller/plan/testing/rules-test-kit.ts';
+import { buildFacts } from './facts.fixture.ts';
+import { workaroundFor } from './workarounds.ts';
+
+it('says first that a renamed claim template leaves the data behind', () => {
+  const setWith = (...names) =>
+    buildOrdinalSet({ volumeClaimTemplates: names.map((name) => claimTemplate(name)) });
+  const firstStep = (wanted) => {
+    const live = setWith('data');
+    return workaroundFor(live, { changes: changedFields(live, wanted), facts: buildFacts({}) })[0]
+      .how;
+  };
+  expect(firstStep(setWith('pgdata'))).toMatch(/empty volume pgdata.*PVCs of data unused/);
+  expect(firstStep(setWith('data', 'logs'))).toMatch(/^recreate the set/);
+});
