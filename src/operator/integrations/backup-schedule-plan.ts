@@ -2,7 +2,7 @@
 import { OrdinalError } from '../../core/base/errors.ts';
 
 export interface BackupSchedule {
-  /** `s3://bucket/prefix` `restic:REPOSITORY` or `pvc/NAME`. */
+  /** `s3://bucket/prefix`, `restic:REPOSITORY` or `pvc/NAME`. */
   readonly target: string;
   /** `sts/web`, as `ordinal backup` takes it. Undefined: the whole cluster. */
   readonly set: string | undefined;

@@ -45,9 +45,10 @@ function targetOf(
 ): VolumeTarget {
   return {
     check: (volume) => readAll(data(volume), work),
-    async fill({ volume, path, claim }) {
+    async fill({ volume, path, claim }, checkUnused) {
       const mounted = { ...volume, claim, path, tools };
       await repeatIfBroken(async (isRepeated) => {
+        if (isRepeated) await checkUnused();
         if (isRepeated || volume.kind === 'raw') await emptyVolume(shell, mounted);
         await writeArchive(shell, { ...mounted, data: data(volume) }, work);
       });

@@ -82,8 +82,8 @@ export interface Destination {
 export interface VolumeTarget {
   /** Reads all of the volume, and writes nothing. */
   check(volume: VolumeFiles): Promise<void>;
-  /** Fills a new volume. */
-  fill(destination: Destination): Promise<void>;
+  /** Fills a new volume. `checkUnused` runs before what a broken attempt has written is deleted. */
+  fill(destination: Destination, checkUnused: () => Promise<void>): Promise<void>;
   /** Checks that the data can be read and fits. It changes nothing, so the volume may be in use. */
   planReplacement(destination: Destination): Promise<PlannedReplacement>;
 }

@@ -13,7 +13,7 @@ import { checkVersion, complaintsOf, EXIT, lineReader, messageOf, succeeded } fr
 import type { Repositories } from './repositories.ts';
 import { isOrdinalCluster } from '../../../core/client/is-ordinal-cluster.ts';
 
-/** Enough to back up and to restore a million files. */
+/** The memory that restic needs grows with the number of files. */
 const MEMORY_LIMIT = '2Gi';
 /** A NetworkPolicy drops packets, and restic would keep trying for 15 minutes. */
 const PROBE_SECONDS = 15;

@@ -72,8 +72,16 @@ function targetOf(connection: Connection, work: Work): VolumeTarget {
   };
   return {
     check,
-    async fill(destination) {
-      await write(connection, { ...destination, mayEmpty: false }, work);
+    async fill(destination, checkUnused) {
+      let hasFailed = false;
+      const exec: Shell['exec'] = async (...call) => {
+        if (hasFailed) await checkUnused();
+        return await shell.exec(...call).catch((error: unknown) => {
+          hasFailed = true;
+          throw error;
+        });
+      };
+      await write({ ...connection, shell: { exec } }, { ...destination, mayEmpty: false }, work);
     },
     async planReplacement(destination) {
       await checkFits(shell, destination, snapshotOf(destination.volume));

@@ -215,11 +215,13 @@ async function fill(
   );
   for (const [index, claim] of filling.missing.entries()) {
     const own = created[index]!;
+    const checkUnused = () => checkUndisturbed(client, { claims: [own], blockers });
     try {
       // The helper has mounted whichever PVC had the name when it started.
-      await checkUndisturbed(client, { claims: [own], blockers });
-      await target.fill({ volume: wanted[index]!, claim: keyOf(claim), path: mountPathOf(index) });
-      await checkUndisturbed(client, { claims: [own], blockers });
+      await checkUnused();
+      const destination = { volume: wanted[index]!, claim: keyOf(claim), path: mountPathOf(index) };
+      await target.fill(destination, checkUnused);
+      await checkUnused();
       const ownerReferences = [{ $patch: 'delete', uid: helper.owner.uid }];
       await patchClaim(client, own, {
         ownerReferences,
