@@ -48,7 +48,7 @@ test('a volume comes back exactly, and a restore in place goes by content', asyn
   await stage.backUp();
   stage.sh('rm -r ./*; chown 0:0 .; chmod 755 .');
   const { target, destination, backup } = await stage.target();
-  await target.fill(destination);
+  await target.fill(destination, () => Promise.resolve());
   expect(stage.sh(STATE)).toBe(state);
   expect(statSync(join(stage.volume, 'sparse')).blocks).toBeLessThan(1000);
   expect(await backup.reader.ownerOf(destination.volume, undefined)).toEqual({ uid: 70, gid: 71 });

@@ -67,10 +67,11 @@ it('OS-308: plan says that setting replicas back does not end the leaving', () =
 
 it('OS-308: plan warns of the deletion also if the leaving member has lost its pod', () => {
   const smaller = setOf({ ...LEAVES, replicas: 2 });
-  const live = { ...smaller, status: { ...smaller.status, leavingMembers: '2' } };
+  const live = { ...smaller, status: { ...smaller.status!, leavingMembers: '2' } };
   const { pods, claims } = factsWith(live, {});
   const facts = buildFacts({ pods: pods.slice(0, 2), claims, revisions: undefined });
-  const forecast = (spec) => forecastSet({ live, wanted: setOf({ ...LEAVES, ...spec }) }, facts);
+  const forecast = (spec: Partial<AnySetSpec>) =>
+    forecastSet({ live, wanted: setOf({ ...LEAVES, ...spec }) }, facts);
   expect(forecast({}).notes.join()).toMatch(/that data is deleted, unless .* Retain/);
   const retained = forecast({ persistentVolumeClaimRetentionPolicy: { whenScaled: 'Retain' } });
   expect(retained.rollout.newClaims).toEqual([]);

@@ -4,15 +4,16 @@ import {
   buildOrdinalSet,
   claimTemplate,
 } from '../../../statefulset/controller/plan/testing/rules-test-kit.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { buildFacts } from './facts.fixture.ts';
 import { workaroundFor } from './workarounds.ts';
 
 it('says first that a renamed claim template leaves the data behind', () => {
-  const setWith = (...names) =>
+  const setWith = (...names: string[]) =>
     buildOrdinalSet({ volumeClaimTemplates: names.map((name) => claimTemplate(name)) });
-  const firstStep = (wanted) => {
+  const firstStep = (wanted: AnySet) => {
     const live = setWith('data');
-    return workaroundFor(live, { changes: changedFields(live, wanted), facts: buildFacts({}) })[0]
+    return workaroundFor(live, { changes: changedFields(live, wanted), facts: buildFacts({}) })[0]!
       .how;
   };
   expect(firstStep(setWith('pgdata'))).toMatch(/empty volume pgdata.*PVCs of data unused/);
