@@ -20,6 +20,8 @@ import type { Observation } from './plan/verdict.ts';
 import { withScratchNamespace, type Scratch } from './scratch-namespace.ts';
 import { leakOf, trialCopy } from './trial-copy.ts';
 
+const FETCHES_FOR = 'ordinal.dev/fetches-for';
+
 interface Attempt extends Copy {
   readonly backup: ReadBackup;
   readonly withoutIsolation?: boolean | undefined;
@@ -48,16 +50,17 @@ export async function tryCopy(cluster: OpenCluster, attempt: Attempt, work: Work
       const action = "if an operator runs them, name the operator's object, such as mongodb/shop";
       throw new OrdinalError('ORD_VERIFY_INCONCLUSIVE', message, { action });
     }
-    const isolation = {
-      scratch,
-      member: withoutPlacement(member),
-      apiUsers,
-      fetchers: backup.reader.helper.labels,
-    };
+    const { reader } = backup;
+    // The pods of the copy may have any label that their owner can foresee.
+    const fetchers = reader.isFetchedByHelper ? { [FETCHES_FOR]: scratch.owner.uid } : undefined;
+    const helper = { ...reader.helper, labels: { ...reader.helper.labels, ...fetchers } };
+    const source = fetchers ? { ...backup, reader: { ...reader, helper } } : backup;
+    const isolation = { scratch, member: withoutPlacement(member), apiUsers, fetchers };
     await cutOff(cluster, { ...isolation, isChecked: !withoutIsolation }, work);
     const owners = [scratch.owner];
     try {
-      await restoreObjects(cluster, { backup, wanted, owners, ignorePlacement: false }, work);
+      const restoring = { backup: source, wanted, owners, ignorePlacement: false };
+      await restoreObjects(cluster, restoring, work);
     } finally {
       await dropVolumesAfterwards(cluster, { scratch, wanted }, work);
     }
