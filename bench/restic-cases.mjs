@@ -211,7 +211,11 @@ async function measureMillion() {
     if (file % 1000 === 0) mkdirSync(join(volume, `${file / 1000}`), { recursive: true });
     writeFileSync(join(volume, `${Math.floor(file / 1000)}/${file}`), `${file}`);
   }
-  const variables = { GOGC: '50', GOMAXPROCS: '2', RESTIC_REPOSITORY: locationOf('million') };
+  const variables = {
+    GOMEMLIMIT: '1GiB',
+    GOMAXPROCS: '2',
+    RESTIC_REPOSITORY: locationOf('million'),
+  };
   const restic = (...words) => withPeak(['restic', '--quiet', ...words], { variables });
   await restic('init');
   console.log("a million files: restic's memory, of the helper pod's 2,048 MiB");

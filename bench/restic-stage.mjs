@@ -4,7 +4,6 @@ import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { openCluster, pods } from '../dist/index.js';
 
@@ -148,28 +147,49 @@ export async function resticPod(namespace, { claim, prefix, script }) {
   const api = client.resource(pods);
   const metadata = { namespace, generateName: 'restic-' };
   const { name } = (await api.create({ apiVersion: 'v1', kind: 'Pod', metadata, spec })).metadata;
-  for (; ; await wait(200)) {
-    const { state } = (await api.get({ namespace, name })).status.containerStatuses?.[0] ?? {};
-    if (state?.terminated?.exitCode) throw new Error(await kubectl(namespace, 'logs', name));
-    if (state?.terminated) return void (await api.delete({ namespace, name }));
-  }
+  const endOf = ([pod]) => pod?.status.containerStatuses?.[0]?.state.terminated;
+  const own = await watchPods({ namespace, fieldSelector: `metadata.name=${name}` });
+  const { exitCode } = await own.until(endOf).finally(own.stop);
+  if (exitCode) throw new Error(await kubectl(namespace, 'logs', name));
+  await api.delete({ namespace, name });
+}
+
+/** Polling would take processor time from what is measured. */
+async function watchPods(selection) {
+  const all = new Map();
+  let check = () => {};
+  const stream = await client.resource(pods).watch(selection, {
+    event({ type, object }) {
+      if (type === 'DELETED') all.delete(object.metadata.name);
+      else all.set(object.metadata.name, object);
+      check();
+    },
+    end() {},
+  });
+  const until = (look) =>
+    new Promise((resolve) => {
+      check = () => {
+        const seen = look([...all.values()]);
+        if (seen) resolve(seen);
+      };
+      check();
+    });
+  return { until, stop: () => stream.stop() };
 }
 
 /** Runs a step that replaces the pod db-0, and returns for how long no such pod served. */
 export async function withDowntime(namespace, step) {
-  const look = async () => {
-    const { items } = await client.resource(pods).list({ namespace, labelSelector: 'app=db' });
-    const isReady = ({ type, status }) => type === 'Ready' && status === 'True';
-    return items.some(
-      (pod) => !pod.metadata.deletionTimestamp && pod.status.conditions?.some(isReady),
-    );
-  };
+  const isReady = ({ type, status }) => type === 'Ready' && status === 'True';
+  const serves = (all) =>
+    all.some((pod) => !pod.metadata.deletionTimestamp && pod.status.conditions?.some(isReady));
+  const members = await watchPods({ namespace, labelSelector: 'app=db' });
+  await members.until(serves);
   const watch = async () => {
-    while (await look()) await wait(100);
+    await members.until((all) => !serves(all));
     const startMs = performance.now();
-    while (!(await look())) await wait(100);
+    await members.until(serves);
     return (performance.now() - startMs) / 1000;
   };
-  const [downtime, result] = await Promise.all([watch(), step()]);
+  const [downtime, result] = await Promise.all([watch(), step()]).finally(members.stop);
   return { ...result, downtime };
 }
