@@ -1,13 +1,16 @@
 // A helper pod in which a command runs programs: it idles with the volumes mounted, in a leased
 // Job.
 import type { OwnerReference, Pod, PodTemplateSpec } from '../api/generated/types.ts';
+import { ignoring, isNotFound } from '../api/meta/status-error.ts';
+import { pods } from '../api/resources.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
 import { loadWebSocket } from '../client/connection/open-socket.ts';
 import type { ExecOutcome } from '../client/exec.ts';
 import { isOrdinalCluster } from '../client/is-ordinal-cluster.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
-import { untilSeen } from '../client/until-seen.ts';
+import { poll, untilSeen } from '../client/until-seen.ts';
+import { isTerminal } from '../workload/plan/pod-state.ts';
 import { admitHelper, type Admission } from './admission.ts';
 import { awaitHelper, CLAIMS_GATE } from './await-start.ts';
 import { repeatIfBroken } from './broken-script.ts';
@@ -43,6 +46,8 @@ export interface Helper extends LeasedJob, Shell {
   start(): Promise<void>;
   /** Call it when all helpers that run together have started. */
   dropMemberLabels(): Promise<void>;
+  /** Begins the removal, and resolves once the scheduler disregards the pod, a second earlier. */
+  end(): Promise<void>;
   /** Ignores the signal of the work, for steps that must not stop halfway. */
   readonly uninterruptible: Shell;
 }
@@ -52,6 +57,7 @@ const IDLE = ['sh', '-c', 'trap "exit 0" TERM; while :; do sleep 3600 & wait $!;
 /** In a new namespace, the default ServiceAccount and the usage of quotas take a moment. */
 const NOT_READY = /serviceaccount "default" not found|status unknown for quota/;
 const NAMESPACE_READY_MS_MAX = 8000;
+const END_MS_MAX = 5000;
 
 export const mountPathOf = (index: number) => `/volumes/${index}`;
 
@@ -121,6 +127,16 @@ export async function createHelper(
     },
     async dropMemberLabels() {
       if (pod) await dropMemberLabels(client, pod, request);
+    },
+    async end() {
+      void job.remove();
+      const own = { namespace, name: pod?.metadata.name ?? '' };
+      const hasEnded = async () => {
+        const live = await client.resource(pods).get(own).catch(ignoring(isNotFound));
+        return !live || isTerminal(live);
+      };
+      // `remove` warns of whatever goes wrong.
+      await poll(hasEnded, Boolean, { timeoutMs: END_MS_MAX, isEager: true }).catch(() => {});
     },
     ...shellUntil([work.signal]),
     uninterruptible: shellUntil([]),

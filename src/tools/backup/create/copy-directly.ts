@@ -64,6 +64,8 @@ export async function copyStopped(
       await stoppable.stop();
       if (isExclusive) await withHelper(cluster, { request: reader, work }, read);
       else await read(helper);
+      await helper.end();
+      await stoppable.wake();
     });
   };
   // Annotations usually freeze a file system, on which the member could not stop.

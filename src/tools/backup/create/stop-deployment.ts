@@ -43,6 +43,10 @@ export async function stoppableDeployment(
   const title = `Deployment ${keyOf(deployment)}`;
   const waiting = { signal: work.signal, timeoutMs: timeoutOf(work) };
   const isStopped = async () => podsUsing(claims, await read()).length === 0 || undefined;
+  const wake = () =>
+    read()
+      .then((all) => wakePending(cluster, all.filter(isOwn)))
+      .catch(() => {});
   let readyCount = 0;
   return {
     blocks: deployment.spec.selector,
@@ -54,12 +58,10 @@ export async function stoppableDeployment(
         await action();
       } finally {
         for (const pod of present) await markOutgoing(cluster, pod, false).catch(() => {});
-        await wakePending(
-          cluster,
-          read().then((all) => all.filter(isOwn)),
-        ).catch(() => {});
+        await wake();
       }
     },
+    wake,
     async stop() {
       work.warn(`stopping ${title}, because its volumes cannot be copied while it runs`);
       await evictAll(cluster, { title, pods: podsUsing(claims, await read()).filter(isOwn) }, work);
@@ -80,8 +82,8 @@ export async function stoppableDeployment(
 }
 
 /** When the helper is gone, kube-scheduler takes up to five minutes to try a pending pod again. */
-async function wakePending(cluster: OpenCluster, pods: Promise<Pod[]>): Promise<void> {
-  for (const pod of (await pods).filter(({ spec }) => !spec?.nodeName))
+async function wakePending(cluster: OpenCluster, pods: readonly Pod[]): Promise<void> {
+  for (const pod of pods.filter(({ spec }) => !spec?.nodeName))
     await requestEviction(cluster, pod, { resourceVersion: pod.metadata.resourceVersion });
 }
 

@@ -43,6 +43,8 @@ export interface Stoppable {
   whileMarked(action: () => Promise<void>): Promise<void>;
   stop(): Promise<void>;
   checkStillStopped(): Promise<void>;
+  /** Lets the pods that the helper has kept pending be scheduled. It never fails. */
+  wake(): Promise<void>;
   awaitReturn(signal?: AbortSignal): Promise<void>;
 }
 
@@ -65,7 +67,7 @@ export function stoppableMember(
   const name = { namespace: namespaceOf(set), name: member.name };
   const read = async () => await api.get(name).catch(ignoring(isNotFound));
   const isOutgoing = (pod: Pod | undefined) => !!pod && uidOf(pod) === uidOf(member.pod ?? {});
-  const waiting = { signal: work.signal, timeoutMs: timeoutOf(work) };
+  const waiting = { signal: work.signal, timeoutMs: timeoutOf(work), isEager: true };
   const mark = async (isMarked: boolean) => {
     if (member.pod) await markOutgoing(cluster, member.pod, isMarked);
   };
@@ -81,6 +83,7 @@ export function stoppableMember(
     if (!pod || pod.spec?.nodeName || isOutgoing(pod)) return;
     await requestEviction(cluster, pod, { resourceVersion: pod.metadata.resourceVersion });
   };
+  const wake = () => wakeSuccessor().catch(() => {});
   return {
     blocks: { matchLabels: { [POD_NAME_LABEL]: member.name } },
     async whileMarked(action) {
@@ -89,7 +92,7 @@ export function stoppableMember(
         await action();
       } finally {
         await mark(false).catch(() => {});
-        await wakeSuccessor().catch(() => {});
+        await wake();
       }
     },
     async stop() {
@@ -99,6 +102,7 @@ export function stoppableMember(
       await checkStillStopped();
     },
     checkStillStopped,
+    wake,
     async awaitReturn(signal = work.signal) {
       if (!member.pod || !works(member.pod)) return;
       let wokenMs = steadyMs(systemClock);

@@ -5,16 +5,19 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import type { ExecOutcome } from '../../../core/client/exec.ts';
 import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
 import { outputOf, type HelperNeeds, type Shell } from '../../../core/volume-copy/helper-job.ts';
-import type { Work } from '../../../core/volume-copy/work.ts';
+import { timeoutOf, type Work } from '../../../core/volume-copy/work.ts';
 import { OWN_ACCESS, RESTIC_IMAGE, RESTIC_LABELS } from '../plan/restic-names.ts';
 import { FILE_VARIABLES, helperVariables } from './helper-variables.ts';
 import type { Access, Variables } from './helper-variables.ts';
-import { checkVersion, complaintsOf, EXIT, lineReader, messageOf, succeeded } from './outcome.ts';
+import { checkVersion, complaintsOf, EXIT, lineReader, messageOf } from './outcome.ts';
+import { outlastingLocks, succeeded } from './outcome.ts';
 import type { Repositories } from './repositories.ts';
 import { isOrdinalCluster } from '../../../core/client/is-ordinal-cluster.ts';
 
 /** The memory that restic needs grows with the number of files. */
 const MEMORY_LIMIT = '2Gi';
+/** From here on, restic collects its garbage more often. */
+const HEAP_LIMIT = '1GiB';
 /** A NetworkPolicy drops packets, and restic would keep trying for 15 minutes. */
 const PROBE_SECONDS = 15;
 const SYSTEM_PATH = '/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin';
@@ -57,7 +60,7 @@ function resticScript(variables: Variables, words: readonly string[], call: Help
   const limit = call.seconds ? `timeout ${call.seconds} ` : '';
   const output = call.outputTo ? ` >${call.outputTo}` : '';
   return `${settings.join('\n')}
-export RESTIC_CACHE_DIR=/tmp/ordinal-restic-$(id -u) RESTIC_PROGRESS_FPS=0.5 GOMAXPROCS=2 GOGC=50
+export RESTIC_CACHE_DIR=/tmp/ordinal-restic-$(id -u) RESTIC_PROGRESS_FPS=0.5 GOMAXPROCS=2 GOMEMLIMIT=${HEAP_LIMIT}
 cd ${call.directory ?? '/'} && errors=$(mktemp) || exit
 ${limit}restic --json ${words.map(shellQuote).join(' ')} 2>"$errors"${output}
 code=$?; tail -n 20 "$errors" >&2; rm "$errors"; exit $code`;
@@ -84,12 +87,12 @@ export function helperRestic(shell: Shell, variables: Variables, work: Work): He
 }
 
 /**
- * Checks that the pod can open the repository, and returns its variables. Throws OrdinalError
- * `ORD_RESTIC`.
+ * Checks that the pod can open the repository, and returns its variables. A pod that `writes` gets
+ * a repository if there is none, and waits for a prune to end. Throws OrdinalError `ORD_RESTIC`.
  */
 export async function connectHelper(
   repositories: Repositories,
-  { shell, mayCreate, ...access }: Access & { readonly shell: Shell; readonly mayCreate: boolean },
+  { shell, writes, ...access }: Access & { readonly shell: Shell; readonly writes: boolean },
   work: Work,
 ): Promise<Variables> {
   // The pods of the embedded cluster run this machine's programs, but have a PATH of their own.
@@ -99,22 +102,32 @@ export async function connectHelper(
   await checkImage(shell, path);
   const variables: Variables = { ...(await helperVariables(repositories, access)), ...path };
   const restic = helperRestic(shell, variables, work);
-  const reading = ['cat', 'config', '--no-lock'];
-  const probe = () => restic(reading, { seconds: PROBE_SECONDS });
+  const listing = ['key', 'list', ...(writes ? [] : ['--no-lock'])];
+  const probe = () => restic(listing, { seconds: PROBE_SECONDS });
   const isAnswer = ({ exitCode }: ExecOutcome) =>
-    [0, EXIT.noRepository, EXIT.wrongPassword].includes(exitCode);
+    [0, EXIT.noRepository, EXIT.locked, EXIT.wrongPassword].includes(exitCode);
   let outcome = await probe();
   if (!isAnswer(outcome)) {
     // If the storage is down for everybody, this waits for it.
-    succeeded(await repositories.main(reading), `reach ${repositories.base}`);
+    succeeded(
+      await repositories.main(['cat', 'config', '--no-lock']),
+      `reach ${repositories.base}`,
+    );
     outcome = await probe();
   }
   const isNew = outcome.exitCode === EXIT.noRepository;
-  if (isNew ? mayCreate : outcome.exitCode === EXIT.wrongPassword) {
+  if (isNew ? writes : outcome.exitCode === EXIT.wrongPassword) {
     await repositories.admit(access.owner, { isNew });
     outcome = await probe();
   }
-  if (outcome.exitCode === 0) return variables;
+  if (outcome.exitCode === EXIT.locked) {
+    outcome = await outlastingLocks(restic, { ...work, waitMs: timeoutOf(work) })(listing);
+    succeeded(outcome, 'lock its repository');
+  }
+  if (outcome.exitCode === 0) {
+    repositories.noteKeys(access.owner, outcome.stdout);
+    return { ...variables, ...repositories.hintFor(access.owner, 'namespace') };
+  }
   const label = Object.entries(RESTIC_LABELS).flat().join('=');
   const message = `a helper pod in namespace ${access.namespace} cannot open ${variables['RESTIC_REPOSITORY']}: ${complaintsOf(outcome)}`;
   const action = `if a NetworkPolicy is in the way, allow egress from pods with the label ${label}; if pods know the storage by another address, set ORDINAL_RESTIC_IN_PODS; otherwise check the Secret ${OWN_ACCESS}`;

@@ -53,6 +53,7 @@ export async function helperVariables(
       access.owner,
     ),
     RESTIC_PASSWORD: repositories.keyOf(access.owner),
+    ...repositories.hintFor(access.owner, 'namespace'),
   };
 }
 

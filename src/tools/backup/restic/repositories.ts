@@ -14,6 +14,8 @@ export type LocalRestic = (
   streams?: Pick<LocalCall, 'stdin' | 'onStdout' | 'timeoutMs'>,
 ) => Promise<ExecOutcome>;
 
+type KeyHolder = 'namespace' | 'administrator';
+
 /** Once a location has answered, restic's own patience applies. */
 const FIRST_CONTACT_MS_MAX = 30_000;
 const PASSWORDS = ['RESTIC_PASSWORD', 'RESTIC_PASSWORD_FILE', 'RESTIC_PASSWORD_COMMAND'];
@@ -29,6 +31,7 @@ export class Repositories {
   /** Has the descriptions and the objects. Its password never leaves this machine. */
   readonly main: LocalRestic;
   #masterKey: string | undefined;
+  readonly #keyIds = new Map<string, Record<KeyHolder, string | undefined>>();
 
   constructor(base: string, environment: Environment, work: Work) {
     [this.base, this.environment, this.work] = [base, environment, work];
@@ -43,6 +46,10 @@ export class Repositories {
       const action = 'set RESTIC_PASSWORD or RESTIC_PASSWORD_FILE, and keep a copy in a safe place';
       throw new OrdinalError('ORD_RESTIC', `there is no password for ${this.base}`, { action });
     }
+    return await this.#readMasterKey();
+  }
+
+  async #readMasterKey(): Promise<boolean> {
     const timeoutMs = Math.min(timeoutOf(this.work), FIRST_CONTACT_MS_MAX);
     const outcome = await this.main(['cat', 'masterkey', '--no-lock'], { timeoutMs });
     if (outcome.exitCode === EXIT.noRepository) return false;
@@ -63,7 +70,7 @@ export class Repositories {
     if (this.#masterKey !== undefined) return;
     // An overlapping command may have been faster.
     const outcome = await this.main(['init']);
-    if (!(await this.open())) succeeded(outcome, `create ${this.base}`);
+    if (!(await this.#readMasterKey())) succeeded(outcome, `create ${this.base}`);
   }
 
   /** Marks the snapshots that the descriptions of this main repository account for. */
@@ -75,10 +82,24 @@ export class Repositories {
     return this.#derive(`namespace ${namespace}`);
   }
 
+  /** Takes what `key list` has printed in a helper pod, which may be a tenant's. */
+  noteKeys(namespace: string, listing: Buffer): void {
+    const idOf = (isCurrent: boolean) =>
+      new RegExp(`"current":${isCurrent},"id":"([0-9a-f]{8,64})"`).exec(listing.toString())?.[1];
+    this.#keyIds.set(namespace, { namespace: idOf(true), administrator: idOf(false) });
+  }
+
+  /** Each key that restic tries costs half a second. After a wrong hint, it tries them all. */
+  hintFor(namespace: string, holder: KeyHolder): Record<string, string> {
+    const id = this.#keyIds.get(namespace)?.[holder];
+    return id ? { RESTIC_KEY_HINT: id } : {};
+  }
+
   /** A tenant can remove one of the two keys, so the other one is tried too. */
   volumes(namespace: string): LocalRestic {
     const address = volumeRepository(this.base, namespace);
-    const [admin, tenant] = [this.#restic(address), this.#restic(address, this.keyOf(namespace))];
+    const admin = this.#restic(address, this.hintFor(namespace, 'administrator'));
+    const tenant = this.#restic(address, { RESTIC_PASSWORD: this.keyOf(namespace) });
     return async (words, streams) => {
       const outcome = await admin(words, streams);
       return outcome.exitCode === EXIT.wrongPassword ? await tenant(words, streams) : outcome;
@@ -100,10 +121,11 @@ export class Repositories {
     return createHmac('sha256', this.#masterKey).update(purpose).digest('hex');
   }
 
-  #restic(address: string, password?: string): LocalRestic {
+  #restic(address: string, variables: Environment = {}): LocalRestic {
+    const replaced = variables['RESTIC_PASSWORD'] ? PASSWORDS : [];
     const environment = {
-      ...without(this.environment, [...OF_ONE_REPOSITORY, ...(password ? PASSWORDS : [])]),
-      ...(password && { RESTIC_PASSWORD: password }),
+      ...without(this.environment, [...OF_ONE_REPOSITORY, ...replaced]),
+      ...variables,
       RESTIC_REPOSITORY: address,
     };
     return (words, streams) =>

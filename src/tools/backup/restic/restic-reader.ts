@@ -47,7 +47,7 @@ export function resticReader(
     },
     async open({ client, namespace, shell, volumes }, work) {
       const owner = volumes[0]?.namespace ?? namespace;
-      const access = { client, namespace, owner, shell, mayCreate: false };
+      const access = { client, namespace, owner, shell, writes: false };
       const variables = await connectHelper(repositories, access, work);
       const resticIn = (one: Shell) => helperRestic(one, variables, work);
       return targetOf({ shell, resticIn, snapshotOf, judge }, work);

@@ -20,7 +20,7 @@ import type { HelperRestic } from './helper-restic.ts';
 import type { Variables } from './helper-variables.ts';
 import { derivedHost, tagsOf } from './leftovers.ts';
 import { complaintsOf, EXIT, listSnapshots, outlastingLocks } from './outcome.ts';
-import { succeeded, summaryOf } from './outcome.ts';
+import { messageOf, succeeded, summaryOf } from './outcome.ts';
 import { forgetLeftovers, storedSnapshots, type ResticStore } from './restic-store.ts';
 import { parseSurvey, surveyScript, type Survey } from './survey.ts';
 
@@ -67,10 +67,7 @@ export class ResticWriter implements VolumeWriter {
   }
 
   async check(shell: Shell, claims: readonly PersistentVolumeClaim[], work: Work): Promise<void> {
-    const restic = helperRestic(shell, await this.#connect(shell, claims, work), work);
-    // A prune keeps a backup from starting.
-    const locking = outlastingLocks(restic, { ...work, waitMs: timeoutOf(work) });
-    succeeded(await locking(['cat', 'config']), 'lock its repository');
+    await this.#connect(shell, claims, work);
   }
 
   async copyAhead(shell: Shell, mounted: MountedClaims, work: Work): Promise<void> {
@@ -125,7 +122,7 @@ export class ResticWriter implements VolumeWriter {
     const access = { client: this.#wanted.cluster.client, namespace, owner: namespace };
     const connection =
       this.#connections.get(shell) ??
-      connectHelper(this.#store.repositories, { ...access, shell, mayCreate: true }, work);
+      connectHelper(this.#store.repositories, { ...access, shell, writes: true }, work);
     this.#connections.set(shell, connection);
     return connection;
   }
@@ -156,16 +153,17 @@ export class ResticWriter implements VolumeWriter {
         `the files of PVC ${keyOf(claim)} cannot be listed`,
       );
     if (!last || !survey.doubtful) return { survey };
-    let filter = [last.id];
-    // After a first pass, this also fills the cache while the member still runs.
-    if (survey.doubtful.length > 0 || this.#lastPasses.has(keyOf(claim))) {
-      const host = derivedHost(this.#wanted.backup, nameSuffix(systemRandom));
-      const exclusions = ['/lost+found', ...survey.doubtful].map((one) => `--exclude=${one}`);
-      const locking = outlastingLocks(restic, { ...work, waitMs: timeoutOf(work) });
-      await locking(['rewrite', '--quiet', `--new-host=${host}`, ...exclusions, last.id]);
-      filter = [`--host=${host}`];
+    // Both ways read the parent's directories into the cache while the member still runs.
+    if (survey.doubtful.length === 0) {
+      const { stdout } = await restic(['stats', '--no-lock', last.id]);
+      const isPresent = messageOf(stdout.toString())?.['snapshots_count'] === 1;
+      return { survey, parent: isPresent ? last.id : undefined };
     }
-    return { survey, parent: (await listSnapshots(restic, filter))[0]?.id };
+    const host = derivedHost(this.#wanted.backup, nameSuffix(systemRandom));
+    const exclusions = survey.doubtful.map((one) => `--exclude=${one}`);
+    const locking = outlastingLocks(restic, { ...work, waitMs: timeoutOf(work) });
+    await locking(['rewrite', '--quiet', `--new-host=${host}`, ...exclusions, last.id]);
+    return { survey, parent: (await listSnapshots(restic, [`--host=${host}`]))[0]?.id };
   }
 
   async #pass(volume: Volume, { snapshotMs, isStopped }: MountedClaims, work: Work) {
