@@ -10,7 +10,6 @@ import type { ExecOutcome } from '../client/exec.ts';
 import { isOrdinalCluster } from '../client/is-ordinal-cluster.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
 import { poll, untilSeen } from '../client/until-seen.ts';
-import { isTerminal } from '../workload/plan/pod-state.ts';
 import { admitHelper, type Admission } from './admission.ts';
 import { awaitHelper, CLAIMS_GATE } from './await-start.ts';
 import { repeatIfBroken } from './broken-script.ts';
@@ -133,7 +132,7 @@ export async function createHelper(
       const own = { namespace, name: pod?.metadata.name ?? '' };
       const hasEnded = async () => {
         const live = await client.resource(pods).get(own).catch(ignoring(isNotFound));
-        return !live || isTerminal(live);
+        return !live || ['Succeeded', 'Failed'].includes(live.status?.phase ?? '');
       };
       // `remove` warns of whatever goes wrong.
       await poll(hasEnded, Boolean, { timeoutMs: END_MS_MAX, isEager: true }).catch(() => {});
