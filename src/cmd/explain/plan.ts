@@ -1,4 +1,5 @@
 // `ordinal plan`: says what applying manifests would do, before anything is applied.
+import { statSync } from 'node:fs';
 import type { Command } from 'commander';
 import { stringify } from 'yaml';
 import { DATABASES_GROUP } from '../../core/api/ordinal/operator-names.ts';
@@ -77,7 +78,8 @@ async function planOf(flags: PlanCommandOptions, accepted: readonly Acceptance[]
   }
   const cluster = openCluster(flags);
   const { client, namespace } = cluster;
-  const options = { clock: systemClock, namespace, writeStep: stepWriter(flags), foresee };
+  const writeStep = stepWriter(flags, onlyFileOf(flags));
+  const options = { clock: systemClock, namespace, writeStep, foresee };
   if (!manifests)
     return { ...(await planRelease(flags, { cluster, accepted, options })), namespace };
   const forecasts = await forecast(client, manifests, options);
@@ -93,6 +95,12 @@ async function planOf(flags: PlanCommandOptions, accepted: readonly Acceptance[]
   const isShown = ({ rule }: Finding) => flags.output !== 'text' || rule !== 'upgrade-rejected';
   const shown = result && { ...result, findings: result.findings.filter(isShown) };
   return { forecasts, leaving: [], result: shown, namespace };
+}
+
+/** kubectl cannot read the standard input again, and reads a folder in its own way. */
+function onlyFileOf({ filename: [file, ...others] = [] }: PlanCommandOptions) {
+  const isFile = file && statSync(file, { throwIfNoEntry: false })?.isFile();
+  return isFile && others.length === 0 ? file : undefined;
 }
 
 /** Undefined for the upgrade of a release. */

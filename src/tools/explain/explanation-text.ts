@@ -23,7 +23,8 @@ function textOf(explanation: Explanation, nowMs: number): string {
   const end = isQuiet ? '; nothing is pending' : '';
   const lines = [`${object.toLowerCase()}${place}: ${summary}${end}`];
   lines.push(...waits.flatMap((reason) => reasonLines(reason, nowMs, '  ')));
-  lines.push(...(explanation.notes ?? []).map((note) => `  note: ${note}`));
+  for (const note of explanation.notes ?? [])
+    lines.push(note.startsWith('warning: ') ? `  ${note}` : `  note: ${note}`);
   const width = Math.max(...members.map((member) => nameOf(member).length));
   for (const member of isQuiet ? [] : members) {
     const how = `${member.state}${ageText(member.since, nowMs)}`;

@@ -1,15 +1,19 @@
 // The commands of explanations as they have to be typed here, for the cluster that was asked for.
-import type { Command } from './plan/command.ts';
+import { MANIFEST, type Command } from './plan/command.ts';
 import type { WriteStep } from './written.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { asCalledHere, ordinalCommand, shell, word } from '../../core/shell/printed-commands.ts';
 
-export function stepWriter({ kubeconfig, context }: ClusterOptions): WriteStep {
+export function stepWriter(
+  { kubeconfig, context }: ClusterOptions,
+  manifest = MANIFEST,
+): WriteStep {
   const cluster = [
     ...(kubeconfig === undefined ? [] : ['--kubeconfig', kubeconfig]),
     ...(context === undefined ? [] : ['--context', context]),
   ];
-  const argvOf = ({ program, args }: Command) => [program, ...cluster, ...args];
+  const named = (one: string) => (one === MANIFEST ? manifest : one);
+  const argvOf = ({ program, args }: Command) => [program, ...cluster, ...args.map(named)];
   const textOf = (command: Command) => {
     const { program, args, ordinals, followedBy = [] } = command;
     if (program === 'ordinal') return ordinalCommand(...args, ...cluster);

@@ -1,5 +1,6 @@
 // Changes of a set's manifest whose forecasts are compared with what happens.
 import { expect } from 'vitest';
+import type { WrittenFinding } from '../../../src/tools/lint/report/report.ts';
 import type { Scenario } from '../scenario.ts';
 import { headlessService, sized, type SetOptions } from '../test-set.ts';
 import { allRun } from './set-problems.ts';
@@ -125,6 +126,31 @@ export const changes: readonly Change[] = [
     change: from({ ...STS, spec: deleting('whenDeleted') }, BY_TIER),
   },
 ];
+
+/** The forecast tells the user to follow the finding instead of its own steps. */
+export const renamedTemplate: Scenario = {
+  name: 'plan-renamed-claim-template',
+  async run(stage) {
+    const { cluster, db, namespace } = stage;
+    await db.start(2, STS);
+    const renamed = { volumeMounts: [{ name: 'files', mountPath: '/data' }] };
+    const file = saveManifest(stage, { claims: { files: {} }, container: renamed });
+    const args = ['plan', '-f', file, '-n', namespace.name, '--output=json'];
+    const { stdout } = await cluster.api.tryOrdinal(args);
+    const findings = (JSON.parse(stdout) as { findings?: WrittenFinding[] }[]).flatMap(
+      (one) => one.findings ?? [],
+    );
+    const { steps } = findings.find(({ rule }) => rule === 'data-left-behind')!;
+    await paste(
+      stage,
+      steps.flatMap(({ commands }) => commands),
+    );
+    await namespace.kubectl('apply', '-f', file);
+    await db.running([0, 1]);
+    expect(namespace.claimNames()).toEqual(['files-db-0', 'files-db-1']);
+    await db.expectData(db.written);
+  },
+};
 
 /** This forecast has no steps, and its command is in a sentence. */
 export const changeOfKind: Scenario = {

@@ -31,6 +31,7 @@ export async function followPlan(situation: Change, stage: Stage): Promise<void>
     return stdout;
   };
   const text = await plan('text');
+  expect(text).not.toMatch(/-f MANIFEST/);
   const [{ change, wayAround, rollout }] = JSON.parse(await plan('json')) as [Forecast];
   const before = stateOf(stage);
   const fewestReady = namespace.watchReady([

@@ -88,7 +88,7 @@ const problems: readonly Problem[] = [
       await cordon(stage, nodeOf(stage, 0));
       await namespace.evict('db-0');
     },
-    declines: /after you fix/,
+    says: [/^ {2}uncordon the node:?$/m],
     async solved({ cluster }) {
       // The other nodes cannot reach the volume, so removing their taints would be of no use.
       const taints = ['get', 'nodes', '-o=jsonpath={..taints[?(@.key=="pool")].key}'];

@@ -1,6 +1,6 @@
 // The table of situations in which the advice of `why` and `plan` is followed to the letter.
 import type { Scenario } from '../scenario.ts';
-import { changeOfKind, changes } from './changes.ts';
+import { changeOfKind, changes, renamedTemplate } from './changes.ts';
 import { databaseProblems, passwordWithNewline } from './database-problems.ts';
 import { followPlan } from './follow-plan.ts';
 import { followWhy } from './follow-why.ts';
@@ -29,6 +29,7 @@ const rows: readonly Row[] = [
     run: (stage) => followPlan(one, stage),
   })),
   changeOfKind,
+  renamedTemplate,
 ];
 
 /** The advice does not depend on the kind of namespace, so one profile is enough. */

@@ -53,9 +53,12 @@ export function unfinalizeCommand(object: KubernetesObject): Command {
   return patchCommand(object, { metadata: { finalizers: null } });
 }
 
+/** Stands for the user's file. */
+export const MANIFEST = 'MANIFEST';
+
 /** Most manifests name no namespace, and kubectl would then use that of the context. */
 export function applyCommand(object: KubernetesObject): Command {
-  return kubectlWords('apply', '-f', 'MANIFEST', '-n', namespaceOf(object));
+  return kubectlWords('apply', '-f', MANIFEST, '-n', namespaceOf(object));
 }
 
 /** kubectl cannot roll out a custom kind. */

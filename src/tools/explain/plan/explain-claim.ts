@@ -23,7 +23,7 @@ import {
 } from './command.ts';
 import { pendingResize } from './pending-resize.ts';
 import { makeReason, type Reason } from './reason.ts';
-import { isUp } from './restarts.ts';
+import { isUp } from '../../../core/workload/plan/working-pods.ts';
 
 const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
 

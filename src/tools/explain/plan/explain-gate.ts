@@ -13,8 +13,9 @@ import type { Snapshot, Wait } from '../../../statefulset/controller/plan/snapsh
 import { failureIn } from '../../../statefulset/controller/plan/verify.ts';
 import { type Command, kubectl, patchCommand } from './command.ts';
 import { tellLeaving } from './explain-leaving.ts';
-import { makeReason, type Reason } from './reason.ts';
-import { isUp, paceOf, restartsInTurn } from './restarts.ts';
+import { counted, makeReason, type Reason } from './reason.ts';
+import { isUp } from '../../../core/workload/plan/working-pods.ts';
+import { paceOf, restartsInTurn } from './restarts.ts';
 import { placesOf } from '../../../statefulset/controller/plan/places.ts';
 
 /** The pod's own state, which explain-pod.ts looks into, and its claims. */
@@ -92,7 +93,7 @@ function tell(snapshot: Snapshot, wait: Wait, name: string): Explanation {
       return {
         message:
           `it will be removed after ${name}, because the set ` +
-          `has ${placesOf(set).count} replicas`,
+          `has ${counted(placesOf(set).count, 'replica')}`,
         opens: `wait for ${name}`,
       };
     case 'NotFirstUnavailable':

@@ -9,7 +9,7 @@ import { explainOverlap } from './explain-budgets.ts';
 import type { Facts } from './facts.ts';
 import { kubectl, kubectlWords, nameWord, patchCommand } from './command.ts';
 import { counted, listed, makeReason, type Reason } from './reason.ts';
-import { isUp } from './restarts.ts';
+import { isUp } from '../../../core/workload/plan/working-pods.ts';
 
 /** The node that the pod is on, if it is known. */
 function nodeOf(pod: Pod, { nodes = [] }: Facts): Node | undefined {

@@ -24,7 +24,7 @@ import type { Facts } from './facts.ts';
 import { kubectl, kubectlWords, whyCommand } from './command.ts';
 import { recoveriesOf } from './lost-volume.ts';
 import { counted, makeReason, type Reason } from './reason.ts';
-import { explainUnfit, LASTING, TOLERABLE } from './unfit-nodes.ts';
+import { explainUnfit, isOnlyCordoned, LASTING, TOLERABLE } from './unfit-nodes.ts';
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 
 /** What keeps the pod from getting a node. */
@@ -154,12 +154,14 @@ function explainRefusal(
   since: string | undefined,
 ): Reason {
   const parts = explainUnfit(facts, unfit);
+  const isCordoned = isOnlyCordoned(unfit);
+  const ways = isCordoned ? parts.filter(({ command }) => command) : parts;
   return makeReason('NoNodeFits', {
     message: `none of ${counted(unfit.length, 'node')} fits: ${parts.map(({ text }) => text).join('; ')}`,
     since,
-    opens: [...new Set(parts.map(({ remedy }) => remedy))].join('; or '),
-    commands: parts.flatMap(({ command }) => command ?? []),
-    ofTemplate: true,
+    opens: [...new Set(ways.map(({ remedy }) => remedy))].join('; or '),
+    commands: ways.flatMap(({ command }) => command ?? []),
+    ...(!isCordoned && { ofTemplate: true }),
   });
 }
 

@@ -15,7 +15,8 @@ import {
 } from './command.ts';
 import { membersOf } from './engine-view.ts';
 import { makeReason, type Reason, type Step } from './reason.ts';
-import { isUp, paceOf } from './restarts.ts';
+import { isUp } from '../../../core/workload/plan/working-pods.ts';
+import { paceOf } from './restarts.ts';
 
 /** `isQuiet`: nothing else is wrong. Many sets name a Service that they never use. */
 export function explainSetService(set: AnySet, facts: Facts, isQuiet: boolean): Reason | undefined {

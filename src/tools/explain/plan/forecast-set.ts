@@ -1,4 +1,5 @@
 // What a manifest would do to a set: which fields and pods, in which order, at what price.
+import { shareOf } from '../../../core/api/meta/share.ts';
 import { nameLengthFault, SET_NAME_LENGTH_MAX } from '../../../core/api/apps/set-name-length.ts';
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
 import type { Pod } from '../../../core/api/generated/types.ts';
@@ -245,8 +246,8 @@ function rolloutOf(snapshot: Snapshot, known: readonly Pod[], facts: Facts): Rol
 function leastDuringRestarts(set: AnySet, restarts: number): number {
   const { count } = placesOf(set);
   const most = set.spec?.updateStrategy?.rollingUpdate?.maxUnavailable ?? 1;
-  const atOnce = typeof most === 'number' ? most : Math.ceil((count * Number.parseInt(most)) / 100);
-  return restarts === 0 ? Infinity : count - Math.min(Math.max(atOnce, 1), restarts);
+  const atOnce = Math.max(shareOf(most, count, 'up'), 1);
+  return restarts === 0 ? Infinity : count - Math.min(atOnce, restarts);
 }
 
 function revertStep(set: AnySet, reverts: ReadonlyMap<number, Reason>): Step[] {

@@ -34,7 +34,7 @@ import type { Placement } from './explain-placement.ts';
 import { podsLackingVolumes } from './outdated-pods.ts';
 import type { PodTimings } from './pod-timings.ts';
 import type { Reason } from './reason.ts';
-import { isUp } from './restarts.ts';
+import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { placesOf } from '../../../statefulset/controller/plan/places.ts';
 
 /** One pod that comes, goes, or does both. */

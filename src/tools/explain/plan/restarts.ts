@@ -2,7 +2,7 @@
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { isRunningReady, isTerminating } from '../../../core/workload/plan/pod-state.ts';
+import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { ordinalOf, podNameOf } from '../../../statefulset/controller/plan/identity.ts';
 import { placesOf } from '../../../statefulset/controller/plan/places.ts';
 import { kubectl, type Command } from './command.ts';
@@ -11,8 +11,6 @@ export interface Restart {
   readonly opens: string;
   readonly commands: readonly Command[];
 }
-
-export const isUp = (pod: Pod): boolean => isRunningReady(pod) && !isTerminating(pod);
 
 /**
  * Returns the advice for each of the members that need a restart. `first` is the one whose turn it

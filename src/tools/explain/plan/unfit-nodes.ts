@@ -29,6 +29,13 @@ export const LASTING: readonly string[] = [NOT_SELECTED, UNREACHABLE];
 /** Such a label says what a node is, such as its name or zone, and must not be set at will. */
 const OWN_LABEL = /^((topology|node|beta)\.)?kubernetes\.io\//;
 
+/** The node that has its volume is cordoned, as after a drain. Nothing else is wrong then. */
+export function isOnlyCordoned(unfit: readonly UnfitNode[]): boolean {
+  const reasons = new Set(unfit.flatMap((one) => one.reasons));
+  reasons.delete(UNREACHABLE);
+  return reasons.size === 1 && reasons.has(CORDONED);
+}
+
 /** One part for each reason, the most frequent first. */
 export function explainUnfit(pod: PodFacts, unfit: readonly UnfitNode[]): UnfitPart[] {
   const groups = new Map<string, NodeFacts[]>();

@@ -59,7 +59,7 @@ export function reassignment(move: Move): Pick<Problem, 'steps' | 'solved'> {
     jobsOn(application, old.namespace, [...disk.claims, ...replacement.claims]),
   );
   const back: Step = {
-    how: `Stop the pods, and give the volume back. If PVC ${listText(disk.claims)} exists, ordinal reassign stops. That PVC has the only copy of the data if its volume was never reassigned; then skip the command. Delete it only if a rollback has created it anew and you have seen that the data is in PVC ${listText(replacement.claims)}:`,
+    how: `Stop the pods, and give the volume back. If PVC ${disk.claims.join(' or ')} exists, ordinal reassign stops. That PVC has the only copy of the data if its volume was never reassigned; then skip the command. Delete it only if a rollback has created it anew and you have seen that the data is in PVC ${listText(replacement.claims)}:`,
     commands: [
       ...clearCommands(jobs),
       ...stops,

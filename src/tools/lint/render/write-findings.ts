@@ -83,7 +83,8 @@ function wayBack(solved: readonly Finding[], result: LintResult, flags: WritingF
     .map(({ how, commands }) => ({ how, commands: commands.filter(isNew) }))
     .filter(({ commands }) => commands.length > 0);
   if (flags.chart === undefined) {
-    return [...steps, { how: 'Apply the previous version:', commands: command ? [command] : [] }];
+    const how = `Apply the previous version${command ? ':' : '.'}`;
+    return [...steps, { how, commands: command ? [command] : [] }];
   }
   const { effect, renders } = result.change;
   const returned = new Set(
