@@ -3,8 +3,11 @@ import { appendFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import type { VerifyResult } from '../../src/tools/backup/verify/verify.ts';
+import { runCommand } from '../e2e/kubectl.ts';
 import { TIMEOUT } from './backups.ts';
+import { outputOf } from './cluster.ts';
 import { deploymentIn } from './installed-applications.ts';
+import { resticVariables } from './restic-storage.ts';
 import { apiOf } from './retained-copies.ts';
 import type { Scenario, Stage } from './scenario.ts';
 
@@ -51,6 +54,19 @@ async function withBackup(
   }
 }
 
+async function damageVolumes({ namespace, directory, location }: Stage): Promise<void> {
+  if (location.startsWith('restic:')) {
+    const repository = `${location.replace('restic:', '')}/backups/volumes-${namespace.name}`;
+    const words = ['restic', '--no-cache', '-r', repository, 'forget', '--host=ordinal'];
+    const env = resticVariables([location]);
+    outputOf(words, await runCommand([...words, '--unsafe-allow-remove-all'], { env }));
+    return;
+  }
+  const files = readdirSync(directory, { recursive: true, encoding: 'utf8' });
+  for (const file of files.filter((one) => one.includes('/files.tar')))
+    appendFileSync(join(directory, file), 'x');
+}
+
 const common = {
   profiles: ['hardened'],
   images: ['node'],
@@ -75,8 +91,9 @@ export const namespaceVerificationScenarios: readonly Scenario[] = [
   {
     ...common,
     name: 'verify-results',
+    alsoWithRestic: true,
     async run(stage) {
-      const { db, namespace, directory, location } = stage;
+      const { db, namespace, location } = stage;
       await namespace.apply(deploymentIn(namespace, {}));
       await db.start(1, { container: { command: ['sh', '-c', SERVER] } });
       await namespace.kubectl('rollout', 'status', 'deploy/web', '--timeout=180s');
@@ -102,9 +119,7 @@ export const namespaceVerificationScenarios: readonly Scenario[] = [
           volumes: 1,
         });
 
-        const files = readdirSync(directory, { recursive: true, encoding: 'utf8' });
-        for (const file of files.filter((one) => one.includes('/files.tar')))
-          appendFileSync(join(directory, file), 'x');
+        await damageVolumes(stage);
         expect(await verify()).toMatchObject({ result: 'failed' });
         await expect(preview('deploy/web')).rejects.toThrow('ORD_BACKUP_FAILED');
       });
