@@ -54,10 +54,11 @@ async function withBackup(
   }
 }
 
+/** That of the Deployment is among them. */
 async function damageVolumes({ namespace, directory, location }: Stage): Promise<void> {
   if (location.startsWith('restic:')) {
     const repository = `${location.replace('restic:', '')}/backups/volumes-${namespace.name}`;
-    const words = ['restic', '--no-cache', '-r', repository, 'forget', '--host=ordinal'];
+    const words = ['restic', '--no-cache', '-r', repository, 'forget', '--tag=pvc=files'];
     const env = resticVariables([location]);
     outputOf(words, await runCommand([...words, '--unsafe-allow-remove-all'], { env }));
     return;
