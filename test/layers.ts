@@ -24,7 +24,7 @@ const SERVER_PARTS = [
 const LINT_INPUT = [
   ...CLIENT,
   ...core('archive', 'shell', 'user-files'),
-  ...tools('catalog', 'lint'),
+  ...tools('catalog', 'lint', 'owners/plan'),
 ];
 
 /** The entry points and the command line. They may import everything, and nothing imports them. */
@@ -73,11 +73,11 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   'operator/scaffold': [...core('base', 'api', 'shell'), 'cluster/host/image'],
 
   'tools/catalog': core('base/pure', 'api'),
-  'tools/owners': CLIENT,
+  'tools/owners': [...CLIENT, 'tools/catalog'],
   'tools/backup': [...WORKLOAD, ...core('archive', 'volume-copy'), ...tools('catalog', 'owners')],
   'tools/move': [...WORKLOAD, 'core/volume-copy', 'tools/backup'],
   'tools/reassign': [...CLIENT, 'tools/owners'],
-  'tools/lint': [...core('base', 'api'), 'cluster/apiserver', 'tools/catalog'],
+  'tools/lint': [...core('base', 'api'), 'cluster/apiserver', ...tools('catalog', 'owners/plan')],
   'tools/lint/render': LINT_INPUT,
   'tools/lint/repository': [...LINT_INPUT, ...cluster('host/directory', 'node/image/registry')],
   'tools/lint/github': LINT_INPUT,

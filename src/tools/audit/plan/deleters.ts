@@ -2,10 +2,13 @@
 import type { PersistentVolume } from '../../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { argoFateOnDeletion, argoFateOnPrune } from '../../lint/plan/effect/argo-cd.ts';
-import { fluxFate } from '../../lint/plan/effect/flux.ts';
-import { helmKeepsOnUninstall } from '../../lint/plan/effect/helm.ts';
 import { labelOf } from '../../lint/plan/object-names.ts';
+import {
+  argoFateOnDeletion,
+  argoFateOnPrune,
+  fluxFate,
+  helmKeepsOnUninstall,
+} from '../../owners/plan/deployers.ts';
 import { ownerMarksOf } from '../../owners/plan/owner-marks.ts';
 import type { Volume } from './volume.ts';
 
@@ -59,7 +62,9 @@ function deployerActions(object: KubernetesObject): string[] {
   const isOf = (wanted: string) => marks.some(({ kind }) => kind === wanted);
   const actions = [
     releaseOf(object) !== undefined && !isKeptByChart(object) && HELM_UNINSTALL,
-    isOf('Kustomization') && fluxFate(object).is === 'deleted' && 'a prune by Flux',
+    ['Kustomization', 'ResourceSet'].some(
+      (kind) => isOf(kind) && fluxFate(object, { kind }).is === 'deleted',
+    ) && 'a prune by Flux',
     isOf('Application') && argoFateOnPrune(object).is === 'deleted' && 'a prune by Argo CD',
     isOf('Application') &&
       argoFateOnDeletion(object).is === 'deleted' &&

@@ -7,6 +7,7 @@ import {
   effectsOf,
   installedObjects,
   liveObjects,
+  storageIn,
   type Effect,
   type Transition,
 } from './effect/effect.ts';
@@ -75,7 +76,12 @@ export function changeOf(
   };
 }
 
-const NO_EFFECT: Effect = { outcomes: new Map(), refusals: [], outcomeOf: () => undefined };
+const NO_EFFECT: Effect = {
+  outcomes: new Map(),
+  refusals: [],
+  storage: storageIn([]),
+  outcomeOf: () => undefined,
+};
 const NO_EFFECTS = { upgrade: NO_EFFECT, rollback: () => NO_EFFECT };
 
 /** The previous version as if it were linted alone. */

@@ -1,9 +1,9 @@
 // Explains why an upgrade deletes an object, and what keeps it.
 import { hookEventsOf } from '../../../core/api/helm-hooks.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { SYNC_OPTIONS } from '../../owners/plan/deployers.ts';
 import type { Change } from './change.ts';
 import { keepCommands } from './commands.ts';
-import { SYNC_OPTIONS } from './effect/argo-cd.ts';
 import { deletionPoliciesOf } from './effect/helm.ts';
 import { appliesHooks, RECENT_HELM } from './effect/helm-versions.ts';
 import { destroys, type Outcome } from './effect/outcome.ts';

@@ -9,7 +9,7 @@ import { identityOf, labelOf } from './object-names.ts';
 import type { Renders } from './renders.ts';
 
 export function refusedByDeployer(
-  refusal: Exclude<Refusal, { is: 'immutable' }>,
+  refusal: Exclude<Refusal, { is: 'immutable' | 'cannot-expand' }>,
   change: Change,
 ): Problem {
   const { object } = refusal;

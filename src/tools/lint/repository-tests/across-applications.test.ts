@@ -149,6 +149,18 @@ test('the data of a retained PersistentVolume outlives its PVC', () => {
   expect(removing({ persistentVolumeReclaimPolicy: 'Delete' })).toEqual(DELETED);
 });
 
+test.for([
+  ['Retain', 'Delete'],
+  ['Delete', 'Retain'],
+])('a PVC that leaves while its volume goes from %s to %s may lose its data', ([from, to]) => {
+  const volume = (persistentVolumeReclaimPolicy?: string) => ({
+    ...unplaced('v1 PersistentVolume', 'nas'),
+    spec: { persistentVolumeReclaimPolicy },
+  });
+  const previous = [kustomization('db', [volume(from), claim('data', { volumeName: 'nas' })])];
+  expect(verdicts(previous, [kustomization('db', [volume(to)])])).toEqual(DELETED);
+});
+
 test('an unchanged application gets no findings of its own, and is not counted', () => {
   const both = [
     context(helmRelease('db', [data])),

@@ -69,6 +69,7 @@ test.for(['\n', '\r\n'])('a finding is at the changed line of its own object', (
   ];
   expect(newFindings(version('1Gi', '5Gi'), version('2Gi', '2Gi'))).toMatchObject([
     { object: 'persistentvolumeclaim/b', file: 'pvcs.yaml', line: 11 },
+    { object: 'persistentvolumeclaim/a', file: 'pvcs.yaml', line: 5, severity: 'warning' },
   ]);
 });
 

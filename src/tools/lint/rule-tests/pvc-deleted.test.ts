@@ -1,5 +1,14 @@
 import { expect, test } from 'vitest';
-import { annotated, claim, deployment, hook, linesOf, object, set } from '../manifests.fixture.ts';
+import {
+  annotated,
+  claim,
+  deployment,
+  hook,
+  linesOf,
+  object,
+  set,
+  unplaced,
+} from '../manifests.fixture.ts';
 
 const found = linesOf('pvc-deleted');
 
@@ -10,6 +19,23 @@ test('a PVC that leaves the release is deleted, unless it is kept or already gon
   expect(found({ previous: [kept], current })).toBe('');
   expect(found({ previous, current, live: [kept] })).toBe('');
   expect(found({ previous, current, live: [] })).toBe('');
+});
+
+test('a retained PersistentVolume keeps the data of a deleted PVC, also that of a set', () => {
+  const reserved = (name: string) => ({
+    ...unplaced('v1 PersistentVolume', `nas-${name}`),
+    spec: { claimRef: { namespace: 'shop', name } },
+  });
+  const volumes = [reserved('db'), reserved('data-db-0')];
+  const removing = (one: ReturnType<typeof claim>) =>
+    found({ previous: [...volumes, one], current: volumes });
+  expect(removing(claim('db'))).toMatch(/^warning: .*PersistentVolume nas-db is retained/);
+  expect(removing(claim('db', { volumeName: 'other' }))).toMatch(/^error: /);
+  const persistentVolumeClaimRetentionPolicy = { whenDeleted: 'Delete' };
+  const of = (replicas: number) =>
+    set('db', { spec: { replicas, persistentVolumeClaimRetentionPolicy } });
+  expect(removing(of(1))).toMatch(/^warning: .*the data stays/);
+  expect(removing(of(2))).toMatch(/^error: /);
 });
 
 test('a retention policy deletes the PVCs of a removed set, and of removed members', () => {

@@ -14,6 +14,7 @@ test.for<[object, string[]]>([
     { labels: { 'helm.toolkit.fluxcd.io/name': 'db', 'helm.toolkit.fluxcd.io/namespace': 'apps' } },
     ['HelmRelease apps/db'],
   ],
+  [{ labels: { 'resourceset.fluxcd.controlplane.io/name': 'apps' } }, ['ResourceSet /apps']],
   [tracked('shop'), ['Application /shop']],
   [tracked('team_shop'), ['Application team/shop']],
   [instance, ['Application /shop?']],

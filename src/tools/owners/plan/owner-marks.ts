@@ -1,5 +1,6 @@
 // Reads from an object's labels, annotations and owner references who else keeps it as it is.
 import { controllerOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { FLUX_KINDS } from './deployers.ts';
 
 export interface OwnerMark {
   /** `Flux`, `Argo CD` or `operator`. */
@@ -13,10 +14,6 @@ export interface OwnerMark {
   readonly isGuess?: boolean;
 }
 
-const FLUX_KINDS = {
-  'kustomize.toolkit.fluxcd.io': 'Kustomization',
-  'helm.toolkit.fluxcd.io': 'HelmRelease',
-};
 const ARGO_CD = { tool: 'Argo CD', group: 'argoproj.io', kind: 'Application' };
 /** Anybody who can edit the object can write its marks, and they end up in printed commands. */
 const NAME = /^[a-z0-9][a-z0-9.-]{0,252}$/;
@@ -28,8 +25,8 @@ export function ownerMarksOf(object: KubernetesObject): OwnerMark[] {
 }
 
 function fluxMarks({ metadata: { labels = {} } }: KubernetesObject): OwnerMark[] {
-  return Object.entries(FLUX_KINDS).flatMap(([group, kind]) => {
-    const [name, namespace] = [labels[`${group}/name`], labels[`${group}/namespace`]];
+  return Object.entries(FLUX_KINDS).flatMap(([kind, { group, labels: prefix }]) => {
+    const [name, namespace] = [labels[`${prefix}/name`], labels[`${prefix}/namespace`]];
     return name ? { tool: 'Flux', group, kind, namespace, name } : [];
   });
 }

@@ -38,6 +38,7 @@ const NO_REPLICAS = inSpec('replicas', 0);
 const SWITCHES: Readonly<Record<string, Switch>> = {
   'kustomize.toolkit.fluxcd.io/Kustomization': inSpec('suspend'),
   'helm.toolkit.fluxcd.io/HelmRelease': inSpec('suspend'),
+  'fluxcd.controlplane.io/ResourceSet': annotation('fluxcd.controlplane.io/reconcile', 'disabled'),
   // A parent Application would put a changed sync policy back, but keeps an added annotation.
   'argoproj.io/Application': annotation('argocd.argoproj.io/skip-reconcile', 'true'),
   'keda.sh/ScaledObject': annotation('autoscaling.keda.sh/paused', 'true'),

@@ -1,54 +1,28 @@
 // Argo CD as a deployer. test/argo-cd compares these predictions with the real one.
-import { hookEventsOf } from '../../../../core/api/helm-hooks.ts';
+import type { FieldChange } from '../../../../core/api/meta/changed-fields.ts';
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import {
+  argoPhasesOf,
+  isArgoHook,
+  listIn,
+  SYNC_OPTIONS,
+  syncOptionsOf,
+} from '../../../owners/plan/deployers.ts';
 import type { Application } from '../application.ts';
+import { refusedFields } from '../rejected-fields.ts';
 import type { ClusterModel } from './cluster-model.ts';
 import { fieldOf, textsAt } from './fields.ts';
 import { runHookScript } from './hook-script.ts';
-import { APPLY, DELETED, KEPT, syncObject, type Fate, type Method } from './sync.ts';
+import { isIgnoredByArgo } from './ignored-differences.ts';
+import { APPLY, syncObject, type Method } from './sync.ts';
 
 export const ARGO_CD = 'Argo CD';
-export const SYNC_OPTIONS = 'argocd.argoproj.io/sync-options';
 export const RESOURCES_FINALIZER = 'resources-finalizer.argocd.argoproj.io';
-
-function listIn({ metadata }: KubernetesObject, annotation: string): string[] {
-  const text: unknown = metadata.annotations?.[annotation];
-  return typeof text === 'string' ? text.split(',').map((one) => one.trim()) : [];
-}
-
-export const syncOptionsOf = (application: KubernetesObject | undefined) =>
-  textsAt(application, 'spec.syncPolicy.syncOptions');
-
-/** An object's own option takes precedence over that of its Application. */
-function optionOf(name: string, object: KubernetesObject, application?: KubernetesObject) {
-  const options = [...listIn(object, SYNC_OPTIONS), ...syncOptionsOf(application)];
-  return options.find((one) => one.startsWith(`${name}=`))?.slice(name.length + 1);
-}
 
 /** Whether the Application prunes without a person. */
 export const prunesAutomatically = (application: KubernetesObject | undefined) =>
   fieldOf(application, 'spec.syncPolicy.automated.prune') === true &&
   fieldOf(application, 'spec.syncPolicy.automated.enabled') !== false;
-
-const CONFIRMED: Fate = { is: 'deleted', condition: 'once somebody confirms that' };
-
-/** In a sync with pruning. Neither Helm's annotation nor `Delete=false` keeps an object then. */
-export function argoFateOnPrune(object: KubernetesObject, application?: KubernetesObject): Fate {
-  const option = optionOf('Prune', object, application);
-  if (option === 'false' || isArgoHook(object)) return KEPT;
-  return option === 'confirm' ? CONFIRMED : DELETED;
-}
-
-/** When its Application is deleted with the finalizer. `Prune=false` does not keep it then. */
-export function argoFateOnDeletion(object: KubernetesObject, application?: KubernetesObject): Fate {
-  const option = optionOf('Delete', object, application);
-  const isKept =
-    option === 'false' ||
-    object.kind === 'CustomResourceDefinition' ||
-    listIn(object, 'helm.sh/resource-policy').includes('keep');
-  if (isKept) return KEPT;
-  return option === 'confirm' ? CONFIRMED : DELETED;
-}
 
 /** Whether its objects are deleted with an Application. */
 export const hasResourcesFinalizer = (application: KubernetesObject | undefined) =>
@@ -79,27 +53,11 @@ export function argoMethod(
   return isServerSide ? APPLY : { is: 'force', by: ARGO_CD, setting: 'the sync option Force=true' };
 }
 
-/** Argo CD cannot tell an installation from an upgrade, so it runs the hooks of both each time. */
-const PHASES_OF_HELM: Readonly<Record<string, string>> = {
-  'pre-install': 'PreSync',
-  'pre-upgrade': 'PreSync',
-  'post-install': 'PostSync',
-  'post-upgrade': 'PostSync',
-};
-
 const POLICIES_OF_HELM: Readonly<Record<string, string>> = {
   'before-hook-creation': 'BeforeHookCreation',
   'hook-succeeded': 'HookSucceeded',
   'hook-failed': 'HookFailed',
 };
-
-function phasesOf(object: KubernetesObject): string[] {
-  const own = listIn(object, 'argocd.argoproj.io/hook');
-  const ofHelm = hookEventsOf(object).filter((event) => event !== 'crd-install');
-  return own.length > 0 ? own : ofHelm.map((event) => PHASES_OF_HELM[event] ?? 'Skip');
-}
-
-const isArgoHook = (object: KubernetesObject) => phasesOf(object).length > 0;
 
 function policiesOf(hook: KubernetesObject): string[] {
   const policies = [
@@ -117,11 +75,16 @@ interface Sync {
   readonly isOutOfSync: (object: KubernetesObject) => boolean;
 }
 
+const IGNORED =
+  'But the Application ignores differences there, so Argo CD leaves the field as it is, and the change has no effect.';
+
 /** A sync without its pruning. Hooks are assumed to succeed. */
 export function argoSync(cluster: ClusterModel, sync: Sync): void {
   const { from, to, application, isOutOfSync } = sync;
   const hooksOf = (phase: string) =>
-    [...to.objects.values()].filter((one) => nameOf(one) !== '' && phasesOf(one).includes(phase));
+    [...to.objects.values()].filter(
+      (one) => nameOf(one) !== '' && argoPhasesOf(one).includes(phase),
+    );
   const deleteBy = (policy: string, hook: KubernetesObject) => {
     if (policiesOf(hook).includes(policy)) cluster.delete(hook, { is: 'hook', by: ARGO_CD });
   };
@@ -141,9 +104,15 @@ export function argoSync(cluster: ClusterModel, sync: Sync): void {
       argoMethod(one, stored, application),
     );
   }
+  const refusals = cluster.refusals.slice(earlierRefusals);
+  for (const refusal of refusals) {
+    const fields = refusedFields(refusal);
+    const isIgnored = ({ field }: FieldChange) =>
+      isIgnoredByArgo(refusal.object, field, application);
+    if (fields.length > 0 && fields.every(isIgnored)) cluster.overcome(refusal, IGNORED);
+  }
   // This policy is about the whole sync, so it also deletes a hook that has succeeded.
-  if (cluster.refusals.length > earlierRefusals)
-    for (const hook of hooksOf('PreSync')) deleteBy('HookFailed', hook);
+  if (refusals.length > 0) for (const hook of hooksOf('PreSync')) deleteBy('HookFailed', hook);
   [...hooksOf('Sync'), ...hooksOf('PostSync')].forEach(run);
   for (const hook of ['PreSync', 'Sync', 'PostSync'].flatMap(hooksOf))
     deleteBy('HookSucceeded', hook);

@@ -1,11 +1,14 @@
 // The objects of a cluster, and what Kubernetes does when a deployer changes them: it rejects
-// changes of immutable fields, creates the PVCs of sets, and deletes dependent objects.
+// changes of immutable fields and the growth of PVCs that cannot expand, creates the PVCs of sets,
+// and deletes dependent objects.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import type { Storage } from '../../../owners/plan/storage.ts';
 import { append } from '../application.ts';
 import { definedKindOf, groupKindOf, identityOf } from '../object-names.ts';
 import type { RulesOf } from '../renders.ts';
 import { templateClaimsOf } from '../workload.ts';
+import { hinderedGrowth } from './growth.ts';
 import { changesOnlyFreeFields, rejectionOf, updateOf, type Rejection } from './merged-update.ts';
 import type { Cause, Outcome, Refusal } from './outcome.ts';
 
@@ -13,6 +16,8 @@ export interface ClusterOptions {
   readonly rulesOf: RulesOf;
   /** Refused requests count as done, which shows what happens once the user has got past them. */
   readonly passesRefusals: boolean;
+  /** Of the cluster and of the new version, because their changes come in no certain order. */
+  readonly storage: Storage;
 }
 
 export class ClusterModel {
@@ -53,6 +58,10 @@ export class ClusterModel {
     this.refusals.push(refusal);
   }
 
+  overcome(refusal: Refusal, sequel: string): void {
+    this.refusals[this.refusals.indexOf(refusal)] = { ...refusal, sequel };
+  }
+
   /** What a dry run of `apply` shows. */
   rejectionOf(wanted: KubernetesObject, original = wanted): Rejection | undefined {
     const stored = this.find(wanted);
@@ -69,8 +78,11 @@ export class ClusterModel {
     if (!stored) return this.#create(wanted);
     const versions = { original: original ?? wanted, wanted, stored };
     const rejection = this.rejectionOf(wanted, original);
+    const growth = hinderedGrowth(versions, this.#options.storage);
+    const cannotGrow = growth?.obstacle.isCertain === true;
     if (rejection) this.refuse({ is: 'immutable', object: wanted, rejection });
-    if (rejection && this.hasFailed) return;
+    else if (cannotGrow) this.refuse({ is: 'cannot-expand', object: wanted, ...growth });
+    if ((rejection || cannotGrow) && this.hasFailed) return;
     if (!this.outcomes.has(identity)) {
       this.outcomes.set(identity, { action: 'update', object: stored, versions });
     }

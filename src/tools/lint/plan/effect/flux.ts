@@ -1,37 +1,15 @@
 // What Flux's controllers do to objects, by the marks on them and the settings that declare them.
 import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { hasFluxMark, isIgnoredByFlux, markGroupOf } from '../../../owners/plan/deployers.ts';
 import { fieldOf } from './fields.ts';
-import { APPLY, DELETED, KEPT, SKIP, type Fate, type Method } from './sync.ts';
+import { APPLY, SKIP, type Method } from './sync.ts';
 
 export const FLUX = 'Flux';
-
-/** A ResourceSet of the Flux Operator has the same marks as a Kustomization, in another group. */
-export const markGroupOf = (declaration?: KubernetesObject) =>
-  declaration?.kind === 'ResourceSet' ? 'fluxcd.controlplane.io' : 'kustomize.toolkit.fluxcd.io';
-
-/** Flux takes a label as well as an annotation, and ignores the case of its value. */
-function hasMark({ metadata }: KubernetesObject, key: string, value: string): boolean {
-  return [metadata.labels, metadata.annotations].some(
-    (marks) => String(marks?.[key]).toLowerCase() === value,
-  );
-}
-
-const isIgnored = (object: KubernetesObject, group: string) =>
-  hasMark(object, `${group}/reconcile`, 'disabled') || hasMark(object, `${group}/ssa`, 'ignore');
-
-/** The same marks count when the object is pruned, and when its Kustomization is deleted. */
-export function fluxFate(object: KubernetesObject, declaration?: KubernetesObject): Fate {
-  const group = markGroupOf(declaration);
-  if (hasMark(object, `${group}/prune`, 'disabled')) return KEPT;
-  // Flux reads the marks in the cluster, and does not apply a manifest that it is told to ignore.
-  const condition = 'if Flux created it, and the mark to ignore it was not also set in the cluster';
-  return isIgnored(object, group) ? { is: 'deleted', condition } : DELETED;
-}
 
 /** Whether Flux leaves the object in the cluster as it is, whatever else this manifest says. */
 export function isNeverUpdated(manifest: KubernetesObject, declaration?: KubernetesObject) {
   const group = markGroupOf(declaration);
-  return isIgnored(manifest, group) || hasMark(manifest, `${group}/ssa`, 'ifnotpresent');
+  return isIgnoredByFlux(manifest, group) || hasFluxMark(manifest, `${group}/ssa`, 'ifnotpresent');
 }
 
 export const isSuspended = (declaration: KubernetesObject | undefined) =>
@@ -42,7 +20,8 @@ export const fluxPrunes = (declaration: KubernetesObject | undefined) =>
 
 /** Whether its objects are deleted with a Kustomization, a ResourceSet or a HelmRelease. */
 export function deletesInventory(declaration: KubernetesObject): boolean {
-  if (declaration.kind === 'ResourceSet') return !isIgnored(declaration, markGroupOf(declaration));
+  if (declaration.kind === 'ResourceSet')
+    return !isIgnoredByFlux(declaration, markGroupOf(declaration));
   if (isSuspended(declaration)) return false;
   if (declaration.kind === 'HelmRelease') return true;
   const policy = fieldOf(declaration, 'spec.deletionPolicy') ?? 'MirrorPrune';
@@ -55,8 +34,8 @@ export function fluxMethod(
   declaration?: KubernetesObject,
 ): Method {
   const group = markGroupOf(declaration);
-  if (isNeverUpdated(wanted, declaration) || isIgnored(stored, group)) return SKIP;
-  if ([wanted, stored].some((one) => hasMark(one, `${group}/force`, 'enabled'))) {
+  if (isNeverUpdated(wanted, declaration) || isIgnoredByFlux(stored, group)) return SKIP;
+  if ([wanted, stored].some((one) => hasFluxMark(one, `${group}/force`, 'enabled'))) {
     return { is: 'force', by: FLUX, setting: `the mark ${group}/force` };
   }
   return fieldOf(declaration, 'spec.force') === true

@@ -1,6 +1,7 @@
 // Helm as a deployer. test/helm compares these predictions with the real Helm 3 and 4.
 import { hookEventsOf } from '../../../../core/api/helm-hooks.ts';
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { HELM_KEEP, helmKeepsOnUpgrade } from '../../../owners/plan/deployers.ts';
 import { definedKindOf, groupKindOf, identityOf } from '../object-names.ts';
 import { withMetadata, type ClusterModel } from './cluster-model.ts';
 import type { Deployer, Version } from './deployer.ts';
@@ -16,16 +17,6 @@ export interface HelmRelease {
   /** As with `--no-hooks`. */
   readonly skipsHooks?: boolean;
 }
-
-const POLICY = 'helm.sh/resource-policy';
-export const HELM_KEEP = { [POLICY]: 'keep' };
-
-/** An upgrade takes only this exact text, although `helm uninstall` ignores case and spaces. */
-export const helmKeepsOnUpgrade = ({ metadata }: KubernetesObject) =>
-  metadata.annotations?.[POLICY] === 'keep';
-
-export const helmKeepsOnUninstall = ({ metadata }: KubernetesObject) =>
-  metadata.annotations?.[POLICY]?.trim().toLowerCase() === 'keep';
 
 const ownershipOf = ({ name, namespace }: HelmRelease) => ({
   labels: { 'app.kubernetes.io/managed-by': 'Helm' },

@@ -1,13 +1,22 @@
 // `kubectl apply` as a deployer. Whatever runs it may prune, so removed objects count as deleted.
 // The manifests do not say which tool that is, but a mark of Argo CD or Flux suggests it.
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import {
+  argoFateOnPrune,
+  fluxFate,
+  HELM_KEEP,
+  helmKeepsOnUpgrade,
+  KEPT,
+  markGroupOf,
+  SYNC_OPTIONS,
+  type Fate,
+} from '../../../owners/plan/deployers.ts';
 import { isHook, type Application } from '../application.ts';
-import { argoFateOnPrune, argoMethod, SYNC_OPTIONS } from './argo-cd.ts';
+import { argoMethod } from './argo-cd.ts';
 import type { ClusterModel } from './cluster-model.ts';
 import type { Deployer, Version } from './deployer.ts';
-import { fluxFate, fluxMethod, markGroupOf } from './flux.ts';
-import { HELM_KEEP, helmKeepsOnUpgrade } from './helm.ts';
-import { KEPT, syncObject, type Fate, type MethodOf } from './sync.ts';
+import { fluxMethod } from './flux.ts';
+import { syncObject, type MethodOf } from './sync.ts';
 
 export const kubectlDeployer: Deployer = {
   name: 'a tool that prunes',

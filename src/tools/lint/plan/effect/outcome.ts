@@ -1,5 +1,6 @@
 // What an upgrade or a rollback does to one object, and why.
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import type { Growth } from './growth.ts';
 import type { Rejection, Versions } from './merged-update.ts';
 
 /**
@@ -40,12 +41,20 @@ export interface Outcome {
   readonly object: KubernetesObject;
   /** Why it is deleted. */
   readonly cause?: Cause | undefined;
+  /** Of a PVC that is deleted: the PersistentVolume that keeps its data. */
+  readonly retained?: KubernetesObject;
   /** Of an update. */
   readonly versions?: Versions;
 }
 
-export type Refusal = { readonly object: KubernetesObject } & (
+export type Refusal = {
+  readonly object: KubernetesObject;
+  /** A sentence on how the deployer gets past it by itself. */
+  readonly sequel?: string;
+} & (
   | { readonly is: 'immutable'; readonly rejection: Rejection }
+  /** It is a PVC that grows, although its storage does not allow that. */
+  | ({ readonly is: 'cannot-expand' } & Growth)
   /** It exists, but does not belong to the deployer. */
   | { readonly is: 'foreign' }
   /** It exists, and the deployer can only create it. */

@@ -3,15 +3,6 @@
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { ClusterModel } from './cluster-model.ts';
 
-/** What a tool does to an object that it no longer wants. */
-export type Fate =
-  | { readonly is: 'kept' }
-  /** `condition` continues "deletes it", if that waits for a person or depends on chance. */
-  | { readonly is: 'deleted'; readonly condition?: string | undefined };
-
-export const KEPT: Fate = { is: 'kept' };
-export const DELETED: Fate = { is: 'deleted' };
-
 /** How a tool updates an object that exists. */
 export type Method =
   | { readonly is: 'apply' | 'skip' }

@@ -1,19 +1,14 @@
-// Turns an error into a warning where the repository does not decide it.
-import type {
-  PersistentVolume,
-  PersistentVolumeClaim,
-} from '../../../../core/api/generated/types.ts';
+// Turns an error into a warning where the repository does not decide it. What a cluster or a
+// deployer does belongs to the effect, and not here.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { imageNameOf } from '../../../catalog/plan/image.ts';
 import { operatedStoreOf } from '../../../catalog/plan/operated-store.ts';
 import { applicationOf, objectsOfKind } from '../application.ts';
-import { remediatesByUninstalling } from '../effect/flux.ts';
 import type { Finding } from '../finding.ts';
 import { identityOf, isBuiltIn, labelOf, listText } from '../object-names.ts';
 import { successionsOf } from '../successors.ts';
 import { manifestsOf, type Case } from './case.ts';
 import { asGenerated } from './generated-secrets.ts';
-import { isIgnoredByArgo } from './ignored-differences.ts';
 import { gapOf } from './pairs.ts';
 import { changesKnownValues } from './changed-values.ts';
 import { lineWithValue } from './places.ts';
@@ -73,40 +68,6 @@ const onValues: Doubt = (found) => {
   return isOfValues || lineWithValue(found) ? undefined : dependsOn(names);
 };
 
-const ignoredDifference: Doubt = ({ finding, fields, pair }) => {
-  const application = pair.next?.declaration;
-  const isIgnored =
-    finding.rule === 'upgrade-rejected' &&
-    fields.length > 0 &&
-    fields.every(({ field }) => isIgnoredByArgo(finding.object, field, application));
-  return isIgnored
-    ? 'But the Application ignores differences there, so Argo CD leaves the field as it is, and the change has no effect.'
-    : undefined;
-};
-
-const remediated: Doubt = ({ finding, fields, pair, change }) =>
-  finding.rule === 'upgrade-rejected' &&
-  fields.length > 0 &&
-  remediatesByUninstalling(pair.next?.declaration) &&
-  change.effect.outcomeOf(finding.object)?.action === 'replace'
-    ? 'Flux then uninstalls the release, and installs it again.'
-    : undefined;
-
-/** A PersistentVolume that is written by hand is retained by default. */
-const retainedVolume: Doubt = ({ finding: { rule, object }, change }) => {
-  if (rule !== 'pvc-deleted' || object.kind !== 'PersistentVolumeClaim') return undefined;
-  const { volumeName } = (object as PersistentVolumeClaim).spec ?? {};
-  const volume = objectsOfKind<PersistentVolume>(change.before, 'PersistentVolume').find((one) => {
-    const { name, namespace } = one.spec?.claimRef ?? {};
-    return (
-      nameOf(one) === volumeName || (name === nameOf(object) && namespace === namespaceOf(object))
-    );
-  });
-  return volume && (volume.spec?.persistentVolumeReclaimPolicy ?? 'Retain') === 'Retain'
-    ? `Here the data stays, because the PersistentVolume ${nameOf(volume)} is retained. A new PVC cannot bind it while it is released.`
-    : undefined;
-};
-
 /** Many applications bring their own Namespace, and take it along when they leave. */
 const ownNamespace: Doubt = ({ finding: { rule, object }, change, pair }) => {
   if (rule !== 'namespace-deleted') return undefined;
@@ -156,14 +117,4 @@ const inGap: Doubt = ({ finding, pair }) =>
     ? 'The part of the application that was not rendered may have it.'
     : undefined;
 
-const DOUBTS = [
-  inGap,
-  providedSecret,
-  unrelatedSuccessor,
-  onPlaceholder,
-  onValues,
-  ignoredDifference,
-  remediated,
-  retainedVolume,
-  ownNamespace,
-];
+const DOUBTS = [inGap, providedSecret, unrelatedSuccessor, onPlaceholder, onValues, ownNamespace];

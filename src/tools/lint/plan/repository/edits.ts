@@ -1,8 +1,8 @@
 // The fixes of a finding as edits to the repository, in the order in which to merge them.
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { markGroupOf, SYNC_OPTIONS } from '../../../owners/plan/deployers.ts';
 import { nounOf } from '../deletions.ts';
-import { RESOURCES_FINALIZER, SYNC_OPTIONS } from '../effect/argo-cd.ts';
-import { markGroupOf } from '../effect/flux.ts';
+import { RESOURCES_FINALIZER } from '../effect/argo-cd.ts';
 import { identityOf, labelOf, listText } from '../object-names.ts';
 import { HAS_DATA } from '../rules/upgrade-rejected.ts';
 import type { Case } from './case.ts';

@@ -1,10 +1,10 @@
 // Decides which objects the tools delete because of a commit. An application's declaration is an
 // object of its parent, so one deletion can lead to others.
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { type Fate } from '../../../owners/plan/deployers.ts';
 import { append, applicationOf } from '../application.ts';
 import { deletesApplications } from '../effect/argo-cd.ts';
 import { targetChangeOf, type TargetChange } from '../effect/flux.ts';
-import type { Fate } from '../effect/sync.ts';
 import { identityOf } from '../object-names.ts';
 import { upgradedObjects, type Pair } from './pairs.ts';
 import type { RenderedApplication } from './rendered-application.ts';

@@ -2,15 +2,17 @@
 // together.
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { HELM_KEEP, helmKeepsOnUpgrade } from '../../../owners/plan/deployers.ts';
 import { applicationOf, type Application } from '../application.ts';
 import { argoSync } from '../effect/argo-cd.ts';
 import type { ClusterModel } from '../effect/cluster-model.ts';
 import type { Deployer, Version } from '../effect/deployer.ts';
 import { fieldOf } from '../effect/fields.ts';
 import { fluxMethod, remediatesByUninstalling } from '../effect/flux.ts';
-import { HELM_KEEP, helmDeployer, helmKeepsOnUpgrade } from '../effect/helm.ts';
+import { helmDeployer } from '../effect/helm.ts';
 import { RECENT_HELM } from '../effect/helm-versions.ts';
 import { applyWithAnyTool } from '../effect/kubectl.ts';
+import type { Refusal } from '../effect/outcome.ts';
 import { syncObject } from '../effect/sync.ts';
 import { identityOf } from '../object-names.ts';
 import { isJudged, upgradedObjects, type Pair } from './pairs.ts';
@@ -61,9 +63,12 @@ export function repositoryDeployer(pairs: readonly Pair[], removals: Removals): 
             from: from.application,
             own: applicationOf(old?.objects ?? []),
           });
-        else if (isJudged(pair) && upgradeFails(cluster, pair, old, next)) {
-          const uninstalled = remediationOf(pair, next);
+        else if (isJudged(pair)) {
+          const rejected = rejectedInUpgrade(cluster, pair, old, next);
+          const uninstalled = rejected.length > 0 ? remediationOf(pair, next) : [];
           for (const removal of uninstalled) remove(cluster, removal);
+          for (const one of rejected)
+            if (!cluster.find(one.object)) cluster.overcome(one, REINSTALLED);
           if (uninstalled.length > 0) install(cluster, next);
         }
       }
@@ -74,6 +79,8 @@ export function repositoryDeployer(pairs: readonly Pair[], removals: Removals): 
     rollBack() {},
   };
 }
+
+const REINSTALLED = 'Flux then uninstalls the release, and installs it again.';
 
 /** An object is explained by its own deletion rather than by that of its Namespace. */
 const rankOf = ({ object }: Removal) =>
@@ -128,12 +135,12 @@ function sync(cluster: ClusterModel, next: RenderedApplication, { from, own }: A
 }
 
 /** Carries out the upgrade, without what it prunes. */
-function upgradeFails(
+function rejectedInUpgrade(
   cluster: ClusterModel,
   pair: Pair,
   old: RenderedApplication,
   next: RenderedApplication,
-): boolean {
+): Refusal[] {
   const refusals = cluster.refusals.length;
   if (engineOf(next) === 'helm') {
     const crds = next.chart?.crds ?? [];
@@ -149,7 +156,9 @@ function upgradeFails(
     const own = applicationOf(old.objects);
     sync(cluster, next, { from: own, own });
   }
-  return cluster.refusals.slice(refusals).some(({ is }) => is === 'immutable');
+  return cluster.refusals
+    .slice(refusals)
+    .filter(({ is }) => is === 'immutable' || is === 'cannot-expand');
 }
 
 /** Helm uninstalls the failed revision, so the marks in the new manifests count. */

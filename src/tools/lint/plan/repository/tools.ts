@@ -2,17 +2,19 @@
 import { hookEventsOf } from '../../../../core/api/helm-hooks.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import {
-  ARGO_CD,
   argoFateOnDeletion,
   argoFateOnPrune,
-  hasResourcesFinalizer,
-  prunesAutomatically,
-} from '../effect/argo-cd.ts';
+  DELETED,
+  fluxFate,
+  helmKeepsOnUninstall,
+  helmKeepsOnUpgrade,
+  KEPT,
+  type Fate,
+} from '../../../owners/plan/deployers.ts';
+import { ARGO_CD, hasResourcesFinalizer, prunesAutomatically } from '../effect/argo-cd.ts';
 import { fieldOf } from '../effect/fields.ts';
-import { deletesInventory, FLUX, fluxFate, fluxPrunes } from '../effect/flux.ts';
-import { helmKeepsOnUninstall, helmKeepsOnUpgrade } from '../effect/helm.ts';
+import { deletesInventory, FLUX, fluxPrunes } from '../effect/flux.ts';
 import { fateUnderAnyTool, kubectlDeployer } from '../effect/kubectl.ts';
-import { DELETED, KEPT, type Fate } from '../effect/sync.ts';
 import type { RenderedApplication } from './rendered-application.ts';
 
 /** Flux applies the objects of a Kustomization itself, and gives those of a HelmRelease to Helm. */

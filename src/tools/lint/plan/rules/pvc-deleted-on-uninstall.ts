@@ -1,8 +1,8 @@
 // Finds the PVCs that `helm uninstall` deletes.
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { helmKeepsOnUninstall } from '../../../owners/plan/deployers.ts';
 import { isHook, objectsOfKind } from '../application.ts';
 import type { Rule } from '../change.ts';
-import { helmKeepsOnUninstall } from '../effect/helm.ts';
 import type { Problem } from '../finding.ts';
 import { identityOf } from '../object-names.ts';
 

@@ -44,13 +44,26 @@ function recreatedHooks({ before, after, effect, renders }: Change): Outcome[] {
     .map((object) => ({ action: 'replace', object, cause: { is: 'hook' } }));
 }
 
+/** Empty unless the data of all these PVCs stays, and then a sentence that starts with a space. */
+function retentionText(outcomes: readonly Outcome[]): string {
+  const names = outcomes.flatMap(({ retained }) => (retained ? nameOf(retained) : []));
+  if (names.length < outcomes.length) return '';
+  const volumes =
+    names.length === 1
+      ? `PersistentVolume ${names[0]} is`
+      : `PersistentVolumes ${listText(names)} are`;
+  return ` Here the data stays, because the ${volumes} retained. A new PVC cannot bind a volume while it is released.`;
+}
+
 function deletedClaim(outcome: Outcome, change: Change): Problem {
-  const { object, cause } = outcome;
-  const message = `${deletionText(outcome, change)}, and with most storage classes also its data.`;
+  const { object, cause, retained } = outcome;
+  const message = retained
+    ? `${deletionText(outcome, change)}.${retentionText([outcome])}`
+    : `${deletionText(outcome, change)}, and with most storage classes also its data.`;
   // A hook that only other hooks use is their scratch space.
   const wasHook = isDeletedAsHook(change.applied.objects.get(identityOf(object)) ?? object);
   const isScratch = cause?.is === 'hook' && wasHook && usersOf(object, change.before).length === 0;
-  const severity = isScratch ? 'warning' : severityOf(outcome, change);
+  const severity = isScratch || retained ? 'warning' : severityOf(outcome, change);
   const owner = usersOf(object, change.after).find(
     ({ deletesClaims, disks }) =>
       deletesClaims && disks.some((one) => one.template && one.claims.includes(nameOf(object))),
@@ -65,14 +78,16 @@ function deletedByPolicy(old: Workload, outcomes: readonly Outcome[], change: Ch
   const claims = listText(outcomes.map(({ object }) => nameOf(object)));
   const ofSet = change.effect.outcomeOf(old.object);
   const cause = outcomes[0]?.cause;
+  const retention = retentionText(outcomes);
   if (cause?.is === 'scaled' || !ofSet) {
     const how = `Keep ${old.replicas} replicas, or set persistentVolumeClaimRetentionPolicy.whenScaled to Retain.`;
-    const message = `The upgrade removes members, and the retention policy (whenScaled: Delete) deletes ${claims} with them.`;
+    const message = `The upgrade removes members, and the retention policy (whenScaled: Delete) deletes ${claims} with them.${retention}`;
     const object = change.after.objects.get(identityOf(old.object)) ?? old.object;
-    return { severity: 'error', object, message, steps: [{ how }] };
+    return { severity: retention ? 'warning' : 'error', object, message, steps: [{ how }] };
   }
-  const message = `${deletionText(ofSet, change)}. Its retention policy (whenDeleted: Delete) deletes ${claims} with it.`;
-  const problem = { severity: severityOf(ofSet, change), object: old.object, message };
+  const message = `${deletionText(ofSet, change)}. Its retention policy (whenDeleted: Delete) deletes ${claims} with it.${retention}`;
+  const severity = retention ? 'warning' : severityOf(ofSet, change);
+  const problem = { severity, object: old.object, message };
   if (ofSet.cause?.is !== 'removed') return { ...problem, ...prevention(ofSet, change) };
   const how = 'Delete the set and its pods without the PVCs:';
   return { ...problem, steps: [{ how, commands: stopCommands(old) }], solved: {} };

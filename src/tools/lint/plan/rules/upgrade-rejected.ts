@@ -6,11 +6,12 @@ import type {
 import type { FieldChange } from '../../../../core/api/meta/changed-fields.ts';
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { compareQuantities, parseQuantity } from '../../../../core/api/meta/quantity.ts';
+import { expansionObstacle, type Storage } from '../../../owners/plan/storage.ts';
 import { isHook } from '../application.ts';
 import type { Change, Rule } from '../change.ts';
 import { deleteCommand, kubectlNear, stopCommands, stopEither } from '../commands.ts';
 import { refusedByDeployer, unrenderedUpgrade } from '../deployer-refusals.ts';
+import { hinderedGrowth, largerSize, type Growth } from '../effect/growth.ts';
 import {
   changesOnlyFreeFields,
   namesBoundVolume,
@@ -19,7 +20,7 @@ import {
   type Rejection,
   type Update,
 } from '../effect/merged-update.ts';
-import type { Outcome } from '../effect/outcome.ts';
+import type { Outcome, Refusal } from '../effect/outcome.ts';
 import type { Problem, Step } from '../finding.ts';
 import { identityOf, labelOf, listText } from '../object-names.ts';
 import { fieldsText, rejectedFields } from '../rejected-fields.ts';
@@ -37,20 +38,41 @@ export const upgradeRejected: Rule = (change) => {
     const versions = refused.has(identity) ? undefined : outcome?.versions;
     const update = versions && !changesOnlyFreeFields(versions) && updateOf(versions, rulesOf);
     if (!update) return [];
+    const growth = hinderedGrowth(versions, effect.storage);
     return (
+      (growth && rejectedGrowth(wanted, growth)) ??
       leftoverStrategy(wanted, update, change) ??
       namedClass(wanted, update, change) ??
       namedVolume(wanted, update) ??
       []
     );
   });
-  const refusals = effect.refusals.map((refusal) =>
-    refusal.is === 'immutable'
-      ? immutableChange(refusal.object, refusal.rejection, change)
-      : refusedByDeployer(refusal, change),
-  );
+  const refusals = effect.refusals.map((refusal): Problem => {
+    const problem = refusedChange(refusal, change);
+    if (refusal.sequel === undefined) return problem;
+    return { ...problem, severity: 'warning', message: `${problem.message} ${refusal.sequel}` };
+  });
   return [...refusals, ...doubts, ...unrenderedUpgrade(change.renders)];
 };
+
+function refusedChange(refusal: Refusal, change: Change): Problem {
+  if (refusal.is === 'immutable') return immutableChange(refusal.object, refusal.rejection, change);
+  if (refusal.is === 'cannot-expand') return rejectedGrowth(refusal.object, refusal);
+  return refusedByDeployer(refusal, change);
+}
+
+function rejectedGrowth(object: KubernetesObject, { size, obstacle }: Growth): Problem {
+  const { isCertain, reason } = obstacle;
+  const start = `The PVC grows from ${size.from} to ${size.to}, and Kubernetes rejects this upgrade`;
+  const keep = `keep the size ${size.from}, or copy the data to a new and larger PVC. Do not delete this one, because its data would be lost.`;
+  if (isCertain) {
+    const steps = [{ how: `Unless its storage class can be changed to allow expansion, ${keep}` }];
+    return { severity: 'error', object, message: `${start}. ${reason}`, fields: [size], steps };
+  }
+  const how = `Look at the column ALLOWVOLUMEEXPANSION of \`kubectl get storageclass\`. If the class is missing or has false there, ${keep}`;
+  const message = `${start} unless its storage class allows expansion. ${reason}`;
+  return { severity: 'warning', object, message, steps: [{ how }] };
+}
 
 function immutableChange(object: KubernetesObject, rejection: Rejection, change: Change): Problem {
   const fields = rejectedFields(object, rejection);
@@ -127,7 +149,7 @@ function namedVolume(object: PersistentVolumeClaim, { stored }: Update) {
 function wayThrough(
   object: KubernetesObject,
   fields: readonly FieldChange[],
-  { before, after }: Change,
+  { before, after, effect }: Change,
 ): Pick<Problem, 'steps' | 'solved'> {
   if (HAS_DATA.test(object.kind)) {
     const names = listText(fields.map(({ field }) => field));
@@ -142,7 +164,10 @@ function wayThrough(
       jsonEqual(old.selector, next.selector) && !needsNewPods(old, next, fields)
         ? [{ how, commands: [deleteCommand(object, '--cascade=orphan')] }]
         : [{ how, commands: stopEither(old, next) }];
-    return { steps: [...growthSteps(old, next), recreation(old, next, fields)], solved: { undo } };
+    return {
+      steps: [...growthSteps(old, next, effect.storage), recreation(old, next, fields)],
+      solved: { undo },
+    };
   }
   const how = `Delete the ${object.kind}, which is unavailable until the upgrade creates it again${old ? '. Its PVCs stay' : ''}:`;
   const commands = old ? stopEither(old, next) : [deleteCommand(object)];
@@ -181,15 +206,16 @@ function recreation(old: Workload, next: Workload, fields: readonly FieldChange[
 }
 
 /** A claim template applies only to PVCs that are created later. */
-function growthSteps(old: Workload, next: Workload): Step[] {
+function growthSteps(old: Workload, next: Workload, known: Storage): Step[] {
   return old.disks.flatMap(({ template, claims }): Step[] => {
     const wanted = next.disks.find(({ volume }) => template && volume === nameOf(template));
-    const [from, storage] = [template, wanted?.template].map(
-      (claim) => claim?.spec?.resources?.requests?.['storage'],
-    );
-    if (!from || !storage || compareQuantities(parseQuantity(storage), parseQuantity(from)) <= 0) {
-      return [];
+    const size = template && wanted?.template && largerSize(template, wanted.template);
+    if (!template || !size) return [];
+    const obstacle = expansionObstacle(template, known);
+    if (obstacle?.isCertain) {
+      return [{ how: `${listText(claims)} cannot grow to ${size.to}. ${obstacle.reason}` }];
     }
+    const storage = size.to;
     const patch = JSON.stringify({ spec: { resources: { requests: { storage } } } });
     const how = `Expand the existing PVCs to ${storage}, if their storage class allows it:`;
     return [{ how, commands: [kubectlNear(old.object, 'patch', 'pvc', ...claims, '-p', patch)] }];

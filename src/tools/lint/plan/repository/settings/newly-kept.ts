@@ -1,7 +1,7 @@
 // Finds the objects whose data a change protects. Later commits rely on that protection.
 import type { KubernetesObject } from '../../../../../core/api/meta/object.ts';
+import { fluxFate } from '../../../../owners/plan/deployers.ts';
 import { applicationOf } from '../../application.ts';
-import { fluxFate } from '../../effect/flux.ts';
 import { identityOf, labelOf, listText } from '../../object-names.ts';
 import type { RenderedApplication } from '../rendered-application.ts';
 import { engineOf, fateOnUninstall } from '../tools.ts';

@@ -1,6 +1,7 @@
 // Argo CD still tracks what an Application did not prune. Flux forgets it, and never deletes it.
 import type { KubernetesObject } from '../../../../../core/api/meta/object.ts';
-import { argoFateOnPrune, prunesAutomatically } from '../../effect/argo-cd.ts';
+import { argoFateOnPrune } from '../../../../owners/plan/deployers.ts';
+import { prunesAutomatically } from '../../effect/argo-cd.ts';
 import { changesOf } from '../places.ts';
 import type { SettingCheck } from './setting-check.ts';
 import { titleOf } from '../tools.ts';

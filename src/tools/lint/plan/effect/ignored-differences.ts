@@ -1,8 +1,8 @@
 // Reads the ignoreDifferences of an Argo CD Application.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { syncOptionsOf } from '../effect/argo-cd.ts';
-import { fieldOf, listAt, textsAt } from '../effect/fields.ts';
+import { syncOptionsOf } from '../../../owners/plan/deployers.ts';
 import { groupKindOf } from '../object-names.ts';
+import { fieldOf, listAt, textsAt } from './fields.ts';
 
 /** Stands for any item of a list. */
 const ITEM = '[]';

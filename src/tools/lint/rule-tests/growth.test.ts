@@ -1,0 +1,61 @@
+import { expect, test } from 'vitest';
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { annotated, claim, linesOf, set, unplaced } from '../manifests.fixture.ts';
+
+const found = linesOf('upgrade-rejected');
+const sized = (storage: string, spec: object) => ({
+  ...spec,
+  resources: { requests: { storage } },
+});
+const growing = (spec: object, others: KubernetesObject[] = [], later = others) =>
+  found({
+    previous: [claim('db', sized('1Gi', spec)), ...others],
+    current: [claim('db', sized('5Gi', spec)), ...later],
+  });
+const disk = (allowVolumeExpansion?: boolean) => ({
+  ...unplaced('storage.k8s.io/v1 StorageClass', 'disk'),
+  provisioner: 'disks.example',
+  ...(allowVolumeExpansion !== undefined && { allowVolumeExpansion }),
+});
+const ON_DISK = { storageClassName: 'disk' };
+
+test('a PVC cannot grow without a class that allows it', () => {
+  expect(growing(ON_DISK, [disk(false)])).toMatch(/^error: .*1Gi to 5Gi.*class disk does not/);
+  expect(growing(ON_DISK, [disk()])).toMatch(/^error: /);
+  expect(growing({ storageClassName: '' })).toMatch(/^error: .*no storage class/);
+});
+
+test('it can if the class allows that, even only from this upgrade on', () => {
+  expect(growing(ON_DISK, [disk(true)])).toBe('');
+  expect(growing(ON_DISK, [disk(false)], [disk(true)])).toBe('');
+  expect(growing({ ...ON_DISK, volumeName: 'nas' }, [disk(true)])).toBe('');
+});
+
+test('a class that the manifests lack gives a warning only if it is likely to be fixed', () => {
+  expect(growing(ON_DISK)).toBe('');
+  expect(growing({ storageClassName: 'local-path' })).toMatch(/^warning: .*local-path usually/);
+  expect(growing({ ...ON_DISK, volumeName: 'nas' })).toMatch(/^warning: .*static volume nas/);
+  expect(growing({})).toMatch(/^warning: .*default storage class/);
+});
+
+test('the default class of the manifests decides for a PVC that names none, but proves nothing', () => {
+  const asDefault = (one: KubernetesObject) =>
+    annotated(one, { 'storageclass.kubernetes.io/is-default-class': 'true' });
+  expect(growing({}, [asDefault(disk(true))])).toBe('');
+  expect(growing({}, [asDefault(disk(false))])).toMatch(/^warning: .*class disk does not/);
+});
+
+test('the same size in other units is no growth', () => {
+  const of = (size: string) => [claim('db', sized(size, ON_DISK)), disk(false)];
+  expect(found({ previous: of('1Gi'), current: of('1024Mi') })).toBe('');
+});
+
+test('the steps for a larger claim template do not expand PVCs that cannot grow', () => {
+  const of = (size: string, allows: boolean) => {
+    const spec = sized(size, { ...ON_DISK, accessModes: ['ReadWriteOnce'] });
+    const volumeClaimTemplates = [{ metadata: { name: 'data' }, spec }];
+    return [set('db', { spec: { volumeClaimTemplates } }), disk(allows)];
+  };
+  expect(found({ previous: of('1Gi', true), current: of('5Gi', true) })).toMatch(/patch pvc/);
+  expect(found({ previous: of('1Gi', false), current: of('5Gi', false) })).not.toMatch(/patch/);
+});
