@@ -16,7 +16,7 @@ import { textTable } from './text-table.ts';
 import { untilInterrupted, warn } from './until-interrupted.ts';
 
 interface AuditFlags extends ClusterOptions {
-  readonly maxAge: number;
+  readonly maxAge?: number;
   readonly all?: boolean;
   readonly output: 'text' | 'json' | 'markdown' | 'sarif';
 }

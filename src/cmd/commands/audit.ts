@@ -1,7 +1,7 @@
 // Declares the options of `ordinal audit`.
 import { Command, Option } from 'commander';
 import { MAX_AGE_HOURS } from '../../tools/audit/plan/max-age.ts';
-import { durationOption, KUBECONFIG_HELP, nonEmpty } from '../options.ts';
+import { duration, KUBECONFIG_HELP, nonEmpty } from '../options.ts';
 
 export function auditCommand(): Command {
   return new Command('audit')
@@ -10,7 +10,11 @@ export function auditCommand(): Command {
     .option('--context <name>', 'kubeconfig context to use (default: the current context)')
     .option('-n, --namespace <name>', 'examine only this namespace (default: all)', nonEmpty)
     .addOption(new Option('-A, --all-namespaces').hideHelp().conflicts('namespace'))
-    .addOption(durationOption('--max-age', 'how old the last backup may be', `${MAX_AGE_HOURS}h`))
+    .option(
+      '--max-age <duration>',
+      `how old the last backup may be (default: as its schedule allows, or else ${MAX_AGE_HOURS}h)`,
+      duration,
+    )
     .option(
       '--config <file>',
       'a file with options and accepted findings (default: .ordinal.yaml, if it exists)',

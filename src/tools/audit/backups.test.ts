@@ -204,18 +204,18 @@ describe('a ReplicationSource whose run took from 3 to 2 hours ago', () => {
       edited(source, { 'spec.sourcePVC': 9, 'spec.paused': 1 }),
       /^found/,
     ],
-    ['its PVC was set later', edited(source, { 'spec.sourcePVC': 1 }), /^unknown error.*changed/],
-    ['its PVC was set during it', edited(source, { 'spec.sourcePVC': 2.5 }), /^unknown error/],
-    ['an edit has left no record', edited(source, {}), /^unknown error/],
+    ['its PVC was set later', edited(source, { 'spec.sourcePVC': 1 }), /^unknown warning.*changed/],
+    ['its PVC was set during it', edited(source, { 'spec.sourcePVC': 2.5 }), /^unknown warning/],
+    ['an edit has left no record', edited(source, {}), /^unknown warning/],
     [
       'it got its repository later',
       edited(changed(source, { restic: { repository: 'r' } }), {
         'spec.sourcePVC': 9,
         'spec.restic.repository': 1,
       }),
-      /^unknown error/,
+      /^unknown warning/,
     ],
-    ['it is external', changed(source, { external: {} }), /^unknown error.*external/],
+    ['it is external', changed(source, { external: {} }), /^unknown warning.*external/],
   ])('if %s', (_, one, expected) => {
     expect(verdict([...DATABASE, one])).toMatch(expected);
   });
@@ -236,7 +236,7 @@ test('a backup lacks a PVC that got its volume only afterwards', () => {
 test('a repository of K8up in a folder may be on the same disks', () => {
   const stored = (repository: string) =>
     verdict([...DATABASE, changed(k8up('/data/data-db-0'), { repository })]);
-  expect(stored('/backups')).toMatch(/^unknown error.*folder/);
+  expect(stored('/backups')).toMatch(/^unknown warning.*folder/);
   expect(stored('s3:https://s3.example.com/b')).toBe('found');
 });
 

@@ -14,6 +14,7 @@ interface Options {
   usage?: Record<string, Usage>;
   unread?: string[];
   accepted?: AuditAcceptance[];
+  maxAgeMs?: number;
 }
 
 /** `type` is as in `velero.io/v1 Backup`. */
@@ -75,17 +76,17 @@ export const DATABASE = [set(), member(0), claim('data-db-0'), persistent('data-
 
 export function audit(
   objects: KubernetesObject[],
-  { usage = {}, unread = [], accepted = [] }: Options = {},
+  { usage = {}, unread = [], accepted = [], maxAgeMs }: Options = {},
 ) {
   const lists = new Map<string, KubernetesObject[]>([['cronjobs.batch', []]]);
   for (const one of objects) {
-    const plural = `${one.kind.toLowerCase()}s`.replace(/sss$/, 'sses');
+    const plural = `${one.kind.toLowerCase()}s`.replace(/(ss|ch)s$/, '$1es');
     const resource = [plural, ...one.apiVersion.split('/').slice(0, -1)].join('.');
     lists.set(resource, [...(lists.get(resource) ?? []), one]);
   }
   const gaps = unread.map((resource: string) => ({ resource, reason: 'refused' }));
   const inventory = { objects: lists, usage: new Map(Object.entries(usage)), gaps };
-  const judgement = judgeCluster(inventory, { nowMs: NOW_MS, maxAgeMs: 26 * HOUR_MS, accepted });
+  const judgement = judgeCluster(inventory, { nowMs: NOW_MS, maxAgeMs, accepted });
   return writeReport(judgement, {
     acceptedGaps: new Map(),
     write: ({ how, commands }) => ({

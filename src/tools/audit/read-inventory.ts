@@ -6,14 +6,16 @@ import { ignoring, isForbidden } from '../../core/api/meta/status-error.ts';
 import { SCRATCH_LABEL } from '../../core/api/ordinal/restore-marks.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { builtinResources, namespaces, persistentVolumeClaims } from '../../core/api/resources.ts';
-import { cronJobs, daemonSets, jobs } from '../../core/api/other-resources.ts';
+import { cronJobs, daemonSets, ingresses, jobs } from '../../core/api/other-resources.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import { discoverKinds } from '../../core/client/served-kinds.ts';
 import { readUnfinished } from '../backup/unfinished/read-unfinished.ts';
+import { operatorLinksOf } from '../catalog/plan/operated-volumes.ts';
 import { BACKUP_SOURCES } from './plan/backups/find-backups.ts';
 import { RULE_RESOURCES, type Gap, type Inventory } from './plan/inventory.ts';
+import { groupOfReference, isCustom } from './plan/operators.ts';
 import { gapOf, readUsage, type Reading } from './read-usage.ts';
 
 export interface Scope {
@@ -28,13 +30,18 @@ const WANTED = new Set([
   ...RULE_RESOURCES,
   ...BACKUP_SOURCES.flatMap(({ resources }) => resources),
 ]);
-const CENTRAL = new Set(BACKUP_SOURCES.flatMap((one) => (one.isCentral ? one.resources : [])));
-const BUILT_IN = [...builtinResources, cronJobs, daemonSets, jobs];
+const BUILT_IN = [...builtinResources, cronJobs, daemonSets, ingresses, jobs];
 
 const fullName = ({ resource, group }: ResourceDefinition) =>
   group === '' ? resource : `${resource}.${group}`;
 
+const groupIn = (version: string) => version.split('/')[0] ?? '';
 const groupOf = (resource: string) => resource.slice(resource.indexOf('.') + 1);
+
+/** These are in the namespace of their tool. */
+const CENTRAL_GROUPS = new Set(
+  BACKUP_SOURCES.flatMap((one) => (one.isCentral ? one.resources.map(groupOf) : [])),
+);
 
 /** Throws if the namespace does not exist, or if its PVCs cannot be listed. */
 export async function readInventory(scope: Scope, reading: Reading): Promise<Inventory> {
@@ -55,29 +62,36 @@ export async function readInventory(scope: Scope, reading: Reading): Promise<Inv
   const read = async (kind: ResourceDefinition) => {
     const name = fullName(kind);
     try {
-      objects.set(name, await list(kind, CENTRAL.has(name) ? undefined : namespace));
+      objects.set(name, await list(kind, CENTRAL_GROUPS.has(kind.group) ? undefined : namespace));
     } catch (error) {
       signal.throwIfAborted();
       gaps.push(gapOf(name, error));
     }
   };
-  const builtIn = new Map(BUILT_IN.map((kind) => [fullName(kind), kind]));
-  const custom = [...WANTED].filter((name) => !builtIn.has(name));
+  const readAll = async (names: ReadonlySet<string>) => {
+    const builtIn = new Map(BUILT_IN.map((kind) => [fullName(kind), kind]));
+    const custom = [...names].filter((name) => !builtIn.has(name));
+    await Promise.all([
+      ...[...builtIn].filter(([name]) => names.has(name)).map(([, kind]) => read(kind)),
+      servedKinds(client, custom, gaps).then((kinds) => Promise.all(kinds.map(read))),
+    ]);
+  };
   const [claims, scratch] = await Promise.all([
     list(persistentVolumeClaims, namespace).catch((error: unknown) => {
       throw namespace !== scope.namespace && isForbidden(error) ? needsNamespace(error) : error;
     }),
     // Without them, the copies in these namespaces are reported like any other data.
     scratchNamespaces(namespace, reading).catch(() => []),
-    ...[...builtIn].filter(([name]) => WANTED.has(name)).map(([, kind]) => read(kind)),
-    servedKinds(client, custom, gaps).then((kinds) => Promise.all(kinds.map(read))),
+    readAll(WANTED),
   ]);
   objects.set(CLAIMS, claims).set('namespaces', scratch);
   const found = { objects, gaps, namespace, usage: new Map() };
   const further = new Set(BACKUP_SOURCES.flatMap((one) => one.furtherResources?.(found) ?? []));
   const [{ usage, gap }] = await Promise.all([
     readUsage((objects.get('pods') ?? []) as Pod[], reading),
-    ...[...builtIn].filter(([name]) => further.has(name)).map(([, kind]) => read(kind)),
+    readAll(further).then(() =>
+      readOwners(objects, { client, list: (kind) => list(kind, namespace) }),
+    ),
   ]);
   const all = [...gaps, ...(gap ? [gap] : [])];
   return {
@@ -121,8 +135,8 @@ async function scratchNamespaces(name: string | undefined, { client, signal }: R
 }
 
 async function servedKinds(client: Client, wanted: readonly string[], gaps: Gap[]) {
+  if (wanted.length === 0) return [];
   const groups = new Set(wanted.map(groupOf));
-  const groupIn = (version: string) => version.split('/')[0] ?? '';
   const { kinds, failures } = await discoverKinds(client, (one) => groups.has(groupIn(one)));
   const served = kinds.flatMap(([best]) => (best && wanted.includes(fullName(best)) ? best : []));
   for (const resource of wanted.filter((name) => !served.some((one) => fullName(one) === name))) {
@@ -130,4 +144,39 @@ async function servedKinds(client: Client, wanted: readonly string[], gaps: Gap[
     if (failure) gaps.push({ resource, reason: errorMessage(failure[1]) });
   }
   return served;
+}
+
+/** The object of an operator may belong to another one, and that one to a third. */
+const OWNER_DEPTH_MAX = 3;
+
+interface Lister {
+  readonly client: Client;
+  readonly list: (kind: ResourceDefinition) => Promise<KubernetesObject[]>;
+}
+
+/**
+ * Adds the custom resources to which PVCs and sets belong. One that cannot be read is no gap: it
+ * is still named as what deletes the data, only without its own deployer.
+ */
+async function readOwners(objects: Map<string, KubernetesObject[]>, { client, list }: Lister) {
+  let owned = [CLAIMS, 'statefulsets.apps'].flatMap((name) => objects.get(name) ?? []);
+  const ofCatalog = owned.flatMap(operatorLinksOf).map(({ of }) => `${of.group}/${of.kind}`);
+  const seen = new Set<string>();
+  for (let depth = 0; depth < OWNER_DEPTH_MAX; depth++) {
+    const references = owned.flatMap(({ metadata }) => metadata.ownerReferences ?? []);
+    const types = references.filter(isCustom).map((one) => `${groupOfReference(one)}/${one.kind}`);
+    const wanted = new Set([...ofCatalog, ...types].filter((type) => !seen.has(type)));
+    if (wanted.size === 0) return;
+    for (const type of wanted) seen.add(type);
+    const groups = new Set([...wanted].map(groupIn));
+    const { kinds } = await discoverKinds(client, (version) => groups.has(groupIn(version)));
+    const lists = kinds
+      .flatMap(([best]) => (best && wanted.has(`${best.group}/${best.kind}`) ? best : []))
+      .map(async (kind) => {
+        const items = objects.get(fullName(kind)) ?? (await list(kind).catch(() => undefined));
+        if (items) objects.set(fullName(kind), items);
+        return items ?? [];
+      });
+    owned = (await Promise.all(lists)).flat();
+  }
 }

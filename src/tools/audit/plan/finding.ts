@@ -2,7 +2,9 @@
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { RULES, type Problem, type RuleName } from '../../lint/plan/finding.ts';
 import { TRAITS } from '../../lint/plan/rule-traits.ts';
+import type { Deleters } from '../../owners/plan/deleters.ts';
 import type { Backups, Search } from './backups/find-backups.ts';
+import type { Holding } from './content.ts';
 import type { Store } from './databases.ts';
 import type { Inventory } from './inventory.ts';
 import type { Volume } from './volume.ts';
@@ -10,7 +12,7 @@ import type { Volume } from './volume.ts';
 export const OWN_RULES = {
   'restore-unfinished': 'A restore is running or was interrupted.',
   'pvc-terminating': 'A deleted PVC exists only as long as a pod holds it.',
-  'no-backup': "No successful backup of a volume's data was found.",
+  'no-backup': "No usable backup of a volume's data was found, or none could be confirmed.",
   'backup-too-old': 'The last successful backup is older than the limit.',
   'backup-suspended': 'The schedule that took the recent backups is suspended.',
   'backup-beside-data': 'Deleting a namespace deletes both the data and its backups.',
@@ -38,9 +40,9 @@ export const AUDIT_RULES: Readonly<Record<string, string>> = {
   ),
 };
 
-export interface AuditedVolume extends Volume {
+export interface AuditedVolume extends Volume, Holding {
   readonly backups: Backups;
-  readonly deleters: readonly string[];
+  readonly deleters: Deleters;
   /** For an ephemeral volume, the workload whose database has files on it. */
   readonly ephemeralStore: KubernetesObject | undefined;
 }
@@ -53,13 +55,18 @@ export interface Facts {
   readonly stores: readonly Store[];
   readonly search: Search;
   readonly nowMs: number;
-  readonly maxAgeMs: number;
+  /** Absent: the schedule of each backup decides. */
+  readonly maxAgeMs?: number | undefined;
 }
 
 export interface AuditFinding extends Pick<Problem, 'severity' | 'object' | 'message' | 'steps'> {
   readonly rule: AuditRuleName;
   /** Accepting the finding for one of these counts too: the PVCs of a set come and go. */
   readonly related?: readonly KubernetesObject[];
+  /** It is about data that can usually be lost. Such findings become one. */
+  readonly isOfExpendable?: boolean;
+  /** The further objects that it is about. */
+  readonly others?: readonly KubernetesObject[];
   /** Why the user accepts it. */
   readonly accepted?: string;
 }

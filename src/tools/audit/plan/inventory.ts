@@ -2,6 +2,7 @@
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { Usage } from '../../../core/api/storage/volume-usage.ts';
 import type { UnfinishedRestore } from '../../backup/plan/unfinished-restore.ts';
+import { fieldOf, listAt } from '../../lint/plan/effect/fields.ts';
 
 export interface Gap {
   /** As in RBAC: `persistentvolumes`, `backups.velero.io` or `nodes/proxy`. */
@@ -63,3 +64,9 @@ export function timeOf(value: unknown): number | undefined {
 
 export const createdMsOf = ({ metadata }: KubernetesObject) =>
   timeOf(metadata.creationTimestamp) ?? 0;
+
+/** Of a custom resource, which nothing has validated. */
+export const conditionOf = (object: KubernetesObject | undefined, type: string) =>
+  listAt(object, 'status.conditions').find((one) => fieldOf(one, 'type') === type) as
+    | Readonly<Partial<Record<'status' | 'reason' | 'lastTransitionTime', unknown>>>
+    | undefined;

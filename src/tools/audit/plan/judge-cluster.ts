@@ -1,9 +1,10 @@
 // Applies all rules to what was read, and marks the findings that the user has accepted.
 import { keyOf } from '../../../core/api/meta/object.ts';
 import { ACCEPT_ANNOTATION, isAbout, type Target } from '../../lint/plan/acceptance.ts';
+import { deletersOf } from '../../owners/plan/deleters.ts';
 import { backupFinder, searchOf } from './backups/find-backups.ts';
+import { holdingFinder } from './content.ts';
 import { ephemeralStoreFinder, manifestsOf, storesIn } from './databases.ts';
-import { deletersOf } from './deleters.ts';
 import {
   AUDIT_RULES,
   type AuditFinding,
@@ -12,7 +13,8 @@ import {
   type OwnRuleName,
 } from './finding.ts';
 import type { Inventory } from './inventory.ts';
-import { backups } from './rules/backups.ts';
+import { objectFinder } from './operators.ts';
+import { backups, withExpendableFolded } from './rules/backups.ts';
 import { filesOnNodes, persistenceOff } from './rules/databases.ts';
 import { deletedOnUninstall, terminatingClaims } from './rules/deletions.ts';
 import { backupsBesideData, suspendedBackups } from './rules/fragile-backups.ts';
@@ -57,27 +59,42 @@ const ORDER = Object.keys(AUDIT_RULES);
 
 export function judgeCluster(inventory: Inventory, criteria: Criteria): Judgement {
   const joined = volumesOf(inventory);
-  const backupsOf = backupFinder(inventory, joined, criteria.nowMs);
+  const backupsOf = backupFinder(inventory, joined, criteria);
+  const [holdingOf, find] = [holdingFinder(joined), objectFinder(inventory)];
   const manifests = manifestsOf(inventory, joined);
   const stores = storesIn(manifests);
   const ephemeralStoreOf = ephemeralStoreFinder(stores);
   const volumes = joined.map((volume) => ({
     ...volume,
+    ...holdingOf(volume),
     backups: backupsOf(volume),
-    deleters: deletersOf(volume),
+    deleters: deletersOf(volume, find),
     ephemeralStore: ephemeralStoreOf(volume),
   }));
   const facts = { ...criteria, inventory, volumes, manifests, stores, search: searchOf(inventory) };
   const reasonInScratch = scratchAcceptor(facts);
-  const rank = ({ severity, rule }: AuditFinding) =>
-    (severity === 'error' ? 0 : ORDER.length) + ORDER.indexOf(rule);
+  const rank = ranker(facts);
   const findings = RULES.flatMap((rule) => rule(facts))
     .map((finding): AuditFinding => {
       const accepted = reasonOfUser(finding, criteria.accepted) ?? reasonInScratch(finding);
       return accepted === undefined ? finding : { ...finding, accepted };
     })
     .sort((a, b) => rank(a) - rank(b) || (keyOf(a.object) < keyOf(b.object) ? -1 : 1));
-  return { facts, findings };
+  return { facts, findings: withExpendableFolded(findings) };
+}
+
+/** By severity and rule. Within a rule, databases come first, and what is expendable last. */
+function ranker({ volumes, stores }: Facts): (finding: AuditFinding) => number {
+  const databases = new Set([
+    ...volumes.flatMap(({ claim, content }) => (content === 'database' ? claim : [])),
+    ...stores.map(({ workload }) => workload.object),
+  ]);
+  return ({ severity, rule, object, isOfExpendable }) => {
+    // An old backup of a database is worse than none of other files.
+    const place = ORDER.indexOf(rule === 'backup-too-old' ? 'no-backup' : rule);
+    const content = databases.has(object) ? 0 : isOfExpendable ? 2 : 1;
+    return ((severity === 'error' ? 0 : ORDER.length) + place) * 3 + content;
+  };
 }
 
 function reasonOfUser(finding: AuditFinding, entries: readonly AuditAcceptance[]) {

@@ -17,6 +17,7 @@ import { append } from '../../lint/plan/application.ts';
 import { labelOf } from '../../lint/plan/object-names.ts';
 import { podsOf } from '../../lint/plan/workload.ts';
 import { createdMsOf, listOf, WORKLOAD_RESOURCES, type Inventory } from './inventory.ts';
+import { operatorFinder, type Operated } from './operators.ts';
 
 export interface Volume {
   readonly claim: PersistentVolumeClaim;
@@ -28,6 +29,8 @@ export interface Volume {
   readonly workloads: readonly KubernetesObject[];
   /** The set from whose template it comes, also after a scale-down. */
   readonly set: KubernetesObject | undefined;
+  /** The databases of operators that its marks name. */
+  readonly operators: readonly Operated[];
   readonly usage: Usage | undefined;
 }
 
@@ -48,6 +51,7 @@ export function volumesOf(inventory: Inventory): Volume[] {
     for (const name of claimNamesOf(pod)) append(pods, `${namespaceOf(pod)}/${name}`, pod);
   }
   const { workloads, sets } = referencesIn(inventory);
+  const operatorsOf = operatorFinder(inventory);
   return listOf<PersistentVolumeClaim>(inventory, 'persistentvolumeclaims').map((claim) => {
     const key = keyOf(claim);
     const { object: set, replicas } = sets.get(/^(.*)-\d+$/.exec(key)?.[1] ?? '') ?? {};
@@ -58,6 +62,7 @@ export function volumesOf(inventory: Inventory): Volume[] {
       // A set without replicas is stopped, and will need all its PVCs again.
       workloads: workloads.get(key) ?? (set && replicas === 0 ? [set] : []),
       set,
+      operators: operatorsOf(claim, set),
       usage: inventory.usage.get(key),
     };
   });

@@ -1,4 +1,5 @@
 // The result of an audit, as people and programs get it.
+import type { Content } from '../../catalog/plan/contents.ts';
 import type { Gap } from '../plan/inventory.ts';
 import type { WrittenFinding } from '../../lint/report/report.ts';
 import type { Search } from '../plan/backups/find-backups.ts';
@@ -23,13 +24,20 @@ export interface VolumeRow {
   readonly sharesFileSystem?: true;
   readonly reclaimPolicy: string | null;
   readonly backup: 'found' | 'not-found' | 'unknown' | 'not-needed';
+  /** It has backups that are known to be unusable, and no others. */
+  readonly hasUnusableBackup?: true;
+  /** What it holds, if its server or its name tells. */
+  readonly content?: Content;
   readonly lastBackup: { readonly by: string; readonly time: string } | null;
   readonly deletedBy: readonly string[];
   /** The rules of the open findings about it or its workloads. */
   readonly findings: readonly AuditRuleName[];
 }
 
-export type Finding = WrittenFinding<AuditRuleName>;
+export interface Finding extends WrittenFinding<AuditRuleName> {
+  /** The further objects of a finding that stands for several. */
+  readonly others?: readonly { readonly object: string; readonly namespace: string }[];
+}
 
 export interface AuditReport {
   readonly findings: readonly Finding[];

@@ -31,6 +31,7 @@ export interface Limits {
   readonly rows: number;
   /** Rows without a finding are shown only up to this length of the table. */
   readonly soundRows: number;
+  /** For warnings. There may be as many errors of a rule as rows. */
   readonly groupsOfRule: number;
   /** How to see the rest. */
   readonly hint: string;
@@ -56,8 +57,10 @@ export function viewOf(report: AuditReport, limits?: Limits): AuditView {
       !limits || index < (findings.length > 0 ? limits.rows : limits.soundRows),
   );
   const ofRules = groupsByRule(report.findings, limits ? listText : (names) => names.join(', '));
-  const groups = ofRules.flatMap((all) => all.slice(0, limits?.groupsOfRule));
-  const hidden = ofRules.flatMap((all) => all.slice(limits?.groupsOfRule ?? all.length));
+  const shownOf = (all: readonly FindingGroup[]) =>
+    (all[0]?.severity === 'error' ? limits?.rows : limits?.groupsOfRule) ?? all.length;
+  const groups = ofRules.flatMap((all) => all.slice(0, shownOf(all)));
+  const hidden = ofRules.flatMap((all) => all.slice(shownOf(all)));
   const left = [
     rows.length < volumes.length && counted(volumes.length - rows.length, 'more volume'),
     hidden.length > 0 &&
@@ -95,10 +98,18 @@ function cellsOf(row: VolumeRow, { examined }: AuditReport): string[] {
     hasFewInodes ? `${inodesPercent}% of inodes` : bytes,
     backup === 'found'
       ? `${age(lastBackup?.time, Date.parse(examined.time))} ago, ${lastBackup?.by}`
-      : BACKUP_TEXTS[backup],
+      : missingText(row, backup),
     reclaimPolicy ?? (isUnknown ? 'unknown' : '-'),
     deletedBy.join(', ') || (isUnknown ? 'unknown' : '-'),
   ];
+}
+
+function missingText(row: VolumeRow, backup: keyof typeof BACKUP_TEXTS): string {
+  if (backup === 'not-needed') return BACKUP_TEXTS[backup];
+  if (row.content !== undefined && row.content !== 'database') {
+    return `${backup === 'unknown' ? backup : 'none'} (${row.content})`;
+  }
+  return row.hasUnusableBackup ? 'unusable' : BACKUP_TEXTS[backup];
 }
 
 /** Findings that say the same become one, with the commands of all. */
@@ -116,16 +127,21 @@ function groupsByRule(findings: readonly Finding[], list: typeof listText): Find
       commands: [...new Set(all.flatMap((one) => one.steps[index]?.commands ?? []))],
     }));
     const group = { rule, severity, message, objects: objectsText(all, list), steps: merged };
-    append(byRule, `${severity} ${rule}`, group);
+    // A finding that stands for many is never left out.
+    append(byRule, `${severity} ${rule} ${all.some(({ others }) => others)}`, group);
   }
   return [...byRule.values()];
 }
 
 function objectsText(findings: readonly Finding[], list = listText): string {
-  const names = findings.map(({ object }) =>
+  const all = findings.flatMap((one) => [one, ...(one.others ?? [])]);
+  const names = all.map(({ object }) =>
     object.replace(/^persistentvolumeclaim\//, 'pvc/').replace(/^persistentvolume\//, 'pv/'),
   );
-  const namespace = findings[0]?.namespace;
+  const namespace = all[0]?.namespace;
+  if (all.some((one) => one.namespace !== namespace)) {
+    return list(names.map((name, index) => `${name} in ${all[index]?.namespace}`));
+  }
   return `${list(names)}${namespace === undefined ? '' : ` in ${namespace}`}`;
 }
 

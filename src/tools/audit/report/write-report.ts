@@ -16,8 +16,8 @@ import { append } from '../../lint/plan/application.ts';
 import type { Command } from '../../lint/plan/finding.ts';
 import { identityOf, labelOf } from '../../lint/plan/object-names.ts';
 import type { WrittenStep } from '../../lint/report/report.ts';
+import { nodeLoss } from '../../owners/plan/deleters.ts';
 import { hostDirectoriesOf, type HostDirectory } from '../plan/databases.ts';
-import { nodeLoss } from '../plan/deleters.ts';
 import type { AuditedVolume, AuditFinding, Facts } from '../plan/finding.ts';
 import { objectsOf, WORKLOAD_RESOURCES } from '../plan/inventory.ts';
 import type { Judgement } from '../plan/judge-cluster.ts';
@@ -49,7 +49,12 @@ export function writeReport({ facts, findings }: Judgement, writing: Writing): A
     const fix = steps.flatMap(({ how, commands }) => [how, ...commands]).join('\n');
     const namespace = namespaceOf(object);
     const place = namespace === '' ? {} : { namespace };
-    return { rule, severity, object: labelOf(object), ...place, message, fix, steps };
+    const others = (finding.others ?? []).map((one) => ({
+      object: labelOf(one),
+      namespace: namespaceOf(one),
+    }));
+    const more = others.length > 0 && { others };
+    return { rule, severity, object: labelOf(object), ...place, ...more, message, fix, steps };
   };
   return {
     findings: open.map(writeFinding),
@@ -73,7 +78,9 @@ export function writeReport({ facts, findings }: Judgement, writing: Writing): A
 
 function rowsOf(facts: Facts, open: readonly AuditFinding[]): VolumeRow[] {
   const positions = new Map<string, number[]>();
-  for (const [index, { object }] of open.entries()) append(positions, identityOf(object), index);
+  for (const [index, { object, others = [] }] of open.entries()) {
+    for (const one of [object, ...others]) append(positions, identityOf(one), index);
+  }
   const ranked = (row: Omit<VolumeRow, 'findings'>, objects: readonly KubernetesObject[]) => {
     const own = objects
       .flatMap((one) => positions.get(identityOf(one)) ?? [])
@@ -102,7 +109,9 @@ function claimRow(volume: AuditedVolume, { search }: Facts): Omit<VolumeRow, 'fi
   const isShared = sharesFileSystem(claim, volume.usage);
   const { bytes = null, inodes = null } = percentagesOf(isShared ? {} : volume.usage);
   const { last } = backups;
-  const missing = search.unreadable.length > 0 || backups.proof ? 'unknown' : 'not-found';
+  const isUnusable = !last && backups.repairs.length > 0;
+  const isUnknown = search.unreadable.length > 0 || backups.proof !== undefined;
+  const missing = isUnknown && !isUnusable ? 'unknown' : 'not-found';
   const withoutBackup = needsBackup(volume) || volume.ephemeralStore ? missing : 'not-needed';
   return {
     object: `pvc/${nameOf(claim)}`,
@@ -115,8 +124,10 @@ function claimRow(volume: AuditedVolume, { search }: Facts): Omit<VolumeRow, 'fi
     ...(isShared && { sharesFileSystem: true }),
     reclaimPolicy: persistent?.spec?.persistentVolumeReclaimPolicy ?? null,
     backup: last ? 'found' : withoutBackup,
+    ...(isUnusable && { hasUnusableBackup: true }),
+    ...(volume.content && { content: volume.content }),
     lastBackup: last ? { by: last.by, time: new Date(last.atMs).toISOString() } : null,
-    deletedBy: deleters,
+    deletedBy: deleters.events,
   };
 }
 

@@ -1,6 +1,5 @@
 // One audit of the cluster, as `ordinal audit` shows it. The page opens it again to repeat it.
 import { auditCluster } from '../../audit/audit-cluster.ts';
-import { MAX_AGE_HOURS } from '../../audit/plan/max-age.ts';
 import { viewOf } from '../../audit/report/view.ts';
 import type { Clock } from '../../../core/base/clock.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
@@ -31,7 +30,6 @@ export const auditTopic = ({
     const options = {
       namespace: isOneNamespace ? cluster.namespace : namespace || undefined,
       ownNamespace: cluster.namespace,
-      maxAgeMs: MAX_AGE_HOURS * 3_600_000,
       accepted: [],
       acceptedGaps: new Map<string, string>(),
       write,

@@ -35,3 +35,16 @@ test.for<[object, string[]]>([
   );
   expect(titles).toEqual(expected);
 });
+
+test('a PVC without an owner may belong to the database that its labels name', () => {
+  const marksOf = (labels: Record<string, string>) =>
+    ownerMarksOf({
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      metadata: { namespace: 'shop', labels },
+    });
+  expect(marksOf({ application: 'spilo', 'cluster-name': 'db' })).toMatchObject([
+    { tool: 'operator', kind: 'postgresql', name: 'db', isGuess: true },
+  ]);
+  expect(marksOf({ 'cluster-name': 'db' })).toEqual([]);
+});

@@ -1,5 +1,6 @@
 // Reads from an object's labels, annotations and owner references who else keeps it as it is.
 import { controllerOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { isDetached, operatorLinksOf } from '../../catalog/plan/operated-volumes.ts';
 import { FLUX_KINDS } from './deployers.ts';
 
 export interface OwnerMark {
@@ -19,9 +20,12 @@ const ARGO_CD = { tool: 'Argo CD', group: 'argoproj.io', kind: 'Application' };
 const NAME = /^[a-z0-9][a-z0-9.-]{0,252}$/;
 
 export function ownerMarksOf(object: KubernetesObject): OwnerMark[] {
-  return [...fluxMarks(object), ...argoMarks(object), ...operatorMarks(object)].filter(
-    ({ name, namespace }) => NAME.test(name) && NAME.test(namespace ?? name),
-  );
+  return [
+    ...fluxMarks(object),
+    ...argoMarks(object),
+    ...operatorMarks(object),
+    ...labelMarks(object),
+  ].filter(({ name, namespace }) => NAME.test(name) && NAME.test(namespace ?? name));
 }
 
 function fluxMarks({ metadata: { labels = {} } }: KubernetesObject): OwnerMark[] {
@@ -49,4 +53,21 @@ function operatorMarks(object: KubernetesObject): OwnerMark[] {
   const [group = ''] = apiVersion.split('/');
   if (!group.includes('.') || group.endsWith('.k8s.io')) return [];
   return [{ tool: 'operator', group, kind, namespace: namespaceOf(object), name }];
+}
+
+/** Some operators, such as Zalando's, give their PVCs and sets only labels. */
+function labelMarks(object: KubernetesObject): OwnerMark[] {
+  const isOwned = operatorMarks(object).length > 0;
+  if (!/^(PersistentVolumeClaim|StatefulSet)$/.test(object.kind) || isOwned || isDetached(object)) {
+    return [];
+  }
+  const namespace = namespaceOf(object);
+  return operatorLinksOf(object).map(({ of: { group, kind }, name }) => ({
+    tool: 'operator',
+    group,
+    kind,
+    namespace,
+    name,
+    isGuess: true,
+  }));
 }

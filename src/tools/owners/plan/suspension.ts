@@ -3,6 +3,7 @@
 import { fnv32 } from '../../../core/api/meta/fnv.ts';
 import { isJsonObject, type Json, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { shellWord } from '../../../core/base/pure/shell-words.ts';
+import { FLUX_KINDS } from './deployers.ts';
 
 /** Something that creates or changes an application's objects by itself. */
 export interface Owner {
@@ -153,7 +154,9 @@ export function resumePatch(owner: Owner, purpose: Purpose): Patch {
 }
 
 function argumentsOf({ resource, group, namespace, name }: Owner, patch: object): string[] {
-  const manager = group.endsWith('.fluxcd.io') ? ['--field-manager', FIELD_MANAGER] : [];
+  const manager = Object.values(FLUX_KINDS).some((one) => one.group === group)
+    ? ['--field-manager', FIELD_MANAGER]
+    : [];
   const object = [`${resource}.${group}`, name, '-n', namespace];
   return ['patch', ...object, '--type', 'merge', ...manager, '-p', JSON.stringify(patch)];
 }

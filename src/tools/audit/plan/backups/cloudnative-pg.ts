@@ -1,47 +1,118 @@
 // A base backup of a CloudNativePG Cluster has the data of all its instances, also of later ones.
-import { keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+// It can be restored only with the WAL that the Cluster archives.
+import {
+  keyOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
+import { isDetached, OPERATED_KINDS } from '../../../catalog/plan/operated-volumes.ts';
 import { fieldOf } from '../../../lint/plan/effect/fields.ts';
-import { objectsOf, timeOf } from '../inventory.ts';
+import { conditionOf, objectsOf, timeOf } from '../inventory.ts';
+import { linkTo } from '../operators.ts';
 import { isUnchangedSince } from './edits.ts';
-import { Traces, type BackupSource } from './source.ts';
+import { DAY_MS, intervalOf } from './interval.ts';
+import { traceOfSnapshot } from './snapshots.ts';
+import { Traces, type BackupSource, type Doubt, type Trace } from './source.ts';
 
-const [BACKUPS, CLUSTERS] = ['backups.postgresql.cnpg.io', 'clusters.postgresql.cnpg.io'];
-const ONLY_SNAPSHOTS = 'CloudNativePG took volume snapshots, which stay in the storage system.';
+const KIND = OPERATED_KINDS.cloudNativePg;
+const [BACKUPS, SCHEDULES] = ['backups.postgresql.cnpg.io', 'scheduledbackups.postgresql.cnpg.io'];
 const DETACHED =
   "This PVC was detached from its CloudNativePG Cluster, so the Cluster's backups lack it.";
 const EDITED =
   'A Backup of CloudNativePG was changed after it began, and may be of another Cluster.';
+/** With a WAL archive, the manual of CloudNativePG takes a weekly base backup to be enough. */
+const WEEK_MS = 7 * DAY_MS;
+
+interface BaseBackup {
+  readonly atMs: number;
+  readonly isSnapshot?: boolean;
+  /** The database was stopped for it, so it needs no WAL. */
+  readonly isCold?: boolean;
+  readonly isEdited?: boolean;
+}
 
 export const cloudNativePg: BackupSource = {
-  name: 'CloudNativePG',
-  resources: [BACKUPS, CLUSTERS],
+  name: KIND.operator,
+  resources: [BACKUPS, KIND.resource],
+  furtherResources: (inventory) =>
+    objectsOf(inventory, KIND.resource).length > 0 ? [SCHEDULES] : [],
   index(inventory) {
-    const clusters = objectsOf(inventory, CLUSTERS);
-    const created = new Map(clusters.map((one) => [keyOf(one), one.metadata.creationTimestamp]));
-    const traces = new Traces();
-    const add = (namespace: string, name: unknown, time: unknown) => {
-      const [atMs, dataSinceMs] = [time, created.get(`${namespace}/${String(name)}`)].map(timeOf);
-      if (atMs !== undefined) traces.add(namespace, name, [{ atMs, dataSinceMs }]);
-    };
+    const clusters = new Map(objectsOf(inventory, KIND.resource).map((one) => [keyOf(one), one]));
+    const [bases, schedules] = [new Traces<BaseBackup>(), new Traces<string>()];
     for (const backup of objectsOf(inventory, BACKUPS)) {
-      if (fieldOf(backup, 'status.phase') !== 'completed') continue;
-      const [namespace, name] = [namespaceOf(backup), fieldOf(backup, 'spec.cluster.name')];
-      const method = fieldOf(backup, 'status.method') ?? fieldOf(backup, 'spec.method');
-      const time = fieldOf(backup, 'status.startedAt') ?? fieldOf(backup, 'status.stoppedAt');
-      if (method === 'volumeSnapshot') traces.add(namespace, name, [{ doubt: ONLY_SNAPSHOTS }]);
-      else if (isUnchangedSince(backup, 'spec.cluster', timeOf(time) ?? 0))
-        add(namespace, name, time);
-      else traces.add(namespace, name, [{ doubt: EDITED, proof: 'absent' }]);
+      bases.add(namespaceOf(backup), fieldOf(backup, 'spec.cluster.name'), baseOf(backup));
     }
     // The data outlives a deleted Backup object.
-    for (const cluster of clusters) {
-      const time = fieldOf(cluster, 'status.lastSuccessfulBackupByMethod.barmanObjectStore');
-      add(namespaceOf(cluster), nameOf(cluster), time);
+    for (const cluster of clusters.values()) {
+      const atMs = timeOf(
+        fieldOf(cluster, 'status.lastSuccessfulBackupByMethod.barmanObjectStore'),
+      );
+      if (atMs !== undefined) bases.add(namespaceOf(cluster), nameOf(cluster), [{ atMs }]);
     }
-    return ({ claim }) => {
-      const { labels, annotations } = claim.metadata;
-      if (annotations?.['cnpg.io/pvcStatus'] === 'detached') return [{ doubt: DETACHED }];
-      return traces.of(namespaceOf(claim), labels?.['cnpg.io/cluster']);
+    for (const one of objectsOf(inventory, SCHEDULES)) {
+      if (fieldOf(one, 'spec.suspend') === true) continue;
+      const schedule = withoutSeconds(String(fieldOf(one, 'spec.schedule')));
+      schedules.add(namespaceOf(one), fieldOf(one, 'spec.cluster.name'), [schedule]);
+    }
+    return (volume) => {
+      if (isDetached(volume.claim)) return [{ doubt: DETACHED }];
+      const [namespace, name] = [namespaceOf(volume.claim), linkTo(KIND, volume)?.name];
+      const cluster = clusters.get(`${namespace}/${name}`);
+      const failure = cluster && archivingFailure(cluster);
+      const isArchiving = conditionOf(cluster, 'ContinuousArchiving')?.status === 'True';
+      const dataSinceMs = timeOf(cluster?.metadata.creationTimestamp);
+      const scheduled = intervalOf(...schedules.of(namespace, name));
+      return bases.of(namespace, name).map(({ atMs, isSnapshot, isCold, isEdited }): Trace => {
+        if (failure && !isCold) return failure;
+        // The condition is also true for a Cluster with only snapshots, which has no archive.
+        const isContinuous = isArchiving && !isSnapshot;
+        const intervalMs = scheduled ?? (isContinuous ? WEEK_MS : undefined);
+        const copy = {
+          atMs,
+          dataSinceMs,
+          intervalMs,
+          isContinuous,
+          unconfirmed: isEdited ? EDITED : undefined,
+        };
+        return isSnapshot
+          ? traceOfSnapshot(copy, 'CloudNativePG took volume snapshots', volume.persistent)
+          : copy;
+      });
     };
   },
 };
+
+function baseOf(backup: KubernetesObject): BaseBackup[] {
+  const field = (name: string) =>
+    fieldOf(backup, `status.${name}`) ?? fieldOf(backup, `spec.${name}`);
+  const atMs = timeOf(field('startedAt') ?? field('stoppedAt'));
+  if (field('phase') !== 'completed' || atMs === undefined) return [];
+  const isSnapshot = field('method') === 'volumeSnapshot';
+  const isEdited = !isUnchangedSince(backup, 'spec.cluster', atMs);
+  return [{ atMs, isSnapshot, isCold: isSnapshot && field('online') === false, isEdited }];
+}
+
+function archivingFailure(cluster: KubernetesObject): Doubt | undefined {
+  const needs =
+    'A base backup cannot be restored without its WAL, and later changes are in no backup.';
+  if (cluster.metadata.annotations?.['cnpg.io/skipWalArchiving'] === 'enabled') {
+    return {
+      doubt: `WAL archiving of cluster/${nameOf(cluster)} is switched off. ${needs}`,
+      repair:
+        'Remove the annotation cnpg.io/skipWalArchiving from the Cluster, and then take a backup.',
+    };
+  }
+  if (conditionOf(cluster, 'ContinuousArchiving')?.status !== 'False') return undefined;
+  return {
+    doubt: `WAL archiving of cluster/${nameOf(cluster)} fails. ${needs}`,
+    repair:
+      "Find the cause in the Cluster's condition ContinuousArchiving and in the log of its primary. Repair it, and then take a backup.",
+  };
+}
+
+/** Its schedules begin with the seconds, and may lack the day of the week. */
+function withoutSeconds(schedule: string): string {
+  const [, ...fields] = schedule.trim().split(/\s+/);
+  return schedule.startsWith('@') ? schedule : [...fields, '*'].slice(0, 5).join(' ');
+}

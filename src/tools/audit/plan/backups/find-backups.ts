@@ -1,26 +1,61 @@
-// Asks all backup tools about a volume.
+// Asks all backup tools about a volume, and decides which of their copies count.
+import { humanDuration } from '../../../../core/api/meta/duration.ts';
+import { changesFilesInPlace } from '../../../catalog/plan/contents.ts';
+import { databaseOn } from '../content.ts';
 import { lacksAny, type Inventory } from '../inventory.ts';
+import { permittedAgeMs } from '../max-age.ts';
 import { dataSinceMsOf, type Volume } from '../volume.ts';
 import { cloudNativePg } from './cloudnative-pg.ts';
+import { otherCronJobs } from './cron-jobs.ts';
 import { k8up } from './k8up.ts';
 import { longhorn } from './longhorn.ts';
+import { eck } from './operators/eck.ts';
+import { mariaDb } from './operators/mariadb.ts';
+import { percona } from './operators/percona.ts';
+import { crunchy } from './operators/pgbackrest.ts';
+import { zalando } from './operators/zalando.ts';
 import { ordinalSchedules } from './ordinal/schedules.ts';
+import { ownHostFinder } from './own-storage.ts';
+import { volumeSnapshots } from './snapshots.ts';
 import type { Copy, Doubt } from './source.ts';
-import { velero } from './velero.ts';
+import { velero } from './velero/velero.ts';
 import { volsync } from './volsync.ts';
 
-export const BACKUP_SOURCES = [ordinalSchedules, velero, volsync, k8up, longhorn, cloudNativePg];
+export const BACKUP_SOURCES = [
+  ordinalSchedules,
+  velero,
+  volsync,
+  k8up,
+  longhorn,
+  cloudNativePg,
+  percona,
+  crunchy,
+  zalando,
+  mariaDb,
+  eck,
+  volumeSnapshots,
+  otherCronJobs,
+];
 
 const CLOCK_SKEW_MS = 10 * 60_000;
 
+export interface CountedCopy extends Copy {
+  readonly by: string;
+  /** How old it may be. */
+  readonly limitMs: number;
+  readonly isRecent: boolean;
+}
+
 export interface Backups {
-  readonly last: { readonly by: string; readonly atMs: number } | undefined;
+  readonly last: CountedCopy | undefined;
   /** All that count. */
-  readonly copies: readonly Copy[];
+  readonly copies: readonly CountedCopy[];
   /** Whole sentences about what looks like a backup, but is none. */
   readonly doubts: readonly string[];
   /** Present if one of those may be a backup. */
   readonly proof: Doubt['proof'];
+  /** For those that are known to be unusable. */
+  readonly repairs: readonly string[];
   readonly untried: Doubt['untried'];
   /** The volume holds only backups. */
   readonly isTarget: boolean;
@@ -32,11 +67,16 @@ export interface Search {
   readonly unreadable: readonly string[];
 }
 
+/** A source that is read on demand is named only if it was, because it covers only its volumes. */
 export function searchOf(inventory: Inventory): Search {
-  const states = BACKUP_SOURCES.map(({ name, resources }) => {
+  const isServed = (resource: string) => inventory.objects.has(resource);
+  const states = BACKUP_SOURCES.map((source) => {
+    const { name, resources } = source;
+    if (resources.length === 0) {
+      return { name, state: source.furtherResources?.(inventory).some(isServed) && 'searched' };
+    }
     if (lacksAny(inventory, resources)) return { name, state: 'unreadable' };
-    const isServed = resources.some((one) => inventory.objects.has(one));
-    return { name, state: isServed ? 'searched' : 'notInstalled' };
+    return { name, state: resources.some(isServed) ? 'searched' : 'notInstalled' };
   });
   const names = (wanted: keyof Search) =>
     states.filter(({ state }) => state === wanted).map(({ name }) => name);
@@ -47,38 +87,92 @@ export function searchOf(inventory: Inventory): Search {
   };
 }
 
+interface Criteria {
+  readonly nowMs: number;
+  /** Absent: the schedule of each backup decides. */
+  readonly maxAgeMs?: number | undefined;
+}
+
 export function backupFinder(
   inventory: Inventory,
   volumes: readonly Volume[],
-  nowMs: number,
+  { nowMs, maxAgeMs }: Criteria,
 ): (volume: Volume) => Backups {
   const indexes = BACKUP_SOURCES.map((one) => ({
     by: one.name,
     find: one.index(inventory, { nowMs, volumes }),
   }));
+  const doubtOf = copyChecker(inventory, nowMs);
   return (volume) => {
-    let [last, isTarget]: [Backups['last'], boolean] = [undefined, false];
-    let untried: Doubt['untried'];
-    const copies: Copy[] = [];
-    const [doubts, proofs] = [new Set<string>(), new Set<Doubt['proof']>()];
+    const [copies, doubts]: [CountedCopy[], Doubt[]] = [[], []];
+    let isTarget = false;
     for (const { by, find } of indexes) {
       for (const trace of find(volume)) {
         if ('isTarget' in trace) isTarget = true;
-        else if ('doubt' in trace) {
-          doubts.add(trace.doubt);
-          proofs.add(trace.proof);
-          untried ??= trace.untried;
-        } else if (trace.atMs > nowMs + CLOCK_SKEW_MS) {
-          doubts.add(`A backup by ${by} is dated in the future, so a clock is wrong.`);
-        } else if ((trace.startMs ?? trace.atMs) < (trace.dataSinceMs ?? dataSinceMsOf(volume))) {
-          doubts.add(`A backup by ${by} is older than this volume.`);
-        } else {
-          copies.push(trace);
-          if (!last || trace.atMs > last.atMs) last = { by, atMs: trace.atMs };
+        else if ('doubt' in trace) doubts.push(trace);
+        else {
+          const limitMs = permittedAgeMs(trace.intervalMs, maxAgeMs);
+          const copy = { ...trace, by, limitMs, isRecent: nowMs - trace.atMs <= limitMs };
+          const doubt = doubtOf(copy, volume);
+          if (doubt) doubts.push(doubt);
+          else copies.push(copy);
         }
       }
     }
-    const proof = (['unread', 'absent'] as const).find((one) => proofs.has(one));
-    return { last, copies, doubts: [...doubts], proof, untried, isTarget };
+    return {
+      last: copies.toSorted((left, right) => right.atMs - left.atMs)[0],
+      copies,
+      doubts: sentencesOf(doubts),
+      proof: (['unread', 'absent'] as const).find((one) =>
+        doubts.some(({ proof }) => proof === one),
+      ),
+      repairs: [...new Set(doubts.flatMap(({ repair }) => repair ?? []))],
+      untried: doubts.find(({ untried }) => untried)?.untried,
+      isTarget,
+    };
   };
+}
+
+const TOO_OLD = 'It is also older than';
+
+/** Each once. That an old copy is too old matters only if there is no recent one of its kind. */
+function sentencesOf(doubts: readonly Doubt[]): string[] {
+  const all = new Set(doubts.map(({ doubt }) => doubt));
+  return [...all].filter(
+    (one) => !one.includes(TOO_OLD) || !all.has(one.split(` ${TOO_OLD}`)[0] ?? ''),
+  );
+}
+
+/** Returns why a copy does not count. */
+function copyChecker(inventory: Inventory, nowMs: number) {
+  const ownHostOf = ownHostFinder(inventory);
+  return (copy: CountedCopy, volume: Volume): Doubt | undefined => {
+    const { by, atMs, startMs = atMs, addresses = [] } = copy;
+    if (atMs > nowMs + CLOCK_SKEW_MS) {
+      return { doubt: `A backup by ${by} is dated in the future, so a clock is wrong.` };
+    }
+    if (startMs < (copy.dataSinceMs ?? dataSinceMsOf(volume))) {
+      return { doubt: `A backup by ${by} is older than this volume.` };
+    }
+    const host = ownHostOf(addresses, volume);
+    if (host !== undefined) {
+      return {
+        doubt: `Its backup by ${by} is stored in ${host}, which keeps its data on this same volume. Both are lost together.`,
+        repair:
+          'Back this volume up to a storage outside the cluster, or replicate its buckets there.',
+      };
+    }
+    const unconfirmed = copy.unconfirmed ?? inconsistency(copy, volume);
+    if (unconfirmed === undefined) return undefined;
+    return copy.isRecent
+      ? { doubt: unconfirmed, proof: 'absent' }
+      : { doubt: `${unconfirmed} ${TOO_OLD} the limit of ${humanDuration(copy.limitMs)}.` };
+  };
+}
+
+function inconsistency({ by, isOfLiveFiles }: CountedCopy, volume: Volume): string | undefined {
+  const database = isOfLiveFiles && volume.pods.length > 0 ? databaseOn(volume) : undefined;
+  return database && changesFilesInPlace(database)
+    ? `${by} copies the files one by one while ${database.name} writes them, so the database may not start from that copy.`
+    : undefined;
 }

@@ -1,23 +1,36 @@
 // K8up has a Snapshot for each snapshot in its restic repository. It mounts a PVC at /data/NAME.
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import { append } from '../../../lint/plan/application.ts';
 import { fieldOf, textsAt } from '../../../lint/plan/effect/fields.ts';
 import { objectsOf, timeOf } from '../inventory.ts';
+import { intervalOf } from './interval.ts';
+import { TO_RESOLVE_ADDRESSES } from './own-storage.ts';
 import { copyAt, Traces, type BackupSource } from './source.ts';
 
-const SNAPSHOTS = 'snapshots.k8up.io';
-const IN_FOLDER = {
-  doubt: 'K8up writes to a folder of its pod, and it is unknown which disks have that folder.',
-  proof: 'absent',
-} as const;
+const [SNAPSHOTS, SCHEDULES] = ['snapshots.k8up.io', 'schedules.k8up.io'];
+const IN_FOLDER =
+  'K8up writes to a folder of its pod, and it is unknown which disks have that folder.';
 
 export const k8up: BackupSource = {
   name: 'K8up',
   resources: [SNAPSHOTS],
+  furtherResources: (inventory) =>
+    objectsOf(inventory, SNAPSHOTS).length > 0 ? [SCHEDULES, ...TO_RESOLVE_ADDRESSES] : [],
   index(inventory) {
-    const traces = new Traces();
+    const [traces, schedules] = [new Traces(), new Map<string, string[]>()];
+    for (const one of objectsOf(inventory, SCHEDULES)) {
+      // `@daily-random` is daily, at a time that K8up chooses.
+      const schedule = String(fieldOf(one, 'spec.backup.schedule')).replace(/-random$/, '');
+      append(schedules, namespaceOf(one), schedule);
+    }
     for (const snapshot of objectsOf(inventory, SNAPSHOTS)) {
-      const isLocal = /^(local:)?\//.test(String(fieldOf(snapshot, 'spec.repository')));
-      const found = isLocal ? [IN_FOLDER] : copyAt(timeOf(fieldOf(snapshot, 'spec.date')));
+      const repository = String(fieldOf(snapshot, 'spec.repository'));
+      const found = copyAt(timeOf(fieldOf(snapshot, 'spec.date')), {
+        intervalMs: intervalOf(...(schedules.get(namespaceOf(snapshot)) ?? [])),
+        addresses: [repository],
+        isOfLiveFiles: true,
+        unconfirmed: /^(local:)?\//.test(repository) ? IN_FOLDER : undefined,
+      });
       for (const path of textsAt(snapshot, 'spec.paths')) {
         // The folder can be configured. The output of a backup command is a file at the root.
         const name = /^\/.+\/([^/]+)$/.exec(path)?.[1];

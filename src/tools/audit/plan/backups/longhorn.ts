@@ -1,11 +1,13 @@
 // A Longhorn Volume has the time of its last backup in the backup target. Snapshots do not set it.
-import { nameOf } from '../../../../core/api/meta/object.ts';
-import { fieldOf } from '../../../lint/plan/effect/fields.ts';
-import { objectsOf, timeOf } from '../inventory.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { fieldOf, textsAt } from '../../../lint/plan/effect/fields.ts';
+import { objectsOf, timeOf, type Inventory } from '../inventory.ts';
 import { placeChecker, resourcesToLocate } from './central-tool.ts';
-import { Traces, type BackupSource } from './source.ts';
+import { intervalOf } from './interval.ts';
+import { Traces, type BackupSource, type Doubt } from './source.ts';
 
 const VOLUMES = 'volumes.longhorn.io';
+const [JOBS, TARGETS] = ['recurringjobs.longhorn.io', 'backuptargets.longhorn.io'];
 const DRIVER = 'driver.longhorn.io';
 const TOOL = { name: 'Longhorn', resource: VOLUMES, usualNamespaces: ['longhorn-system'] };
 
@@ -13,14 +15,23 @@ export const longhorn: BackupSource = {
   name: TOOL.name,
   resources: [VOLUMES],
   isCentral: true,
-  furtherResources: (inventory) => resourcesToLocate(TOOL, inventory),
+  furtherResources: (inventory) => [
+    ...resourcesToLocate(TOOL, inventory),
+    ...(objectsOf(inventory, VOLUMES).length > 0 ? [JOBS, TARGETS] : []),
+  ],
   index(inventory) {
     const doubtOfPlace = placeChecker(TOOL, inventory);
     const [byHandle, byVolumeName] = [new Traces(), new Traces()];
     for (const volume of objectsOf(inventory, VOLUMES)) {
       const atMs = timeOf(fieldOf(volume, 'status.lastBackupAt'));
       if (atMs === undefined) continue;
-      const traces = [doubtOfPlace(volume) ?? { atMs }];
+      const traces = [
+        doubtOfPlace(volume) ??
+          doubtOfTarget(volume, inventory) ?? {
+            atMs,
+            intervalMs: intervalOf(...schedulesOf(volume, inventory)),
+          },
+      ];
       byHandle.add(DRIVER, nameOf(volume), traces);
       const name = fieldOf(volume, 'status.kubernetesStatus.pvName') || nameOf(volume);
       byVolumeName.add('', name, traces);
@@ -34,3 +45,29 @@ export const longhorn: BackupSource = {
     };
   },
 };
+
+const beside = (volume: KubernetesObject, resource: string, inventory: Inventory) =>
+  objectsOf(inventory, resource).filter((one) => namespaceOf(one) === namespaceOf(volume));
+
+function doubtOfTarget(volume: KubernetesObject, inventory: Inventory): Doubt | undefined {
+  const name = fieldOf(volume, 'spec.backupTargetName') || 'default';
+  const target = beside(volume, TARGETS, inventory).find((one) => nameOf(one) === name);
+  if (!target || fieldOf(target, 'status.available') !== false) return undefined;
+  return {
+    doubt: `Longhorn's backup target ${nameOf(target)} is unavailable, so its backups cannot be restored.`,
+    repair: `Read the conditions of that BackupTarget in the namespace ${namespaceOf(target)}, and repair its storage or its credentials.`,
+  };
+}
+
+/** The labels of a Volume name its recurring jobs, or their groups. */
+function schedulesOf(volume: KubernetesObject, inventory: Inventory): unknown[] {
+  const has = (label: string) => volume.metadata.labels?.[label] === 'enabled';
+  return beside(volume, JOBS, inventory)
+    .filter((job) => String(fieldOf(job, 'spec.task')).startsWith('backup'))
+    .filter(
+      (job) =>
+        has(`recurring-job.longhorn.io/${nameOf(job)}`) ||
+        textsAt(job, 'spec.groups').some((one) => has(`recurring-job-group.longhorn.io/${one}`)),
+    )
+    .map((job) => fieldOf(job, 'spec.cron'));
+}

@@ -13,6 +13,16 @@ export interface Copy {
   /** The schedule that took it, and the PVC that has it, if those are known. */
   readonly cronJob?: CronJob;
   readonly target?: Volume | undefined;
+  /** The longest time between two runs of its schedule. */
+  readonly intervalMs?: number | undefined;
+  /** A log of the later changes is archived too, so its age does not limit what is restored. */
+  readonly isContinuous?: boolean;
+  /** Texts with the URL of the server that stores it. */
+  readonly addresses?: readonly string[];
+  /** Its files were read one by one from the volume in use, and no hook prepared them. */
+  readonly isOfLiveFiles?: boolean;
+  /** Why it only may be a backup of the volume, as a whole sentence. */
+  readonly unconfirmed?: string | undefined;
 }
 
 /** Something that looks like a backup, and does not count. */
@@ -21,6 +31,8 @@ export interface Doubt {
   readonly doubt: string;
   /** It may be a backup, but the proof is not in the cluster's objects, or could not be read. */
   readonly proof?: 'absent' | 'unread';
+  /** The backups are known to be unusable. This sentence tells how to repair that. */
+  readonly repair?: string;
   /** A schedule that names the volume, and only lacks a successful run. */
   readonly untried?: CronJob | undefined;
 }
@@ -30,10 +42,11 @@ export type Trace = Copy | Doubt | { readonly isTarget: true };
 
 export interface BackupSource {
   readonly name: string;
+  /** Empty if only the marks of a volume show that its objects are needed. */
   readonly resources: readonly string[];
   /** Its objects are in the tool's own namespace, and not beside the PVCs. */
   readonly isCentral?: true;
-  /** The built-in resources that are needed to judge the objects that were found. */
+  /** The resources that are needed to judge the objects that were found. */
   furtherResources?(inventory: Inventory): readonly string[];
   /** Indexes the tool's objects once. */
   index(
@@ -42,7 +55,8 @@ export interface BackupSource {
   ): (volume: Volume) => readonly Trace[];
 }
 
-export const copyAt = (atMs: number | undefined): Trace[] => (atMs === undefined ? [] : [{ atMs }]);
+export const copyAt = (atMs: number | undefined, more: Omit<Copy, 'atMs'> = {}): Trace[] =>
+  atMs === undefined ? [] : [{ atMs, ...more }];
 
 export class Traces<T = Trace> {
   readonly #byKey = new Map<string, T[]>();

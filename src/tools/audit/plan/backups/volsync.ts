@@ -1,30 +1,45 @@
 // VolSync's ReplicationSource has the time of its last successful synchronization.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { fieldOf } from '../../../lint/plan/effect/fields.ts';
+import { fieldOf, listAt } from '../../../lint/plan/effect/fields.ts';
 import { labelOf } from '../../../lint/plan/object-names.ts';
 import { objectsOf, timeOf } from '../inventory.ts';
 import { isUnchangedSince } from './edits.ts';
+import { intervalOf } from './interval.ts';
 import { Traces, type BackupSource, type Trace } from './source.ts';
 
 const SOURCES = 'replicationsources.volsync.backube';
-/** These keep another PVC equal to this one. */
-const MIRRORS = ['rsync', 'rsyncTLS', 'syncthing'];
+/** These keep another PVC or a bucket equal to this one. */
+const MIRRORS = ['rsync', 'rsyncTLS', 'syncthing', 'rclone'];
+/** Kopia is a mover of a widely used fork. */
+const ARCHIVERS = ['restic', 'kopia'];
 const UNIT_MS: Readonly<Record<string, number>> = { h: 3_600_000, m: 60_000, s: 1000 };
 
 export const volsync: BackupSource = {
   name: 'VolSync',
   resources: [SOURCES],
   index(inventory) {
-    const traces = new Traces();
+    const [traces, repositories] = [new Traces(), new Traces()];
     for (const source of objectsOf(inventory, SOURCES)) {
+      for (const name of moverClaimsOf(source)) {
+        repositories.add(namespaceOf(source), name, [{ isTarget: true }]);
+      }
       traces.add(namespaceOf(source), fieldOf(source, 'spec.sourcePVC'), [
         traceOf(source),
         ...failureOf(source),
       ]);
     }
-    return ({ claim }) => traces.of(namespaceOf(claim), nameOf(claim));
+    return ({ claim, workloads }) => [
+      ...traces.of(namespaceOf(claim), nameOf(claim)),
+      ...(workloads.length === 0 ? repositories.of(namespaceOf(claim), nameOf(claim)) : []),
+    ];
   },
 };
+
+/** A mover mounts these besides the source, to reach a repository in a folder. */
+const moverClaimsOf = (source: KubernetesObject) =>
+  ARCHIVERS.flatMap((mover) => listAt(source, `spec.${mover}.moverVolumes`)).flatMap(
+    (one) => fieldOf(one, 'volumeSource.persistentVolumeClaim.claimName') ?? [],
+  );
 
 const failureOf = (source: KubernetesObject): Trace[] =>
   fieldOf(source, 'status.latestMoverStatus.result') === 'Failed'
@@ -34,7 +49,7 @@ const failureOf = (source: KubernetesObject): Trace[] =>
 function traceOf(source: KubernetesObject): Trace {
   const doubt = (text: string) => ({ doubt: `${labelOf(source)} ${text}.` });
   if (MIRRORS.some((mover) => fieldOf(source, `spec.${mover}`))) {
-    return doubt('mirrors it to another PVC, and so also repeats each deletion');
+    return doubt('mirrors it, and so also repeats each deletion');
   }
   const atMs = timeOf(fieldOf(source, 'status.lastSyncTime'));
   if (atMs === undefined) return doubt('has never succeeded');
@@ -50,9 +65,13 @@ function traceOf(source: KubernetesObject): Trace {
   const isOfThisSpec = ['spec.sourcePVC', 'spec.restic.repository']
     .filter((path) => fieldOf(source, path) !== undefined)
     .every((path) => isUnchangedSince(source, path, startMs));
-  if (isOfThisSpec) return { atMs, startMs };
+  const intervalMs = intervalOf(fieldOf(source, 'spec.trigger.schedule'));
+  const isOfLiveFiles = ARCHIVERS.some((mover) =>
+    /^(Direct|None)$/.test(String(fieldOf(source, `spec.${mover}.copyMethod`))),
+  );
+  if (isOfThisSpec) return { atMs, startMs, intervalMs, isOfLiveFiles };
   const text = 'may have been changed since its last success, so only its next one will count';
-  return { ...doubt(text), proof: 'absent' };
+  return { atMs, startMs, intervalMs, unconfirmed: doubt(text).doubt };
 }
 
 /** Of a duration as Go writes it: `1h2m3.5s`. The times of objects have no fractions either. */

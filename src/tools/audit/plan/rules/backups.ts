@@ -5,7 +5,9 @@ import { nameOf } from '../../../../core/api/meta/object.ts';
 import { kubectlNear } from '../../../lint/plan/commands.ts';
 import type { Step } from '../../../lint/plan/finding.ts';
 import { labelOf } from '../../../lint/plan/object-names.ts';
+import { isExpendable, keepersOf } from '../content.ts';
 import type { AuditedVolume, AuditFinding, AuditRule, Facts } from '../finding.ts';
+import { USUAL_AGE_MS } from '../max-age.ts';
 import { isBound, isTemporary } from '../volume.ts';
 import { isUnused } from './unused.ts';
 
@@ -15,36 +17,78 @@ export const needsBackup = (volume: AuditedVolume) =>
 export const backups: AuditRule = (facts) =>
   facts.volumes
     .filter((volume) => needsBackup(volume) && !isUnused(volume, facts.inventory))
-    .flatMap((volume) => findingOf(volume, facts) ?? []);
+    .filter((volume) => !volume.backups.copies.some(({ isRecent }) => isRecent))
+    .map((volume) => findingOf(volume, facts));
 
-function findingOf(volume: AuditedVolume, facts: Facts): AuditFinding | undefined {
-  const { last, doubts, proof, untried } = volume.backups;
-  const { search, nowMs, maxAgeMs } = facts;
-  if (last && nowMs - last.atMs <= maxAgeMs) return undefined;
+/** An error means that nothing covers the data, or that its backup is known to be unusable. */
+function findingOf(volume: AuditedVolume, { search, nowMs, maxAgeMs }: Facts): AuditFinding {
+  const { last, copies, doubts, proof, repairs, untried } = volume.backups;
   const isSearched = search.unreadable.length === 0;
   const caveat = isSearched
     ? []
     : [`The objects of ${search.unreadable.join(', ')} could not be read.`];
-  const common = {
-    severity: isSearched && proof !== 'unread' ? 'error' : 'warning',
-    object: volume.claim,
-    related: volume.workloads,
-  } as const;
+  const isUnusable = repairs.length > 0;
+  const isGap = !isExpendable(volume) && (isUnusable || (isSearched && proof === undefined));
+  const common = { object: volume.claim, related: volume.workloads };
   if (!last) {
-    const message = ['No backup of the data was found.', ...doubts, ...caveat].join(' ');
-    const steps =
-      untried && proof !== 'unread'
-        ? trialSteps(untried, nowMs)
-        : [{ how: scheduleAdvice(volume) }];
-    return { rule: 'no-backup', ...common, message, steps };
+    const start = isUnusable
+      ? 'No usable backup of the data was found.'
+      : `No backup of the data ${proof === 'absent' ? 'could be confirmed' : 'was found'}.`;
+    const stopped = volume.isStopped ? ['Its database is hibernated or stopped.'] : [];
+    return {
+      rule: 'no-backup',
+      severity: isGap ? 'error' : 'warning',
+      ...common,
+      message: [start, ...stopped, ...doubts, ...caveat].join(' '),
+      steps:
+        untried && proof !== 'unread' && !isUnusable
+          ? trialSteps(untried, nowMs)
+          : adviceFor(volume).map((how) => ({ how })),
+      isOfExpendable: isExpendable(volume),
+    };
   }
-  const age = `The last backup that was found is ${humanDuration(nowMs - last.atMs)} old, and the limit is ${humanDuration(maxAgeMs)}.`;
+  const ageMs = nowMs - last.atMs;
+  const excuses = [
+    copies.some(({ isContinuous }) => isContinuous) &&
+      'The later changes are in its WAL archive, but a restore takes longer.',
+    volume.isStopped &&
+      'Its database is hibernated or stopped, so the data may not have changed since.',
+  ].filter((one) => one !== false);
+  // A frequent schedule has missed some runs, but the data has a backup of the last day.
+  const isOnlyLate = maxAgeMs === undefined && ageMs <= USUAL_AGE_MS;
+  const whose =
+    maxAgeMs === undefined && last.intervalMs !== undefined
+      ? 'the limit for its schedule'
+      : 'the limit';
+  const age = `The last backup that was found is ${humanDuration(ageMs)} old, and ${whose} is ${humanDuration(last.limitMs)}.`;
   return {
     rule: 'backup-too-old',
+    severity: isGap && !isOnlyLate && excuses.length === 0 ? 'error' : 'warning',
     ...common,
-    message: [age, ...doubts, ...caveat].join(' '),
-    steps: [{ how: `Find out why there is no newer backup by ${last.by}, and take one now.` }],
+    message: [age, ...excuses, ...doubts, ...caveat].join(' '),
+    steps: [
+      ...repairs,
+      `Find out why there is no newer backup by ${last.by}, and take one now.`,
+    ].map((how) => ({ how })),
   };
+}
+
+/** One warning for the open findings about caches, metrics and replicated logs. */
+export function withExpendableFolded(findings: readonly AuditFinding[]): AuditFinding[] {
+  const isFolded = (one: AuditFinding) => one.isOfExpendable && one.accepted === undefined;
+  const [first, ...rest] = findings.filter(isFolded);
+  if (!first) return [...findings];
+  const folded: AuditFinding = {
+    ...first,
+    others: rest.map(({ object }) => object),
+    message: `No backup of the data was found, but ${rest.length > 0 ? 'these volumes seem' : 'this volume seems'} to hold only a cache, metrics or a replicated log.`,
+    steps: [
+      {
+        how: 'Back up what you cannot afford to lose, such as a queue in Redis. Accept this finding for the rest.',
+      },
+    ],
+  };
+  return findings.flatMap((one) => (one === first ? folded : isFolded(one) ? [] : one));
 }
 
 function trialSteps(cronJob: CronJob, nowMs: number): Step[] {
@@ -62,12 +106,19 @@ function trialSteps(cronJob: CronJob, nowMs: number): Step[] {
   ];
 }
 
-function scheduleAdvice({ claim, backups: { doubts, proof } }: AuditedVolume): string {
+function adviceFor(volume: AuditedVolume): readonly string[] {
+  const { repairs, proof } = volume.backups;
+  if (repairs.length > 0) return repairs;
   if (proof === 'unread')
-    return 'Run the audit again as a user who may read what was not examined.';
-  if (claim.metadata.labels?.['cnpg.io/cluster'] !== undefined) {
-    return 'Give its Cluster an object store, and create a ScheduledBackup.';
-  }
+    return ['Run the audit again as a user who may read what was not examined.'];
+  const ofOperator = keepersOf(volume).find(({ of }) => of.advice)?.of.advice;
+  if (proof === undefined) return [ofOperator ?? scheduleAdvice(volume)];
+  return [
+    'Restore that backup once, to see that it has the data. If it does, accept this finding.',
+  ];
+}
+
+function scheduleAdvice({ backups: { doubts } }: AuditedVolume): string {
   const own =
     doubts.length > 0 ? 'Make your backup tool copy its data' : 'Add it to your backup tool';
   return `${own}, or apply the schedule that \`ordinal integration backup s3://BUCKET/PREFIX --all-namespaces --image IMAGE\` prints. IMAGE is the image that \`ordinal image controller\` builds, in a registry from which your nodes can pull.`;

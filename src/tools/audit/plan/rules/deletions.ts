@@ -1,9 +1,9 @@
 // Finds PVCs whose deletion has begun, and those that `helm uninstall` deletes with their data.
 import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { Step } from '../../../lint/plan/finding.ts';
-import { listText } from '../../../lint/plan/object-names.ts';
+import { labelOf, listText } from '../../../lint/plan/object-names.ts';
+import { isRetained } from '../../../owners/plan/storage.ts';
 import { reclaimCommand } from '../commands.ts';
-import { HELM_UNINSTALL } from '../deleters.ts';
 import type { AuditRule } from '../finding.ts';
 import { lacksAny } from '../inventory.ts';
 import { isBound, isTemporary, type Volume } from '../volume.ts';
@@ -26,9 +26,9 @@ export const terminatingClaims: AuditRule = ({ volumes, inventory }) =>
     .filter(({ pods }) => pods.length > 0 || lacksAny(inventory, ['pods']))
     .map((volume) => {
       const { claim, pods } = volume;
-      const isRetained = policyOf(volume) === 'Retain';
+      const stays = isRetained(volume.persistent);
       const holders = listText(pods.map((pod) => `pod ${nameOf(pod)}`)) || 'a pod';
-      const then = isRetained
+      const then = stays
         ? 'The next restart removes the PVC, and the application does not find its retained volume again.'
         : `The next restart removes the PVC, and ${fateText(volume)}.`;
       const reassign = `ordinal reassign pv/${claim.spec?.volumeName} --to ${nameOf(claim)} -n ${namespaceOf(claim)}`;
@@ -41,23 +41,30 @@ export const terminatingClaims: AuditRule = ({ volumes, inventory }) =>
         severity: 'error',
         object: claim,
         message: `This PVC was deleted, and only ${holders} still holds it. ${then}`,
-        steps: isRetained ? [rebind] : [retain, rebind],
+        steps: stays ? [rebind] : [retain, rebind],
       };
     });
 
 export const deletedOnUninstall: AuditRule = ({ volumes }) =>
-  volumes
-    .filter((volume) => isBound(volume) && volume.deleters.includes(HELM_UNINSTALL))
-    .map((volume) => {
-      const edit = volume.set
+  volumes.filter(isBound).flatMap((volume) => {
+    const {
+      claim,
+      set,
+      deleters: { inRelease },
+    } = volume;
+    if (!inRelease) return [];
+    const isDirect = inRelease === claim || inRelease === set;
+    const edit =
+      inRelease === set
         ? "In the chart's values, set persistentVolumeClaimRetentionPolicy.whenDeleted of its set to Retain."
-        : 'Give it the annotation helm.sh/resource-policy: keep through the chart.';
-      return {
-        rule: 'pvc-deleted-on-uninstall',
-        severity: 'warning',
-        object: volume.claim,
-        related: volume.workloads,
-        message: `\`helm uninstall\` deletes this PVC, and ${fateText(volume)}.`,
-        steps: [{ how: edit }, retainStep(volume, 'Or let the volume outlive the PVC:')],
-      };
-    });
+        : `Give ${isDirect ? 'it' : labelOf(inRelease)} the annotation helm.sh/resource-policy: keep through the chart.`;
+    const what = isDirect ? 'this PVC' : `${labelOf(inRelease)}, with it this PVC`;
+    return {
+      rule: 'pvc-deleted-on-uninstall',
+      severity: 'warning',
+      object: claim,
+      related: [...volume.workloads, inRelease],
+      message: `\`helm uninstall\` deletes ${what}, and ${fateText(volume)}.`,
+      steps: [{ how: edit }, retainStep(volume, 'Or let the volume outlive the PVC:')],
+    };
+  });

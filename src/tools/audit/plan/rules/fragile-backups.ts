@@ -3,19 +3,19 @@ import { keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts'
 import { append } from '../../../lint/plan/application.ts';
 import { kubectlNear } from '../../../lint/plan/commands.ts';
 import { labelOf, listText } from '../../../lint/plan/object-names.ts';
+import { isRetained } from '../../../owners/plan/storage.ts';
 import type { Copy } from '../backups/source.ts';
 import { reclaimCommand } from '../commands.ts';
-import type { AuditedVolume, AuditRule, Facts } from '../finding.ts';
+import type { AuditedVolume, AuditRule } from '../finding.ts';
 import type { Volume } from '../volume.ts';
 import { needsBackup } from './backups.ts';
 import { isUnused } from './unused.ts';
 
-const recentCopies = ({ backups }: AuditedVolume, { nowMs, maxAgeMs }: Facts) =>
-  backups.copies.filter(({ atMs }) => nowMs - atMs <= maxAgeMs);
+const recentCopies = ({ backups }: AuditedVolume) => backups.copies.filter((one) => one.isRecent);
 
 export const suspendedBackups: AuditRule = (facts) =>
   facts.volumes.flatMap((volume) => {
-    const schedules = recentCopies(volume, facts).map(({ cronJob }) => cronJob);
+    const schedules = recentCopies(volume).map(({ cronJob }) => cronJob);
     const [cronJob] = schedules;
     if (!cronJob || !schedules.every((one) => one?.spec?.suspend)) return [];
     if (!needsBackup(volume) || isUnused(volume, facts.inventory)) return [];
@@ -33,7 +33,7 @@ export const suspendedBackups: AuditRule = (facts) =>
 const RESUME = JSON.stringify({ spec: { suspend: false } });
 
 const goesWithClaim = ({ persistent }: Volume) =>
-  persistent !== undefined && persistent.spec?.persistentVolumeReclaimPolicy !== 'Retain';
+  persistent !== undefined && !isRetained(persistent);
 
 export const backupsBesideData: AuditRule = (facts) => {
   const byClaim = new Map(facts.volumes.map((volume) => [volume.claim, volume]));
@@ -41,12 +41,12 @@ export const backupsBesideData: AuditRule = (facts) => {
   const targetsBeside = (volume: AuditedVolume) => {
     const isBeside = ({ target }: Copy) =>
       target && namespaceOf(target.claim) === namespaceOf(volume.claim) && goesWithClaim(target);
-    const copies = recentCopies(volume, facts);
+    const copies = recentCopies(volume);
     const targets = copies.flatMap(({ target }) => (target && byClaim.get(target.claim)) ?? []);
     return copies.every(isBeside) ? [...new Set(targets)] : [];
   };
   const isCopiedAway = (target: AuditedVolume) =>
-    recentCopies(target, facts).length > 0 && targetsBeside(target).length === 0;
+    recentCopies(target).length > 0 && targetsBeside(target).length === 0;
   const data = new Map<string, string[]>();
   for (const volume of facts.volumes.filter(goesWithClaim)) {
     const targets = targetsBeside(volume);

@@ -3,7 +3,7 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import { controllerOf, namespaceOf, uidOf } from '../../../../core/api/meta/object.ts';
 import { databaseOf } from '../../../catalog/plan/catalog.ts';
 import { append } from '../../../lint/plan/application.ts';
-import { nodeOf } from '../deleters.ts';
+import { nodeOf } from '../../../owners/plan/deleters.ts';
 import type { AuditRule } from '../finding.ts';
 import { listOf, WORKLOAD_RESOURCES } from '../inventory.ts';
 import { claimNamesOf, isActive } from '../volume.ts';

@@ -6,20 +6,17 @@ import { bytesOf, capacityOf } from '../../../../core/api/storage/volume-usage.t
 import { kubectlNear } from '../../../lint/plan/commands.ts';
 import type { Step } from '../../../lint/plan/finding.ts';
 import { labelOf } from '../../../lint/plan/object-names.ts';
+import { isRetained } from '../../../owners/plan/storage.ts';
 import { reclaimCommand } from '../commands.ts';
-import type { AuditRule } from '../finding.ts';
+import type { AuditedVolume, AuditRule } from '../finding.ts';
 import { lacksAny, type Inventory } from '../inventory.ts';
-import {
-  isBound,
-  isTemporary,
-  isUsed,
-  POSSIBLE_USERS,
-  releasedIn,
-  type Volume,
-} from '../volume.ts';
+import { isCustom } from '../operators.ts';
+import { isBound, isTemporary, isUsed, POSSIBLE_USERS, releasedIn } from '../volume.ts';
 
-export const isUnused = (volume: Volume, inventory: Inventory) =>
+export const isUnused = (volume: AuditedVolume, inventory: Inventory) =>
   isBound(volume) &&
+  !volume.isStopped &&
+  !volume.backups.isTarget &&
   !isUsed(volume) &&
   !isTemporary(volume) &&
   !lacksAny(inventory, POSSIBLE_USERS);
@@ -36,19 +33,33 @@ export const unusedClaims: AuditRule = ({ volumes, inventory }) =>
         owner &&
           `It belongs to ${owner.kind.toLowerCase()}/${owner.name}, which may need it again.`,
       ];
-      const step = {
-        how: 'Only if nobody needs its data, delete it:',
-        commands: [kubectlNear(claim, 'delete', `pvc/${nameOf(claim)}`)],
-      };
       return {
         rule: 'pvc-unused',
         severity: 'warning',
         object: claim,
         related: set ? [set] : [],
         message: message.filter(Boolean).join(' '),
-        steps: [step],
+        steps: [stepForUnused(volume)],
       };
     });
+
+/** Backup tools mount a repository only while they run, and not all of them name it in an object. */
+const NAMED_REPOSITORY = /backup|dump|restic|kopia|borg|volsync|(^|-)repo(sitory)?\d*(-|$)/;
+
+function stepForUnused({ claim }: AuditedVolume): Step {
+  if (claim.metadata.ownerReferences?.some(isCustom)) {
+    return {
+      how: 'Leave it to the operator of its owner. If it is kept on purpose, accept this finding.',
+    };
+  }
+  if (NAMED_REPOSITORY.test(nameOf(claim))) {
+    return { how: 'Its name suggests that it holds backups. If it does, accept this finding.' };
+  }
+  return {
+    how: 'Only if nobody needs its data, delete it:',
+    commands: [kubectlNear(claim, 'delete', `pvc/${nameOf(claim)}`)],
+  };
+}
 
 export const releasedVolumes: AuditRule = ({ inventory }) =>
   releasedIn(inventory).map((object) => {
@@ -75,7 +86,7 @@ export const releasedVolumes: AuditRule = ({ inventory }) =>
 
 function removal(volume: PersistentVolume): Step {
   const isProvisioned = volume.metadata.annotations?.['pv.kubernetes.io/provisioned-by'];
-  if (isProvisioned && volume.spec?.persistentVolumeReclaimPolicy === 'Retain') {
+  if (isProvisioned && isRetained(volume)) {
     return {
       how: 'Or, only if nobody needs the data, let its provisioner delete it:',
       commands: [reclaimCommand(nameOf(volume), 'Delete')],

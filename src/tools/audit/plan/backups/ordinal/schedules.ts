@@ -1,11 +1,13 @@
 // CronJobs that run `ordinal backup`. The command fails unless it has stored every volume, and with
 // `--cronjob` it records those that it has stored.
-import type { CronJob, Job } from '../../../../../core/api/generated/types.ts';
+import type { Container, CronJob, Job } from '../../../../../core/api/generated/types.ts';
 import { controllerOf, keyOf, namespaceOf, uidOf } from '../../../../../core/api/meta/object.ts';
 import { append } from '../../../../lint/plan/application.ts';
 import { labelOf } from '../../../../lint/plan/object-names.ts';
 import { lacksAny, objectsOf, type Inventory } from '../../inventory.ts';
 import type { Volume } from '../../volume.ts';
+import { intervalOf } from '../interval.ts';
+import { hostsIn, TO_RESOLVE_ADDRESSES } from '../own-storage.ts';
 import { ALL_RBAC, permissionsOf } from '../permissions.ts';
 import { Traces, type BackupSource, type Doubt, type Trace } from '../source.ts';
 import { EVERYTHING, type BackupCall } from './calls.ts';
@@ -26,8 +28,9 @@ export const ordinalSchedules: BackupSource = {
   resources: [CRON_JOBS],
   furtherResources: (inventory) =>
     objectsOf<CronJob>(inventory, CRON_JOBS).flatMap((cronJob) =>
-      callsOfCronJob(cronJob).flatMap(({ namespace, subject }) => [
+      callsOfCronJob(cronJob).flatMap(({ namespace, subject, container }) => [
         JOBS,
+        ...(addressesOf(container).length > 0 ? TO_RESOLVE_ADDRESSES : []),
         ...(subject === EVERYTHING ? [] : REVISIONS),
         ...(namespace === namespaceOf(cronJob) || inventory.namespace ? [] : ALL_RBAC),
       ]),
@@ -53,6 +56,8 @@ export const ordinalSchedules: BackupSource = {
           ...outcome,
           cronJob,
           target,
+          intervalMs: intervalOf(cronJob.spec?.schedule),
+          addresses: addressesOf(run.container),
         }
       );
     };
@@ -66,6 +71,14 @@ export const ordinalSchedules: BackupSource = {
     ];
   },
 };
+
+/** The endpoint of a bucket is in an argument or in a variable. */
+const addressesOf = ({ command = [], args = [], env = [] }: Container) =>
+  [
+    ...command,
+    ...args,
+    ...env.flatMap(({ name, value }) => (/ENDPOINT/.test(name) && value) || []),
+  ].filter((text) => hostsIn(text).length > 0);
 
 /** The runs by their subjects, and the `NAMESPACE/NAME` of the PVCs to which schedules write. */
 function schedulesIn(inventory: Inventory) {

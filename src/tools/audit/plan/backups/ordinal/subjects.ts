@@ -9,7 +9,7 @@ import {
 import { append } from '../../../../lint/plan/application.ts';
 import { fieldOf, listAt } from '../../../../lint/plan/effect/fields.ts';
 import { labelOf } from '../../../../lint/plan/object-names.ts';
-import { releaseOf } from '../../deleters.ts';
+import { releaseOf } from '../../../../owners/plan/deleters.ts';
 import { createdMsOf, lacksAny, objectsOf, type Inventory } from '../../inventory.ts';
 import type { Volume } from '../../volume.ts';
 import { isUnchangedSince } from '../edits.ts';

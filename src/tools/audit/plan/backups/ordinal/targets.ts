@@ -1,9 +1,9 @@
 // Where a schedule writes its backups, and whether they would outlive the volume that they copy.
-import type { PodSpec, Volume as PodVolume } from '../../../../../core/api/generated/types.ts';
+import type { Volume as PodVolume } from '../../../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../../core/api/meta/object.ts';
-import { fieldOf } from '../../../../lint/plan/effect/fields.ts';
 import { labelOf, listText } from '../../../../lint/plan/object-names.ts';
-import { nodeOf } from '../../deleters.ts';
+import { nodeOf } from '../../../../owners/plan/deleters.ts';
+import { podSpecOf } from '../../content.ts';
 import { lacksAny, type Inventory } from '../../inventory.ts';
 import { dataSinceMsOf, POSSIBLE_USERS, type Volume } from '../../volume.ts';
 import type { Doubt, Trace } from '../source.ts';
@@ -50,8 +50,24 @@ export function doubtOfTarget(
     return doubtOfDisks(`${writes} ${run.target}`, machine, volume);
   }
   const target = volumes.get(`${namespaceOf(run.cronJob)}/${name}`);
+  return doubtOfClaim({ writes, name, target, atMs: run.atMs }, volume);
+}
+
+interface OnClaim {
+  /** Such as `cronjob/nightly writes to`. */
+  readonly writes: string;
+  readonly name: string;
+  readonly target: Volume | undefined;
+  readonly atMs: number;
+}
+
+/** Why a backup on a PVC is no copy apart from the volume. */
+export function doubtOfClaim(
+  { writes, name, target, atMs }: OnClaim,
+  volume: Volume,
+): Doubt | undefined {
   if (target?.claim === volume.claim) return { doubt: `${writes} this same PVC.` };
-  if (!target || dataSinceMsOf(target) > run.atMs) {
+  if (!target || dataSinceMsOf(target) > atMs) {
     return { doubt: `${writes} pvc/${name}, which was deleted after the backup.` };
   }
   if (target.persistent) return doubtOfDisks(`${writes} pvc/${name}`, machineOf(target), volume);
@@ -109,9 +125,7 @@ export function traceOfTarget(volume: Volume, inventory: Inventory): Trace {
 }
 
 function writesOtherData(user: KubernetesObject, claim: string): boolean {
-  const pod = (fieldOf(user, 'spec.jobTemplate.spec.template.spec') ??
-    fieldOf(user, 'spec.template.spec') ??
-    fieldOf(user, 'spec')) as PodSpec;
+  const pod = podSpecOf(user);
   const names = (pod.volumes ?? [])
     .filter(({ persistentVolumeClaim: one }) => one?.claimName === claim && !one.readOnly)
     .map(({ name }) => name);

@@ -1,0 +1,134 @@
+// CronJobs that seem to dump a database or to copy a volume. Their success does not show what they
+// have stored, so they are never more than a hint.
+import type { ConfigMap, CronJob } from '../../../../core/api/generated/types.ts';
+import {
+  keyOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
+import { DUMP_PROGRAMS } from '../../../catalog/plan/contents.ts';
+import { append } from '../../../lint/plan/application.ts';
+import { labelOf } from '../../../lint/plan/object-names.ts';
+import { databaseOn, podSpecOf, serverNameOf } from '../content.ts';
+import { lacksAny, listOf, timeOf } from '../inventory.ts';
+import { POSSIBLE_USERS, type Volume } from '../volume.ts';
+import { intervalOf } from './interval.ts';
+import { handlesBackups } from './ordinal/calls.ts';
+import type { BackupSource, Copy, Doubt, Trace } from './source.ts';
+
+const COPIES_FILES = /(?<![a-z])(backups?|restic|kopia|borg(matic)?)(?![a-z])/;
+
+export function lastRunOf(cronJob: CronJob): Copy | Doubt {
+  const atMs = timeOf(cronJob.status?.lastSuccessfulTime);
+  if (atMs === undefined) return { doubt: `${labelOf(cronJob)} has never succeeded.` };
+  return { atMs, cronJob, intervalMs: intervalOf(cronJob.spec?.schedule) };
+}
+
+interface Task {
+  readonly cronJob: CronJob;
+  /** Its commands, variables and scripts. */
+  readonly text: string;
+  /** The names of the databases that its programs dump. */
+  readonly dumps: readonly string[];
+}
+
+export const otherCronJobs: BackupSource = {
+  name: 'a CronJob',
+  resources: [],
+  index(inventory, { volumes }) {
+    const scripts = new Map(
+      listOf<ConfigMap>(inventory, 'configmaps').map((one) => [keyOf(one), one]),
+    );
+    const tasks = listOf<CronJob>(inventory, 'cronjobs.batch').flatMap(
+      (one) => taskOf(one, scripts) ?? [],
+    );
+    const byCronJob = new Map<KubernetesObject, Task>(tasks.map((task) => [task.cronJob, task]));
+    const byDatabase = new Map<string, Volume[]>();
+    for (const volume of tasks.some(({ dumps }) => dumps.length > 0) ? volumes : []) {
+      append(byDatabase, databaseOn(volume)?.name ?? '', volume);
+    }
+    const dumped = new Map<Volume, Trace[]>();
+    for (const task of tasks) {
+      const candidates = task.dumps.flatMap((name) => byDatabase.get(name) ?? []);
+      for (const volume of dumpedBy(task, candidates))
+        append(dumped, volume, hint(task, 'dump this database'));
+    }
+    return (volume) => {
+      const mounting = volume.workloads.flatMap((one) => byCronJob.get(one) ?? []);
+      const isOnlyForTasks =
+        mounting.length > 0 &&
+        mounting.length === volume.workloads.length &&
+        volume.pods.every(({ spec }) => (spec?.restartPolicy ?? 'Always') !== 'Always') &&
+        volume.operators.length === 0 &&
+        !lacksAny(inventory, POSSIBLE_USERS);
+      if (isOnlyForTasks && mounting.some((task) => writesTo(task, volume)))
+        return [{ isTarget: true }];
+      // A dump that is written to the volume of an application is no copy of that volume.
+      const copying = mounting.filter((task) => task.dumps.length === 0 || !writesTo(task, volume));
+      return [
+        ...(dumped.get(volume) ?? []),
+        ...copying.map((task) => hint(task, 'copy this volume')),
+      ];
+    };
+  },
+};
+
+function taskOf(cronJob: CronJob, scripts: ReadonlyMap<string, ConfigMap>): Task | undefined {
+  const { initContainers = [], containers = [], volumes = [] } = podSpecOf(cronJob);
+  const all = [...initContainers, ...containers];
+  if (all.some(handlesBackups)) return undefined;
+  const files = volumes.map(
+    ({ configMap }) => configMap && scripts.get(`${namespaceOf(cronJob)}/${configMap.name}`)?.data,
+  );
+  const settings = all.map(({ command, args, env, envFrom }) => [command, args, env, envFrom]);
+  const text = JSON.stringify([nameOf(cronJob), settings, files]);
+  const programs = `${text} ${all.map(({ image }) => image).join(' ')}`;
+  const dumps = Object.keys(DUMP_PROGRAMS).filter((name) => DUMP_PROGRAMS[name]?.test(programs));
+  return dumps.length > 0 || COPIES_FILES.test(programs) ? { cronJob, text, dumps } : undefined;
+}
+
+/** The databases that the task names, or else all of that type in its namespace. */
+function dumpedBy({ cronJob, text }: Task, candidates: readonly Volume[]): Volume[] {
+  const isNear = ({ claim }: Volume) => namespaceOf(claim) === namespaceOf(cronJob);
+  const inReach = candidates.filter(
+    (one) => isNear(one) || text.includes(`.${namespaceOf(one.claim)}`),
+  );
+  const named = new Set<Volume>();
+  for (const [, host = '', namespace] of text.matchAll(
+    /([a-z0-9][a-z0-9-]*)(?:\.([a-z0-9-]+))?/g,
+  )) {
+    // Services and Secrets have the name of their database, often with an ending such as -rw.
+    const matches = inReach
+      .filter((one) => isNear(one) || namespaceOf(one.claim) === namespace)
+      .filter((one) => `${host}-`.startsWith(`${serverNameOf(one)}-`));
+    const longest = Math.max(...matches.map((one) => serverNameOf(one).length));
+    for (const one of matches) if (serverNameOf(one).length === longest) named.add(one);
+  }
+  return named.size > 0 ? [...named] : candidates.filter(isNear);
+}
+
+function writesTo({ cronJob }: Task, { claim }: Volume): boolean {
+  const { initContainers = [], containers = [], volumes = [] } = podSpecOf(cronJob);
+  return volumes.some(
+    ({ name, persistentVolumeClaim: source }) =>
+      source?.claimName === nameOf(claim) &&
+      !source.readOnly &&
+      [...initContainers, ...containers].some(({ volumeMounts }) =>
+        volumeMounts?.some((one) => one.name === name && !one.readOnly),
+      ),
+  );
+}
+
+function hint({ cronJob }: Task, action: string): Trace {
+  const seems = `${labelOf(cronJob)} seems to ${action}`;
+  if (cronJob.spec?.suspend) return { doubt: `${seems}, but is suspended.` };
+  const run = lastRunOf(cronJob);
+  return 'doubt' in run
+    ? { doubt: `${seems}, but has never succeeded.` }
+    : {
+        ...run,
+        dataSinceMs: 0,
+        unconfirmed: `${seems}, but the cluster does not show what it stores.`,
+      };
+}

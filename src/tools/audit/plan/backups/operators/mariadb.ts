@@ -1,0 +1,69 @@
+// MariaDB's operator has a Backup for dumps and a PhysicalBackup for files. A Backup with a
+// schedule has a CronJob of the same name.
+import type { CronJob } from '../../../../../core/api/generated/types.ts';
+import {
+  keyOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../../../core/api/meta/object.ts';
+import { OPERATED_KINDS } from '../../../../catalog/plan/operated-volumes.ts';
+import { fieldOf, listAt } from '../../../../lint/plan/effect/fields.ts';
+import { labelOf } from '../../../../lint/plan/object-names.ts';
+import { conditionOf, listOf, objectsOf, timeOf } from '../../inventory.ts';
+import { lastRunOf } from '../cron-jobs.ts';
+import { intervalOf } from '../interval.ts';
+import { Traces, type Copy, type Doubt } from '../source.ts';
+import { operatorSource, type DatabaseBackup } from './operator-source.ts';
+
+const BACKUPS = ['backups.k8s.mariadb.com', 'physicalbackups.k8s.mariadb.com'];
+
+export const mariaDb = operatorSource({
+  kinds: [OPERATED_KINDS.mariaDb],
+  resources: BACKUPS,
+  index(inventory) {
+    const cronJobs = new Map(
+      listOf<CronJob>(inventory, 'cronjobs.batch').map((one) => [keyOf(one), one]),
+    );
+    const [traces, repositories] = [new Traces<DatabaseBackup | Doubt>(), new Set<string>()];
+    for (const backup of objectsOf(inventory, ...BACKUPS)) {
+      const cronJob = backup.kind === 'Backup' ? cronJobs.get(keyOf(backup)) : undefined;
+      const run = cronJob ? lastRunOf(cronJob) : runOf(backup);
+      const stored = storageOf(backup);
+      if (stored.claim !== undefined) repositories.add(`${namespaceOf(backup)}/${stored.claim}`);
+      const trace = 'doubt' in run ? run : { ...run, ...stored };
+      traces.add(namespaceOf(backup), fieldOf(backup, 'spec.mariaDbRef.name'), [trace]);
+    }
+    return { repositories, of: ({ name }, { claim }) => traces.of(namespaceOf(claim), name) };
+  },
+});
+
+/** The condition is true for a failed Job too, and is about the last one only. */
+function runOf(backup: KubernetesObject): Copy | Doubt {
+  const { status, reason, lastTransitionTime } = conditionOf(backup, 'Complete') ?? {};
+  const atMs = timeOf(lastTransitionTime);
+  if (status === 'True' && reason !== 'JobFailed' && atMs !== undefined) {
+    return { atMs, intervalMs: intervalOf(fieldOf(backup, 'spec.schedule.cron')) };
+  }
+  return reason === 'JobRunning' && atMs !== undefined
+    ? { atMs, unconfirmed: `${labelOf(backup)} is running, and does not show its earlier results.` }
+    : { doubt: `The last run of ${labelOf(backup)} has not succeeded.` };
+}
+
+function storageOf(backup: KubernetesObject): Omit<DatabaseBackup, 'atMs'> {
+  const storage = (path: string) => fieldOf(backup, `spec.storage.${path}`);
+  const named = storage('volume.persistentVolumeClaim.claimName');
+  const own = storage('persistentVolumeClaim') ? nameOf(backup) : undefined;
+  const claim = typeof named === 'string' ? named : own;
+  const limit =
+    listAt(backup, 'spec.databases').length > 0
+      ? 'has only some of the databases'
+      : storage('volume') !== undefined &&
+        claim === undefined &&
+        'writes to a volume of its pod, which may not last';
+  return {
+    claim,
+    isSnapshot: storage('volumeSnapshot') !== undefined,
+    ...(limit && { unconfirmed: `${labelOf(backup)} ${limit}.` }),
+  };
+}

@@ -1,0 +1,86 @@
+// What the backups of operators have in common: they are of a whole database, and their objects
+// are read only if a PVC has the operator's marks.
+import { keyOf, namespaceOf } from '../../../../../core/api/meta/object.ts';
+import {
+  isOperatorRepository,
+  type OperatedKind,
+} from '../../../../catalog/plan/operated-volumes.ts';
+import { lacksAny, timeOf, type Inventory } from '../../inventory.ts';
+import { operatedKindsIn, type Operated } from '../../operators.ts';
+import type { Volume } from '../../volume.ts';
+import { doubtOfClaim } from '../ordinal/targets.ts';
+import { traceOfSnapshot } from '../snapshots.ts';
+import type { BackupSource, Copy, Doubt, Trace } from '../source.ts';
+
+export interface DatabaseBackup extends Copy {
+  /** The name of the PVC that has it. */
+  readonly claim?: string | undefined;
+  readonly isSnapshot?: boolean;
+}
+
+export interface OperatorBackups {
+  /** The `NAMESPACE/NAME` of the PVCs to which the operator writes backups. */
+  readonly repositories?: ReadonlySet<string>;
+  of(database: Operated, volume: Volume): readonly (DatabaseBackup | Doubt)[];
+}
+
+interface Reader {
+  readonly kinds: readonly [OperatedKind, ...OperatedKind[]];
+  /** Besides those that the catalog names. */
+  readonly resources?: readonly string[];
+  index(inventory: Inventory): OperatorBackups;
+}
+
+export function operatorSource(reader: Reader): BackupSource {
+  const { kinds, resources = [] } = reader;
+  const name = kinds[0].operator;
+  const resourcesOf = ({ resource, backups }: OperatedKind) => [
+    resource,
+    ...(backups ? [backups.resource] : []),
+    ...resources,
+  ];
+  return {
+    name,
+    resources: [],
+    furtherResources(inventory) {
+      const used = operatedKindsIn(inventory);
+      return kinds.filter((one) => used.has(one)).flatMap(resourcesOf);
+    },
+    index(inventory, { volumes }) {
+      const backups = reader.index(inventory);
+      const byKey = new Map(volumes.map((volume) => [keyOf(volume.claim), volume]));
+      const traceOf = (backup: DatabaseBackup, { object }: Operated, volume: Volume): Trace => {
+        const { claim, isSnapshot, ...rest } = backup;
+        const copy = { ...rest, dataSinceMs: timeOf(object?.metadata.creationTimestamp) };
+        if (isSnapshot)
+          return traceOfSnapshot(copy, `${name} took volume snapshots`, volume.persistent);
+        if (claim === undefined) return copy;
+        const target = byKey.get(`${namespaceOf(volume.claim)}/${claim}`);
+        const written = {
+          writes: `${name} writes backups to`,
+          name: claim,
+          target,
+          atMs: copy.atMs,
+        };
+        return doubtOfClaim(written, volume) ?? { ...copy, target };
+      };
+      return (volume) => {
+        const databases = volume.operators.filter(({ of }) => kinds.includes(of));
+        const isRepository =
+          (databases.length > 0 && isOperatorRepository(volume.claim)) ||
+          (backups.repositories?.has(keyOf(volume.claim)) === true && !hasServer(volume));
+        if (isRepository) return [{ isTarget: true }];
+        return databases.flatMap((database): Trace[] => [
+          ...backups
+            .of(database, volume)
+            .map((one) => ('doubt' in one ? one : traceOf(one, database, volume))),
+          ...(lacksAny(inventory, resourcesOf(database.of))
+            ? [{ doubt: `The objects of ${name} could not be read.`, proof: 'unread' as const }]
+            : []),
+        ]);
+      };
+    },
+  };
+}
+
+const hasServer = ({ workloads }: Volume) => workloads.some(({ kind }) => kind !== 'CronJob');

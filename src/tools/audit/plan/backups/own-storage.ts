@@ -1,0 +1,56 @@
+// Finds out whether the server that stores a backup runs on the volume that it is a backup of.
+import type { Ingress, Service } from '../../../../core/api/generated/types.ts';
+import { keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import { append } from '../../../lint/plan/application.ts';
+import { fieldOf } from '../../../lint/plan/effect/fields.ts';
+import { objectsOf, type Inventory } from '../inventory.ts';
+import type { Volume } from '../volume.ts';
+
+const [SERVICES, INGRESSES] = ['services', 'ingresses.networking.k8s.io'];
+export const TO_RESOLVE_ADDRESSES = [SERVICES, INGRESSES];
+
+export const hostsIn = (text: string) =>
+  [...text.matchAll(/https?:\/\/(?:[^\s/@]*@)?([\w.-]+)/g)].map(([, host = '']) =>
+    host.toLowerCase(),
+  );
+
+function servicesByHost(inventory: Inventory): Map<string, Service[]> {
+  const byHost = new Map<string, Service[]>();
+  const services = new Map(objectsOf<Service>(inventory, SERVICES).map((one) => [keyOf(one), one]));
+  for (const service of services.values()) {
+    const { spec, status } = service;
+    const outer = (status?.loadBalancer?.ingress ?? []).map(({ ip, hostname }) => ip ?? hostname);
+    const inner = [nameOf(service), `${nameOf(service)}.${namespaceOf(service)}`, spec?.clusterIP];
+    for (const host of [...inner, ...outer]) if (host) append(byHost, host, service);
+  }
+  for (const ingress of objectsOf<Ingress>(inventory, INGRESSES)) {
+    for (const { host, http } of ingress.spec?.rules ?? []) {
+      for (const { backend } of http?.paths ?? []) {
+        const service = services.get(`${namespaceOf(ingress)}/${backend.service?.name}`);
+        if (host && service) append(byHost, host, service);
+      }
+    }
+  }
+  return byHost;
+}
+
+/** Returns the host in the addresses that leads to a pod with the volume. */
+export function ownHostFinder(inventory: Inventory) {
+  const byHost = servicesByHost(inventory);
+  return (addresses: readonly string[], volume: Volume): string | undefined =>
+    addresses.flatMap(hostsIn).find((host) => {
+      const short = /([^.]+\.[^.]+)\.svc(\.|$)/.exec(host)?.[1] ?? host;
+      return byHost.get(short)?.some((service) => selects(service, volume));
+    });
+}
+
+function selects(service: Service, { claim, pods, workloads }: Volume): boolean {
+  const wanted = Object.entries(service.spec?.selector ?? {});
+  if (wanted.length === 0 || namespaceOf(service) !== namespaceOf(claim)) return false;
+  return [
+    ...pods.map(({ metadata }) => metadata.labels),
+    ...workloads.map((one) => fieldOf(one, 'spec.template.metadata.labels') as Labels | undefined),
+  ].some((labels) => wanted.every(([key, value]) => labels?.[key] === value));
+}
+
+type Labels = Readonly<Record<string, string>>;

@@ -1,0 +1,66 @@
+// A snapshot is a backup only if its driver stores it apart from the disk.
+import type { PersistentVolume } from '../../../../core/api/generated/types.ts';
+import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import { fieldOf } from '../../../lint/plan/effect/fields.ts';
+import { listOf, objectsOf, timeOf } from '../inventory.ts';
+import { copyAt, Traces, type BackupSource, type Copy, type Trace } from './source.ts';
+
+const SNAPSHOTS = 'volumesnapshots.snapshot.storage.k8s.io';
+
+/** The disks of AWS, Google Cloud and Azure. Their snapshots outlive the disk. */
+const APART =
+  /^(ebs\.csi\.(aws|eks\.amazonaws)\.com|pd\.csi\.storage\.gke\.io|disk\.csi\.azure\.com)$/;
+/** With the disks of other clouds, that depends on the provider and on the snapshot's class. */
+const PERHAPS_APART =
+  /digitalocean|alibabacloud|oraclecloud|scaleway|exoscale|cinder|ibm\.io|^filestore\./;
+
+export function snapshotPlaceOf(volume: PersistentVolume | undefined) {
+  const { csi, awsElasticBlockStore, gcePersistentDisk, azureDisk } = volume?.spec ?? {};
+  const driver = csi?.driver ?? '';
+  if (awsElasticBlockStore || gcePersistentDisk || azureDisk || APART.test(driver)) return 'apart';
+  return PERHAPS_APART.test(driver) ? 'unknown' : 'beside';
+}
+
+/** `took` is the start of a sentence, such as `CloudNativePG took volume snapshots`. */
+export function traceOfSnapshot(
+  copy: Copy,
+  took: string,
+  volume: PersistentVolume | undefined,
+): Trace {
+  const place = snapshotPlaceOf(volume);
+  if (place === 'apart') return copy;
+  if (place === 'beside') return { doubt: `${took}, which stay in the storage system.` };
+  const unconfirmed = `${took}, and it is unknown whether ${volume?.spec?.csi?.driver} stores them apart from the disk.`;
+  return { ...copy, unconfirmed };
+}
+
+export const volumeSnapshots: BackupSource = {
+  name: 'VolumeSnapshots',
+  resources: [],
+  furtherResources: (inventory) =>
+    listOf<PersistentVolume>(inventory, 'persistentvolumes').some(
+      (one) => snapshotPlaceOf(one) !== 'beside',
+    )
+      ? [SNAPSHOTS]
+      : [],
+  index(inventory) {
+    const traces = new Traces();
+    for (const snapshot of objectsOf(inventory, SNAPSHOTS)) {
+      // The Backup of CloudNativePG tells whether its snapshots can be restored.
+      const isOfOperator = snapshot.metadata.labels?.['cnpg.io/cluster'] !== undefined;
+      if (fieldOf(snapshot, 'status.readyToUse') !== true || isOfOperator) continue;
+      const name = fieldOf(snapshot, 'spec.source.persistentVolumeClaimName');
+      traces.add(
+        namespaceOf(snapshot),
+        name,
+        copyAt(timeOf(fieldOf(snapshot, 'status.creationTime'))),
+      );
+    }
+    return ({ claim, persistent }) =>
+      traces
+        .of(namespaceOf(claim), nameOf(claim))
+        .map((one) =>
+          'atMs' in one ? traceOfSnapshot(one, 'It has VolumeSnapshots', persistent) : one,
+        );
+  },
+};

@@ -1,0 +1,76 @@
+// Which volumes a Backup of Velero selects, and for which pods it runs hooks.
+import type { LabelSelector } from '../../../../../core/api/generated/types.ts';
+import { matchesSelector } from '../../../../../core/api/meta/match-selector.ts';
+import {
+  isJsonObject,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../../../core/api/meta/object.ts';
+import { fieldOf, listAt, textsAt } from '../../../../lint/plan/effect/fields.ts';
+import type { Volume } from '../../volume.ts';
+
+const EXCLUDE = 'velero.io/exclude-from-backup';
+const CLAIMS = /^(\*|persistentvolumeclaims?|pvc)$/i;
+/** Velero adds the PVCs of the pods that it stores. */
+const BRINGS_CLAIMS = /^(\*|persistentvolumeclaims?|pvc|pods?|po)$/i;
+const VOLUMES = /^(persistentvolumes?|pv)$/i;
+
+/** A name may have wildcards. */
+function matchesName(pattern: string, name: string): boolean {
+  if (!/[*?]/.test(pattern)) return pattern === name;
+  const source = pattern
+    .replaceAll(/[^\w*?-]/g, '\\$&')
+    .replaceAll(/\*+/g, '.*')
+    .replaceAll('?', '.');
+  return new RegExp(`^${source}$`).test(name);
+}
+
+/** `spec` is that of a Backup or of one of its hooks. */
+export function includesNamespace(spec: unknown, namespace: string): boolean {
+  const has = (patterns: string[]) => patterns.some((one) => matchesName(one, namespace));
+  const included = textsAt(spec, 'includedNamespaces');
+  return (included.length === 0 || has(included)) && !has(textsAt(spec, 'excludedNamespaces'));
+}
+
+function hasLabelsOf(spec: unknown, { metadata }: KubernetesObject): boolean {
+  const selectors = [fieldOf(spec, 'labelSelector'), ...listAt(spec, 'orLabelSelectors')].filter(
+    isJsonObject,
+  );
+  return selectors.length === 0 || selectors.some((one) => selects(one, metadata.labels));
+}
+
+/** Whether the Backup stores the PVC and its PersistentVolume. */
+export function selectsVolume(spec: unknown, { claim, persistent, pods }: Volume): boolean {
+  const kinds = (list: string) => [
+    ...textsAt(spec, `${list}Resources`),
+    ...textsAt(spec, `${list}NamespaceScopedResources`),
+  ];
+  const included = kinds('included');
+  return (
+    includesNamespace(spec, namespaceOf(claim)) &&
+    (included.length === 0 || included.some((one) => BRINGS_CLAIMS.test(one))) &&
+    !kinds('excluded').some((one) => CLAIMS.test(one) || VOLUMES.test(one)) &&
+    ![claim, persistent].some((one) => one?.metadata.labels?.[EXCLUDE] === 'true') &&
+    [claim, ...pods].some((one) => hasLabelsOf(spec, one))
+  );
+}
+
+/** Whether a command runs in a pod of the volume before its files are read. */
+export function hasHook(spec: unknown, { pods }: Volume): boolean {
+  const hooks = listAt(spec, 'hooks.resources').filter((one) => listAt(one, 'pre').length > 0);
+  return pods.some(
+    (pod) =>
+      ['pre.', ''].some(
+        (phase) => pod.metadata.annotations?.[`${phase}hook.backup.velero.io/command`],
+      ) || hooks.some((one) => includesNamespace(one, namespaceOf(pod)) && hasLabelsOf(one, pod)),
+  );
+}
+
+/** Velero fails a backup whose selector is not valid. */
+function selects(selector: LabelSelector, labels: Record<string, string> | undefined): boolean {
+  try {
+    return matchesSelector(selector, labels);
+  } catch {
+    return false;
+  }
+}

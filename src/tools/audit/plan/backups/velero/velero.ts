@@ -1,0 +1,212 @@
+// Velero copies a volume's data with a PodVolumeBackup or a DataUpload. A Backup that has neither
+// for a volume has stored its objects, and perhaps a snapshot, of which it keeps only a count.
+import {
+  keyOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../../../core/api/meta/object.ts';
+import { fieldOf } from '../../../../lint/plan/effect/fields.ts';
+import { objectsOf, timeOf, type Inventory } from '../../inventory.ts';
+import { dataSinceMsOf, isBound, isTemporary, type Volume } from '../../volume.ts';
+import { placeChecker, resourcesToLocate } from '../central-tool.ts';
+import { intervalOf } from '../interval.ts';
+import { TO_RESOLVE_ADDRESSES } from '../own-storage.ts';
+import { snapshotPlaceOf, traceOfSnapshot } from '../snapshots.ts';
+import { copyAt, Traces, type BackupSource, type Copy, type Doubt, type Trace } from '../source.ts';
+import { hasHook, includesNamespace, selectsVolume } from './scope.ts';
+
+const BACKUPS = 'backups.velero.io';
+const COPIES = ['podvolumebackups.velero.io', 'datauploads.velero.io'];
+const [SCHEDULES, LOCATIONS] = ['schedules.velero.io', 'backupstoragelocations.velero.io'];
+const TOOL = { name: 'Velero', resource: BACKUPS, usualNamespaces: ['velero', 'openshift-adp'] };
+
+interface Backup {
+  readonly object: KubernetesObject;
+  readonly spec: unknown;
+  readonly startMs: number | undefined;
+  /** Why nothing can be restored from it, now or after the next garbage collection. */
+  readonly flaw: string | undefined;
+  readonly unavailable: Doubt | undefined;
+  /** What all its copies have in common. */
+  readonly common: Pick<Copy, 'intervalMs' | 'addresses'>;
+}
+
+export const velero: BackupSource = {
+  name: TOOL.name,
+  resources: [BACKUPS, ...COPIES],
+  isCentral: true,
+  furtherResources: (inventory) => [
+    ...resourcesToLocate(TOOL, inventory),
+    ...(objectsOf(inventory, BACKUPS).length > 0
+      ? [SCHEDULES, LOCATIONS, ...TO_RESOLVE_ADDRESSES]
+      : []),
+  ],
+  index(inventory, { nowMs, volumes }) {
+    const doubtOfPlace = placeChecker(TOOL, inventory);
+    const all = backupsIn(inventory, nowMs);
+    const sound = [...all.values()]
+      .filter(({ flaw, object }) => flaw === undefined && !doubtOfPlace(object))
+      .toSorted((left, right) => (right.startMs ?? 0) - (left.startMs ?? 0));
+    const copies = new Traces<{ copy: KubernetesObject; backup: Backup }>();
+    for (const copy of objectsOf(inventory, ...COPIES)) {
+      const backup = all.get(backupOf(copy));
+      const { annotations, labels } = copy.metadata;
+      const namespace =
+        fieldOf(copy, 'spec.sourceNamespace') ?? fieldOf(copy, 'spec.pod.namespace');
+      const name = fieldOf(copy, 'spec.sourcePVC') ?? annotations?.['velero.io/pvc-name'];
+      // A PVC that was created again under the same name has another UID.
+      if (backup) copies.add(namespace, labels?.['velero.io/pvc-uid'] ?? name, [{ copy, backup }]);
+    }
+    const copiesOf = ({ claim }: Volume) =>
+      [claim.metadata.uid, nameOf(claim)].flatMap((key) => copies.of(namespaceOf(claim), key));
+    const snapshotsOf = snapshotFinder(sound, volumes, (volume, backup) =>
+      copiesOf(volume).some((one) => one.backup === backup),
+    );
+    return (volume) => {
+      const found = copiesOf(volume).flatMap(({ copy, backup }): Trace[] => {
+        const doubt = backup.flaw ?? flawOfCopy(copy);
+        const flaw = doubt === undefined ? (doubtOfPlace(copy) ?? backup.unavailable) : { doubt };
+        if (flaw) return [flaw];
+        const isOfLiveFiles = copy.kind === 'PodVolumeBackup' && !hasHook(backup.spec, volume);
+        return copyAt(startOf(copy), { ...backup.common, isOfLiveFiles });
+      });
+      found.push(...snapshotsOf(volume));
+      const latest =
+        found.length === 0 &&
+        sound.find(({ spec }) => includesNamespace(spec, namespaceOf(volume.claim)));
+      return latest ? [withoutData(latest, volume)] : found;
+    };
+  },
+};
+
+function backupsIn(inventory: Inventory, nowMs: number): Map<string, Backup> {
+  const named = new Map(
+    objectsOf(inventory, SCHEDULES, LOCATIONS).map((one) => [`${one.kind}/${keyOf(one)}`, one]),
+  );
+  return new Map(
+    objectsOf(inventory, BACKUPS).map((object) => {
+      const near = (kind: string, name: unknown) =>
+        named.get(`${kind}/${namespaceOf(object)}/${String(name)}`);
+      const schedule = near('Schedule', object.metadata.labels?.['velero.io/schedule-name']);
+      const location = near(
+        'BackupStorageLocation',
+        fieldOf(object, 'spec.storageLocation') || 'default',
+      );
+      const isPaused = fieldOf(schedule, 'spec.paused') === true;
+      const backup = {
+        object,
+        spec: fieldOf(object, 'spec'),
+        startMs: startOf(object),
+        flaw: flawOf(object, nowMs),
+        unavailable: location && doubtOfLocation(location),
+        common: {
+          intervalMs: isPaused ? undefined : intervalOf(fieldOf(schedule, 'spec.schedule')),
+          addresses: [String(fieldOf(location, 'spec.config.s3Url'))],
+        },
+      };
+      return [keyOf(object), backup];
+    }),
+  );
+}
+
+function doubtOfLocation(location: KubernetesObject): Doubt | undefined {
+  if (fieldOf(location, 'status.phase') !== 'Unavailable') return undefined;
+  return {
+    doubt: `Velero's storage location ${nameOf(location)} is unavailable, so its backups cannot be restored.`,
+    repair: `Read status.message of that BackupStorageLocation in the namespace ${namespaceOf(location)}, and repair its bucket or its credentials.`,
+  };
+}
+
+const countOf = ({ object }: Backup, what: 'Attempted' | 'Completed') =>
+  Number(fieldOf(object, `status.volumeSnapshots${what}`) ?? 0) +
+  Number(fieldOf(object, `status.csiVolumeSnapshots${what}`) ?? 0);
+
+/** Returns the snapshots of a cloud's disk, from the newest to the first that is certain. */
+function snapshotFinder(
+  backups: readonly Backup[],
+  volumes: readonly Volume[],
+  isCopied: (volume: Volume, backup: Backup) => boolean,
+) {
+  // The data mover deletes its snapshots.
+  const candidates = backups.filter(
+    (one) => countOf(one, 'Completed') > 0 && fieldOf(one.spec, 'snapshotMoveData') !== true,
+  );
+  const isDue = (volume: Volume, backup: Backup) =>
+    snapshotPlaceOf(volume.persistent) !== 'beside' &&
+    dataSinceMsOf(volume) <= (backup.startMs ?? 0) &&
+    selectsVolume(backup.spec, volume) &&
+    !isCopied(volume, backup);
+  const complete = new Map<Backup, boolean>();
+  const hasAll = (backup: Backup) =>
+    fieldOf(backup.spec, 'resourcePolicy') === undefined &&
+    countOf(backup, 'Completed') >= countOf(backup, 'Attempted') &&
+    countOf(backup, 'Completed') >=
+      volumes.filter((one) => isBound(one) && !isTemporary(one) && isDue(one, backup)).length;
+  return (volume: Volume): Trace[] => {
+    const traces: Trace[] = [];
+    for (const backup of candidates) {
+      if (!isDue(volume, backup)) continue;
+      const isComplete = complete.get(backup) ?? hasAll(backup);
+      complete.set(backup, isComplete);
+      const took = `Velero's backup ${nameOf(backup.object)} took snapshots`;
+      const unconfirmed = isComplete
+        ? undefined
+        : `${took}, but perhaps not of all its volumes, and the cluster does not show of which.`;
+      // The snapshot itself is not in the storage location, so it has no address.
+      const copy = { atMs: backup.startMs ?? 0, intervalMs: backup.common.intervalMs, unconfirmed };
+      if (isComplete || traces.length === 0) {
+        traces.push(backup.unavailable ?? traceOfSnapshot(copy, took, volume.persistent));
+      }
+      if (isComplete && !backup.unavailable) break;
+    }
+    return traces;
+  };
+}
+
+function flawOf(backup: KubernetesObject, nowMs: number): string | undefined {
+  const [phase = 'New'] = [fieldOf(backup, 'status.phase')].filter(
+    (one) => typeof one === 'string',
+  );
+  if (!/^(Completed|PartiallyFailed)$/.test(phase)) {
+    return `A backup by Velero that has this volume is in the phase ${phase}.`;
+  }
+  const hasExpired = (timeOf(fieldOf(backup, 'status.expiration')) ?? Infinity) < nowMs;
+  return hasExpired ? 'A backup by Velero that has this volume has expired.' : undefined;
+}
+
+function flawOfCopy(copy: KubernetesObject): string | undefined {
+  if (fieldOf(copy, 'status.phase') !== 'Completed') {
+    return 'Velero has not completed a copy of this volume.';
+  }
+  const isEmpty = /volume was empty/.test(String(fieldOf(copy, 'status.message')));
+  return isEmpty ? 'Velero found the volume empty, and stored nothing.' : undefined;
+}
+
+const startOf = (object: KubernetesObject) =>
+  timeOf(fieldOf(object, 'status.startTimestamp') ?? fieldOf(object, 'status.completionTimestamp'));
+
+function backupOf({ metadata }: KubernetesObject): string {
+  const owner = metadata.ownerReferences?.find(({ kind }) => kind === 'Backup');
+  return `${metadata.namespace}/${owner?.name ?? metadata.labels?.['velero.io/backup-name']}`;
+}
+
+function withoutData(backup: Backup, volume: Volume): Doubt {
+  const title = `Velero's backup ${nameOf(backup.object)}`;
+  if (countOf(backup, 'Completed') === 0) {
+    return { doubt: `${title} stored objects, but not the data of this volume.` };
+  }
+  if (!selectsVolume(backup.spec, volume)) return { doubt: `${title} leaves this PVC out.` };
+  if (dataSinceMsOf(volume) > (backup.startMs ?? Infinity)) {
+    return { doubt: `${title} is older than this volume.` };
+  }
+  const { persistent } = volume;
+  if (!persistent) {
+    const doubt = `${title} took snapshots, and only the PersistentVolume tells where they are stored.`;
+    return { doubt, proof: 'unread' };
+  }
+  const driver = persistent.spec?.csi?.driver;
+  return {
+    doubt: `${title} took snapshots, but ${driver ? `the driver ${driver}` : 'this type of volume'} has none that are stored apart from the data.`,
+  };
+}

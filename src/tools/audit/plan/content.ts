@@ -1,0 +1,104 @@
+// What a volume holds, as far as the programs that use it tell.
+import type { Container, PodSpec } from '../../../core/api/generated/types.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { databaseOf } from '../../catalog/plan/catalog.ts';
+import { contentOf, contentOfDatabase, type Content } from '../../catalog/plan/contents.ts';
+import type { Database } from '../../catalog/plan/database.ts';
+import { operatedStoreOf } from '../../catalog/plan/operated-store.ts';
+import {
+  holdsHibernatedCluster,
+  isOperatorRepository,
+} from '../../catalog/plan/operated-volumes.ts';
+import { fieldOf } from '../../lint/plan/effect/fields.ts';
+import { isUsed, type Volume } from './volume.ts';
+
+/** Of a pod, a workload or a CronJob. */
+export const podSpecOf = (user: KubernetesObject) =>
+  (fieldOf(user, 'spec.jobTemplate.spec.template.spec') ??
+    fieldOf(user, 'spec.template.spec') ??
+    fieldOf(user, 'spec')) as PodSpec;
+
+/** The containers that mount it, except those of Jobs, which only visit the data. */
+function serversOn({ claim, pods, workloads, set }: Volume): Container[] {
+  const name = nameOf(claim);
+  const users = workloads.filter(({ kind }) => kind !== 'CronJob');
+  return (users.length > 0 ? users : pods).flatMap((user) => {
+    const { volumes = [], containers = [], restartPolicy = 'Always' } = podSpecOf(user);
+    const isClaim = (volume: string) =>
+      (user === set && name.startsWith(`${volume}-${nameOf(set)}-`)) ||
+      volumes.some((one) => one.name === volume && one.persistentVolumeClaim?.claimName === name);
+    return restartPolicy === 'Always'
+      ? containers.filter(({ volumeMounts }) => volumeMounts?.some((one) => isClaim(one.name)))
+      : [];
+  });
+}
+
+/** Those that exist, or may exist. */
+export const keepersOf = ({ operators }: Volume) =>
+  operators.filter(({ object, isUnread }) => object !== undefined || isUnread);
+
+function operatedDatabaseOn(volume: Volume): Database | undefined {
+  const types = [
+    ...keepersOf(volume).map(({ of }) => ({ apiVersion: `${of.group}/`, kind: of.kind })),
+    ...(volume.claim.metadata.ownerReferences ?? []),
+  ];
+  return types
+    .map(({ apiVersion = '', kind }) => operatedStoreOf({ apiVersion, kind, metadata: {} }))
+    .find(Boolean)?.database;
+}
+
+export const databaseOn = (volume: Volume): Database | undefined =>
+  serversOn(volume).map(databaseOf).find(Boolean) ?? operatedDatabaseOn(volume);
+
+/** The name of the database's custom resource, workload or pod. */
+export const serverNameOf = (volume: Volume) =>
+  keepersOf(volume)[0]?.name ??
+  nameOf(volume.workloads.find(({ kind }) => kind !== 'CronJob') ?? volume.pods[0] ?? volume.claim);
+
+const serverKeyOf = (volume: Volume) => `${namespaceOf(volume.claim)}/${serverNameOf(volume)}`;
+
+const NAMED_CACHE = /(^|-)(caches?|transcodes?|tmp)$/;
+
+/** The name of its claim template, or its own. */
+const purposeOf = ({ claim, set }: Volume) =>
+  set ? nameOf(claim).slice(0, nameOf(claim).lastIndexOf(`-${nameOf(set)}-`)) : nameOf(claim);
+
+/** With fewer members, a broker usually has no second copy of a message. */
+const REPLICATING_MIN = 3;
+
+export interface Holding {
+  /** Undefined if nothing tells. */
+  readonly content: Content | undefined;
+  /** It has the files of a database that its operator has stopped, for example by hibernation. */
+  readonly isStopped: boolean;
+}
+
+export function holdingFinder(volumes: readonly Volume[]): (volume: Volume) => Holding {
+  const running = new Map<string, number>();
+  for (const volume of volumes.filter((one) => isUsed(one) && !isOperatorRepository(one.claim))) {
+    running.set(serverKeyOf(volume), (running.get(serverKeyOf(volume)) ?? 0) + 1);
+  }
+  return (volume) => {
+    const { claim } = volume;
+    const members = running.get(serverKeyOf(volume)) ?? 0;
+    const operated = operatedDatabaseOn(volume);
+    const isHibernated = holdsHibernatedCluster(claim);
+    const isStopped =
+      !isUsed(volume) && (isHibernated || (operated !== undefined && members === 0));
+    const contents = serversOn(volume).map(contentOf);
+    // The first container is the server. A cache beside an application says nothing of its files.
+    const known =
+      isHibernated || contents.includes('database')
+        ? 'database'
+        : (contents[0] ?? (operated && contentOfDatabase(operated)));
+    const content = known === 'log' && members < REPLICATING_MIN ? 'database' : known;
+    return {
+      content: content ?? (NAMED_CACHE.test(purposeOf(volume)) ? 'cache' : undefined),
+      isStopped,
+    };
+  };
+}
+
+/** Its data can usually be lost, or comes back from other members. */
+export const isExpendable = ({ content }: Holding) =>
+  content !== undefined && content !== 'database';

@@ -1,0 +1,142 @@
+// What would delete the data of a volume.
+import type { PersistentVolume } from '../../../core/api/generated/types.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { deletesClaims, operatedStoreOf } from '../../catalog/plan/operated-store.ts';
+import { isOperatorRepository } from '../../catalog/plan/operated-volumes.ts';
+import {
+  argoFateOnDeletion,
+  argoFateOnPrune,
+  fluxFate,
+  helmKeepsOnUninstall,
+} from './deployers.ts';
+import { ownerMarksOf } from './owner-marks.ts';
+import { isRetained } from './storage.ts';
+
+export interface HeldClaim {
+  readonly claim: KubernetesObject;
+  readonly persistent: PersistentVolume | undefined;
+  /** The set from whose template it comes. */
+  readonly set: KubernetesObject | undefined;
+  /** The custom resources of the database to which it belongs, where they could be read. */
+  readonly operators: readonly { readonly object: KubernetesObject | undefined }[];
+}
+
+export interface Reference {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly name: string;
+}
+
+/** Undefined if the object does not exist, or was not read. */
+export type FindObject = (reference: Reference, namespace: string) => KubernetesObject | undefined;
+
+export interface Deleters {
+  /** Such as `a prune by Flux`. */
+  readonly events: readonly string[];
+  /** The object of a Helm release with which `helm uninstall` deletes the data. */
+  readonly inRelease: KubernetesObject | undefined;
+}
+
+const HELM_UNINSTALL = 'helm uninstall';
+
+export const releaseOf = ({ metadata }: KubernetesObject) =>
+  metadata.annotations?.['meta.helm.sh/release-name'];
+
+export function deletersOf(held: HeldClaim, find: FindObject): Deleters {
+  const { persistent, set } = held;
+  if (isRetained(persistent)) return { events: nodeLoss(persistent), inRelease: undefined };
+  const { deployed, labels } = holdersOf(held, find);
+  const events = new Set([
+    ...deployed.flatMap(deployerActions),
+    ...(retentionOf(set)?.whenScaled === 'Delete' ? ['a scale-down'] : []),
+    ...labels.map((label) => `deleting ${label}`),
+  ]);
+  if (persistent && events.size === 0) events.add('deleting the PVC');
+  return { events: [...events, ...nodeLoss(persistent)], inRelease: deployed.find(isUninstalled) };
+}
+
+export function nodeLoss(persistent: PersistentVolume | undefined): string[] {
+  const node = nodeOf(persistent);
+  if (node !== undefined) return [`the loss of node ${node}`];
+  return persistent?.spec?.hostPath ? ['the loss of its node'] : [];
+}
+
+/** The only node that can reach it. Each driver has a label of its own for a node's name. */
+export function nodeOf(persistent: PersistentVolume | undefined): string | undefined {
+  const [term, other] = persistent?.spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];
+  if (!term || other) return undefined;
+  return [...(term.matchExpressions ?? []), ...(term.matchFields ?? [])].find(
+    ({ key, operator, values = [] }) =>
+      operator === 'In' &&
+      values.length === 1 &&
+      /(hostname|node(name)?|^metadata\.name)$/.test(key),
+  )?.values?.[0];
+}
+
+const retentionOf = (set: AnySet | undefined) => set?.spec?.persistentVolumeClaimRetentionPolicy;
+
+/** Undefined unless the catalog knows what the operator of this object does. */
+function takesClaimsAlong(object: KubernetesObject): boolean | undefined {
+  const { operator } = operatedStoreOf(object) ?? {};
+  return operator && deletesClaims(operator, object);
+}
+
+/** The objects with which the PVC is deleted: its set, its database, its owners, and theirs. */
+function holdersOf({ claim, set, operators }: HeldClaim, find: FindObject) {
+  const databases = operators.flatMap(({ object }) => object ?? []);
+  const holders = new Set([
+    claim,
+    ...(set && retentionOf(set)?.whenDeleted === 'Delete' ? [set] : []),
+    ...(isOperatorRepository(claim) ? [] : databases.filter(takesClaimsAlong)),
+  ]);
+  const labels: string[] = [];
+  for (const holder of holders) {
+    if (holder !== claim) labels.push(`${holder.kind.toLowerCase()}/${nameOf(holder)}`);
+    for (const reference of holder.metadata.ownerReferences ?? []) {
+      const owner = find(reference, namespaceOf(claim));
+      // An operator that keeps its PVCs detaches them from the objects between.
+      const isSpared =
+        owner && holder !== claim && holder !== set && takesClaimsAlong(owner) === false;
+      if (!owner) labels.push(`${reference.kind.toLowerCase()}/${reference.name}`);
+      else if (!isSpared) holders.add(owner);
+    }
+  }
+  // What a controller creates only inherits the marks of deployers.
+  const isCreated = (one: KubernetesObject) =>
+    one === claim && (set !== undefined || databases.length > 0);
+  return { deployed: [...holders].filter((one) => !isCreated(one)), labels };
+}
+
+function deployerActions(object: KubernetesObject): string[] {
+  const marks = ownerMarksOf(object).filter(({ isGuess }) => !isGuess);
+  const isOf = (wanted: string) => marks.some(({ kind }) => kind === wanted);
+  const actions = [
+    isUninstalled(object) && HELM_UNINSTALL,
+    ['Kustomization', 'ResourceSet'].some(
+      (kind) => isOf(kind) && fluxFate(object, { kind }).is === 'deleted',
+    ) && 'a prune by Flux',
+    isOf('Application') && argoFateOnPrune(object).is === 'deleted' && 'a prune by Argo CD',
+    isOf('Application') &&
+      argoFateOnDeletion(object).is === 'deleted' &&
+      'deleting its Application',
+  ];
+  return actions.filter((text) => text !== false);
+}
+
+const isUninstalled = (object: KubernetesObject) =>
+  releaseOf(object) !== undefined && !isKeptByChart(object);
+
+/** `helm uninstall` reads the annotation from the release, and ignores one that kubectl added. */
+const isKeptByChart = (object: KubernetesObject) =>
+  helmKeepsOnUninstall(object) && !isOnlyFromKubectl(object, '"f:helm.sh/resource-policy"');
+
+function isOnlyFromKubectl({ metadata }: KubernetesObject, field: string): boolean {
+  const managers = (metadata.managedFields ?? []).filter(({ fieldsV1 = {} }) =>
+    JSON.stringify(fieldsV1).includes(field),
+  );
+  return (
+    managers.length > 0 &&
+    managers.every(({ manager = '' }) => /^kubectl-(annotate|edit|patch)$/.test(manager))
+  );
+}
