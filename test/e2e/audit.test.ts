@@ -155,6 +155,58 @@ test('the findings about a new copy in a scratch namespace are accepted', async 
   }
 });
 
+test('the objects of an operator are read once a PVC names them', async () => {
+  const schema = {
+    openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },
+  };
+  const types = [
+    ['pxc.percona.com', 'PerconaXtraDBCluster'],
+    ['pxc.percona.com', 'PerconaXtraDBClusterBackup'],
+    ['example.com', 'Shop'],
+  ] as const;
+  await api.apply(
+    types.map(([group, kind]) => {
+      const plural = `${kind.toLowerCase()}s`;
+      const versions = [{ name: 'v1', served: true, storage: true, schema }];
+      return {
+        apiVersion: 'apiextensions.k8s.io/v1',
+        kind: 'CustomResourceDefinition',
+        metadata: { name: `${plural}.${group}` },
+        spec: { group, scope: 'Namespaced', names: { plural, kind }, versions },
+      };
+    }),
+  );
+  await api.kubectl(['wait', '--for=condition=Established', 'crd', '--all']);
+  expect((await requestsOfAudit()).join()).not.toMatch(/percona|example/);
+
+  const [cluster, backup, shop] = types.map(([group, kind]) => ({
+    apiVersion: `${group}/v1`,
+    kind,
+  }));
+  const annotations = { 'meta.helm.sh/release-name': 'shop' };
+  await api.apply([{ ...shop!, metadata: { name: 'shop', annotations } }]);
+  const uid = await api.kubectl(['get', 'shop/shop', '-o', 'jsonpath={.metadata.uid}']);
+  const ownerReferences = [{ ...shop!, name: 'shop', uid }];
+  const labels = {
+    'app.kubernetes.io/name': 'percona-xtradb-cluster',
+    'app.kubernetes.io/instance': 'db',
+  };
+  await api.apply([
+    {
+      ...cluster!,
+      metadata: { name: 'db', finalizers: ['percona.com/delete-pxc-pvc'], ownerReferences },
+    },
+    { ...claims(['datadir'])[0]!, metadata: { name: 'datadir', labels } },
+  ]);
+  const status = { state: 'Succeeded', completed: new Date(Date.now() + 5000).toISOString() };
+  await api.apply([{ ...backup!, metadata: { name: 'b' }, spec: { pxcCluster: 'db' }, status }]);
+  const { volumes } = await auditWith(api.client);
+  expect(volumes.find(({ object }) => object === 'pvc/datadir')).toMatchObject({
+    lastBackup: { by: 'Percona' },
+    deletedBy: ['helm uninstall', 'deleting perconaxtradbcluster/db', 'deleting shop/shop'],
+  });
+});
+
 test('a namespace that does not exist is an error', async () => {
   const { code, stderr } = await api.tryOrdinal(['audit', '-n', 'misspelled']);
   expect([code, stderr]).toEqual([2, expect.stringContaining('"misspelled" not found')]);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { annotated, claim, linesOf, set } from '../manifests.fixture.ts';
+import { annotated, claim, linesOf, object, set, unplaced } from '../manifests.fixture.ts';
 
 const found = linesOf('pvc-deleted-on-uninstall');
 
@@ -9,4 +9,18 @@ test('Helm deletes the PVCs of a release, unless they are kept', () => {
     found({ current: [annotated(claim('db'), { 'helm.sh/resource-policy': 'keep' }), set('db')] }),
   ).toBe('');
   expect(found({ current: [claim('db')], release: undefined })).toBe('');
+});
+
+test('a custom resource takes its PVCs along if its operator deletes them', () => {
+  const of = (one: ReturnType<typeof object>) =>
+    linesOf('pvc-deleted-on-uninstall')({ current: [one] });
+  const cluster = object('postgresql.cnpg.io/v1 Cluster', 'pg');
+  expect(of(cluster)).toMatch(/^warning: .*its operator then deletes/);
+  expect(of(annotated(cluster, { 'helm.sh/resource-policy': 'keep' }))).toBe('');
+  expect(of(object('pxc.percona.com/v1 PerconaXtraDBCluster', 'db'))).toBe('');
+});
+
+test('the data on a retained PersistentVolume outlives the release', () => {
+  const current = [unplaced('v1 PersistentVolume', 'nas'), claim('db', { volumeName: 'nas' })];
+  expect(linesOf('pvc-deleted-on-uninstall')({ current })).toBe('');
 });

@@ -77,7 +77,7 @@ export function nodeOf(persistent: PersistentVolume | undefined): string | undef
 const retentionOf = (set: AnySet | undefined) => set?.spec?.persistentVolumeClaimRetentionPolicy;
 
 /** Undefined unless the catalog knows what the operator of this object does. */
-function takesClaimsAlong(object: KubernetesObject): boolean | undefined {
+export function takesClaimsAlong(object: KubernetesObject): boolean | undefined {
   const { operator } = operatedStoreOf(object) ?? {};
   return operator && deletesClaims(operator, object);
 }

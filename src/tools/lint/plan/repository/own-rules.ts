@@ -1,9 +1,10 @@
 // The rules that differ in a repository, because each application has its own deployer.
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { objectsOfKind } from '../application.ts';
+import { takesClaimsAlong } from '../../../owners/plan/deleters.ts';
 import type { Rule } from '../change.ts';
 import { remediatesByUninstalling } from '../effect/flux.ts';
 import type { Problem } from '../finding.ts';
+import { owningDatabasesOf, unretainedClaimsOf } from '../rules/pvc-deleted-on-uninstall.ts';
 import type { OwnerOf } from './case.ts';
 import { keepingMarkOf, versionAdviceOf } from './edits.ts';
 import type { RenderedApplication } from './rendered-application.ts';
@@ -16,12 +17,14 @@ export const deletedWithApplication =
     const sets = [...after.workloads.values()]
       .filter(({ deletesClaims, disks }) => deletesClaims && disks.some(({ template }) => template))
       .map(({ object }) => object);
-    return [...objectsOfKind(after, 'PersistentVolumeClaim'), ...sets].flatMap((object) => {
-      const pair = ownerOf(object);
-      // The rule is also applied to the base alone, to find what is unchanged.
-      const application = renders.previous ? pair?.next : (pair?.old ?? pair?.next);
-      return (application && problemOf(object, application)) ?? [];
-    });
+    return [...unretainedClaimsOf(after), ...sets, ...owningDatabasesOf(after)].flatMap(
+      (object) => {
+        const pair = ownerOf(object);
+        // The rule is also applied to the base alone, to find what is unchanged.
+        const application = renders.previous ? pair?.next : (pair?.old ?? pair?.next);
+        return (application && problemOf(object, application)) ?? [];
+      },
+    );
   };
 
 function problemOf(
@@ -35,10 +38,13 @@ function problemOf(
   const event = remediatesByUninstalling(application.declaration)
     ? `Any failed upgrade makes Flux uninstall ${title}, which`
     : `${application.declaration ? 'Removing or renaming' : 'Uninstalling'} ${title}`;
+  const isClaim = object.kind === 'PersistentVolumeClaim';
   const [what, how] =
-    object.kind === 'PersistentVolumeClaim'
+    isClaim || takesClaimsAlong(object)
       ? [
-          'this PVC, and with most storage classes also its data',
+          isClaim
+            ? 'this PVC, and with most storage classes also its data'
+            : 'this database, and its operator then deletes its PVCs',
           `Give it the annotation ${keepingMarkOf(application)}.`,
         ]
       : [
