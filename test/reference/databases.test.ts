@@ -3,6 +3,10 @@ import { test } from 'vitest';
 import { CATALOG } from '../../src/tools/catalog/plan/catalog.ts';
 import type { Database, Versions } from '../../src/tools/catalog/plan/database.ts';
 import {
+  EPHEMERAL_RESOURCES,
+  type EphemeralResource,
+} from '../../src/tools/catalog/plan/ephemeral-resources.ts';
+import {
   REJECTS,
   type Condition,
   type Operator,
@@ -18,7 +22,8 @@ const VERSIONS = `The rule \`major-version\` reads the version from the tag. A _
 minor one where the table says so. Going back to an earlier series is an error, and a permitted step
 forward is a warning, except for the applications at the end of the table. A short tag such as
 \`mysql:8\` or \`latest\` stands for the newest release; on the old side, it gives an error only if
-every release that it may have stood for does.
+every release that it may have stood for does. A series after the last one that the table lists gets a warning,
+because it may need steps that the catalog does not know.
 
 If a database needs a quorum, losing half of its members or more is an error (\`members-removed\`).`;
 
@@ -42,11 +47,12 @@ const OPENS = {
 
 function opensText(versions: Versions | undefined): string {
   if (!versions) return 'Not examined';
-  const { opens, series, digits, oldestOpened = {}, opensFilesOf = {} } = versions;
+  const { opens, series, digits, longerFrom, oldestOpened = {}, opensFilesOf = {} } = versions;
   const which =
     series && opens !== 'any' ? ` (${series.join(', ')})` : digits === 2 ? ' (minor versions)' : '';
   return [
     `${OPENS[opens]}${which}`,
+    ...(longerFrom ? [`since ${longerFrom}, each patch is a series`] : []),
     ...Object.entries(oldestOpened).map(([major, oldest]) => `version ${major} needs ${oldest}`),
     ...Object.entries(opensFilesOf).map(([name, newest]) =>
       newest === '0'
@@ -80,6 +86,16 @@ function deletionText({ deletesClaims }: Operator): string {
       ? `if ${conditionText(deletesClaims.if)}`
       : `unless ${conditionText(deletesClaims.unless)}`;
   return `The PVCs are deleted with the resource ${when}.`;
+}
+
+function ephemeralRowOf({ kinds, when }: EphemeralResource): string[] {
+  const text =
+    'none' in when
+      ? `It has none of ${when.none.map(code).join(', ')}`
+      : 'any' in when
+        ? `It has ${when.any.map(code).join(' or ')}`
+        : conditionText(when);
+  return [kinds.join(', '), text];
 }
 
 function sectionOf(operator: Operator): string[] {
@@ -118,6 +134,9 @@ test('the reference of the catalog is up to date', async () => {
     ),
     '## Image families',
     FAMILIES,
+    '## Custom resources without storage',
+    'The rule `data-not-on-pvc` reports these resources, whose data is deleted with their pods.',
+    table(['Kind', 'When'], EPHEMERAL_RESOURCES.map(ephemeralRowOf)),
     '## Databases in custom resources',
     OPERATORS,
     ...CATALOG.flatMap(({ operators = [] }) => operators.flatMap(sectionOf)),

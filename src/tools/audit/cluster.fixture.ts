@@ -46,7 +46,10 @@ export const persistent = (name: string, spec = {}, phase = 'Bound') =>
     status: { phase },
   });
 
-const containers = [{ name: 'main', image: 'app', readinessProbe: { tcpSocket: { port: 1 } } }];
+const volumeMounts = [{ name: 'data', mountPath: '/data' }];
+const containers = [
+  { name: 'main', image: 'app', volumeMounts, readinessProbe: { tcpSocket: { port: 1 } } },
+];
 
 export const set = (spec = {}, metadata = {}) =>
   object('apps/v1 StatefulSet', 'db', {

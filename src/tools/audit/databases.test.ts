@@ -61,9 +61,49 @@ describe('a hostPath', () => {
     ['DaemonSet', 'fluent/fluent-bit:3', '/data'],
     ['DaemonSet', 'hashicorp/consul:1.20', '/consul/data'],
     ['Deployment', 'redis:7', '/data'],
-    ['Deployment', 'bitnami/mysql:8.4', '/etc/localtime'],
   ])('is no risk in a %s of %s at %s', (kind, image, path) => {
     expect(auditOf(kind, image, path)).toMatchObject({ findings: [], volumes: [] });
+  });
+
+  test('at another path does not have the data', () => {
+    expect(auditOf('Deployment', 'bitnami/mysql:8.4', '/etc/localtime')).toMatchObject({
+      findings: [{ rule: 'data-not-on-pvc' }],
+      volumes: [],
+    });
+  });
+});
+
+describe('an inline NFS volume', () => {
+  const auditOf = (image: string, nfs = {}) =>
+    audit([
+      workload('Deployment', podOf(image, PGDATA, { nfs: { server: 'nas', path: '/x', ...nfs } })),
+    ]);
+
+  test.each(['postgres:17', 'app:1'])('of %s has a row and a warning', (image) => {
+    expect(auditOf(image)).toMatchObject({
+      findings: [{ rule: 'no-backup', severity: 'warning' }],
+      volumes: [{ object: 'nas:/x', status: 'nfs', backup: 'unknown', findings: ['no-backup'] }],
+    });
+  });
+
+  test('is no risk if it is only read', () => {
+    expect(auditOf('app:1', { readOnly: true })).toMatchObject({ findings: [], volumes: [] });
+  });
+});
+
+test("an operator's pods with a database on an emptyDir get one row and one finding", () => {
+  const volumeMounts = [{ name: 'data', mountPath: '/var/lib/kafka/data' }];
+  const image = 'quay.io/strimzi/kafka:0.45.0-kafka-3.9.0';
+  const spec = {
+    containers: [{ name: 'kafka', image, args: ['/opt/kafka/kafka_run.sh'], volumeMounts }],
+    volumes: [{ name: 'data', emptyDir: {} }],
+  };
+  const metadata = ownedBy('StrimziPodSet', 'log');
+  expect(
+    audit(['log-0', 'log-1'].map((name) => object('v1 Pod', name, { metadata, spec }))),
+  ).toMatchObject({
+    findings: [{ rule: 'data-not-on-pvc', object: 'pod/log-0' }],
+    volumes: [{ status: 'emptyDir', backup: 'not-found', deletedBy: ['deleting its pod'] }],
   });
 });
 

@@ -6,14 +6,17 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
+import { databaseOf } from '../../catalog/plan/catalog.ts';
 import { applicationOf } from '../../lint/plan/application.ts';
 import {
   directoriesOffPvc,
+  locateVolume,
   serverIn,
   type Directory,
   type Server,
-} from '../../lint/plan/database-files.ts';
-import { labelOf } from '../../lint/plan/object-names.ts';
+} from '../../lint/plan/data-directories.ts';
+import { identityOf, labelOf } from '../../lint/plan/object-names.ts';
+import type { Workload } from '../../lint/plan/workload.ts';
 import { listOf, WORKLOAD_RESOURCES, type Inventory } from './inventory.ts';
 import { isActive, type Volume } from './volume.ts';
 
@@ -21,13 +24,16 @@ export interface Store extends Server {
   readonly offPvc: readonly Directory[];
 }
 
-/** Files of a database in a directory of its node. */
-export interface HostDirectory {
-  readonly store: Store;
-  readonly content: string;
-  readonly hostPath: string;
-  /** Undefined unless the pods may run on only one. */
-  readonly node: string | undefined;
+export const INLINE_STORAGE = ['hostPath', 'nfs', 'emptyDir'] as const;
+
+/** A volume with data that pods name themselves, without a PVC. */
+export interface InlineVolume {
+  readonly storage: (typeof INLINE_STORAGE)[number];
+  /** The directory of the node, `SERVER:PATH`, or the name of the emptyDir. */
+  readonly place: string;
+  readonly workloads: [Workload, ...Workload[]];
+  /** Such as "PostgreSQL keeps its files". Absent for an unknown program. */
+  readonly use?: string;
 }
 
 /** The objects of a cluster, as the rules of `lint` take them. */
@@ -35,11 +41,30 @@ export const manifestsOf = (inventory: Inventory, volumes: readonly Volume[]) =>
   [
     ...listOf(inventory, ...WORKLOAD_RESOURCES, 'poddisruptionbudgets.policy', 'configmaps'),
     ...listOf<Pod>(inventory, 'pods').filter((pod) => isActive(pod) && isUnowned(pod)),
+    ...operatedPodsOf(inventory),
     // The rules know the PVCs of a set from its templates.
     ...volumes.flatMap(({ claim, set }) => (set ? [] : claim)),
   ].map(asManifest);
 
 const isUnowned = ({ metadata }: Pod) => !metadata.ownerReferences?.length;
+
+/** Other objects stand for their pods, or these are no servers of the user. */
+const USUAL_CONTROLLERS = /^(ReplicaSet|StatefulSet|OrdinalSet|DaemonSet|Job|Node)$/;
+
+/** One pod for each object of an operator, such as a StrimziPodSet, whose database has no PVC. */
+function operatedPodsOf(inventory: Inventory): Pod[] {
+  const byController = new Map<string, Pod>();
+  for (const pod of listOf<Pod>(inventory, 'pods')) {
+    const { kind, name } = controllerOf(pod) ?? {};
+    if (kind === undefined || USUAL_CONTROLLERS.test(kind) || !isActive(pod)) continue;
+    const { containers = [], volumes = [], restartPolicy = 'Always' } = pod.spec ?? {};
+    const isServer = restartPolicy === 'Always' && containers.some(databaseOf);
+    if (!isServer || volumes.some((one) => one.persistentVolumeClaim)) continue;
+    const key = `${kind}/${namespaceOf(pod)}/${name}`;
+    if (!byController.has(key)) byController.set(key, pod);
+  }
+  return [...byController.values()];
+}
 
 /** Decoding these fields would take most of the time. */
 function asManifest(object: KubernetesObject & { status?: unknown }): KubernetesObject {
@@ -56,14 +81,38 @@ export function storesIn(manifests: readonly KubernetesObject[]): Store[] {
   });
 }
 
-/** One for each hostPath volume. */
-export function hostDirectoriesOf(store: Store): HostDirectory[] {
-  const { pod } = store.workload;
-  const node = pod.nodeName ?? pod.nodeSelector?.['kubernetes.io/hostname'];
-  return (pod.volumes ?? []).flatMap(({ name, hostPath }) => {
-    const { content } = store.offPvc.find(({ volume }) => volume === name) ?? {};
-    return hostPath && content ? { store, content, hostPath: hostPath.path, node } : [];
-  });
+/** Those with the files of a known database, and the NFS shares to which any program can write. */
+export function inlineVolumesOf(facts: {
+  readonly manifests: readonly KubernetesObject[];
+  readonly stores: readonly Store[];
+}): InlineVolume[] {
+  const ofStores = facts.stores.flatMap(({ database, workload, offPvc }) =>
+    offPvc.map((one) => ({ ...one, workload, use: `${database.name} keeps its ${one.content}` })),
+  );
+  const workloads = [...applicationOf(facts.manifests).workloads.values()];
+  const found = new Map<string, InlineVolume>();
+  for (const one of [...ofStores, ...workloads.flatMap(writableSharesOf)]) {
+    const { workload, source, volume } = one;
+    const storage = INLINE_STORAGE.find((kind) => kind === one.storage);
+    if (!storage) continue;
+    const place = source ?? volume ?? '';
+    // Only a share is the same volume for several workloads.
+    const key = `${storage === 'nfs' ? workload.namespace : identityOf(workload.object)} ${place}`;
+    const known = found.get(key);
+    const use = 'use' in one && { use: one.use };
+    if (!known) found.set(key, { storage, place, workloads: [workload], ...use });
+    else if (!known.workloads.includes(workload)) known.workloads.push(workload);
+  }
+  return [...found.values()];
+}
+
+function writableSharesOf(workload: Workload) {
+  const { volumes = [], containers = [] } = workload.pod;
+  const isWritten = (volume: string) =>
+    containers.some((one) => one.volumeMounts?.some((at) => at.name === volume && !at.readOnly));
+  return volumes
+    .filter(({ name, nfs }) => nfs && !nfs.readOnly && isWritten(name))
+    .map(({ name }) => ({ ...locateVolume(name, workload), workload }));
 }
 
 /** Returns the workload whose database has files on the PVC of an ephemeral volume. */

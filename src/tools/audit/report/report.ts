@@ -2,17 +2,18 @@
 import type { Gap } from '../plan/inventory.ts';
 import type { WrittenFinding } from '../../lint/report/report.ts';
 import type { Search } from '../plan/backups/find-backups.ts';
+import { INLINE_STORAGE } from '../plan/databases.ts';
 import type { AuditRuleName } from '../plan/finding.ts';
 
-/** The status of a directory of a node. Its capacity is unknown, and given as 0. */
-export const HOST_PATH = 'hostPath';
+/** Whether it is the status of a volume without a PVC. Its capacity is unknown, and given as 0. */
+export const isInline = (status: string) => INLINE_STORAGE.some((one) => one === status);
 
 export interface VolumeRow {
-  /** `pvc/data`, `pv/NAME` for a volume without a PVC, or the path of a hostPath. */
+  /** `pvc/data`, `pv/NAME` for a volume without a PVC, or the place of an inline volume. */
   readonly object: string;
   /** Of its PVC, also if that is deleted. */
   readonly namespace: string;
-  /** The phase, `Terminating` or `hostPath`. */
+  /** The phase, `Terminating`, `hostPath`, `nfs` or `emptyDir`. */
   readonly status: string;
   readonly usedBy: readonly string[];
   readonly capacityBytes: number;

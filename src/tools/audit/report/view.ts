@@ -5,7 +5,7 @@ import { append } from '../../lint/plan/application.ts';
 import { listText } from '../../lint/plan/object-names.ts';
 import { counted, type WrittenStep } from '../../lint/report/report.ts';
 import {
-  HOST_PATH,
+  isInline,
   isIncomplete,
   type AuditReport,
   type Finding,
@@ -80,7 +80,7 @@ export function viewOf(report: AuditReport, limits?: Limits): AuditView {
   return { table, groups, notes, summary: summaryOf(report) };
 }
 
-const hasVolume = ({ status }: VolumeRow) => status !== 'Pending' && status !== HOST_PATH;
+const hasVolume = ({ status }: VolumeRow) => status !== 'Pending' && !isInline(status);
 
 function cellsOf(row: VolumeRow, { examined }: AuditReport): string[] {
   const { status, usedPercent, inodesPercent, lastBackup, backup, deletedBy, reclaimPolicy } = row;
@@ -91,7 +91,7 @@ function cellsOf(row: VolumeRow, { examined }: AuditReport): string[] {
     row.namespace,
     status === 'Bound' ? row.object : `${row.object} (${status})`,
     listText(row.usedBy) || '-',
-    status === HOST_PATH ? '-' : formatBinary(row.capacityBytes),
+    isInline(status) ? '-' : formatBinary(row.capacityBytes),
     hasFewInodes ? `${inodesPercent}% of inodes` : bytes,
     backup === 'found'
       ? `${age(lastBackup?.time, Date.parse(examined.time))} ago, ${lastBackup?.by}`

@@ -16,14 +16,15 @@ import { append } from '../../lint/plan/application.ts';
 import type { Command } from '../../lint/plan/finding.ts';
 import { identityOf, labelOf } from '../../lint/plan/object-names.ts';
 import type { WrittenStep } from '../../lint/report/report.ts';
-import { hostDirectoriesOf, type HostDirectory } from '../plan/databases.ts';
+import { inlineVolumesOf } from '../plan/databases.ts';
 import { nodeLoss } from '../plan/deleters.ts';
 import type { AuditedVolume, AuditFinding, Facts } from '../plan/finding.ts';
 import { objectsOf, WORKLOAD_RESOURCES } from '../plan/inventory.ts';
 import type { Judgement } from '../plan/judge-cluster.ts';
 import { needsBackup } from '../plan/rules/backups.ts';
 import { releasedIn, usersOf } from '../plan/volume.ts';
-import { HOST_PATH, type AuditReport, type Finding, type VolumeRow } from './report.ts';
+import { inlineRow } from './inline-row.ts';
+import type { AuditReport, Finding, VolumeRow } from './report.ts';
 
 export interface Writing {
   readonly write: (step: { how: string; commands: readonly Command[] }) => WrittenStep;
@@ -89,9 +90,12 @@ function rowsOf(facts: Facts, open: readonly AuditFinding[]): VolumeRow[] {
         ...(one.ephemeralStore ? [one.ephemeralStore] : []),
       ]),
     ),
-    ...facts.stores
-      .flatMap(hostDirectoriesOf)
-      .map((one) => ranked(hostRow(one), [one.store.workload.object])),
+    ...inlineVolumesOf(facts).map((one) =>
+      ranked(
+        inlineRow(one),
+        one.workloads.map(({ object }) => object),
+      ),
+    ),
     ...releasedIn(facts.inventory).map((one) => ranked(releasedRow(one), [one])),
   ];
   return all.sort((left, right) => left.rank - right.rank).map(({ row }) => row);
@@ -132,18 +136,4 @@ const releasedRow = (volume: PersistentVolume): Omit<VolumeRow, 'findings'> => (
   backup: 'unknown',
   lastBackup: null,
   deletedBy: nodeLoss(volume),
-});
-
-const hostRow = ({ store, hostPath, node }: HostDirectory): Omit<VolumeRow, 'findings'> => ({
-  object: hostPath,
-  namespace: store.workload.namespace,
-  status: HOST_PATH,
-  usedBy: [labelOf(store.workload.object)],
-  capacityBytes: 0,
-  usedPercent: null,
-  inodesPercent: null,
-  reclaimPolicy: null,
-  backup: 'not-found',
-  lastBackup: null,
-  deletedBy: [`the loss of ${node === undefined ? 'its node' : `node ${node}`}`],
 });

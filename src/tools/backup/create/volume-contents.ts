@@ -1,13 +1,11 @@
 // Measures the files of a volume while they are listed. Pure.
+import { WRITTEN_ONCE } from '../../catalog/plan/file-names.ts';
 import type { VolumeMeasure } from '../format/volume-record.ts';
 
 export type VolumeContents = Pick<VolumeMeasure, 'files' | 'fileBytes' | 'databases'>;
 
-/**
- * PostgreSQL, MySQL and MongoDB write these files once, when they initialize their data. An empty
- * database has tens of megabytes, so its size may not show that it is a new one.
- */
-const WRITTEN_ONCE = /^\.(\/[^/]+){0,4}\/(PG_VERSION|auto\.cnf|WiredTiger)$/;
+/** An empty database has tens of megabytes, so its size may not show that it is a new one. */
+const MARKER = new RegExp(String.raw`^\.(/[^/]+){0,4}/(${WRITTEN_ONCE})$`);
 /** PostgreSQL has that file in each of its databases, too. */
 const OF_ONE_DATABASE = /\/\d+\/PG_VERSION$/;
 const DATABASES_MAX = 16;
@@ -21,7 +19,7 @@ export class ContentsCounter {
   addFile(name: string, { bytes, modified }: { bytes: number; modified: string }): void {
     this.#files++;
     this.#fileBytes += bytes;
-    if (!WRITTEN_ONCE.test(name) || (name.includes('/base/') && OF_ONE_DATABASE.test(name))) return;
+    if (!MARKER.test(name) || (name.includes('/base/') && OF_ONE_DATABASE.test(name))) return;
     this.#databases.add(Math.floor(Number(modified)));
   }
 

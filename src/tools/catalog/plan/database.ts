@@ -16,6 +16,7 @@ export interface Database {
   readonly official?: RegExp;
   readonly versions?: Versions;
   readonly files?: Files;
+  readonly backends?: Backends;
   readonly members?: Members;
   /** Why it may outlast its grace period, and what helps. */
   readonly shutdown?: string;
@@ -49,12 +50,17 @@ export interface Versions {
   readonly digits: 1 | 2;
   /** Below this major version, a series has one more number. */
   readonly longerBefore?: number;
+  /** From this version on, a series has one more number. */
+  readonly longerFrom?: string;
   /**
    * Which later series open the files: none, only the next one after a preparation, only the next
    * one, or any. No earlier series does.
    */
   readonly opens: 'none' | 'prepared' | 'next' | 'any';
-  /** The series that an upgrade cannot skip, in their order, where they are not simply counted. */
+  /**
+   * The series that an upgrade cannot skip, in their order, where they are not simply counted. A
+   * series after these and after `latest` gets a warning, because further ones may lie between.
+   */
   readonly series?: readonly string[];
   /** By major version, the oldest version whose files it opens. */
   readonly oldestOpened?: Readonly<Record<number, string>>;
@@ -66,6 +72,8 @@ export interface Versions {
   readonly mayRefuseLater?: 2 | 3;
   /** The tag `latest` stands for this version or a later one. */
   readonly latest?: string;
+  /** The same for other tags that follow the releases, such as `lts`. */
+  readonly floating?: Readonly<Record<string, string>>;
   /** By the name of another database, the newest version whose files this one opens. */
   readonly opensFilesOf?: Readonly<Record<string, string>>;
   /** Matches a command, an image or a variable that converts the files before the server starts. */
@@ -79,6 +87,8 @@ export type Family = 'official' | 'Bitnami' | 'Red Hat' | 'Percona' | 'Spilo' | 
 export interface Files {
   /** Where the images keep the files unless a setting moves them. */
   readonly directories?: Partial<Record<Family, string | ((major: number) => string)>>;
+  /** The volume that the official image declares for them. */
+  readonly volume?: string | ((major: number) => string);
   /** The variable that moves them. */
   readonly variable?: string;
   /** Matches the name of the option that moves them, on a command line or in a file. */
@@ -97,6 +107,17 @@ export interface Files {
   readonly onOtherLibc?: string;
   /** The setting with which it refuses a truncated file instead of dropping its end. */
   readonly strictLoading?: string;
+}
+
+/** The ways in which a server can store its data, none of which reads that of another. */
+export interface Backends {
+  /** Captures the name of the backend in the configuration. It has the flag `g`. */
+  readonly setting: RegExp;
+  /** The backend that keeps nothing. */
+  readonly inMemory: string;
+  /** Matches a command or a configuration that copies the data to another backend. */
+  readonly migration: RegExp;
+  readonly advice: string;
 }
 
 export interface WayToPersist {

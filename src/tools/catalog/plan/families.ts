@@ -28,6 +28,14 @@ export function directoryOf(image: string | undefined, database: Database): stri
   return directory(versionOf(image, database)?.[0] ?? 0);
 }
 
+/** The volume that the image declares for the files. Undefined unless its name and tag tell. */
+export function imageVolumeOf(image: string | undefined, database: Database): string | undefined {
+  const volume = familyOf(image, database) === 'official' ? database.files?.volume : undefined;
+  if (typeof volume !== 'function') return volume;
+  const [major] = versionOf(image, database) ?? [];
+  return major === undefined ? undefined : volume(major);
+}
+
 export const isDockerOfficial = (image: string | undefined) =>
   parseImage(image).owner === 'library';
 

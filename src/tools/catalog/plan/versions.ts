@@ -6,7 +6,7 @@ import { parseImage } from './image.ts';
 export type Version = readonly number[];
 
 export interface Verdict {
-  readonly kind: 'downgrade' | 'incompatible' | 'skip' | 'unprepared' | 'one-way';
+  readonly kind: 'downgrade' | 'incompatible' | 'skip' | 'unprepared' | 'one-way' | 'unknown';
   /** It follows "which", as in "which cannot open the existing files". */
   readonly effect: string;
   readonly isCertain: boolean;
@@ -26,8 +26,17 @@ export function versionOf(image: string | undefined, { versions }: Database): Ve
   return text === undefined ? undefined : parseVersion(text);
 }
 
-/** Whether the tag follows the newest release, as `latest` does. */
-const followsNewest = (image: string | undefined) => NEWEST_TAG.test(parseImage(image).tag);
+/** For a tag that follows the releases, as `latest` does: its name, and its earliest version. */
+function floatingTagOf(image: string | undefined, { latest, floating = {} }: Versions) {
+  const { tag } = parseImage(image);
+  const [name, least] = Object.entries(floating).find(([one]) => one === tag.split('-')[0]) ?? [];
+  if (name === undefined && !NEWEST_TAG.test(tag)) return undefined;
+  const text = least ?? latest;
+  return {
+    name: name === undefined ? 'the newest release' : `the newest ${name} release`,
+    least: text === undefined ? undefined : parseVersion(text),
+  };
+}
 
 /** Compares as many numbers as both have. */
 function compareVersions(left: Version, right: Version): number {
@@ -35,8 +44,11 @@ function compareVersions(left: Version, right: Version): number {
   return differences.find((difference) => difference !== 0) ?? 0;
 }
 
-const digitsOf = ({ digits, longerBefore = 0 }: Versions, [major = 0]: Version) =>
-  major < longerBefore ? digits + 1 : digits;
+function digitsOf({ digits, longerBefore = 0, longerFrom }: Versions, version: Version): number {
+  const isLate =
+    longerFrom !== undefined && compareVersions(version, parseVersion(longerFrom)) >= 0;
+  return isLate || (version[0] ?? 0) < longerBefore ? digits + 1 : digits;
+}
 
 const seriesOf = (versions: Versions, version: Version) =>
   version.slice(0, digitsOf(versions, version));
@@ -63,6 +75,13 @@ export function judgeVersions(versions: Versions, from: Version, to: Version): V
   if (from.join() === to.join()) return undefined;
   // The new tag is pulled now, but nobody knows when the old one was.
   const target = releasesOf(versions, to).at(-1) ?? to;
+  // A short tag cannot stand for a release before one that it has stood for.
+  if (
+    to.length < from.length &&
+    compareVersions(from, to) === 0 &&
+    compareVersions(from, target) > 0
+  )
+    return undefined;
   const verdicts = releasesOf(versions, from).map((one) => judgeReleases(versions, one, target));
   const newest = verdicts.at(-1);
   if (!newest?.isCertain || verdicts.every((verdict) => verdict?.isCertain)) return newest;
@@ -90,9 +109,21 @@ function judgeReleases(versions: Versions, from: Version, to: Version): Verdict 
     const effect = 'opens the existing data only if it was prepared';
     return { kind: 'unprepared', effect, isCertain: true };
   }
+  if (isBeyondTable(versions, next)) return NOT_IN_CATALOG;
   const effect = 'may convert the existing data, with no way back';
   return { kind: 'one-way', effect, isCertain: false };
 }
+
+const NOT_IN_CATALOG: Verdict = {
+  kind: 'unknown',
+  effect: 'is a change that the catalog does not cover, and may need steps in between',
+  isCertain: false,
+};
+
+const isBeyondTable = ({ opens, series, latest }: Versions, version: Version) =>
+  opens !== 'any' &&
+  series !== undefined &&
+  [...series, latest ?? '0'].every((known) => compareVersions(parseVersion(known), version) < 0);
 
 function judgeDowngrade(versions: Versions, from: Version, to: Version): Verdict | undefined {
   const { refusesLater = 0, mayRefuseLater = 0, formats = [] } = versions;
@@ -140,11 +171,12 @@ export function judgeImages(old: Side, next: Side): ImageVerdict | undefined {
     const change = `${name} changes from ${versionTexts(versions, from, to).join(' to ')}`;
     return verdict && { ...verdict, change };
   }
-  const latest = versions.latest === undefined ? undefined : parseVersion(versions.latest);
-  if (from && followsNewest(next.image)) {
-    const change = `${name} changes from ${from.join('.')} to the newest release`;
+  const [oldTag, nextTag] = [old, next].map(({ image }) => floatingTagOf(image, versions));
+  if (from && nextTag) {
+    const { least } = nextTag;
+    const change = `${name} changes from ${from.join('.')} to ${nextTag.name}`;
     const verdict =
-      latest && compareVersions(from, latest) < 0 && judgeVersions(versions, from, latest);
+      least && compareVersions(from, least) < 0 && judgeVersions(versions, from, least);
     // A digest pins a release that may be older.
     if (verdict && verdict.isCertain && !parseImage(next.image).hasDigest)
       return { ...verdict, change };
@@ -155,15 +187,24 @@ export function judgeImages(old: Side, next: Side): ImageVerdict | undefined {
       change,
     };
   }
-  if (!to || !latest || !followsNewest(old.image) || compareVersions(to, latest) >= 0)
-    return undefined;
-  const change = `${name} changes from the newest release to ${to.join('.')}`;
+  if (!to || !oldTag?.least) return judgeUnreadTags(old, next);
+  if (compareVersions(to, oldTag.least) >= 0) return undefined;
+  const change = `${name} changes from ${oldTag.name} to ${to.join('.')}`;
   return {
     kind: 'downgrade',
     effect: 'may be older than the existing data',
     isCertain: false,
     change,
   };
+}
+
+/** The patterns of an entry miss a version when its project begins to count in another way. */
+function judgeUnreadTags(old: Side, next: Side): ImageVerdict | undefined {
+  const [from, to] = [parseImage(old.image), parseImage(next.image)];
+  const [first, second] = [from, to].map(({ tag }) => /^v?(\d{1,4})(\.\d|-|$)/.exec(tag)?.[1]);
+  if (from.name !== to.name || !first || !second || first === second) return undefined;
+  const change = `${next.database.name} changes from the tag ${from.tag} to ${to.tag}`;
+  return { ...NOT_IN_CATALOG, change };
 }
 
 function judgeOtherDatabase(old: Side, next: Side): ImageVerdict {

@@ -1,11 +1,9 @@
 // Decides which of the files that a pod has written are data that is not on a PVC. It knows nothing
 // of the application, so it reports a file only on good evidence.
 import type { WrittenFile } from '../../../core/api/ordinal/written-files.ts';
+import { DATABASE_FILE } from '../../catalog/plan/file-names.ts';
 import type { ClaimMount, MemberFiles } from './history.ts';
 
-/** Files that only a database writes. */
-const DATABASE_FILE =
-  /\/(PG_VERSION|pg_control|ibdata1|aria_log_control|WiredTiger[^/]*|meta\.properties|MANIFEST-\d+|segments_\w+|[^/]+\.(rdb|aof|wal|sst|ibd|wt))$/;
 const DATA_NAME = /\/(data[^/]*|[^/]*[-_]data|db|database|storage|store)(\/|$)|\.(db|sqlite3?)$/i;
 
 const NOT_DATA_FOLDERS = [

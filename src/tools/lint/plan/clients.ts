@@ -6,7 +6,7 @@ import { imageNameOf } from '../../catalog/plan/image.ts';
 import { append, objectNear, objectsOfKind, type Application } from './application.ts';
 import type { Change } from './change.ts';
 import { valuesOf } from './credentials.ts';
-import { settingsText } from './kept-files.ts';
+import { settingsText } from './data-paths.ts';
 import { identityOf } from './object-names.ts';
 import { allContainers, type Workload } from './workload.ts';
 

@@ -36,6 +36,12 @@ const UNRELATED =
 const OF_PEERS = /basic.?auth/i;
 const SIGNING_KEY = /secret.?key|app.?key|salt|admin/i;
 
+/** Many applications sign sessions with such a key, and some also encrypt what they store. */
+const MAY_ENCRYPT = /(secret|app).?key(.?base)?$/i;
+const OF_DATABASE = /(^|_)(db|database|postgres\w*|mysql|mongo\w*)(_|$)/i;
+
+const usesDatabase = ({ env = [] }: Container) => env.some(({ name }) => OF_DATABASE.test(name));
+
 /** By the identity of the user and the name under which it gets the credential. */
 export function credentialsOf(application: Application): Map<string, Credential> {
   const workloads = [...application.workloads.values()];
@@ -79,7 +85,9 @@ function weightOf(
   if (is(UNRELATED)) return undefined;
   // What it encrypts may be in a database outside the application.
   if (isA('encryption-key')) return 'surely';
-  if (store.disks.length === 0 || !(isA('password') || isA('token'))) return undefined;
+  if (store.disks.length === 0)
+    return is(MAY_ENCRYPT) && usesDatabase(container) ? 'perhaps' : undefined;
+  if (!(isA('password') || isA('token'))) return undefined;
   const database = databaseOf(container);
   if (database?.forgetsPassword || is(OF_PEERS)) return 'perhaps';
   if (user !== store) {

@@ -5,6 +5,13 @@ import { directoryOf, familyOf } from '../../catalog/plan/families.ts';
 import { objectNear, type Application } from './application.ts';
 import type { Workload } from './workload.ts';
 
+/** A container in one version of the application. */
+export interface Running {
+  readonly container: Container;
+  readonly workload: Workload;
+  readonly application: Application;
+}
+
 export interface Place {
   readonly volume: string;
   /** From the root of the volume, such as `/pgdata`. */
@@ -21,6 +28,10 @@ const SETTING = /(?<![\w.-])-{0,2}([a-z][\w.-]{0,80})["']?[ \t]*[=: \t][ \t]*["'
 export const isAboutData = (setting: string) => ABOUT_DATA.test(setting) || setting === 'dir';
 
 const segmentsOf = (path: string) => path.split('/').filter((part) => part !== '' && part !== '.');
+
+/** A folder counts as below itself. */
+export const isBelow = (path: string, folder: string) =>
+  `${path}/`.startsWith(`${folder.replace(/\/$/, '')}/`);
 
 /** Undefined for a path in the container's own file system. */
 export function placeOf({ volumeMounts = [] }: Container, path: string): Place | undefined {
@@ -114,6 +125,15 @@ export function textsOf(container: Container, workload: Workload, application: A
   return [...files, [...command, ...args].join(' ')].map((text) =>
     text.replaceAll(/^[ \t]*#.*/gm, ''),
   );
+}
+
+/** Its command line, its configuration files, and its variables as `NAME=VALUE`. */
+export function settingsText({ container, workload, application }: Running): string {
+  const variables = [...variablesOf(container, workload, application)];
+  return [
+    ...textsOf(container, workload, application),
+    ...variables.map(([name, value]) => `${name}=${value}`),
+  ].join('\n');
 }
 
 export function variablesOf(container: Container, workload: Workload, application: Application) {

@@ -12,7 +12,7 @@ export const RULES = {
   'object-missing': 'After the upgrade, pods need an object that does not exist.',
   'major-version': 'The new version of a database cannot simply open the old files.',
   'image-replaced': 'An image of another family gets the files of a database.',
-  'user-changed': 'Another user gets the files on a PVC.',
+  'user-changed': 'Another user gets the files of a workload.',
   'mode-rejected': 'Nothing corrects the mode that fsGroup gives the files of a database.',
   'files-deleted': 'A new start script can delete a data directory.',
   'database-removed': 'The upgrade removes a database.',
@@ -26,7 +26,7 @@ export const RULES = {
     'A rollback deletes a PVC that existed before the upgrade, or that of a new member.',
   'secret-needs-lookup': 'A generated password or key is kept only by Helm.',
   'rolling-update-on-rwo': 'A Deployment rolls over a ReadWriteOnce PVC.',
-  'data-not-on-pvc': 'A database keeps its files outside a PVC.',
+  'data-not-on-pvc': 'Data is kept outside a PVC, and is lost with its pod.',
   'eviction-blocked': 'A PodDisruptionBudget allows no eviction.',
   'budgets-overlap':
     'A pod has two PodDisruptionBudgets, or one that protects less than minAvailable.',

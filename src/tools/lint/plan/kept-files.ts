@@ -1,57 +1,76 @@
 // Pairs the containers of two versions that work on the same files.
-import type { Container } from '../../../core/api/generated/types.ts';
-import { CATALOG, databaseOf } from '../../catalog/plan/catalog.ts';
-import type { Application } from './application.ts';
+import { CATALOG, databaseOf, entryOf } from '../../catalog/plan/catalog.ts';
 import type { Change } from './change.ts';
-import { textsOf, variablesOf } from './data-paths.ts';
+import { directoriesOf, locateVolume, serverIn } from './data-directories.ts';
+import { textsOf, variablesOf, type Running } from './data-paths.ts';
+import { identityOf } from './object-names.ts';
 import { nextContainer, successionsOf } from './successors.ts';
-import { allContainers, containersOn, mountsOf, type Workload } from './workload.ts';
-
-/** A container in one version of the application. */
-export interface Running {
-  readonly container: Container;
-  readonly workload: Workload;
-  readonly application: Application;
-}
+import { allContainers } from './workload.ts';
 
 export interface Heir {
   readonly old: Running;
   readonly next: Running;
 }
 
+type Pods = Omit<Running, 'container'>;
+
+/** The names of the volumes with data: the PVCs, and the host paths and NFS shares of a server. */
+export function keptVolumesOf({ workload, application }: Pods): string[] {
+  const claims = workload.disks.map(({ volume }) => volume);
+  if (!workload.pod.volumes?.some(({ hostPath, nfs }) => hostPath ?? nfs)) return claims;
+  const server = serverIn(workload, application);
+  // The catalog does not say in which directory an application has its data.
+  const ofApplications = (workload.pod.containers ?? [])
+    .filter((one) => entryOf(one)?.application === 'with-pvc')
+    .flatMap(({ volumeMounts = [] }) => volumeMounts.filter(({ readOnly }) => !readOnly))
+    .map(({ name }) => locateVolume(name, workload));
+  const others = [...(server ? directoriesOf(server) : []), ...ofApplications];
+  return [...claims, ...others.flatMap(({ volume, source }) => (volume && source ? volume : []))];
+}
+
+/** Its mounts of the volumes with data. */
+export function keptMountsOf(running: Running) {
+  const volumes = keptVolumesOf(running);
+  return (running.container.volumeMounts ?? []).filter(({ name }) => volumes.includes(name));
+}
+
 /**
- * For each workload with a successor, its containers that have a PVC, each with the one that takes
+ * For each workload with a successor, its containers that have data, each with the one that takes
  * over. A PVC with a new name counts too, because the user will give it the old volume.
  */
 export function heirsOf(change: Change): Heir[][] {
-  return successionsOf(change).flatMap(({ old, next }) => {
+  const { before, after } = change;
+  const withoutClaims = [...before.workloads.values()]
+    .filter(({ disks }) => disks.length === 0)
+    .map((old) => ({ old, next: after.workloads.get(identityOf(old.object)) }));
+  return [...successionsOf(change), ...withoutClaims].flatMap(({ old, next }) => {
     if (!next) return [];
-    const heirs = containersOn(old, old.disks).flatMap((container) => {
+    const heirs = (old.pod.containers ?? []).flatMap((container) => {
       const heir = nextContainer(container, next);
       if (!heir) return [];
       return {
-        old: { container, workload: old, application: change.before },
-        next: { container: heir, workload: next, application: change.after },
+        old: { container, workload: old, application: before },
+        next: { container: heir, workload: next, application: after },
       };
     });
-    return [heirs];
+    return [heirs.filter(inheritsFiles)];
   });
 }
 
-/** Its command line, its configuration files, and its variables as `NAME=VALUE`. */
-export function settingsText({ container, workload, application }: Running): string {
-  const variables = [...variablesOf(container, workload, application)];
-  return [
-    ...textsOf(container, workload, application),
-    ...variables.map(([name, value]) => `${name}=${value}`),
-  ].join('\n');
+function inheritsFiles({ old, next }: Heir): boolean {
+  const sources = (next.container.volumeMounts ?? []).map(
+    ({ name }) => locateVolume(name, next.workload).source,
+  );
+  return keptMountsOf(old)
+    .map(({ name }) => locateVolume(name, old.workload))
+    .some(({ storage, source }) => storage === 'pvc' || sources.includes(source));
 }
 
-/** The containers and init containers that mount one of the pod's PVCs. */
+/** The containers and init containers that mount one of the volumes with data. */
 export const containersWithFiles = ({ workload, application }: Running): Running[] =>
   allContainers(workload)
-    .filter((container) => workload.disks.some((disk) => mountsOf(container, disk).length > 0))
-    .map((container) => ({ container, workload, application }));
+    .map((container) => ({ container, workload, application }))
+    .filter((one) => keptMountsOf(one).length > 0);
 
 /** The command lines and scripts of these containers. */
 export const scriptsOnFiles = (running: Running): string =>

@@ -2,7 +2,14 @@
 import type { Container } from '../../../core/api/generated/types.ts';
 import { imageNameOf } from '../../catalog/plan/image.ts';
 import type { Application } from './application.ts';
-import { comparablePathsOf, isAboutData, placeOf, textsOf, withSubPaths } from './data-paths.ts';
+import {
+  comparablePathsOf,
+  isAboutData,
+  isBelow,
+  placeOf,
+  textsOf,
+  withSubPaths,
+} from './data-paths.ts';
 import { nextContainer } from './successors.ts';
 import { allContainers, containersOn, mountsOf, type Disk, type Workload } from './workload.ts';
 
@@ -102,9 +109,6 @@ function movedMount(mountPath: string, old: View, next: View): MovedPath | undef
     isCertain: (isOtherSubPath || next.mounts.length === 0) && !ABOUT_OTHER_FILES.test(mountPath),
   };
 }
-
-const isBelow = (path: string, folder: string) =>
-  `${path}/`.startsWith(`${folder.replace(/\/$/, '')}/`);
 
 function whereIs(path: string, { onDisk }: View): string {
   const inner = onDisk(path);

@@ -35,7 +35,7 @@ export const TRAITS: Readonly<Record<RuleName, Traits>> = {
   'upgrade-rejected': { ...PLAIN, isOfEachUpgrade: true },
   'major-version': { ...PLAIN, fields: /image|version|tag/i },
   'image-replaced': { ...PLAIN, fields: /image/ },
-  'user-changed': { ...PLAIN, fields: /runAs/ },
+  'user-changed': { ...PLAIN, fields: /runAs|securityContext/ },
   'files-deleted': PLAIN,
   'members-removed': { ...PLAIN, fields: /replicas|instances|members|size/i },
   'operator-storage': { ...PLAIN, fields: /storage|volume|persistence/i },

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { CLAIM, deployment, linesOf, mountAt, set } from '../manifests.fixture.ts';
+import { CLAIM, deployment, linesOf, mountAt, object, set } from '../manifests.fixture.ts';
 
 const found = linesOf('data-not-on-pvc');
 
@@ -54,6 +54,7 @@ test.each([
 function withVariable(image: string, name: string, value: string) {
   const volumeMounts = [
     { name: 'data', mountPath: '/var/lib/postgresql/data' },
+    { name: 'data', mountPath: '/bitnami' },
     { name: 'fast', mountPath: '/fast' },
   ];
   const container = { image, volumeMounts, env: [{ name, value }] };
@@ -77,4 +78,53 @@ test.each([
 
 test('backups of a PVC lack the files beside it', () => {
   expect(withVariable('postgres:17', 'PGDATA', '/fast')).toMatch(/backups of the PVC lack them/);
+});
+
+test.each([
+  ['postgres:17', '/var/lib/postgresql', {}, /image declares.*covers the pod's volume data/],
+  ['postgres:17', '/var/lib/postgresql/data/', {}, /^$/],
+  [
+    'postgres:17',
+    '/var/lib/postgresql',
+    { env: [{ name: 'PGDATA', value: '/var/lib/postgresql/17' }] },
+    /^$/,
+  ],
+  ['postgres:18', '/var/lib/postgresql', {}, /^$/],
+  ['postgres:18', '/var/lib/postgresql/data', {}, /18\/docker, in the container/],
+  ['postgres', '/var/lib/postgresql', {}, /^$/],
+  ['bitnami/postgresql:17', '/var/lib/postgresql/data', {}, /in \/bitnami\/postgresql\/data/],
+  ['mongo:8.0', '/bitnami/mongodb', {}, /in \/data\/db, in the container/],
+  ['mongo:8.0', '/data', {}, /image declares/],
+  ['mongo:8.0', '/mnt', { args: ['--dbpath', '/mnt/db'] }, /^$/],
+  ['mongo:8.0', '/mnt', { args: ['--config', '/secret/mongod.conf'] }, /^$/],
+  ['redis:7', '/mnt', { workingDir: '/mnt' }, /^$/],
+  ['example/mongo-custom:8.0', '/mnt', {}, /^$/],
+])('%s with its PVC at %s and %j', (image, path, more, expected) => {
+  const container = { image, ...mountAt(path), ...more };
+  expect(found({ current: [set('db', { container })] })).toMatch(expected);
+});
+
+test('a claim template needs a container that mounts it or gets it as a device', () => {
+  const using = (container: object) =>
+    found({ current: [set('db', { container: { volumeMounts: [], ...container } })] });
+  expect(using({})).toMatch(/^warning: No container mounts the claim template data/);
+  expect(using({ volumeDevices: [{ name: 'data', devicePath: '/dev/data' }] })).toBe('');
+});
+
+const PROMETHEUS = 'monitoring.coreos.com/v1 Prometheus';
+const POOL = 'kafka.strimzi.io/v1 KafkaNodePool';
+
+test.each([
+  [PROMETHEUS, {}, /^warning: .*volumeClaimTemplate is not set/],
+  [PROMETHEUS, { storage: { volumeClaimTemplate: { spec: CLAIM } } }, /^$/],
+  [PROMETHEUS, { remoteWrite: [{ url: 'http://store' }] }, /^$/],
+  [
+    POOL,
+    { storage: { volumes: [{ id: 0, type: 'ephemeral' }] } },
+    /volumes\[0\].type is ephemeral/,
+  ],
+  [POOL, { storage: { type: 'persistent-claim' } }, /^$/],
+  ['pxc.percona.com/v1 PerconaXtraDBCluster', { pxc: { volumeSpec: { emptyDir: {} } } }, /is set/],
+])('the resource %s with %j', (type, spec, expected) => {
+  expect(found({ current: [object(type, 'db', { spec })] })).toMatch(expected);
 });

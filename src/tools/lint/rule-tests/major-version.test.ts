@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { linesOf, object, set, workload } from '../manifests.fixture.ts';
+import { deployment, linesOf, mountAt, object, set, workload } from '../manifests.fixture.ts';
 
 const found = linesOf('major-version');
 
@@ -48,10 +48,44 @@ test.each([
   ['gitlab/gitlab-ce:16.11.1-ce.0', 'gitlab/gitlab-ce:17.3.0-ce.0', ''],
   ['sonarqube:10.6.0-community', 'sonarqube:25.1.0.1-community', 'error'],
   ['sonarqube:10.6.0-developer', 'sonarqube:2025.1.0-developer', ''],
+  ['getmeili/meilisearch:v1.15.1', 'getmeili/meilisearch:v1.15.2', 'error'],
+  ['getmeili/meilisearch:v1.11.1', 'getmeili/meilisearch:v1.11.3', ''],
+  ['cockroachdb/cockroach:v25.1.2', 'cockroachdb/cockroach:v25.4.1', 'error'],
+  ['cockroachdb/cockroach:v25.2.2', 'cockroachdb/cockroach:v25.4.1', 'warning'],
+  ['cockroachdb/cockroach:v25.2.2', 'cockroachdb/cockroach:v25.2.9', ''],
+  ['goauthentik/server:2026.2.1', 'goauthentik/server:2026.8.1', 'error'],
+  ['goauthentik/server:2026.5.1', 'goauthentik/server:2026.8.1', ''],
+  ['goauthentik/server:2026.8.1', 'goauthentik/server:2027.5.0', 'warning'],
+  ['goauthentik/server:2027.5.0', 'goauthentik/server:2027.5.1', ''],
+  ['mysql:8.0.40', 'mysql:26.7.0', 'error'],
+  ['mysql:9.7.2', 'mysql:26.7.0', 'warning'],
+  ['mysql:26.7.0', 'mysql:9.7.2', 'error'],
+  ['mysql:8.0.40', 'mysql:lts', 'error'],
+  ['mysql:8.4.3', 'mysql:lts', 'warning'],
+  ['rabbitmq:4.3.5', 'rabbitmq:4', ''],
+  ['mongo:8.0.1', 'mongo:27.1.0', 'warning'],
   ['app:1', 'app:2', ''],
 ])('%s to %s', (from, to, severity) => {
   const of = (image: string) => [set('db', { container: { image } })];
   expect(found({ previous: of(from), current: of(to) }).split(':')[0]).toBe(severity);
+});
+
+test('a variable lets Meilisearch convert its data', () => {
+  const env = [{ name: 'MEILI_UPGRADE_DB', value: 'true' }];
+  const of = (tag: string) => [set('db', { container: { image: `meilisearch:${tag}`, env } })];
+  expect(found({ previous: of('v1.49.0'), current: of('v1.53.0') })).toMatch(/^warning/);
+});
+
+test.each([
+  [{ hostPath: { path: '/mnt/pg' } }, '/var/lib/postgresql/data', 'error'],
+  [{ nfs: { server: 'nas', path: '/pg' } }, '/var/lib/postgresql/data', 'error'],
+  [{ hostPath: { path: '/mnt/dumps' } }, '/dumps', ''],
+  [{ emptyDir: {} }, '/var/lib/postgresql/data', ''],
+])('PostgreSQL 16 to 17 with %j at %s', (source, path, severity) => {
+  const pod = { volumes: [{ name: 'data', ...source }] };
+  const of = (image: string) => [deployment('db', { container: { image, ...mountAt(path) }, pod })];
+  const text = found({ previous: of('postgres:16'), current: of('postgres:17') });
+  expect(text.split(':')[0]).toBe(severity);
 });
 
 test('an application that migrates a database needs no PVC, and is reported once', () => {

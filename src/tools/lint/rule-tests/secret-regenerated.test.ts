@@ -25,6 +25,15 @@ test('an encryption key matters even without a PVC, and the password of a mail s
   expect(changed(set('db'), using('SMTP_PASSWORD'))).toBe('');
 });
 
+test('a generated secret key may encrypt what is in a database outside the application', () => {
+  const using = (...more: object[]) =>
+    workload('apps/v1 Deployment', 'app', {
+      container: { env: [...secretAs('APP_SECRET_KEY').env, ...more] },
+    });
+  expect(changed(using({ name: 'APP_DB', value: 'host=db' }))).toMatch(/^warning: .*may depend/);
+  expect(changed(using())).toBe('');
+});
+
 test('a Job stores a password, but Redis does not', () => {
   const job = workload('batch/v1 Job', 'setup', { container: secretAs('DB_PASSWORD') });
   expect(changed(set('db'), annotated(job, { 'helm.sh/hook': 'post-install' }))).toMatch(

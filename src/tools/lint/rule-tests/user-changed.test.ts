@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { linesOf, mountAt, set } from '../manifests.fixture.ts';
+import { deployment, linesOf, mountAt, set } from '../manifests.fixture.ts';
 
 const found = linesOf('user-changed');
 const of = (image: string, securityContext: object, more = {}) => [
@@ -15,10 +15,25 @@ test.each([
   ['mysql:8.4', { runAsUser: 999 }, { runAsUser: 1001 }, 'error'],
   ['mysql:8.4', { runAsUser: 999 }, { runAsUser: 1001, fsGroup: 1001 }, 'warning'],
   ['app:1', { runAsUser: 1000 }, { runAsUser: 1001, fsGroup: 1001 }, 'warning'],
+  ['app:1', { runAsUser: 568, fsGroup: 568 }, {}, 'warning'],
+  ['app:1', { runAsUser: 0 }, {}, ''],
+  ['postgres:15', { runAsUser: 999 }, {}, ''],
   ['app:1', {}, { runAsUser: 1000 }, 'warning'],
   ['app:1', {}, { runAsUser: 1000, fsGroup: 1000 }, ''],
 ])('%s from %j to %j', (image, from, to, severity) => {
   expect(found({ previous: of(image, from), current: of(image, to) }).split(':')[0]).toBe(severity);
+});
+
+test('fsGroup does not help a database on a host path', () => {
+  const container = { image: 'mysql:8.4', ...mountAt('/var/lib/mysql') };
+  const volumes = [{ name: 'data', hostPath: { path: '/mnt/db' } }];
+  const as = (user: number) => [
+    deployment('db', {
+      container,
+      pod: { volumes, securityContext: { runAsUser: user, fsGroup: user } },
+    }),
+  ];
+  expect(found({ previous: as(999), current: as(1001) })).toMatch(/^error: .*No fsGroup applies/);
 });
 
 test('an init container can change the owner only as root', () => {

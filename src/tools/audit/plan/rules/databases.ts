@@ -1,23 +1,32 @@
-// Finds databases whose data is in no PVC, although it may look so: on a node, or only in memory.
+// Finds databases whose data is in no PVC, although it may look so: on a node, on NFS or in memory.
 import type { WayToPersist } from '../../../catalog/plan/database.ts';
 import { familyOf } from '../../../catalog/plan/families.ts';
 import { textsOf, variablesOf } from '../../../lint/plan/data-paths.ts';
-import { hasPvc } from '../../../lint/plan/database-files.ts';
-import { hostDirectoriesOf, type Store } from '../databases.ts';
+import { hasPvc } from '../../../lint/plan/data-directories.ts';
+import { inlineVolumesOf, type Store } from '../databases.ts';
 import type { AuditRule } from '../finding.ts';
 
-export const filesOnNodes: AuditRule = ({ stores }) =>
-  stores.flatMap(hostDirectoriesOf).map(({ store, content, hostPath }) => ({
-    rule: 'no-backup',
-    severity: 'error',
-    object: store.workload.object,
-    message: `No backup of the data was found. ${store.database.name} keeps its ${content} in the hostPath ${hostPath}, which is lost with its node. The backups that the audit knows have only PVCs.`,
-    steps: [
-      {
-        how: 'Move the data to a PVC, and back that up. If you back it up in another way, accept this finding.',
-      },
-    ],
-  }));
+/** The rule data-not-on-pvc reports an emptyDir. */
+export const filesOnNodes: AuditRule = (facts) =>
+  inlineVolumesOf(facts).flatMap(({ storage, place, workloads, use = 'Its pods can write' }) => {
+    if (storage === 'emptyDir') return [];
+    const isOnNode = storage === 'hostPath';
+    const where = isOnNode
+      ? `No backup of the data was found. ${use} in the hostPath ${place}, which is lost with its node.`
+      : `No backup of the data could be confirmed. ${use} on the NFS share ${place}, whose server may have backups of its own.`;
+    return {
+      rule: 'no-backup',
+      severity: isOnNode ? 'error' : 'warning',
+      object: workloads[0].object,
+      related: workloads.map(({ object }) => object),
+      message: `${where} The backups that the audit knows have only PVCs.`,
+      steps: [
+        {
+          how: 'Move the data to a PVC, and back that up. If you back it up in another way, accept this finding.',
+        },
+      ],
+    };
+  });
 
 export const persistenceOff: AuditRule = ({ stores }) =>
   stores.flatMap((store) => {

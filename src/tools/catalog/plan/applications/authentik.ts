@@ -8,7 +8,12 @@ export const AUTHENTIK: Database = {
   versions: {
     digits: 2,
     opens: 'next',
-    series: [2024, 2025].flatMap((year) => [2, 4, 6, 8, 10, 12].map((month) => `${year}.${month}`)),
+    series: [
+      ...[2024, 2025].flatMap((year) => [2, 4, 6, 8, 10, 12].map((month) => `${year}.${month}`)),
+      '2026.2',
+      '2026.5',
+      '2026.8',
+    ],
     advice: 'Upgrade to the last patch of each release in turn.',
   },
 };

@@ -13,6 +13,7 @@ export const CASSANDRA = {
   },
   files: {
     directories: { official: '/var/lib/cassandra', Bitnami: '/bitnami/cassandra/data' },
+    volume: '/var/lib/cassandra',
     owner: { user: 999 },
   },
   members: {

@@ -5,7 +5,14 @@ import { STEPWISE } from '../upgrade-advice.ts';
 export const COCKROACHDB: Database = {
   name: 'CockroachDB',
   image: /^cockroach(db)?(-|$)/,
-  versions: { digits: 1, opens: 'next', mayRefuseLater: 2, advice: STEPWISE },
+  versions: {
+    patterns: [/:(?:latest-)?v?(\d\d?\.\d(?:\.\d+)?)/],
+    digits: 2,
+    opens: 'next',
+    // Since 2024, every second release is an innovation release, which an upgrade may skip.
+    series: '19.1 19.2 20.1 20.2 21.1 21.2 22.1 22.2 23.1 23.2 24.1 24.3 25.2 25.4 26.2'.split(' '),
+    advice: STEPWISE,
+  },
   members: {
     quorum: true,
     isSharded: true,

@@ -36,6 +36,7 @@ export const MARIADB: Database = {
   },
   files: {
     directories: { ...MYSQL.files.directories, Bitnami: '/bitnami/mariadb/data' },
+    volume: MYSQL.files.volume,
     option: MYSQL.files.option,
     further: MYSQL.files.further,
     owner: { user: 999 },

@@ -5,7 +5,13 @@ import { DUMP } from '../upgrade-advice.ts';
 export const MEILISEARCH: Database = {
   name: 'Meilisearch',
   image: /^meilisearch$/,
-  versions: { digits: 2, opens: 'none', converter: /dumpless.upgrade/i, advice: DUMP },
+  versions: {
+    digits: 2,
+    longerFrom: '1.13',
+    opens: 'none',
+    converter: /dumpless.upgrade|upgrade.db$/i,
+    advice: DUMP,
+  },
   protocol: {
     name: 'meilisearch',
     ports: [7700],

@@ -51,6 +51,7 @@ export const MONGODB: Database = {
   },
   files: {
     directories: { official: '/data/db', Percona: '/data/db', Bitnami: '/bitnami/mongodb/data/db' },
+    volume: '/data/db',
     option: /db[pP]ath/,
     owner: { user: 999 },
   },

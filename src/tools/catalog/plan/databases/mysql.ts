@@ -33,12 +33,14 @@ export const MYSQL = {
   name: 'MySQL',
   image: /^mysql\d*(-|$)|^percona(-server|-xtradb-cluster)?$/,
   versions: {
-    patterns: [/-pxc(\d\.\d)/, /:(?:ps-)?([589](?:\.\d+){0,2})(?![\da-f])/],
+    // After 9.7, a version is a year and a month.
+    patterns: [/-pxc(\d\.\d)/, /:(?:ps-)?((?:[589]|2[6-9]|3\d)(?:\.\d+){0,2})(?![\da-f])/],
     digits: 2,
     opens: 'next',
     series: ['5.5', '5.6', '5.7', '8.0', '8.4', '9.7'],
     mayRefuseLater: 3,
-    latest: '9.7',
+    latest: '26.7',
+    floating: { lts: '9.7', innovation: '26.7' },
     opensFilesOf: { MariaDB: '5.5' },
     advice: STEPWISE,
   },
@@ -51,6 +53,7 @@ export const MYSQL = {
       Bitnami: '/bitnami/mysql/data',
       'Red Hat': '/var/lib/mysql/data',
     },
+    volume: '/var/lib/mysql',
     owner: { user: 999 },
   },
   members: {

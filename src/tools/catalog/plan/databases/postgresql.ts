@@ -129,6 +129,7 @@ export const POSTGRESQL: Database = {
       'Red Hat': '/var/lib/pgsql/data/userdata',
       Spilo: '/home/postgres/pgdata/pgroot/data',
     },
+    volume: (major) => `/var/lib/postgresql${major >= 18 ? '' : '/data'}`,
     variable: 'PGDATA',
     // Other programs have a -D too, so it counts only among the arguments of the server.
     option: /data_directory|^(?:\S*(?:postgres|entrypoint\.sh) ){0,2}(?:-[^\n;&|]{0,999} )?-D/,

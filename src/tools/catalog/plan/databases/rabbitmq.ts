@@ -6,11 +6,11 @@ export const RABBITMQ: Database = {
   name: 'RabbitMQ',
   image: /^rabbitmq(-|$)/,
   versions: {
-    patterns: [/:v?([34](?:\.\d+){0,2})(?![\da-f])/],
+    patterns: [/:v?([3-9](?:\.\d+){0,2})(?![\da-f])/],
     digits: 2,
     opens: 'next',
     series: ['3.8', '3.9', '3.10', '3.11', '3.12', '3.13', '4.2'],
-    latest: '4.2',
+    latest: '4.3',
     advice: `Enable all feature flags before each step. ${STEPWISE}`,
   },
   files: { owner: { user: 999, onAlpine: 100 } },

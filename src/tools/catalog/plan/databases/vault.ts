@@ -4,6 +4,14 @@ import type { Database } from '../database.ts';
 export const VAULT: Database = {
   name: 'Vault',
   image: /^(vault(-enterprise)?|openbao)$/,
+  backends: {
+    // In HCL or in JSON.
+    setting: /\b(?:storage|backend)(?:\s+"?|"\s*:[\s[]*\{\s*")(\w+)"?[\s:]*[{[]/g,
+    inMemory: 'inmem',
+    migration: /operator\s+migrate|storage_source/,
+    advice:
+      'Or take a backup, stop the server, and copy the data with `vault operator migrate` (`bao` for OpenBao). Then accept this finding. Do not initialize the server again.',
+  },
   members: {
     quorum: /storage\s+"raft"/,
     advice:

@@ -14,6 +14,7 @@ import { labelOf, listText } from '../object-names.ts';
 import { reassignment } from '../reassignment.ts';
 import { mountPathsOf, replacementOf, successionsOf } from '../successors.ts';
 import type { Disk, Workload } from '../workload.ts';
+import { backendChanged } from './backend-changed.ts';
 import { leftOnNodes } from './left-on-nodes.ts';
 import { leftWithOperator } from './left-with-operator.ts';
 
@@ -29,6 +30,7 @@ export const dataLeftBehind: Rule = (change) => [
   ...leftOnClaims(change),
   ...leftOnNodes(change),
   ...leftWithOperator(change),
+  ...backendChanged(change),
 ];
 
 const leftOnClaims: Rule = (change) =>

@@ -1,31 +1,82 @@
-// Finds databases whose files are deleted with their pod.
+// Finds data that is deleted with its pod.
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { ephemeralStorageOf } from '../../../catalog/plan/ephemeral-resources.ts';
 import type { Rule } from '../change.ts';
-import { directoriesOffPvc, hasPvc, serverIn, type Server } from '../database-files.ts';
+import {
+  directoriesOffPvc,
+  hasPvc,
+  outlivesPod,
+  serverIn,
+  unmountedTemplatesOf,
+  type Directory,
+  type Server,
+} from '../data-directories.ts';
+import { placeOf } from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
+import { listText } from '../object-names.ts';
+import type { Workload } from '../workload.ts';
 
-const PLACES = {
-  container: "in the container's own file system",
-  emptyDir: 'on an emptyDir',
-  ephemeral: 'on an ephemeral volume',
-};
-
-export const dataNotOnPvc: Rule = ({ after }) =>
-  [...after.workloads.values()].flatMap((workload) => {
+export const dataNotOnPvc: Rule = ({ after }) => [
+  ...[...after.workloads.values()].flatMap((workload) => {
     const server = serverIn(workload, after);
-    return server ? problemsOf(server).slice(0, 1) : [];
-  });
+    const lost = server && directoriesOffPvc(server).find((one) => !outlivesPod(one));
+    return lost ? lostDirectory(lost, server) : (unmounted(workload) ?? []);
+  }),
+  ...[...after.objects.values()].flatMap((object) => withoutStorage(object) ?? []),
+];
 
-const problemsOf = (server: Server) =>
-  directoriesOffPvc(server).flatMap(({ content, path, storage }): Problem[] => {
-    if (storage === 'hostPath') return [];
-    const isAll = content === 'files';
-    const [they, them] = isAll ? ['They are', 'them'] : ['It is', 'it'];
-    const backups = hasPvc(server) ? `, and backups of the PVC lack ${them}` : '';
-    const message = `${server.database.name} keeps its ${content} in ${path}, ${PLACES[storage]}. ${they} lost with the pod${backups}.`;
-    const how = isAll
-      ? `Switch persistence on, or mount a PVC at ${path}.`
-      : `Keep the ${content} on the PVC of the data, or mount another PVC at ${path}. If the database already runs, dump its data before its pod is replaced.`;
-    const { object } = server.workload;
-    const problem = { object, message, steps: [{ how }], directory: isAll ? undefined : path };
-    return [{ severity: 'warning', ...problem, scenarios: ['restart'] }];
-  });
+function placeText({ storage, source, path }: Directory, { container }: Server): string {
+  if (storage === 'emptyDir') return 'on an emptyDir';
+  if (storage === 'ephemeral') return 'on an ephemeral volume';
+  const covered = placeOf(container, path)?.volume;
+  return covered === undefined
+    ? "in the container's own file system"
+    : `on a volume that its image declares. With containerd, that volume at ${source} covers the pod's volume ${covered}`;
+}
+
+function lostDirectory(directory: Directory, server: Server): Problem {
+  const { content, path, storage, source } = directory;
+  const isAll = content === 'files';
+  const [they, them] = isAll ? ['The files are', 'them'] : ['It is', 'it'];
+  const backups = hasPvc(server) ? `, and backups of the PVC lack ${them}` : '';
+  const mountPath = storage === 'image' ? source : path;
+  const how = !isAll
+    ? `Keep the ${content} on the PVC of the data, or mount another PVC at ${path}.`
+    : server.workload.disks.length > 0
+      ? `Mount the PVC at ${mountPath}.`
+      : `Switch persistence on, or mount a PVC at ${mountPath}.`;
+  return {
+    severity: 'warning',
+    object: server.workload.object,
+    message: `${server.database.name} keeps its ${content} in ${path}, ${placeText(directory, server)}. ${they} lost with the pod${backups}.`,
+    steps: [{ how: `${how} ${DUMP_FIRST}` }],
+    directory: isAll ? undefined : path,
+    scenarios: ['restart'],
+  };
+}
+
+const DUMP_FIRST = 'If it already runs, copy its data out before its pod is replaced.';
+
+function unmounted(workload: Workload): Problem | undefined {
+  const names = unmountedTemplatesOf(workload).map(({ volume }) => volume);
+  if (names.length === 0) return undefined;
+  return {
+    severity: 'warning',
+    object: workload.object,
+    message: `No container mounts the claim template ${listText(names)}, so its PVCs stay empty. What the pods should keep there is lost with them.`,
+    steps: [{ how: `Add it to the volumeMounts of the container with the data. ${DUMP_FIRST}` }],
+    scenarios: ['restart'],
+  };
+}
+
+function withoutStorage(object: KubernetesObject): Problem | undefined {
+  const found = ephemeralStorageOf(object);
+  return (
+    found && {
+      severity: 'warning',
+      object,
+      message: `${found.name} keeps its files on a volume that is deleted with the pod, because ${found.why}.`,
+      steps: [{ how: `${found.advice} ${DUMP_FIRST}` }],
+    }
+  );
+}

@@ -1,8 +1,15 @@
 // Finds new start scripts that can delete a data directory.
 import type { Rule } from '../change.ts';
-import { dataPathsOf, isAboutData, placeOf, textsOf, variablesOf } from '../data-paths.ts';
+import {
+  dataPathsOf,
+  isAboutData,
+  placeOf,
+  textsOf,
+  variablesOf,
+  type Running,
+} from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
-import { containersWithFiles, heirsOf, type Running } from '../kept-files.ts';
+import { containersWithFiles, heirsOf, keptVolumesOf } from '../kept-files.ts';
 
 export const filesDeleted: Rule = (change) =>
   heirsOf(change).flatMap(([heir]): Problem[] => {
@@ -24,13 +31,15 @@ export const filesDeleted: Rule = (change) =>
     ];
   });
 
-/** The commands of a pod that delete the whole of a PVC, or a data directory on it. */
+/** The commands of a pod that delete the whole of a volume with data, or a data directory on it. */
 function deletionsIn(pod: Running) {
   const containers = containersWithFiles(pod);
-  const placeOn = ({ container, workload }: Running, path: string) => {
+  const volumes = keptVolumesOf(pod);
+  const placeOn = ({ container }: Running, path: string) => {
     const place = placeOf(container, path);
-    const isDisk = workload.disks.some(({ volume }) => volume === place?.volume);
-    return place && isDisk ? `${place.volume}:${place.path.replace(/\/?$/, '/')}` : [];
+    return place && volumes.includes(place.volume)
+      ? `${place.volume}:${place.path.replace(/\/?$/, '/')}`
+      : [];
   };
   const directories = containers.flatMap((one) => {
     const settings = [...dataPathsOf(one.container, one.workload, one.application)];

@@ -9,15 +9,10 @@ import {
 } from '../../../catalog/plan/families.ts';
 import { imageNameOf } from '../../../catalog/plan/image.ts';
 import type { Rule } from '../change.ts';
-import { dataPathsOf, isAboutData, placeOf } from '../data-paths.ts';
+import { locateVolume, outlivesPod } from '../data-directories.ts';
+import { dataPathsOf, isAboutData, placeOf, settingsText, type Running } from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
-import {
-  containersWithFiles,
-  heirsOf,
-  settingsText,
-  type Heir,
-  type Running,
-} from '../kept-files.ts';
+import { containersWithFiles, heirsOf, type Heir } from '../kept-files.ts';
 
 interface Danger {
   readonly why: string;
@@ -31,8 +26,7 @@ function problemOf(heir: Heir): Problem | undefined {
   const [old, next] = [heir.old.container, heir.next.container];
   const database = databaseOf(old);
   // The rule major-version reports another database.
-  if (!database || databaseOf(next) !== database || heir.next.workload.disks.length === 0)
-    return undefined;
+  if (!database || databaseOf(next) !== database || losesClaims(heir)) return undefined;
   const danger = otherFamily(heir, database) ?? otherLibc(heir, database);
   if (!danger) return undefined;
   return {
@@ -47,6 +41,9 @@ function problemOf(heir: Heir): Problem | undefined {
     scenarios: ['upgrade'],
   };
 }
+
+const losesClaims = ({ old, next }: Heir) =>
+  old.workload.disks.length > 0 && next.workload.disks.length === 0;
 
 function otherFamily(heir: Heir, database: Database): Danger | undefined {
   const { old, next } = heir;
@@ -90,8 +87,8 @@ function placeOfFiles({ container, workload, application }: Running, database: D
     settings.find(([name]) => isDecisive(name))?.[1] ?? directoryOf(container.image, database);
   if (path === undefined) return undefined;
   const place = placeOf(container, path);
-  if (!workload.disks.some(({ volume }) => volume === place?.volume)) return 'outside the volume';
-  return place?.path === '/' ? 'at the root of the volume' : `at ${place?.path} on the volume`;
+  if (!place || !outlivesPod(locateVolume(place.volume, workload))) return 'outside the volume';
+  return place.path === '/' ? 'at the root of the volume' : `at ${place.path} on the volume`;
 }
 
 function otherLibc({ old, next }: Heir, { files }: Database): Danger | undefined {

@@ -1,12 +1,12 @@
 // Finds databases and applications whose new version cannot simply open the data of the old one.
-import type { Container } from '../../../../core/api/generated/types.ts';
 import { entryOf } from '../../../catalog/plan/catalog.ts';
 import type { Database } from '../../../catalog/plan/database.ts';
 import { imageNameOf } from '../../../catalog/plan/image.ts';
 import { adviceFor, judgeImages } from '../../../catalog/plan/versions.ts';
 import type { Change, Rule } from '../change.ts';
+import { variablesOf, type Running } from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
-import { heirsOf, type Heir } from '../kept-files.ts';
+import { heirsOf, keptVolumesOf, type Heir } from '../kept-files.ts';
 import { nextContainer } from '../successors.ts';
 import { allContainers, containersOn } from '../workload.ts';
 import { operatedVersions } from './operated-versions.ts';
@@ -38,7 +38,7 @@ const IF_PERSISTENT =
 const migratesDatabase = ({ old }: Heir) => entryOf(old.container)?.application === 'with-database';
 
 const gainsDisk = (heir: Heir) =>
-  heir.old.workload.disks.length === 0 &&
+  keptVolumesOf(heir.old).length === 0 &&
   containersOn(heir.next.workload, heir.next.workload.disks).includes(heir.next.container) &&
   !migratesDatabase(heir);
 
@@ -70,7 +70,7 @@ function problemOf({ old, next }: Heir): Problem[] {
   const converter =
     found.kind === 'downgrade'
       ? undefined
-      : allContainers(next.workload).find((one) => converts(one, target));
+      : allContainers(next.workload).find((container) => converts({ ...next, container }, target));
   const but = converter && found.isCertain ? ` Container ${converter.name} may convert it.` : '';
   const keep = `To upgrade the rest now, keep the image at ${old.container.image}.`;
   const advice =
@@ -88,9 +88,11 @@ function problemOf({ old, next }: Heir): Problem[] {
   ];
 }
 
-function converts(container: Container, { versions }: Database): boolean {
-  const { command = [], args = [], env = [] } = container;
-  const switches = env.filter(({ value }) => value !== 'false').map(({ name }) => name);
+function converts({ container, workload, application }: Running, { versions }: Database): boolean {
+  const { command = [], args = [] } = container;
+  const switches = [...variablesOf(container, workload, application)].flatMap(([name, value]) =>
+    value === 'false' ? [] : name,
+  );
   const words = [imageNameOf(container), ...command, ...args, ...switches];
   return words.some((word) => versions?.converter?.test(word));
 }

@@ -7,7 +7,7 @@ import type { Database } from '../../../catalog/plan/database.ts';
 import { objectsOfKind, type Application } from '../application.ts';
 import type { Change, Rule } from '../change.ts';
 import type { Problem } from '../finding.ts';
-import { settingsText, type Running } from '../kept-files.ts';
+import { settingsText, type Running } from '../data-paths.ts';
 import { identityOf, listText } from '../object-names.ts';
 import { fieldProblems } from '../operated-changes.ts';
 import type { Workload } from '../workload.ts';

@@ -1,7 +1,9 @@
 // Finds databases that refuse the mode which fsGroup gives their files, once nothing corrects it.
 import type { Rule } from '../change.ts';
+import { hasPvc } from '../data-directories.ts';
+import type { Running } from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
-import { databaseIn, heirsOf, scriptsOnFiles, type Heir, type Running } from '../kept-files.ts';
+import { databaseIn, heirsOf, scriptsOnFiles, type Heir } from '../kept-files.ts';
 
 export const modeRejected: Rule = (change) =>
   heirsOf(change).flatMap((heirs) => heirs.flatMap((heir) => problemOf(heir) ?? []).slice(0, 1));
@@ -12,7 +14,8 @@ const correctsMode = (running: Running) =>
 function problemOf({ old, next }: Heir): Problem | undefined {
   const { fsGroup, fsGroupChangePolicy } = next.workload.pod.securityContext ?? {};
   if (fsGroup === undefined || fsGroupChangePolicy === 'OnRootMismatch') return undefined;
-  const database = databaseIn(next);
+  // fsGroup does not apply to a host path or to NFS.
+  const database = hasPvc(next) ? databaseIn(next) : undefined;
   if (!database?.files?.mustOwn || !correctsMode(old) || correctsMode(next)) return undefined;
   return {
     // The entry point of the image may correct the mode too.

@@ -105,9 +105,9 @@ function yamlOf(tree: ValueTree | string): string {
 /** Some charts render their Secret only while it does not exist, so an upgrade deletes it. */
 export function deletedSecrets(change: Change): Problem[] {
   const problems = new Map<string, Problem>();
-  for (const { holder: object, user, store, matters } of credentialsOf(change.before).values()) {
+  for (const { holder: object, user, matters } of credentialsOf(change.before).values()) {
     // That is left to object-missing.
-    if (user !== store && matters === 'perhaps') continue;
+    if (user.disks.length === 0 && matters === 'perhaps') continue;
     const next = change.after.workloads.get(identityOf(user.object));
     const outcome = change.effect.outcomeOf(object);
     if (!next || object.kind !== 'Secret' || outcome?.action !== 'delete') continue;

@@ -2,17 +2,17 @@
 import { databaseOf } from '../../../catalog/plan/catalog.ts';
 import { ownerOfFiles } from '../../../catalog/plan/families.ts';
 import type { Rule } from '../change.ts';
-import { textsOf } from '../data-paths.ts';
+import { hasPvc } from '../data-directories.ts';
+import { textsOf, type Running } from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
 import {
   containersWithFiles,
   databaseIn,
   heirsOf,
+  keptMountsOf,
   scriptsOnFiles,
   type Heir,
-  type Running,
 } from '../kept-files.ts';
-import { mountsOf } from '../workload.ts';
 
 export const userChanged: Rule = (change) =>
   heirsOf(change).flatMap((heirs) => heirs.flatMap((heir) => problemOf(heir) ?? []).slice(0, 1));
@@ -24,8 +24,9 @@ const settingOf = <Key extends 'runAsUser' | 'runAsNonRoot'>(
 
 function problemOf({ old, next }: Heir): Problem | undefined {
   const user = settingOf(next, 'runAsUser');
-  // Root opens any file, and without runAsUser only the image knows its user.
-  if (!user || user === settingOf(old, 'runAsUser') || !writesFiles(next)) return undefined;
+  // Root opens any file.
+  if (user === 0 || user === settingOf(old, 'runAsUser') || !writesFiles(next)) return undefined;
+  if (user === undefined) return leftToImage({ old, next });
   const owner = ownerOfFiles(
     old.container.image,
     databaseOf(old.container),
@@ -33,7 +34,8 @@ function problemOf({ old, next }: Heir): Problem | undefined {
   );
   if (owner === user || containersWithFiles(next).some(changesOwner)) return undefined;
   const database = databaseIn(next);
-  const hasGroup = next.workload.pod.securityContext?.fsGroup !== undefined;
+  // fsGroup does not apply to a host path or to NFS.
+  const hasGroup = hasPvc(next) && next.workload.pod.securityContext?.fsGroup !== undefined;
   const mustOwn = database?.files?.mustOwn === true;
   const [, named] = /\bchown\s+(?:-\S+\s+)*["']?([^\s:"']+)/.exec(scriptsOnFiles(old)) ?? [];
   // A chart that starts to name the user mostly names the one that its image has always had.
@@ -50,7 +52,7 @@ function problemOf({ old, next }: Heir): Problem | undefined {
     ? `${database.name} refuses files that it does not own, and fsGroup changes only their group.`
     : hasGroup
       ? 'It can write them only if the storage applies fsGroup, which NFS and hostPath volumes do not.'
-      : 'The pod has no fsGroup, and nothing changes their owner.';
+      : 'No fsGroup applies to them, and nothing changes their owner.';
   const isCertain = owner !== undefined && (mustOwn || (database !== undefined && !hasGroup));
   const chown = `run \`chown -R ${user}\` on the volume in an init container as root`;
   return {
@@ -62,8 +64,23 @@ function problemOf({ old, next }: Heir): Problem | undefined {
   };
 }
 
-const writesFiles = ({ container, workload }: Running) =>
-  workload.disks.some((disk) => mountsOf(container, disk).some(({ readOnly }) => !readOnly));
+/** Without runAsUser, only the image knows its user, so this is never certain. */
+function leftToImage({ old, next }: Heir): Problem | undefined {
+  const owner = settingOf(old, 'runAsUser');
+  const usual = ownerOfFiles(next.container.image, databaseOf(next.container), undefined);
+  if (!owner || owner === usual || containersWithFiles(next).some(changesOwner)) return undefined;
+  const [had, has] = [old, next].map(({ workload }) => workload.pod.securityContext?.fsGroup);
+  const group = had !== undefined && has === undefined ? ' The pod loses its fsGroup too.' : '';
+  return {
+    severity: 'warning',
+    object: next.workload.object,
+    message: `Container ${next.container.name} loses runAsUser ${owner}, to whom its files belong. It will run as the default user of its image, which may be unable to write them.${group}`,
+    steps: [{ how: `Keep runAsUser: ${owner}, unless the image has that user by default.` }],
+    scenarios: ['upgrade'],
+  };
+}
+
+const writesFiles = (running: Running) => keptMountsOf(running).some(({ readOnly }) => !readOnly);
 
 /** Only root may do that. A container without runAsUser may be root. */
 const changesOwner = (running: Running) =>

@@ -1,0 +1,86 @@
+// The custom resources whose operators can run a store without a PVC, and when they do.
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { fieldsAt, textOf } from './operated-store.ts';
+import type { Condition, FieldPath } from './operator.ts';
+
+export interface EphemeralResource {
+  /** `KIND.GROUP`. */
+  readonly kinds: readonly string[];
+  readonly name: string;
+  /** It has no PVC if a field has a value, if one is set at all, or if none is set. */
+  readonly when:
+    | Condition
+    | { readonly any: readonly FieldPath[] }
+    | { readonly none: readonly FieldPath[] };
+  readonly advice: string;
+}
+
+const STRIMZI_SECTIONS = ['spec.kafka.storage', 'spec.zookeeper.storage', 'spec.storage'];
+
+export const EPHEMERAL_RESOURCES: readonly EphemeralResource[] = [
+  {
+    kinds: ['Kafka.kafka.strimzi.io', 'KafkaNodePool.kafka.strimzi.io'],
+    name: 'Kafka',
+    when: {
+      fields: STRIMZI_SECTIONS.flatMap((one) => [`${one}.type`, `${one}.volumes[].type`]),
+      value: /^ephemeral$/,
+    },
+    advice: 'Use the type persistent-claim. An existing cluster needs a new node pool for that.',
+  },
+  {
+    kinds: ['MariaDB.k8s.mariadb.com'],
+    name: 'MariaDB',
+    when: { fields: ['spec.storage.ephemeral'], value: /^true$/ },
+    advice: 'Set spec.storage.size instead.',
+  },
+  {
+    kinds: ['PerconaServerMongoDB.psmdb.percona.com'],
+    name: 'MongoDB',
+    when: { any: ['spec.replsets[].volumeSpec.emptyDir'] },
+    advice: 'Give the volumeSpec a persistentVolumeClaim instead.',
+  },
+  {
+    kinds: ['PerconaXtraDBCluster.pxc.percona.com'],
+    name: 'MySQL',
+    when: { any: ['spec.pxc.volumeSpec.emptyDir'] },
+    advice: 'Give the volumeSpec a persistentVolumeClaim instead.',
+  },
+  {
+    kinds: ['Prometheus.monitoring.coreos.com'],
+    name: 'Prometheus',
+    // With the last three, the samples are also stored elsewhere.
+    when: {
+      none: [
+        'spec.storage.volumeClaimTemplate',
+        'spec.volumes[].persistentVolumeClaim',
+        'spec.remoteWrite[]',
+        'spec.thanos.objectStorageConfig',
+        'spec.thanos.objectStorageConfigFile',
+      ],
+    },
+    advice: 'Set spec.storage.volumeClaimTemplate.',
+  },
+  {
+    kinds: ['RabbitmqCluster.rabbitmq.com'],
+    name: 'RabbitMQ',
+    when: { fields: ['spec.persistence.storage'], value: /^0([KMGT]i?)?$/ },
+    advice: 'Give it a size.',
+  },
+];
+
+/** `why` follows "because". Undefined if it has a PVC, or if its kind is not known. */
+export function ephemeralStorageOf(object: KubernetesObject) {
+  const type = `${object.kind}.${object.apiVersion.split('/')[0]}`;
+  const row = EPHEMERAL_RESOURCES.find(({ kinds }) => kinds.includes(type));
+  const why = row && reasonOf(row, object);
+  return row && why !== undefined ? { name: row.name, advice: row.advice, why } : undefined;
+}
+
+function reasonOf({ when }: EphemeralResource, object: KubernetesObject): string | undefined {
+  const setAt = (paths: readonly FieldPath[]) => paths.flatMap((one) => [...fieldsAt(object, one)]);
+  if ('none' in when) return setAt(when.none).length > 0 ? undefined : `${when.none[0]} is not set`;
+  if ('any' in when) return setAt(when.any).map(([path]) => `${path} is set`)[0];
+  return setAt(when.fields)
+    .filter(([, value]) => when.value.test(textOf(value) ?? ''))
+    .map(([path, value]) => `${path} is ${textOf(value)}`)[0];
+}

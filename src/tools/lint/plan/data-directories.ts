@@ -1,0 +1,213 @@
+// Answers where a workload keeps its data, for `lint`, `audit` and `check`.
+import type { Container, VolumeMount } from '../../../core/api/generated/types.ts';
+import { databaseOf } from '../../catalog/plan/catalog.ts';
+import type { Database } from '../../catalog/plan/database.ts';
+import { directoryOf, familyOf, imageVolumeOf } from '../../catalog/plan/families.ts';
+import { objectNear, type Application } from './application.ts';
+import {
+  dataPathsOf,
+  isAboutData,
+  isBelow,
+  placeOf,
+  settingsText,
+  textsOf,
+  valueOfOption,
+  withSubPaths,
+  type Running,
+} from './data-paths.ts';
+import { allContainers, containersOn, mountsOf, type Disk, type Workload } from './workload.ts';
+
+export interface Server extends Running {
+  readonly database: Database;
+}
+
+/** `image` is a volume that the image declares, and `other` any further source, such as iSCSI. */
+export type Storage =
+  | 'pvc'
+  | 'hostPath'
+  | 'nfs'
+  | 'other'
+  | 'ephemeral'
+  | 'emptyDir'
+  | 'image'
+  | 'container';
+
+export interface Location {
+  readonly storage: Storage;
+  /** Its name in the pod. */
+  readonly volume?: string;
+  /** The directory of the node, `SERVER:PATH` for NFS, or the path of the image's volume. */
+  readonly source?: string;
+  /** From the root of the volume, such as `/pgdata`. */
+  readonly inner?: string;
+}
+
+export interface Directory extends Location {
+  /** `files`, or a part of them such as `write-ahead log`. */
+  readonly content: string;
+  /** In the container. */
+  readonly path: string;
+}
+
+export const outlivesPod = ({ storage }: Location) =>
+  ['pvc', 'hostPath', 'nfs', 'other'].includes(storage);
+
+export function serverIn(workload: Workload, application: Application): Server | undefined {
+  // Further containers with the image of a database are usually its clients.
+  const container = workload.pod.containers?.find(databaseOf);
+  const database = container && databaseOf(container);
+  return database && { database, container, workload, application };
+}
+
+/** Where a volume of the pods is. */
+export function locateVolume(volume: string, { disks, pod }: Workload): Location {
+  if (disks.some((disk) => disk.volume === volume)) return { storage: 'pvc', volume };
+  const { hostPath, nfs, emptyDir, ephemeral } =
+    pod.volumes?.find(({ name }) => name === volume) ?? {};
+  if (hostPath) return { storage: 'hostPath', volume, source: hostPath.path };
+  if (nfs) return { storage: 'nfs', volume, source: `${nfs.server}:${nfs.path}` };
+  return { storage: emptyDir ? 'emptyDir' : ephemeral ? 'ephemeral' : 'other', volume };
+}
+
+/** Where a path of a container is. */
+export function locate(path: string, { container, workload, application }: Running): Location {
+  const database = databaseOf(container);
+  const declared = database && imageVolumeOf(container.image, database);
+  // The runtime mounts the image's volume over a mount above it, but not over one at its own path.
+  const isDeclared =
+    declared !== undefined &&
+    isBelow(path, declared) &&
+    !container.volumeMounts?.some(
+      ({ mountPath }) => isBelow(path, mountPath) && isBelow(mountPath, declared),
+    );
+  if (isDeclared) return { storage: 'image', source: declared };
+  const place = placeOf(withSubPaths(container, workload, application), path);
+  if (!place) return { storage: 'container' };
+  return { ...locateVolume(place.volume, workload), inner: place.path };
+}
+
+/** The data directory comes first, if it is known. A member without data has none. */
+export function directoriesOf(server: Server): Directory[] {
+  const { files } = server.database;
+  const settings = settingsText(server);
+  if (files?.noneIf?.test(settings)) return [];
+  const main = dataDirectoryOf(server, settings);
+  if (!main && !hasPvc(server)) return [];
+  const further = (files?.further ?? []).flatMap(({ content, setting }) => {
+    const path = valueOfOption(setting, [settings]);
+    return path ? { content, path, ...locate(path, server) } : [];
+  });
+  return main ? [main, ...further] : further;
+}
+
+/** Those that a backup of the PVCs lacks. A cache has none. */
+export function directoriesOffPvc(server: Server): Directory[] {
+  if (server.database.mayBeCache && server.workload.disks.length === 0) return [];
+  return directoriesOf(server).filter(({ storage }) => storage !== 'pvc');
+}
+
+export const hasPvc = ({ container, workload }: Running) =>
+  containersOn(workload, workload.disks).includes(container);
+
+/** The claim templates whose PVCs no container gets. */
+export const unmountedTemplatesOf = (workload: Workload): Disk[] =>
+  workload.disks.filter(
+    (disk) =>
+      disk.template &&
+      !allContainers(workload).some(
+        (one) =>
+          mountsOf(one, disk).length > 0 ||
+          one.volumeDevices?.some(({ name }) => name === disk.volume),
+      ),
+  );
+
+const filesAt = (path: string, server: Server): Directory => ({
+  content: 'files',
+  path,
+  ...locate(path, server),
+});
+
+function dataDirectoryOf(server: Server, settings: string): Directory | undefined {
+  const { container, workload } = server;
+  const path = certainPathOf(server, settings);
+  const directory = path === undefined ? likelyDirectoryOf(server) : filesAt(path, server);
+  // With a command of its own and no volume, the image may only serve as a client.
+  const mayBeClient = container.command && workload.disks.length === 0;
+  return mayBeClient && directory?.volume === undefined ? undefined : directory;
+}
+
+/** What the database's own option or variable says, or else the default of its image. */
+function certainPathOf(server: Server, settings: string): string | undefined {
+  const { database, container, workload, application } = server;
+  const { option, variable } = database.files ?? {};
+  const paths = dataPathsOf(container, workload, application);
+  const usual = directoryOf(container.image, database);
+  const given =
+    (option && valueOfOption(option, textsOf(container, workload, application))) ??
+    (variable && paths.get(variable));
+  if (given !== undefined && given !== usual) return given;
+  // Other families move the directory with variables that the catalog does not have.
+  const isKnown = option !== undefined || familyOf(container.image, database) === 'official';
+  const isMoved = [...paths].some(([name, path]) => isAboutData(name) && path !== usual);
+  return isKnown && !isMoved && !mayBeRedirected(server, settings, usual) ? usual : undefined;
+}
+
+const STARTS_WITH_FILE = /conf|\.cnf|(?<!entrypoint)\.sh\b/;
+const SETTINGS_FOLDER = /conf|\.cnf|^\/etc\/my/;
+
+/** Whether a setting of another form, or one that the manifests lack, may choose a directory. */
+function mayBeRedirected(server: Server, settings: string, usual = ''): boolean {
+  const { container, workload, application } = server;
+  const { command = [], args = [], volumeMounts = [], workingDir } = container;
+  if (workingDir || STARTS_WITH_FILE.test([...command, ...args].join(' '))) return true;
+  return volumeMounts.some(({ name, mountPath }) => {
+    const { secret, projected, configMap } =
+      workload.pod.volumes?.find((one) => one.name === name) ?? {};
+    const isMissing =
+      configMap && !objectNear(application, workload, ['ConfigMap', configMap.name]);
+    if (secret || projected || configMap)
+      return Boolean(secret ?? projected ?? isMissing) && SETTINGS_FOLDER.test(mountPath);
+    const isElsewhere = !isBelow(usual, mountPath) && outlivesPod(locateVolume(name, workload));
+    return isElsewhere && settings.includes(mountPath);
+  });
+}
+
+/** Goes by the names of settings and volumes, and takes the safest place that they allow. */
+function likelyDirectoryOf(server: Server): Directory | undefined {
+  const { database, container, workload, application } = server;
+  const settings = [...dataPathsOf(container, workload, application)].flatMap(([name, path]) =>
+    isAboutData(name) ? path : [],
+  );
+  // Without a setting, any volume on a PVC may be the one with the data.
+  if (settings.length === 0 && hasPvc(server)) return undefined;
+  const paths = [...settings, ...mountPathsOf(container, ({ name }) => /data/.test(name))];
+  if (paths.length === 0) return usualVolumeOf(server);
+  const candidates = database.files?.variable ? paths.slice(0, 1) : paths;
+  const directories = candidates.map((path) => filesAt(path, server));
+  return (
+    directories.find(({ storage }) => storage === 'pvc') ??
+    directories.find(outlivesPod) ??
+    directories[0]
+  );
+}
+
+/** If no name tells, a volume that was set up at a usual place for data has it. */
+function usualVolumeOf(server: Server): Directory | undefined {
+  const { database, container } = server;
+  const isUsual = ({ name, mountPath, readOnly }: VolumeMount) =>
+    !readOnly &&
+    (/data|storage/.test(`${name}/${mountPath}`) ||
+      database.protocol?.dataPath?.test(mountPath) === true);
+  return [directoryOf(container.image, database) ?? [], mountPathsOf(container, isUsual)]
+    .flat()
+    .map((path) => filesAt(path, server))
+    .find(({ storage }) => ['hostPath', 'nfs', 'ephemeral'].includes(storage));
+}
+
+/** The name of a volume with scripts or settings may end in `-data` too. */
+const OTHER_FILES = /(^|[/._-])(init\w*|scripts?|conf\w*|etc|certs?|tls|logs?|te?mp|run)([/._-]|$)/;
+
+const mountPathsOf = ({ volumeMounts = [] }: Container, isWanted: (one: VolumeMount) => boolean) =>
+  volumeMounts
+    .filter((one) => isWanted(one) && !OTHER_FILES.test(`${one.name}/${one.mountPath}`))
+    .map(({ mountPath }) => mountPath);

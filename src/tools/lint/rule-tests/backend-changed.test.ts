@@ -1,0 +1,25 @@
+import { expect, test } from 'vitest';
+import { linesOf, set } from '../manifests.fixture.ts';
+
+const hcl = (backend: string) => `storage "${backend}" {\n  path = "/data"\n}`;
+
+function vault(value: string, initContainers: object[] = []) {
+  const container = { image: 'openbao/openbao:2.4.1', env: [{ name: 'BAO_LOCAL_CONFIG', value }] };
+  return [set('vault', { container, pod: { initContainers } })];
+}
+const found = linesOf('data-left-behind');
+
+test.each([
+  [hcl('file'), hcl('raft'), 'error'],
+  ['{"storage": {"consul": {}}}', hcl('raft'), 'error'],
+  [hcl('file'), `${hcl('file')}\nha_${hcl('raft')}`, ''],
+  [hcl('inmem'), hcl('raft'), ''],
+  ['', hcl('raft'), ''],
+])('the storage backend changes from %j to %j', (from, to, severity) => {
+  expect(found({ previous: vault(from), current: vault(to) }).split(':')[0]).toBe(severity);
+});
+
+test('an init container may migrate the data to the new backend', () => {
+  const current = vault(hcl('raft'), [{ name: 'copy', command: ['bao', 'operator', 'migrate'] }]);
+  expect(found({ previous: vault(hcl('file')), current })).toMatch(/^warning: .*copy may migrate/);
+});
