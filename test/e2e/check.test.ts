@@ -195,6 +195,16 @@ describeUnless(noPods ?? (hasHelm ? undefined : 'helm is not installed'), 'a hoo
     expect(stderr).toContain('log of seed: no table');
     expect(code).toBe(2);
   });
+
+  test('that never ends is given up after --timeout', async () => {
+    const waiting = { ...container, command: ['sh', '-c', 'echo no database; sleep 9999'] };
+    const { code, stderr } = await ordinal(
+      [...words, '--timeout', '15s'],
+      chartWithHook('waiting-hook', { containers: [waiting], terminationGracePeriodSeconds: 1 }),
+    );
+    expect(stderr).toContain('log of seed: no database');
+    expect(code).toBe(2);
+  });
 });
 
 const noRedis = existsSync('/usr/bin/redis-server') ? undefined : 'redis-server is not installed';

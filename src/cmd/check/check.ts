@@ -115,7 +115,7 @@ function judgeAgain(path: string, flags: CheckFlags, limits: Limits): number {
     (name) => `ordinal check … --only ${name} --keep`,
   );
   const advised = withChartSettings(report, record.settings ?? {}, word);
-  printReport(advised, flags, { findings: [], isComplete: true });
+  printReport(advised, flags, { isComplete: true });
   return exitCodeOf(report);
 }
 
@@ -150,12 +150,11 @@ async function run(invocation: Invocation): Promise<number> {
   const startMs = performance.now();
   const finished: History[] = [];
   const finish = async (outcome: Omit<CheckRecord, 'seconds'>, isComplete: boolean) => {
-    const record = { ...outcome, seconds: toSeconds(performance.now() - startMs) };
+    const record = { ...outcome, findings, seconds: toSeconds(performance.now() - startMs) };
     const report = reportOf(record, rerunOf(invocation, record));
     const settings = await settingsFor(sources.current, wantedChangesOf(report), tools);
     showProgress('');
     printReport(withChartSettings(report, settings, word), flags, {
-      findings,
       applications,
       isComplete,
     });

@@ -9,6 +9,7 @@ import {
   conclusionOf,
   detailsText,
   explorationLines,
+  findingLines,
   nextStepLines,
   storeLine,
   summaryRows,
@@ -19,18 +20,19 @@ import type { CheckFlags } from './check-flags.ts';
 
 const printJson = (value: object) => process.stdout.write(`${JSON.stringify(value, null, 2)}\n`);
 
-type Findings = Pick<LintReport, 'findings'> & {
-  applications?: LintReport['applications'] | undefined;
-};
+interface Circumstances {
+  readonly applications?: LintReport['applications'] | undefined;
+  readonly isComplete: boolean;
+}
 
 export function printReport(
   report: CheckReport,
   { output, junit, html }: CheckFlags,
-  { findings, applications, isComplete }: Findings & { isComplete: boolean },
+  { applications, isComplete }: Circumstances,
 ): void {
   // The timelines are long, so they are only in the page.
   const scenarios = report.scenarios.map((scenario) => ({ ...scenario, timeline: undefined }));
-  if (output === 'json') printJson({ ...report, scenarios, findings, applications });
+  if (output === 'json') printJson({ ...report, scenarios, applications });
   else
     process.stdout.write(isComplete || hasTable(report) ? textOf(report) : partialTextOf(report));
   if (junit !== undefined) writeFileSync(junit, junitReport(report));
@@ -67,6 +69,7 @@ function textOf(report: CheckReport): string {
   const lines = [
     ...(report.exploration ? explorationLines(report.exploration) : []),
     ...report.stores.map((store) => paint(COLOURS[store.verified], storeLine(store))),
+    ...findingLines(report),
     conclusionOf(report),
     ...nextStepLines(report),
   ];

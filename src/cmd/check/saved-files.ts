@@ -6,6 +6,7 @@ import { reportOf, type CheckRecord } from '../../tools/check/plan/check-report.
 import { HISTORY_FORMATS } from '../../tools/check/plan/history.ts';
 import { RUNS } from '../../tools/check/plan/report.ts';
 import { scheduleProblem, type Schedule } from '../../tools/check/plan/schedules/schedule.ts';
+import { findingLines } from '../../tools/check/report/text.ts';
 import { inputError } from '../../tools/lint/render/application-source.ts';
 import { readUserFile, readYamlMapping } from '../../core/user-files/user-file.ts';
 
@@ -52,7 +53,7 @@ export function readRecord(path: string): CheckRecord {
       throw new Error(`it needs histories of format ${HISTORY_FORMATS.join(' or ')}`);
     }
     // The rules read every part of it, so they find whatever is missing.
-    reportOf(record, () => '');
+    findingLines(reportOf(record, () => ''));
     return record;
   } catch (error) {
     throw inputError(

@@ -121,7 +121,7 @@ function addScenarioOptions(command: Command): void {
     .option('--replay <file>', 'run a schedule that --explore has saved', nonEmpty)
     .option(
       '--timeout <duration>',
-      'how long a member may take to become ready (default: 1m plus three times the first start)',
+      'how long a member may take to become ready, and a Helm hook to finish (default: 1m plus three times the first start, and 5m for a hook)',
       duration,
     )
     .option(

@@ -26,6 +26,8 @@ const LINE_LENGTH_MAX = 16_384;
 export interface LogReading extends ContainerName {
   /** As the API takes them: `follow`, `tailLines`. */
   readonly query: Readonly<Record<string, string>>;
+  /** The server has begun to answer. */
+  readonly onOpen?: () => void;
   /** Longer lines are cut. */
   readonly onLine: (line: string) => void;
   readonly signal: AbortSignal;
@@ -43,6 +45,7 @@ export async function readLogLines(connection: HttpConnection, reading: LogReadi
     get(url, options, resolve).on('error', reject);
   });
   if (response.statusCode !== 200) throw await refusalOf(response);
+  reading.onOpen?.();
   let begun = '';
   for await (const piece of response.setEncoding('utf8')) {
     const lines = `${begun}${piece as string}`.split('\n');

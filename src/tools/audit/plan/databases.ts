@@ -32,8 +32,8 @@ export interface InlineVolume {
   /** The directory of the node, `SERVER:PATH`, or the name of the emptyDir. */
   readonly place: string;
   readonly workloads: [Workload, ...Workload[]];
-  /** Such as "PostgreSQL keeps its files". Absent for an unknown program. */
-  readonly use?: string;
+  /** Such as "PostgreSQL keeps its files". Undefined for an unknown program. */
+  readonly use: string | undefined;
 }
 
 /** The objects of a cluster, as the rules of `lint` take them. */
@@ -92,15 +92,14 @@ export function inlineVolumesOf(facts: {
   const workloads = [...applicationOf(facts.manifests).workloads.values()];
   const found = new Map<string, InlineVolume>();
   for (const one of [...ofStores, ...workloads.flatMap(writableSharesOf)]) {
-    const { workload, source, volume } = one;
+    const { workload, source, volume, use } = one;
     const storage = INLINE_STORAGE.find((kind) => kind === one.storage);
     if (!storage) continue;
     const place = source ?? volume ?? '';
     // Only a share is the same volume for several workloads.
     const key = `${storage === 'nfs' ? workload.namespace : identityOf(workload.object)} ${place}`;
     const known = found.get(key);
-    const use = 'use' in one && { use: one.use };
-    if (!known) found.set(key, { storage, place, workloads: [workload], ...use });
+    if (!known) found.set(key, { storage, place, workloads: [workload], use });
     else if (!known.workloads.includes(workload)) known.workloads.push(workload);
   }
   return [...found.values()];
@@ -112,7 +111,7 @@ function writableSharesOf(workload: Workload) {
     containers.some((one) => one.volumeMounts?.some((at) => at.name === volume && !at.readOnly));
   return volumes
     .filter(({ name, nfs }) => nfs && !nfs.readOnly && isWritten(name))
-    .map(({ name }) => ({ ...locateVolume(name, workload), workload }));
+    .map(({ name }) => ({ ...locateVolume(name, workload), workload, use: undefined }));
 }
 
 /** Returns the workload whose database has files on the PVC of an ephemeral volume. */

@@ -18,8 +18,14 @@ import { applyObjects, deleteObjects, isContainer } from './apply-objects.ts';
 import { changedImmutableFields, isAboutImmutableFields } from './immutable-fields.ts';
 import { runShell, toolsFor } from './user-commands.ts';
 
+/** `timeoutMs` limits each hook of a chart. Helm's default is five minutes. */
+type TimedTools = Tools & { readonly timeoutMs?: number | undefined };
+
 /** Returns the message if it is rejected. */
-export type Preparation = (cluster: CheckedCluster, tools: Tools) => Promise<string | undefined>;
+export type Preparation = (
+  cluster: CheckedCluster,
+  tools: TimedTools,
+) => Promise<string | undefined>;
 
 export interface Installer {
   /** Upgrades the application if it exists. */
@@ -70,6 +76,9 @@ async function helm(args: readonly string[], cluster: CheckedCluster, tools: Too
   return outcome;
 }
 
+const hookLimit = ({ timeoutMs }: TimedTools) =>
+  timeoutMs === undefined ? [] : [`--timeout=${timeoutMs}ms`];
+
 const placed = (source: ChartSource, { namespace = source.namespace }: CheckedCluster) => ({
   ...source,
   namespace,
@@ -87,7 +96,14 @@ function chartInstaller(source: ChartSource): Installer {
       const create = cluster.namespace === undefined ? ['--create-namespace'] : [];
       const outcome = await helm(
         // Without any values, helm would reuse those of the previous version.
-        ['upgrade', '--install', '--reset-values', ...create, ...chartArguments(own)],
+        [
+          'upgrade',
+          '--install',
+          '--reset-values',
+          ...create,
+          ...hookLimit(tools),
+          ...chartArguments(own),
+        ],
         cluster,
         tools,
       );
@@ -100,7 +116,11 @@ function chartInstaller(source: ChartSource): Installer {
       return [...fields, outcome.stderr].join('\n');
     },
     async uninstall(cluster, tools) {
-      const { exitCode, stderr } = await helm(['uninstall', ...release(cluster)], cluster, tools);
+      const { exitCode, stderr } = await helm(
+        ['uninstall', ...hookLimit(tools), ...release(cluster)],
+        cluster,
+        tools,
+      );
       return exitCode === 0 ? undefined : stderr;
     },
   };

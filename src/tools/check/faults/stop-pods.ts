@@ -5,6 +5,7 @@ import { resourceQuotas } from '../../../core/api/other-resources.ts';
 import { nodes } from '../../../core/api/resources.ts';
 import { steadyMs, systemClock } from '../../../core/base/clock.ts';
 import { logOf } from '../observe/diagnose.ts';
+import { errorsUntilStopped } from '../observe/follow-log.ts';
 import { GRACE_MS_MAX } from '../observe/until-ready.ts';
 import { CLIENT_LABELS, type Member } from '../plan/subject.ts';
 import type { Run } from '../run/run.ts';
@@ -23,7 +24,13 @@ export const restart: Fault = async (run, { members, names, begin }) => {
   return undefined;
 };
 
-export async function stopMember(run: Run, { pod, group }: Member): Promise<void> {
+export async function stopMember(run: Run, member: Member): Promise<void> {
+  const { name, pod, group } = member;
+  const lines = await errorsUntilStopped(run.application, pod, () => deleteMember(run, member));
+  if (lines.length > 0) run.record({ kind: 'logged-errors', member: name, group, lines });
+}
+
+async function deleteMember(run: Run, { pod, group }: Member): Promise<void> {
   const isStateless = run.setting.layout.groups.some(
     (one) => one.object === group && !one.isTarget,
   );

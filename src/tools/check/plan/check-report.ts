@@ -8,7 +8,7 @@ import {
 import type { History } from './history.ts';
 import { judge } from './judge.ts';
 import { storesOf } from './layout.ts';
-import type { Advised, CheckReport, Exploration, RunName } from './report.ts';
+import type { Advised, CheckReport, Exploration, LintFinding, RunName } from './report.ts';
 import { checkedStores } from './stores.ts';
 
 /** What `--save-history` writes. */
@@ -16,6 +16,8 @@ export interface CheckRecord {
   readonly histories: readonly History[];
   readonly notes: readonly string[];
   readonly exploration?: Exploration | undefined;
+  /** Records of earlier versions lack them. */
+  readonly findings?: readonly LintFinding[];
   readonly seconds: number;
   readonly settings?: ChartSettings;
 }
@@ -24,7 +26,7 @@ export function reportOf(
   record: CheckRecord,
   rerunCommand: (name: RunName) => string,
 ): CheckReport {
-  const { histories, notes, exploration, seconds } = record;
+  const { histories, notes, exploration, findings = [], seconds } = record;
   const layouts = histories.map(({ layout }) => layout);
   const runs = histories.map((history) => ({
     history,
@@ -39,6 +41,7 @@ export function reportOf(
     hasWorkload: layouts.some(({ databases }) => databases.length > 0),
     scenarios: runs.map(({ result }) => result),
     exploration,
+    findings,
     notes,
     seconds,
   };

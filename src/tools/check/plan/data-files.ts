@@ -1,7 +1,8 @@
-// Decides which of the files that a pod has written are data that is not on a PVC. It knows nothing
-// of the application, so it reports a file only on good evidence.
+// Decides which of the files that a pod has written are data that is not on a PVC. Of most
+// applications it knows nothing, so it reports a file only on good evidence.
 import type { WrittenFile } from '../../../core/api/ordinal/written-files.ts';
-import { DATABASE_FILE } from '../../catalog/plan/file-names.ts';
+import { DATABASE_FILE, WRITE_AHEAD_LOG } from '../../catalog/plan/file-names.ts';
+import { isBelow } from '../../lint/plan/data-paths.ts';
 import type { ClaimMount, MemberFiles } from './history.ts';
 
 const DATA_NAME = /\/(data[^/]*|[^/]*[-_]data|db|database|storage|store)(\/|$)|\.(db|sqlite3?)$/i;
@@ -24,6 +25,8 @@ export interface PodFiles {
   readonly startedMs: number;
   /** The mount paths of PVCs. */
   readonly claimPaths: readonly string[];
+  /** See `GroupLayout`. */
+  readonly transientDirectories?: readonly string[] | undefined;
   /** See `namesPath`. */
   readonly namesMount: boolean;
   /** Nothing else suggests that the pod keeps data, so only the name of a file can. */
@@ -82,6 +85,10 @@ export function dataOutsideClaims(pod: PodFiles): WrittenFile[] {
   const excluded = pod.notData.map(patternOf);
   const isData = (file: WrittenFile) => {
     const { path, storage } = file;
+    // The data on a PVC is incomplete without these, even if their emptyDir was chosen on purpose.
+    const isInDirectory = pod.transientDirectories?.some((folder) => isBelow(path, folder));
+    if (isInDirectory && file.size > 0 && !NOT_DATA_FILE.test(path)) return true;
+    if (WRITE_AHEAD_LOG.test(path) && usesClaims && !/cache|te?mp/i.test(path)) return true;
     // Some databases keep their data in /tmp unless they are configured.
     if (DATABASE_FILE.test(path) && hasOnlyLogsOnClaims) return !/cache/i.test(path);
     if (!couldBeData(file, pod.startedMs)) return false;

@@ -1,5 +1,5 @@
 // Derives from what the rules have compared how much is known about the data of each store.
-import { acceptanceOf, type History } from './history.ts';
+import { acceptanceOf, faultsOf, type History } from './history.ts';
 import { hasAnyPvc, storesOf } from './layout.ts';
 import { EVIDENCE, type Compared, type Outcome, type Verified } from './report.ts';
 import type { PassingEvidence, StoreEvidence } from './report.ts';
@@ -16,15 +16,23 @@ export function excuseFor({ comparesFiles, limits }: History, store: string): st
   return acceptanceOf(limits, 'nothing-verified', store)?.reason;
 }
 
+/** Files are flushed before the first fault, so a power loss can take only later writes. */
+function needsWrites(history: History): boolean {
+  const faults = faultsOf(history);
+  return faults.length > 0 && faults.every(({ fault }) => fault === 'power-loss');
+}
+
 export function evidenceOf(history: History, compared: readonly Compared[]): StoreEvidence[] {
   return storesOf(history.layout).map(({ object: store }): StoreEvidence => {
     const kinds = ['writes', 'files'] as const;
     const verified = kinds.find((what) => countIn(compared, store, what) > 0);
     // An emptyDir outlasts a crash, so without any PVC, writes that have survived prove nothing.
-    if (verified && hasAnyPvc(history.layout)) return { store, verified };
+    const isCompared = verified !== undefined && hasAnyPvc(history.layout);
+    const lacksWrites = isCompared && verified === 'files' && needsWrites(history);
+    if (isCompared && !lacksWrites) return { store, verified };
+    const nothing = { store, verified: 'nothing', ...(lacksWrites && { lacksWrites }) } as const;
     const accepted = excuseFor(history, store);
-    if (accepted === undefined) return { store, verified: 'nothing' };
-    return { store, verified: 'nothing', accepted };
+    return accepted === undefined ? nothing : { ...nothing, accepted };
   });
 }
 

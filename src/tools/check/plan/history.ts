@@ -93,6 +93,8 @@ interface Events {
     /** The end of its log, shortly before it was killed. */
     lines?: readonly string[];
   };
+  /** The last errors in the log of a pod that was deleted. */
+  'logged-errors': { member: string; group: string; lines: readonly string[] };
   /** The successor of a deleted pod is ready. The `lines` of its log show a crash recovery. */
   started: { member: string; group: string; wasLeader: boolean; lines: readonly string[] };
   /** The PVCs of which snapshots were taken, with the names of those. */

@@ -1,4 +1,5 @@
 // Computes the result of a run from its history.
+import { groupOfFinding } from './advice/advice.ts';
 import { advise } from './advice/advise.ts';
 import { evidenceOf, outcomeOf, weakestOf } from './evidence.ts';
 import { eventsOf, type History } from './history.ts';
@@ -78,7 +79,10 @@ export function judge(history: History, rerun: string): ScenarioResult {
 function failureOf(history: History, finding: Finding, withLog: boolean): Failure {
   const { why = '', logs = [] } = eventsOf(history, 'diagnosis').at(-1) ?? {};
   const log = logs.flatMap(({ member, lines }) => lines.map((line) => `log of ${member}: ${line}`));
-  const evidence = [...finding.evidence, ...(withLog ? log : [])];
+  const { object } = groupOfFinding(finding, history) ?? {};
+  const earlier = eventsOf(history, 'logged-errors').find(({ group }) => group === object);
+  const ofDeleted = earlier?.lines.map((line) => `log of the deleted ${earlier.member}: ${line}`);
+  const evidence = [...finding.evidence, ...(withLog ? [...(ofDeleted ?? []), ...log] : [])];
   // This finding can end a run while its pods are still starting, which is no part of the cause.
   const isAboutPods = finding.reason !== 'password-regenerated';
   return { ...finding, evidence, why: isAboutPods ? why : '', ...advise(finding, history) };

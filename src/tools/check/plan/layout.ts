@@ -2,6 +2,9 @@
 // has no manifests and no Secrets, so it can be saved with a history.
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { databaseOf } from '../../catalog/plan/catalog.ts';
+import { applicationOf, type Application } from '../../lint/plan/application.ts';
+import { directoriesOffPvc, outlivesPod, serverIn } from '../../lint/plan/data-directories.ts';
+import { podsOf } from '../../lint/plan/workload.ts';
 import { mainContainerOf } from './application-state.ts';
 import { isSet, type PodGroup, type Subject } from './subject.ts';
 import type { Database } from './workloads/find-databases.ts';
@@ -11,6 +14,8 @@ export interface GroupLayout {
   readonly isStore: boolean;
   /** It has no PVC, but an emptyDir that is named as a volume for data. */
   readonly hasDataOnEmptyDir?: boolean;
+  /** The data and log directories of a known database that are deleted with its pod. */
+  readonly transientDirectories?: readonly string[];
   /** Faults are aimed at it. The other groups are stateless, and are only restarted. */
   readonly isTarget: boolean;
   readonly members: readonly { readonly name: string; readonly node: string }[];
@@ -64,6 +69,12 @@ function hasDataOnEmptyDir({ isStore, podSpec }: PodGroup): boolean {
   );
 }
 
+function transientDirectoriesOf({ members: [member] }: PodGroup, application: Application) {
+  const server = member && serverIn(podsOf(member.pod), application);
+  const directories = server ? directoriesOffPvc(server) : [];
+  return directories.filter((one) => !outlivesPod(one)).map(({ path }) => path);
+}
+
 export const hasAnyPvc = ({ groups }: Layout): boolean => groups.some(({ isStore }) => isStore);
 
 /** The groups whose data must be verified. If nothing suggests data, these are all targets. */
@@ -91,12 +102,14 @@ function initContainersWithClaims({ members }: PodGroup): string[] {
 
 export function groupLayouts(subject: Subject, databases: readonly Database[]): GroupLayout[] {
   const targets = targetsOf(subject, databases);
+  const application = applicationOf(subject.objects.filter(({ kind }) => kind === 'ConfigMap'));
   return subject.groups
     .filter(({ replicas }) => replicas > 0)
     .map((group) => ({
       object: group.object,
       isStore: group.isStore,
       hasDataOnEmptyDir: hasDataOnEmptyDir(group),
+      transientDirectories: transientDirectoriesOf(group, application),
       isTarget: targets.includes(group),
       members: group.members.map(({ name, pod }) => ({ name, node: pod.spec?.nodeName ?? '' })),
       images: imagesOf(group),

@@ -47,15 +47,27 @@ function lineOf(text: string): Line {
   return { text: parts.join(' '), isError: typeof level === 'string' && ERROR_LEVEL.test(level) };
 }
 
-/** The last lines, and the last errors before them: a server logs much while it shuts down. */
-export function logEvidence(log: string): string[] {
-  const lines = log
+export const NO_ACCESS =
+  /permission denied|EACCES|operation not permitted|wrong ownership|AccessDenied|readonly database/i;
+
+const linesOf = (log: string) =>
+  log
     .split('\n')
     .filter((text) => text !== '' && !CONNECTION.test(text))
     .map(lineOf);
-  const errors = lines.slice(0, -LAST_LINES).filter(({ isError }) => isError);
+
+function lastDistinct(errors: readonly Line[]): string[] {
   // Repetitions of one error differ only in their times and numbers.
-  const distinct = new Map(errors.map((line) => [line.text.replaceAll(/\d+/g, ''), line]));
-  const shown = [...[...distinct.values()].slice(-ERROR_LINES), ...lines.slice(-LAST_LINES)];
-  return shown.map(({ text }) => text);
+  const distinct = new Map(errors.map(({ text }) => [text.replaceAll(/\d+/g, ''), text]));
+  return [...distinct.values()].slice(-ERROR_LINES);
 }
+
+/** The last lines, and the last errors before them: a server logs much while it shuts down. */
+export function logEvidence(log: string): string[] {
+  const lines = linesOf(log);
+  const errors = lines.slice(0, -LAST_LINES).filter(({ isError }) => isError);
+  return [...lastDistinct(errors), ...lines.slice(-LAST_LINES).map(({ text }) => text)];
+}
+
+export const loggedErrors = (log: string): string[] =>
+  lastDistinct(linesOf(log).filter(({ isError, text }) => isError || NO_ACCESS.test(text)));

@@ -141,15 +141,22 @@ export interface Compared {
 export const EVIDENCE = ['nothing', 'files', 'writes'] as const;
 export type Verified = (typeof EVIDENCE)[number];
 
+interface OfStore {
+  readonly store: string;
+  /** Its files were compared, but only writes could have been lost in this scenario. */
+  readonly lacksWrites?: true;
+}
+
 /** A store may pass if its data was compared, or if the user has accepted that it was not. */
-export type PassingEvidence = { readonly store: string } & (
-  | { readonly verified: 'writes' | 'files' }
-  | { readonly verified: 'nothing'; readonly accepted: string }
-);
+export type PassingEvidence = OfStore &
+  (
+    | { readonly verified: 'writes' | 'files' }
+    | { readonly verified: 'nothing'; readonly accepted: string }
+  );
 
 export type StoreEvidence =
   | PassingEvidence
-  | { readonly store: string; readonly verified: 'nothing'; readonly accepted?: undefined };
+  | (OfStore & { readonly verified: 'nothing'; readonly accepted?: undefined });
 
 /** `unverified`: nothing has failed, but the data of a store was not compared. */
 export type Outcome =
@@ -222,6 +229,11 @@ export interface Exploration {
   };
 }
 
+/** The part of a finding of `lint` that each report repeats. */
+export type LintFinding = Readonly<
+  Record<'severity' | 'rule' | 'object' | 'message' | 'fix', string>
+>;
+
 export interface CheckReport {
   /** The groups of pods that were checked, such as `statefulset/db`. */
   readonly sets: readonly string[];
@@ -231,6 +243,8 @@ export interface CheckReport {
   readonly hasWorkload: boolean;
   readonly scenarios: readonly ScenarioResult[];
   readonly exploration?: Exploration | undefined;
+  /** They do not change the exit code. */
+  readonly findings?: readonly LintFinding[];
   readonly notes: readonly string[];
   readonly seconds: number;
 }

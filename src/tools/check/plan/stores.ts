@@ -6,7 +6,7 @@ import type { History } from './history.ts';
 import { imagesOf, storesOf, type GroupLayout } from './layout.ts';
 import { EVIDENCE, type CheckedStore, type ScenarioResult, type StoreSummary } from './report.ts';
 import type { Subject } from './subject.ts';
-import { gapOf, refusalFor, stepToWrites } from './unverified.ts';
+import { gapOf, gapOfWrites, refusalFor, stepToWrites } from './unverified.ts';
 import { NO_PASSWORD } from './workloads/credentials.ts';
 import {
   customResourceStores,
@@ -73,10 +73,16 @@ function neverRead(finals: readonly Comparison[]): Map<string, string> {
 
 function storeOf(group: GroupLayout, all: readonly JudgedRun[]): CheckedStore {
   const { object, images } = group;
-  const runs = all.flatMap((run) => {
+  const judged = all.flatMap((run) => {
     const evidence = run.result.stores.find(({ store }) => store === object);
     return evidence ? { ...run, ...evidence } : [];
   });
+  // What the other scenarios have verified stays true.
+  const untested = judged.filter(
+    ({ lacksWrites, result }) => lacksWrites && result.result !== 'failed',
+  );
+  const runs =
+    untested.length < judged.length ? judged.filter((one) => !untested.includes(one)) : judged;
   // A failure may have ended a run before its comparison, so those count only if there is no other.
   const completed = runs.filter(({ result }) => result.result !== 'failed');
   const strongest = EVIDENCE.findLast((kind) => runs.some((one) => one.verified === kind));
@@ -93,12 +99,16 @@ function storeOf(group: GroupLayout, all: readonly JudgedRun[]): CheckedStore {
   const scope = names.length < completed.length ? ` (in ${names.join(', ')})` : '';
   const refusal = refusalFor(first.history, object);
   if (first.verified !== 'nothing') {
-    const detail = `${filesText(object, alike)}${scope}${refusal ? `; no writes, because ${refusal}` : ''}`;
+    const open = untested.map(({ result }) => result.name).join(' and ');
+    const detail = `${filesText(object, alike)}${scope}${open && `; that does not test ${open}`}${refusal ? `; no writes, because ${refusal}` : ''}`;
     const lacksWrites = completed.length > 0 && strongest !== 'writes';
     const nextStep = `Files do not show that ${object} keeps what clients write. ${stepToWrites(first.history, object)}`;
     return { object, images, workload, verified, detail, ...(lacksWrites && { nextStep }) };
   }
-  const { cause, nextStep, wanted } = gapOf(first.history, object);
+  const { cause, nextStep, wanted } = (first.lacksWrites ? gapOfWrites : gapOf)(
+    first.history,
+    object,
+  );
   const { accepted } = first;
   const remedy = accepted === undefined ? nextStep && { nextStep, wanted } : { accepted };
   return { object, images, workload, verified, detail: `${cause}${scope}`, ...remedy };

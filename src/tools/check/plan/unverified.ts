@@ -65,6 +65,12 @@ export const foreseenGaps = (history: History): EvidenceGap[] =>
     .filter(({ object }) => excuseFor(history, object) === undefined)
     .flatMap(({ object }) => earlyGapOf(history, object) ?? []);
 
+export const gapOfWrites = (history: History, store: string): EvidenceGap => ({
+  store,
+  cause: 'nothing was written to it, and a power loss cannot take files that are already on disk',
+  nextStep: stepToWrites(history, store),
+});
+
 /** For a store of which the run has verified nothing. */
 export function gapOf(history: History, store: string): EvidenceGap {
   const early = earlyGapOf(history, store);

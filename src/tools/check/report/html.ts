@@ -78,6 +78,7 @@ export function htmlReport(report: CheckReport): string {
 <table><tr>${headings.map((heading) => `<th>${heading}`).join('')}
 ${rows.map(row).join('\n')}</table>
 <ul>${report.stores.map((one) => `<li class="${colourOf(one)}">${text(storeLine(one))}`).join('\n')}</ul>
+${findingsHtml(report)}
 ${nextStepLines(report)
   .map((line) => `<p><b>${text(line)}</b></p>`)
   .join('\n')}
@@ -87,6 +88,16 @@ ${report.notes.map(noteHtml).join('\n')}
 ${failedFirst.map(scenarioHtml).join('\n')}
 </html>
 `;
+}
+
+function findingsHtml({ findings = [] }: CheckReport): string {
+  const items = findings.map(
+    ({ severity, object, rule, message, fix }) =>
+      `<li><b class="${severity === 'error' ? 'failed' : 'unverified'}">${text(severity)}</b>: ${text(`${object} [${rule}]: ${message}`)}<pre>${text(fix)}</pre>`,
+  );
+  return items.length === 0
+    ? ''
+    : `<p>The manifests alone show this (<code>ordinal lint</code>):</p>\n<ul>${items.join('\n')}</ul>`;
 }
 
 const noteHtml = (note: string) => `<p>Note: ${text(note)}</p>`;

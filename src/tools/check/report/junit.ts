@@ -1,11 +1,16 @@
 // The report of `ordinal check` as JUnit XML, which CI systems display.
 import type { CheckReport, ScenarioResult } from '../plan/report.ts';
 import { escapeMarkup } from './escape-markup.ts';
-import { failureText, nextStepLines, statelessLines, storeLine } from './text.ts';
+import { failureText, findingLines, nextStepLines, statelessLines, storeLine } from './text.ts';
 
 export function junitReport(report: CheckReport): string {
   const { scenarios, stores, seconds } = report;
-  const lines = [...stores.map(storeLine), ...statelessLines(report), ...nextStepLines(report)];
+  const lines = [
+    ...stores.map(storeLine),
+    ...statelessLines(report),
+    ...findingLines(report),
+    ...nextStepLines(report),
+  ];
   const summary = escapeMarkup(lines.join('\n'));
   const count = (isCounted: (scenario: ScenarioResult) => unknown) =>
     scenarios.filter(isCounted).length;

@@ -23,8 +23,7 @@ export function summaryRows({ scenarios, hasWorkload }: CheckReport): string[][]
       longestDowntimeSeconds === null ? '-' : `${longestDowntimeSeconds}s`,
     ];
     const reasons = [...new Set(scenario.failures.map(({ reason }) => reason))].join(', ');
-    const lacking = scenario.stores.filter((one) => !isPassing(one)).map(({ store }) => store);
-    const gap = result === 'unverified' ? `no data of ${lacking.join(', ')} was compared` : reasons;
+    const gap = result === 'unverified' ? gapText(scenario) : reasons;
     const remark = terminalLine(scenario.skipReason?.replaceAll('\n', '; ') ?? gap);
     const verified = result === 'skipped' ? '-' : scenario.verified;
     return [
@@ -39,6 +38,20 @@ export function summaryRows({ scenarios, hasWorkload }: CheckReport): string[][]
   const measures = hasWorkload ? ['LOST WRITES', 'DOWNTIME'] : [];
   return [['SCENARIO', 'RESULT', 'VERIFIED', ...measures, 'TIME', 'REASON'], ...scenarios.map(row)];
 }
+
+function gapText({ stores }: ScenarioResult): string {
+  const lacking = stores.filter((one) => !isPassing(one));
+  const names = lacking.map(({ store }) => store).join(', ');
+  return lacking.every(({ lacksWrites }) => lacksWrites)
+    ? `not tested, because nothing was written to ${names}`
+    : `no data of ${names} was compared`;
+}
+
+/** A scenario can pass although the manifests show a danger. */
+export const findingLines = ({ findings = [] }: CheckReport): string[] =>
+  findings.map(({ severity, object, rule, message }) =>
+    terminalLine(`lint ${severity}: ${object} [${rule}]: ${message}`),
+  );
 
 /** What was verified for a store, or why nothing was. */
 export function storeLine(store: CheckedStore): string {

@@ -7,7 +7,7 @@ import { database, group, historyOf, layoutOf, leader } from './histories.fixtur
 const members = ['db-0', 'db-1', 'db-2'];
 
 /** No write succeeds from 1 s until `backMs`, and two members are away meanwhile. */
-function rollingRestart(backMs: number, more: Partial<History> = {}) {
+function rollingRestart(backMs: number, more: Partial<History> = {}, further: HistoryEvent[] = []) {
   const runs: WriteRun[] = [
     { ids: [1, 9], startMs: 0, endMs: 1000, outcome: 'acknowledged' },
     { ids: [10, 19], startMs: backMs - 50, endMs: backMs, outcome: 'acknowledged' },
@@ -16,6 +16,7 @@ function rollingRestart(backMs: number, more: Partial<History> = {}) {
     { kind: 'step', atMs: 900, text: 'restart statefulset/db', fault: 'rolling-restart' },
     { kind: 'member', atMs: 950, name: 'db-2', state: 'not-ready' },
     { kind: 'member', atMs: 1100, name: 'db-1', state: 'terminating' },
+    ...further,
     { kind: 'write-check', atMs: backMs, database: 'db', fromMs: backMs + 1, outcome: 'ok' },
     { kind: 'reads', atMs: backMs, database: 'db', members: [leader([1, 19])], isFinal: true },
     { kind: 'writes', atMs: backMs, database: 'db', runs },
@@ -34,6 +35,16 @@ test('a rolling restart that stops all writes to replicas gets a note', () => {
 test('a quick failover and a single member get none', () => {
   expect(rollingRestart(2000).notes).toEqual([]);
   expect(rollingRestart(28_000, layoutOf([group], [database])).notes).toEqual([]);
+});
+
+test('a long outage of a single server gets a note, and a shorter one if it was ready', () => {
+  expect(rollingRestart(99_000, layoutOf([group], [database])).notes).toEqual([
+    expect.stringMatching(/for 98s around a restart of its only server\./),
+  ]);
+  const ready: HistoryEvent = { kind: 'member', atMs: 3000, name: 'db-0', state: 'ready' };
+  expect(rollingRestart(28_000, layoutOf([group], [database]), [ready]).notes).toEqual([
+    expect.stringMatching(/ready for the last 25s/),
+  ]);
 });
 
 test('--max-downtime makes it a failure, except in an outage by design', () => {

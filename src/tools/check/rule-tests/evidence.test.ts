@@ -4,8 +4,9 @@ import type { History } from '../plan/history.ts';
 import { judge } from '../plan/judge.ts';
 import { exitCodeOf } from '../plan/report.ts';
 import { foreseenGaps } from '../plan/unverified.ts';
+import { htmlReport } from '../report/html.ts';
 import { junitReport } from '../report/junit.ts';
-import { conclusionOf, nextStepLines } from '../report/text.ts';
+import { conclusionOf, nextStepLines, summaryRows } from '../report/text.ts';
 import {
   database,
   group,
@@ -122,4 +123,35 @@ test.each<[Partial<History>, number]>([
 ])('with %j, a store without data exits with %i', (more, code) => {
   const found = report(historyOf(idle, more));
   expect([exitCodeOf(found), found.stores[0]?.verified]).toEqual([code, 'nothing']);
+});
+
+const cut = { kind: 'step', atMs: 5, text: 'cut the power', fault: 'power-loss' } as const;
+
+test('files do not test a power loss, but still count in the other scenarios', () => {
+  const power = historyOf([cut, ...listings({})]);
+  const found = report(historyOf(listings({}), { name: 'crash' }), power);
+  expect(found.scenarios).toMatchObject([{ result: 'passed' }, { result: 'unverified' }]);
+  expect(summaryRows(found)[2]?.at(-1)).toMatch(/^not tested, because nothing was written/);
+  expect(found.stores).toMatchObject([
+    { verified: 'files', detail: expect.stringContaining('does not test power-loss') },
+  ]);
+  expect(exitCodeOf(found)).toBe(2);
+  expect(report(power).stores).toMatchObject([
+    { verified: 'nothing', nextStep: expect.stringContaining('Supply writes') },
+  ]);
+  const accepted = [{ rule: 'nothing-verified', reason: 'No client.' }] as const;
+  expect(exitCodeOf(report({ ...power, limits: { accepted } }))).toBe(0);
+});
+
+test('each report repeats the findings of lint', () => {
+  const findings = [
+    { severity: 'warning', rule: 'data-not-on-pvc', object: 'db', message: 'Its <log>', fix: '' },
+  ];
+  const found = reportOf(
+    { histories: [historyOf(listings({}))], notes: [], seconds: 1, findings },
+    () => '',
+  );
+  for (const page of [junitReport(found), htmlReport(found)])
+    expect(page).toMatch(/\[data-not-on-pvc\]: Its &\S+;log/);
+  expect(exitCodeOf(found)).toBe(0);
 });

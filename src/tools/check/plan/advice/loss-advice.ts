@@ -3,6 +3,7 @@ import { DATABASE_OF_WORKLOAD } from '../../../catalog/plan/catalog.ts';
 import { storedFiles } from '../data-files.ts';
 import { eventsOf, faultsOf, filesAt, type History } from '../history.ts';
 import { isReplicated, type DatabaseLayout } from '../layout.ts';
+import { NO_ACCESS } from '../log-evidence.ts';
 import type { Finding } from '../report.ts';
 import { dataLeftBehind } from '../rules/data-left-behind.ts';
 import { outsideFiles } from '../rules/data-outside-pvc.ts';
@@ -23,6 +24,7 @@ export function lossAdvice(finding: Finding, history: History): Advice | undefin
   if (!database || !outcome || !loss) return undefined;
   return (
     misplacedData(history, database) ??
+    unwritableVolume(history, database, outcome) ??
     limitedList(database, outcome) ??
     replicationFault(outcome, loss) ??
     bufferedByDesign(database, loss) ??
@@ -54,6 +56,19 @@ function misplacedData(history: History, database: DatabaseLayout): Advice | und
     { change: 'persistence' },
     group,
   );
+}
+
+/** Many servers log a denied access that does no harm, so the PVC must also lack the writes. */
+function unwritableVolume(history: History, database: DatabaseLayout, outcome: WriteOutcome) {
+  const denied = eventsOf(history, 'logged-errors').find(
+    ({ group, lines }) =>
+      database.groups.includes(group) && lines.some((one) => NO_ACCESS.test(one)),
+  );
+  const isEmpty = membersOf(history, database).every(
+    (one) => one.files && storedFiles(one).length === 0,
+  );
+  if (!denied || !(isEmpty || unsavedData(history, database, outcome))) return undefined;
+  return `The writes did not reach the PVC, and ${denied.member} logged that it lacks a permission before it was deleted. Set fsGroup in the securityContext of the pod, or give the volume to the user of the server with chown in an init container.`;
 }
 
 function replicationFault({ final }: WriteOutcome, { runs, allBefore }: Loss): string | undefined {

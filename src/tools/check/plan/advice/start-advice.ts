@@ -2,6 +2,7 @@
 import { LOGGED_CAUSES } from '../../../catalog/plan/log-signs.ts';
 import type { Wish } from '../../../catalog/plan/wanted-change.ts';
 import { eventsOf, faultsOf, type History } from '../history.ts';
+import { NO_ACCESS } from '../log-evidence.ts';
 import type { Finding } from '../report.ts';
 import { advising, databaseIn, groupOfFinding, type Advice } from './advice.ts';
 
@@ -94,9 +95,6 @@ export function startAdvice(finding: Finding, history: History): Advice | undefi
   const { advice, wish } = CAUSES.find((cause) => isPossible(cause) && cause.sign.test(text)) ?? {};
   return advice && wish ? advising(advice, wish, groupOfFinding(finding, history)) : advice;
 }
-
-const NO_ACCESS =
-  /permission denied|EACCES|operation not permitted|wrong ownership|AccessDenied|readonly database/i;
 
 function anotherUser(history: History, text: string): Advice | undefined {
   const [change] = eventsOf(history, 'user');

@@ -20,6 +20,7 @@ export function outsideFiles({ layout, limits }: History, member: MemberFiles): 
     ...member,
     files: member.files ?? [],
     claimPaths: member.mounts.map(({ path }) => path),
+    transientDirectories: group?.transientDirectories,
     isStateless: !group?.isStore && member.group.startsWith('deployment/'),
     notData: limits.notData ?? [],
   }).sort((left, right) => right.size - left.size);

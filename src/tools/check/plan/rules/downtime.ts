@@ -1,5 +1,6 @@
 // No pause between acknowledged writes may be longer than `--max-downtime`. Without that limit, a
-// rolling restart that stops a replicated database gets a note.
+// rolling restart that stops a replicated database gets a note, and so does a long outage of a
+// single server.
 import { goDurationText } from '../../../../core/api/meta/go-duration.ts';
 import { eventsOf, faultsOf, type History } from '../history.ts';
 import { isReplicated } from '../layout.ts';
@@ -17,6 +18,9 @@ import {
 
 /** An election, or a client that connects again, takes about this long. */
 const FAILOVER_MS = 2000;
+
+/** A single server is down while it restarts, but seldom longer, or for long once it is ready. */
+const [RESTART_MS, WHILE_READY_MS] = [30_000, 10_000];
 
 /** No application could stay available through these. */
 const OUTAGES: readonly RunName[] = [
@@ -43,13 +47,34 @@ function verdictOn(history: History, database: string, gap: Gap): Verdict {
   const readiness = rollingReadiness(history, database, gap);
   if (lengthMs <= maxDowntimeMs) {
     const isNoted = readiness !== undefined && lengthMs > FAILOVER_MS;
-    const note = `${pause} while the members restarted one at a time, although the database has replicas: ${readiness}. --max-downtime makes that a failure.`;
-    return { findings: [], compared, notes: isNoted ? [note] : [] };
+    const cause = isNoted
+      ? `while the members restarted one at a time, although the database has replicas: ${readiness}`
+      : longOutage(history, database, gap);
+    const notes = cause ? [`${pause} ${cause}. --max-downtime makes that a failure.`] : [];
+    return { findings: [], compared, notes };
   }
   const message = `${pause}, and --max-downtime allows ${goDurationText(maxDowntimeMs)}.`;
   const ended = `the downtime ended ${momentOf(history, gap.toMs)}`;
   const evidence = readiness === undefined ? [ended] : [ended, readiness];
   return { findings: [{ reason: 'downtime', database, message, evidence }], compared };
+}
+
+/** In the other faults, the check itself decides how long a single server stays away. */
+const RESTARTS = new Set(['restart', 'crash', 'rolling-restart', 'upgrade', 'drain']);
+
+function longOutage(history: History, database: string, { fromMs, toMs }: Gap) {
+  const [member, ...others] =
+    history.layout.databases.find(({ name }) => name === database)?.members ?? [];
+  const { fault = '' } = faultsOf(history).findLast(({ atMs }) => atMs < toMs) ?? {};
+  if (others.length > 0 || !RESTARTS.has(fault)) return undefined;
+  const last = eventsOf(history, 'member').findLast(
+    ({ name, atMs }) => name === member && atMs < toMs,
+  );
+  const readyMs = last?.state === 'ready' ? toMs - Math.max(last.atMs, fromMs) : 0;
+  const during = 'around a restart of its only server';
+  if (readyMs > WHILE_READY_MS)
+    return `${during}, which was ready for the last ${toSeconds(readyMs)}s of them`;
+  return toMs - fromMs > RESTART_MS ? during : undefined;
 }
 
 /** How many members were ready in the gap, if a rolling restart of replicas has caused it. */
