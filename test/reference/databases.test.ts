@@ -22,8 +22,8 @@ const VERSIONS = `The rule \`major-version\` reads the version from the tag. A _
 minor one where the table says so. Going back to an earlier series is an error, and a permitted step
 forward is a warning, except for the applications at the end of the table. A short tag such as
 \`mysql:8\` or \`latest\` stands for the newest release; on the old side, it gives an error only if
-every release that it may have stood for does. A series after the last one that the table lists gets a warning,
-because it may need steps that the catalog does not know.
+every release that it may have stood for does. A series after the last one that the table lists
+gets a warning, because it may need steps that the catalog does not know.
 
 If a database needs a quorum, losing half of its members or more is an error (\`members-removed\`).`;
 
