@@ -43,7 +43,11 @@ test.each([
     ['deleting its Application'],
   ],
   [{ labels: { 'kustomize.toolkit.fluxcd.io/name': 'db' } }, {}, ['a prune by Flux']],
-  [{ ownerReferences: [{ kind: 'Cluster', name: 'pg' }] }, {}, ['deleting cluster/pg']],
+  [
+    { ownerReferences: [{ apiVersion: 'example.com/v1', kind: 'Cluster', name: 'pg' }] },
+    {},
+    ['deleting cluster/pg'],
+  ],
   [{}, { ...RETAIN, ...affinity('kubernetes.io/hostname') }, ['the loss of node a']],
   [{}, { ...RETAIN, ...affinity('topology.kubernetes.io/zone') }, []],
 ])('what deletes a PVC with %j on a volume with %j', (metadata, spec, expected) => {

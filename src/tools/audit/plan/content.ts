@@ -10,6 +10,7 @@ import {
   isOperatorRepository,
 } from '../../catalog/plan/operated-volumes.ts';
 import { fieldOf } from '../../lint/plan/effect/fields.ts';
+import { isCustom } from './operators.ts';
 import { isUsed, type Volume } from './volume.ts';
 
 /** Of a pod, a workload or a CronJob. */
@@ -23,7 +24,7 @@ function serversOn({ claim, pods, workloads, set }: Volume): Container[] {
   const name = nameOf(claim);
   const users = workloads.filter(({ kind }) => kind !== 'CronJob');
   return (users.length > 0 ? users : pods).flatMap((user) => {
-    const { volumes = [], containers = [], restartPolicy = 'Always' } = podSpecOf(user);
+    const { volumes = [], containers, restartPolicy = 'Always' } = podSpecOf(user);
     const isClaim = (volume: string) =>
       (user === set && name.startsWith(`${volume}-${nameOf(set)}-`)) ||
       volumes.some((one) => one.name === volume && one.persistentVolumeClaim?.claimName === name);
@@ -40,10 +41,10 @@ export const keepersOf = ({ operators }: Volume) =>
 function operatedDatabaseOn(volume: Volume): Database | undefined {
   const types = [
     ...keepersOf(volume).map(({ of }) => ({ apiVersion: `${of.group}/`, kind: of.kind })),
-    ...(volume.claim.metadata.ownerReferences ?? []),
+    ...(volume.claim.metadata.ownerReferences ?? []).filter(isCustom),
   ];
   return types
-    .map(({ apiVersion = '', kind }) => operatedStoreOf({ apiVersion, kind, metadata: {} }))
+    .map(({ apiVersion, kind }) => operatedStoreOf({ apiVersion, kind, metadata: {} }))
     .find(Boolean)?.database;
 }
 

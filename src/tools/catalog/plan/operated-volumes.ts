@@ -143,7 +143,7 @@ export function operatorLinksOf({ metadata }: KubernetesObject): OperatorLink[] 
   const { labels = {}, ownerReferences = [] } = metadata;
   return KINDS.flatMap((of) => {
     const owner = ownerReferences.find(
-      ({ kind, apiVersion = '' }) => kind === of.kind && apiVersion.startsWith(`${of.group}/`),
+      ({ kind, apiVersion }) => kind === of.kind && apiVersion.startsWith(`${of.group}/`),
     );
     const name = owner?.name ?? labels[of.nameLabel];
     if (name === undefined) return [];

@@ -75,7 +75,7 @@ export const otherCronJobs: BackupSource = {
 };
 
 function taskOf(cronJob: CronJob, scripts: ReadonlyMap<string, ConfigMap>): Task | undefined {
-  const { initContainers = [], containers = [], volumes = [] } = podSpecOf(cronJob);
+  const { initContainers = [], containers, volumes = [] } = podSpecOf(cronJob);
   const all = [...initContainers, ...containers];
   if (all.some(handlesBackups)) return undefined;
   const files = volumes.map(
@@ -109,7 +109,7 @@ function dumpedBy({ cronJob, text }: Task, candidates: readonly Volume[]): Volum
 }
 
 function writesTo({ cronJob }: Task, { claim }: Volume): boolean {
-  const { initContainers = [], containers = [], volumes = [] } = podSpecOf(cronJob);
+  const { initContainers = [], containers, volumes = [] } = podSpecOf(cronJob);
   return volumes.some(
     ({ name, persistentVolumeClaim: source }) =>
       source?.claimName === nameOf(claim) &&
