@@ -150,7 +150,9 @@ test('a hook with the policy hook-failed is deleted if another object fails the 
   const version = (spec: object) => [argo('db', [annotated(data, marks), claim('other', spec)])];
   const after = (spec: object) => verdicts(version({}), version(spec));
   expect(after({ accessModes: ['ReadWriteMany'] })).toContain(DELETED[0]);
-  expect(after({ resources: { requests: { storage: '100Gi' } } })).toEqual([]);
+  expect(after({ resources: { requests: { storage: '100Gi' } } })).toEqual([
+    'warning upgrade-rejected persistentvolumeclaim/other',
+  ]);
 });
 
 test.for([
