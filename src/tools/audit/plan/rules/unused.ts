@@ -43,7 +43,7 @@ export const unusedClaims: AuditRule = ({ volumes, inventory }) =>
       };
     });
 
-/** Backup tools mount a repository only while they run, and not all of them name it in an object. */
+/** Backup tools mount a repository only while they run, and do not always name it in an object. */
 const NAMED_REPOSITORY = /backup|dump|restic|kopia|borg|volsync|(^|-)repo(sitory)?\d*(-|$)/;
 
 function stepForUnused({ claim }: AuditedVolume): Step {
