@@ -1,18 +1,20 @@
 // The result of an audit, as people and programs get it.
+import type { Content } from '../../catalog/plan/contents.ts';
 import type { Gap } from '../plan/inventory.ts';
 import type { WrittenFinding } from '../../lint/report/report.ts';
 import type { Search } from '../plan/backups/find-backups.ts';
+import { INLINE_STORAGE } from '../plan/databases.ts';
 import type { AuditRuleName } from '../plan/finding.ts';
 
-/** The status of a directory of a node. Its capacity is unknown, and given as 0. */
-export const HOST_PATH = 'hostPath';
+/** Whether it is the status of a volume without a PVC. Its capacity is unknown, and given as 0. */
+export const isInline = (status: string) => INLINE_STORAGE.some((one) => one === status);
 
 export interface VolumeRow {
-  /** `pvc/data`, `pv/NAME` for a volume without a PVC, or the path of a hostPath. */
+  /** `pvc/data`, `pv/NAME` for a volume without a PVC, or the place of an inline volume. */
   readonly object: string;
   /** Of its PVC, also if that is deleted. */
   readonly namespace: string;
-  /** The phase, `Terminating` or `hostPath`. */
+  /** The phase, `Terminating`, `hostPath`, `nfs` or `emptyDir`. */
   readonly status: string;
   readonly usedBy: readonly string[];
   readonly capacityBytes: number;
@@ -23,13 +25,20 @@ export interface VolumeRow {
   readonly sharesFileSystem?: true;
   readonly reclaimPolicy: string | null;
   readonly backup: 'found' | 'not-found' | 'unknown' | 'not-needed';
+  /** It has backups that are known to be unusable, and no others. */
+  readonly hasUnusableBackup?: true;
+  /** What it holds, if its server or its name tells. */
+  readonly content?: Content;
   readonly lastBackup: { readonly by: string; readonly time: string } | null;
   readonly deletedBy: readonly string[];
   /** The rules of the open findings about it or its workloads. */
   readonly findings: readonly AuditRuleName[];
 }
 
-export type Finding = WrittenFinding<AuditRuleName>;
+export interface Finding extends WrittenFinding<AuditRuleName> {
+  /** The further objects of a finding that stands for several. */
+  readonly others?: readonly { readonly object: string; readonly namespace: string }[];
+}
 
 export interface AuditReport {
   readonly findings: readonly Finding[];

@@ -16,14 +16,15 @@ import { append } from '../../lint/plan/application.ts';
 import type { Command } from '../../lint/plan/finding.ts';
 import { identityOf, labelOf } from '../../lint/plan/object-names.ts';
 import type { WrittenStep } from '../../lint/report/report.ts';
-import { hostDirectoriesOf, type HostDirectory } from '../plan/databases.ts';
-import { nodeLoss } from '../plan/deleters.ts';
+import { nodeLoss } from '../../owners/plan/deleters.ts';
+import { inlineVolumesOf } from '../plan/databases.ts';
 import type { AuditedVolume, AuditFinding, Facts } from '../plan/finding.ts';
 import { objectsOf, WORKLOAD_RESOURCES } from '../plan/inventory.ts';
 import type { Judgement } from '../plan/judge-cluster.ts';
 import { needsBackup } from '../plan/rules/backups.ts';
 import { releasedIn, usersOf } from '../plan/volume.ts';
-import { HOST_PATH, type AuditReport, type Finding, type VolumeRow } from './report.ts';
+import { inlineRow } from './inline-row.ts';
+import type { AuditReport, Finding, VolumeRow } from './report.ts';
 
 export interface Writing {
   readonly write: (step: { how: string; commands: readonly Command[] }) => WrittenStep;
@@ -49,7 +50,12 @@ export function writeReport({ facts, findings }: Judgement, writing: Writing): A
     const fix = steps.flatMap(({ how, commands }) => [how, ...commands]).join('\n');
     const namespace = namespaceOf(object);
     const place = namespace === '' ? {} : { namespace };
-    return { rule, severity, object: labelOf(object), ...place, message, fix, steps };
+    const others = (finding.others ?? []).map((one) => ({
+      object: labelOf(one),
+      namespace: namespaceOf(one),
+    }));
+    const more = others.length > 0 && { others };
+    return { rule, severity, object: labelOf(object), ...place, ...more, message, fix, steps };
   };
   return {
     findings: open.map(writeFinding),
@@ -73,7 +79,9 @@ export function writeReport({ facts, findings }: Judgement, writing: Writing): A
 
 function rowsOf(facts: Facts, open: readonly AuditFinding[]): VolumeRow[] {
   const positions = new Map<string, number[]>();
-  for (const [index, { object }] of open.entries()) append(positions, identityOf(object), index);
+  for (const [index, { object, others = [] }] of open.entries()) {
+    for (const one of [object, ...others]) append(positions, identityOf(one), index);
+  }
   const ranked = (row: Omit<VolumeRow, 'findings'>, objects: readonly KubernetesObject[]) => {
     const own = objects
       .flatMap((one) => positions.get(identityOf(one)) ?? [])
@@ -89,9 +97,12 @@ function rowsOf(facts: Facts, open: readonly AuditFinding[]): VolumeRow[] {
         ...(one.ephemeralStore ? [one.ephemeralStore] : []),
       ]),
     ),
-    ...facts.stores
-      .flatMap(hostDirectoriesOf)
-      .map((one) => ranked(hostRow(one), [one.store.workload.object])),
+    ...inlineVolumesOf(facts).map((one) =>
+      ranked(
+        inlineRow(one),
+        one.workloads.map(({ object }) => object),
+      ),
+    ),
     ...releasedIn(facts.inventory).map((one) => ranked(releasedRow(one), [one])),
   ];
   return all.sort((left, right) => left.rank - right.rank).map(({ row }) => row);
@@ -102,7 +113,9 @@ function claimRow(volume: AuditedVolume, { search }: Facts): Omit<VolumeRow, 'fi
   const isShared = sharesFileSystem(claim, volume.usage);
   const { bytes = null, inodes = null } = percentagesOf(isShared ? {} : volume.usage);
   const { last } = backups;
-  const missing = search.unreadable.length > 0 || backups.proof ? 'unknown' : 'not-found';
+  const isUnusable = !last && backups.repairs.length > 0;
+  const isUnknown = search.unreadable.length > 0 || backups.proof !== undefined;
+  const missing = isUnknown && !isUnusable ? 'unknown' : 'not-found';
   const withoutBackup = needsBackup(volume) || volume.ephemeralStore ? missing : 'not-needed';
   return {
     object: `pvc/${nameOf(claim)}`,
@@ -115,8 +128,10 @@ function claimRow(volume: AuditedVolume, { search }: Facts): Omit<VolumeRow, 'fi
     ...(isShared && { sharesFileSystem: true }),
     reclaimPolicy: persistent?.spec?.persistentVolumeReclaimPolicy ?? null,
     backup: last ? 'found' : withoutBackup,
+    ...(isUnusable && { hasUnusableBackup: true }),
+    ...(volume.content && { content: volume.content }),
     lastBackup: last ? { by: last.by, time: new Date(last.atMs).toISOString() } : null,
-    deletedBy: deleters,
+    deletedBy: deleters.events,
   };
 }
 
@@ -132,18 +147,4 @@ const releasedRow = (volume: PersistentVolume): Omit<VolumeRow, 'findings'> => (
   backup: 'unknown',
   lastBackup: null,
   deletedBy: nodeLoss(volume),
-});
-
-const hostRow = ({ store, hostPath, node }: HostDirectory): Omit<VolumeRow, 'findings'> => ({
-  object: hostPath,
-  namespace: store.workload.namespace,
-  status: HOST_PATH,
-  usedBy: [labelOf(store.workload.object)],
-  capacityBytes: 0,
-  usedPercent: null,
-  inodesPercent: null,
-  reclaimPolicy: null,
-  backup: 'not-found',
-  lastBackup: null,
-  deletedBy: [`the loss of ${node === undefined ? 'its node' : `node ${node}`}`],
 });

@@ -14,6 +14,7 @@ test.for<[object, string[]]>([
     { labels: { 'helm.toolkit.fluxcd.io/name': 'db', 'helm.toolkit.fluxcd.io/namespace': 'apps' } },
     ['HelmRelease apps/db'],
   ],
+  [{ labels: { 'resourceset.fluxcd.controlplane.io/name': 'apps' } }, ['ResourceSet /apps']],
   [tracked('shop'), ['Application /shop']],
   [tracked('team_shop'), ['Application team/shop']],
   [instance, ['Application /shop?']],
@@ -33,4 +34,17 @@ test.for<[object, string[]]>([
       `${kind} ${namespace}/${name}${isGuess ? '?' : ''}`,
   );
   expect(titles).toEqual(expected);
+});
+
+test('a PVC without an owner may belong to the database that its labels name', () => {
+  const marksOf = (labels: Record<string, string>) =>
+    ownerMarksOf({
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      metadata: { namespace: 'shop', labels },
+    });
+  expect(marksOf({ application: 'spilo', 'cluster-name': 'db' })).toMatchObject([
+    { tool: 'operator', kind: 'postgresql', name: 'db', isGuess: true },
+  ]);
+  expect(marksOf({ 'cluster-name': 'db' })).toEqual([]);
 });

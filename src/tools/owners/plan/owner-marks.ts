@@ -1,5 +1,7 @@
 // Reads from an object's labels, annotations and owner references who else keeps it as it is.
 import { controllerOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { isDetached, operatorLinksOf } from '../../catalog/plan/operated-volumes.ts';
+import { FLUX_KINDS } from './deployers.ts';
 
 export interface OwnerMark {
   /** `Flux`, `Argo CD` or `operator`. */
@@ -13,23 +15,22 @@ export interface OwnerMark {
   readonly isGuess?: boolean;
 }
 
-const FLUX_KINDS = {
-  'kustomize.toolkit.fluxcd.io': 'Kustomization',
-  'helm.toolkit.fluxcd.io': 'HelmRelease',
-};
 const ARGO_CD = { tool: 'Argo CD', group: 'argoproj.io', kind: 'Application' };
 /** Anybody who can edit the object can write its marks, and they end up in printed commands. */
 const NAME = /^[a-z0-9][a-z0-9.-]{0,252}$/;
 
 export function ownerMarksOf(object: KubernetesObject): OwnerMark[] {
-  return [...fluxMarks(object), ...argoMarks(object), ...operatorMarks(object)].filter(
-    ({ name, namespace }) => NAME.test(name) && NAME.test(namespace ?? name),
-  );
+  return [
+    ...fluxMarks(object),
+    ...argoMarks(object),
+    ...operatorMarks(object),
+    ...labelMarks(object),
+  ].filter(({ name, namespace }) => NAME.test(name) && NAME.test(namespace ?? name));
 }
 
 function fluxMarks({ metadata: { labels = {} } }: KubernetesObject): OwnerMark[] {
-  return Object.entries(FLUX_KINDS).flatMap(([group, kind]) => {
-    const [name, namespace] = [labels[`${group}/name`], labels[`${group}/namespace`]];
+  return Object.entries(FLUX_KINDS).flatMap(([kind, { group, labels: prefix }]) => {
+    const [name, namespace] = [labels[`${prefix}/name`], labels[`${prefix}/namespace`]];
     return name ? { tool: 'Flux', group, kind, namespace, name } : [];
   });
 }
@@ -52,4 +53,21 @@ function operatorMarks(object: KubernetesObject): OwnerMark[] {
   const [group = ''] = apiVersion.split('/');
   if (!group.includes('.') || group.endsWith('.k8s.io')) return [];
   return [{ tool: 'operator', group, kind, namespace: namespaceOf(object), name }];
+}
+
+/** Some operators, such as Zalando's, give their PVCs and sets only labels. */
+function labelMarks(object: KubernetesObject): OwnerMark[] {
+  const isOwned = operatorMarks(object).length > 0;
+  if (!/^(PersistentVolumeClaim|StatefulSet)$/.test(object.kind) || isOwned || isDetached(object)) {
+    return [];
+  }
+  const namespace = namespaceOf(object);
+  return operatorLinksOf(object).map(({ of: { group, kind }, name }) => ({
+    tool: 'operator',
+    group,
+    kind,
+    namespace,
+    name,
+    isGuess: true,
+  }));
 }
