@@ -4,7 +4,7 @@ import { OWN_RULE_NAMES } from '../tools/audit/plan/finding.ts';
 import type { AuditAcceptance } from '../tools/audit/plan/judge-cluster.ts';
 import { ACCEPTABLE, type Accepted } from '../tools/check/plan/history.ts';
 import { inputError } from '../tools/lint/render/application-source.ts';
-import type { UnexaminedAcceptance } from '../tools/lint/repository/unread-declarations.ts';
+import type { UnexaminedAcceptance } from '../tools/lint/plan/acceptance.ts';
 import { RULE_NAMES, type Acceptance } from '../tools/lint/plan/finding.ts';
 
 export interface Acceptances {
@@ -23,7 +23,7 @@ export interface Acceptances {
 /** It stands for an application that cannot be rendered, or a resource that cannot be read. */
 const NOT_EXAMINED = 'not-examined';
 const RULES = [...RULE_NAMES, ...ACCEPTABLE, ...OWN_RULE_NAMES, NOT_EXAMINED] as const;
-const TARGETS = ['object', 'namespace', 'application', 'resource'] as const;
+const TARGETS = ['object', 'namespace', 'application', 'resource', 'from'] as const;
 
 type Entry = Partial<Record<(typeof TARGETS)[number], string>> & {
   readonly rule: (typeof RULES)[number];
@@ -41,8 +41,8 @@ export function acceptancesOf(accept: Json, file: string): Acceptances {
     acceptedInAudit: about([...RULE_NAMES, ...OWN_RULE_NAMES]).filter(
       ({ application }) => application === undefined,
     ),
-    acceptedUnexamined: gaps.flatMap(({ application, reason }) =>
-      application === undefined ? [] : { application, reason },
+    acceptedUnexamined: gaps.flatMap(({ application, from, reason }) =>
+      application === undefined ? [] : { application, ...(from !== undefined && { from }), reason },
     ),
     acceptedUnread: new Map(
       gaps.flatMap(({ resource, reason }) => (resource === undefined ? [] : [[resource, reason]])),
@@ -69,8 +69,11 @@ function entryOf(entry: Json, file: string): Entry {
   }
   const [mistyped] = Object.entries(names).find(([, value]) => typeof value !== 'string') ?? [];
   if (mistyped !== undefined) throw refuse(`needs a text for ${mistyped}`);
-  const keys = Object.keys(targets).join();
-  if (rule === NOT_EXAMINED && keys !== 'application' && keys !== 'resource') {
+  const keys = Object.keys(targets).sort().join();
+  if (rule !== NOT_EXAMINED && 'from' in targets) {
+    throw refuse(`has the key from, which is only for ${NOT_EXAMINED}`);
+  }
+  if (rule === NOT_EXAMINED && !['application', 'application,from', 'resource'].includes(keys)) {
     throw refuse(`for ${NOT_EXAMINED} needs an application or a resource, and nothing else`);
   }
   if (rule !== NOT_EXAMINED && 'resource' in targets) {

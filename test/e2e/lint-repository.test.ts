@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import {
   chartAt,
+  fluxFolder,
   helmRelease,
   pvc,
   repositoryWorkshop,
@@ -17,7 +18,7 @@ test('an application that was not examined fails, unless the options file accept
   const unread = { name: 'shop/wiki', deployer: 'flux', examined: false };
   expect([code, JSON.parse(stdout).applications]).toEqual([
     2,
-    [{ ...unread, reason: 'chart does not exist' }],
+    [{ ...unread, reason: 'chart does not exist', accept: expect.stringContaining('shop/wiki') }],
   ]);
   expect(await lint('-f', 'release.yaml')).toMatchObject({
     code: 2,
@@ -68,4 +69,45 @@ test('a subfolder uses the options file at the root, unless it has its own', asy
     code: 2,
     stderr: expect.stringContaining('two options files'),
   });
+});
+
+/** What a user copies from a report. */
+const printedEntries = (report: string) => /^accept:\n(  - .*\n)+/m.exec(report)?.[0] ?? '';
+
+test('a pasted entry accepts its finding and no other, and is reported once it is unused', async (context) => {
+  const { cwd, edit, commit } = repositoryWorkshop(context, {
+    'odd: {name}/flux.yaml': fluxFolder('wiki', './wiki'),
+    'other/flux.yaml': fluxFolder('wiki', './other-wiki'),
+    'wiki/all.yaml': [pvc('123'), pvc('uploads')],
+    'other-wiki/all.yaml': [pvc('123'), pvc('uploads')],
+  });
+  const lint = (...args: string[]) => ordinal(['lint', '--since', 'HEAD', ...args], { cwd });
+  edit({ 'wiki/all.yaml': pvc('uploads') });
+  edit({ '.ordinal.yaml': printedEntries((await lint('-o', 'markdown')).stdout) });
+  expect(await lint()).toMatchObject({ code: 0, stdout: expect.stringContaining('1 accepted') });
+  commit();
+  edit({ 'wiki/all.yaml': pvc('new'), 'other-wiki/all.yaml': pvc('uploads') });
+  const { stdout } = await lint();
+  expect(stdout).toContain('Found 2 errors');
+  expect(stdout).toMatch(/match nothing.*\n.*persistentvolumeclaim\/123/);
+});
+
+test('a pasted entry accepts only this change of an application that cannot be rendered', async (context) => {
+  const named = (releaseName: string) => ({ 'db.yaml': helmRelease('db', { releaseName }) });
+  const { cwd, edit, commit } = repositoryWorkshop(context, named('a'), []);
+  const lint = () => ordinal(['lint', '--since', 'HEAD', '--offline'], { cwd });
+  edit({ 'db.yaml': helmRelease('db', { releaseName: 'b', chart: { spec: { chart: 'db' } } }) });
+  edit({ '.ordinal.yaml': printedEntries((await lint()).stdout) });
+  expect(await lint()).toMatchObject({ code: 0 });
+  commit();
+  edit(named('c'));
+  expect(await lint()).toMatchObject({ code: 2, stdout: expect.stringContaining('match nothing') });
+});
+
+test('a pasted entry accepts a finding about manifests', async (context) => {
+  const files = { 'old.yaml': pvc('db'), 'new.yaml': pvc('db', '1Gi') };
+  const { cwd, edit } = repositoryWorkshop(context, files, []);
+  const lint = () => ordinal(['lint', '-f', 'new.yaml', '--previous', 'old.yaml'], { cwd });
+  edit({ '.ordinal.yaml': printedEntries((await lint()).stdout) });
+  expect(await lint()).toMatchObject({ code: 0, stdout: expect.stringContaining('1 accepted') });
 });

@@ -86,7 +86,12 @@ async function pullRequest(context: TestContext) {
     const annotations = stdout.match(/^::(error|warning|notice)\b.*/gm) ?? [];
     return { code, annotations, summary: readFileSync(env.GITHUB_STEP_SUMMARY, 'utf8') };
   };
-  return { push, ...github };
+  /** Commits to the main branch, from which the pull request then starts. */
+  const startAfter = (files: Record<string, string>) => {
+    commit(files);
+    git('branch --force change');
+  };
+  return { push, startAfter, ...github };
 }
 
 const AT_THE_SIZE = expect.stringMatching(
@@ -140,4 +145,13 @@ test('what was not examined does not pass', async (context) => {
 
 test('without the input command, the action starts a cluster and lints nothing', () => {
   expect([inputs.command.default, step.if]).toEqual(['up', "inputs.command == 'lint'"]);
+});
+
+test('the repair of a broken base gets the history that a shallow checkout lacks', async (context) => {
+  const { push, startAfter } = await pullRequest(context);
+  startAfter({ 'db.yaml': application('path: mistyped') });
+  expect(await push({ 'db.yaml': application('path: db') })).toMatchObject({
+    code: 0,
+    summary: expect.stringContaining('The base cannot build argocd/db'),
+  });
 });

@@ -34,11 +34,14 @@ export async function lintRepository(
         : `${baseName === undefined ? 'there is no commit yet' : `the working tree is the same as ${baseName}`}, so no upgrade is examined`,
     ),
   );
-  const { revisions, unread } = await renderRepository(repository, { paths, cwd });
+  const { revisions, unread, unused } = await renderRepository(repository, { paths, cwd });
   if (unread.length > 0) {
     const rest = unread.length > UNREAD_MAX ? ` and ${unread.length - UNREAD_MAX} more` : '';
     const files = `${unread.slice(0, UNREAD_MAX).join(', ')}${rest}`;
     warn(terminalLine(`no application reads these changed files: ${files}`));
   }
-  return lintApplications(revisions, options);
+  for (const folder of unused) {
+    warn(terminalLine(`${folder} is left out, because nothing deploys it and it cannot be built`));
+  }
+  return lintApplications(revisions, { ...options, isNarrowed: paths.length > 0 });
 }

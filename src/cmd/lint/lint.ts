@@ -5,7 +5,7 @@ import { terminalLine } from '../../core/base/terminal-text.ts';
 import type { ToolsWithFolder } from '../../tools/lint/render/application-source.ts';
 import { placesOf } from '../../tools/lint/render/finding-places.ts';
 import { lintSources } from '../../tools/lint/render/lint-sources.ts';
-import { optionsFileIn } from '../../tools/lint/render/options-file-names.ts';
+import { OPTIONS_FILE, optionsFileIn } from '../../tools/lint/render/options-file-names.ts';
 import {
   refuseArguments,
   resolveSources,
@@ -15,7 +15,8 @@ import { writeFindings } from '../../tools/lint/render/write-findings.ts';
 import { tiedFolder } from '../../cluster/host/lifecycle/tied-folder.ts';
 import { askGit } from '../../tools/lint/repository/git/run-git.ts';
 import { unreadDeclarations } from '../../tools/lint/repository/unread-declarations.ts';
-import { misdirected } from '../../tools/lint/plan/acceptance.ts';
+import { unusedEntries } from '../../tools/lint/plan/acceptance.ts';
+import { entryText, withEntries } from '../../tools/lint/report/entries.ts';
 import { lintMarkdown } from '../../tools/lint/report/markdown.ts';
 import { exitCodeOf } from '../../tools/lint/report/report.ts';
 import { lintSarif } from '../../tools/lint/report/sarif.ts';
@@ -48,9 +49,10 @@ export async function lint(command: Command): Promise<number> {
     const isRepository = usesRepository(command);
     folder = tiedFolder();
     const tools = { signal, environment: process.env, folder: folder.path };
-    const { report, places } = isRepository
+    const { report: found, places } = isRepository
       ? await ofRepository({ flags, paths: command.args, options }, tools)
       : await ofInput(flags, options, tools);
+    const report = withEntries(found, options?.file ?? OPTIONS_FILE);
     const view = { folds: flags.all !== true };
     const formats = {
       text: () => lintText(report, view),
@@ -87,13 +89,17 @@ async function ofRepository(invocation: RepositoryInvocation, tools: ToolsWithFo
 async function ofInput(flags: LintFlags, options: OptionsFile | undefined, tools: ToolsWithFolder) {
   const sources = await withDefaults(await resolveSources(flags, { ...tools, allowsNoPods: true }));
   const result = await lintSources(sources, tools, options?.accepted);
-  for (const { rule, object } of misdirected(options?.accepted ?? [], result.findings)) {
-    warn(`${options?.file} accepts ${rule} for ${object}, but no finding is about that object`);
-  }
-  const { previous = [], current } = result.change.renders;
-  const applications = unreadDeclarations([...previous, ...current], options?.acceptedUnexamined);
+  const { previous, current } = result.change.renders;
+  const objects = [...(previous ?? []), ...current];
+  const applications = unreadDeclarations(objects, options?.acceptedUnexamined);
+  const run = { findings: result.findings, objects, isUpgrade: previous !== undefined };
+  const unused = unusedEntries(options?.accepted ?? [], run).map(entryText);
   return {
-    report: { ...writeFindings(result, flags), applications },
+    report: {
+      ...writeFindings(result, flags),
+      applications,
+      ...(unused.length > 0 && { unusedEntries: unused }),
+    },
     places: () => placesOf(result, flags),
   };
 }

@@ -2,68 +2,76 @@
 import { namespaceOf } from '../../core/api/meta/object.ts';
 import { builtInRules } from './lint-objects.ts';
 import { totalOf } from './plan/examined.ts';
-import type { Acceptance } from './plan/finding.ts';
 import { labelOf } from './plan/object-names.ts';
 import {
-  isNamed,
-  judgeApplications,
-  type RepositoryFinding,
-} from './plan/repository/judge-applications.ts';
-import { gapOf, type Pair } from './plan/repository/pairs.ts';
+  entryForGap,
+  unusedInRepository,
+  type AcceptOptions,
+  type Outcome,
+} from './plan/repository/entries.ts';
+import { judgeApplications, type RepositoryFinding } from './plan/repository/judge-applications.ts';
+import { gapOf, repairedIn } from './plan/repository/pairs.ts';
 import type { Revisions } from './plan/repository/rendered-application.ts';
 import { unseenLosses } from './plan/repository/unseen-losses.ts';
+import { entryText } from './report/entries.ts';
 import {
   stepText,
   type LintReport,
   type WrittenApplication,
   type WrittenFinding,
 } from './report/report.ts';
+import { digestOf, jsonText } from './repository/fields.ts';
 
-interface Options {
-  readonly accepted?: readonly Acceptance[] | undefined;
-  /** The applications that need not be examined. */
-  readonly acceptedUnexamined?: readonly { application: string; reason: string }[] | undefined;
-}
-
-export function lintApplications(revisions: Revisions, options: Options = {}): LintReport {
+export function lintApplications(revisions: Revisions, options: AcceptOptions = {}): LintReport {
   const { accepted = [] } = options;
   const { pairs, findings, examined } = judgeApplications(revisions, {
     rulesOf: builtInRules,
     accepted,
   });
   const mayLoseData = unseenLosses(revisions);
+  const repaired = new Set(repairedIn(revisions));
+  const changed = pairs
+    .filter(({ isChanged }) => isChanged)
+    .map(({ application, failure, ...pair }) => {
+      const reason = failure ?? gapOf(pair);
+      const isAtRisk = reason !== undefined && mayLoseData(application.id);
+      const from = isAtRisk ? versionOf(application.id, revisions) : undefined;
+      const entry = reason === undefined ? undefined : entryForGap(application, from, options);
+      return { application, reason, from, entry };
+    });
+  const isUpgrade = revisions.previous !== undefined;
+  const unused = unusedInRepository(options, { findings, changed, isUpgrade });
   return {
     findings: findings.filter((one) => one.accepted === undefined).map(writeFinding),
     accepted: findings.flatMap((one) =>
       one.accepted === undefined ? [] : { ...writeFinding(one), reason: one.accepted },
     ),
     examined: totalOf(examined),
-    applications: pairs
-      .filter(({ isChanged }) => isChanged)
-      .map((one) => writeApplication(one, mayLoseData, options)),
-    ...(revisions.previous && { compared: true }),
+    applications: changed.map((one) => ({
+      ...writeApplication(one),
+      ...(repaired.has(one.application.id) && { brokenBase: true as const }),
+    })),
+    ...(isUpgrade && { compared: true }),
+    ...(unused.length > 0 && { unusedEntries: unused.map(entryText) }),
   };
 }
 
-const MAY_LOSE_DATA =
-  'The change may uninstall it or delete its data. If you mean that, accept the rule pvc-deleted for it.';
+/** It stays the same while other pull requests are merged, and differs once this one is. */
+function versionOf(id: string, { previous = [] }: Revisions): string {
+  const old = previous.find((one) => one.id === id);
+  return digestOf(jsonText([id, old?.parent, old?.targets?.(), old?.files?.()])).slice(0, 12);
+}
 
-function writeApplication(
-  pair: Pair,
-  mayLoseData: (id: string) => boolean,
-  options: Options,
-): WrittenApplication {
-  const { application, failure = gapOf(pair) } = pair;
-  const { id, name, deployer } = application;
-  if (failure === undefined) return { name, deployer, examined: true };
-  // Accepting that an application is not examined does not accept the loss of its data.
-  const isAtRisk = mayLoseData(id);
-  const entries = isAtRisk
-    ? options.accepted?.filter(({ rule, object }) => rule === 'pvc-deleted' && !object)
-    : options.acceptedUnexamined;
-  const entry = entries?.find((one) => one.application && isNamed(application, one.application));
-  const reason = isAtRisk && !entry ? `${failure.replace(/\.$/, '')}. ${MAY_LOSE_DATA}` : failure;
-  return { name, deployer, examined: false, reason, ...(entry && { accepted: entry.reason }) };
+const MAY_LOSE_DATA = 'The change may uninstall it or delete its data.';
+
+function writeApplication({ application, reason, from, entry }: Outcome): WrittenApplication {
+  const { name, deployer, comparedWith } = application;
+  const named = { name, deployer, ...(comparedWith !== undefined && { comparedWith }) };
+  if (reason === undefined) return { ...named, examined: true };
+  if (entry) return { ...named, examined: false, reason, accepted: entry.reason };
+  if (from === undefined) return { ...named, examined: false, reason };
+  const warning = `${reason.replace(/\.$/, '')}. ${MAY_LOSE_DATA}`;
+  return { ...named, examined: false, reason: warning, from };
 }
 
 function writeFinding(finding: RepositoryFinding): WrittenFinding {

@@ -1,5 +1,6 @@
 // Finds the revision with which the checkout of a workflow is compared, and fetches it if needed.
 import { spawnSync } from 'node:child_process';
+import { HISTORY_COMMITS_MAX } from '../repository/git/read-history.ts';
 
 /** The parts of the event's payload that are read. */
 export interface WorkflowEvent {
@@ -32,6 +33,12 @@ function fetched(commit: string): string {
   // A depth would make a complete clone shallow.
   git('fetch', '--quiet', '--no-tags', ...(isShallow() ? ['--depth=1'] : []), 'origin', commit);
   return commit;
+}
+
+/** For the repair of a base that cannot be built. Returns whether there is more history now. */
+export function fetchHistory(base: string): boolean {
+  const args = ['fetch', '--quiet', '--no-tags', `--depth=${HISTORY_COMMITS_MAX + 1}`, 'origin'];
+  return isShallow() && spawnSync('git', [...args, base], { timeout: GIT_TIMEOUT_MS }).status === 0;
 }
 
 const isShallow = () => git('rev-parse', '--is-shallow-repository') === 'true';

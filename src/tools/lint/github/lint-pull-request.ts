@@ -6,7 +6,7 @@ import { TRAITS } from '../plan/rule-traits.ts';
 import { failureMarkdown, lintMarkdown } from '../report/markdown.ts';
 import type { LintReport } from '../report/report.ts';
 import { lintText } from '../report/text.ts';
-import { baseRevision, type WorkflowEvent } from './base-revision.ts';
+import { baseRevision, fetchHistory, type WorkflowEvent } from './base-revision.ts';
 import { GitHubError, updateComment } from './pull-request-comment.ts';
 import { annotationsOf, asPlainText, workflowCommand } from './workflow-commands.ts';
 
@@ -53,7 +53,13 @@ function runLint({ environment, ordinal }: Step, event: WorkflowEvent) {
   );
   const base = namesInput ? undefined : baseRevision(event);
   const args = ['lint', ...(base ? ['--since', base] : []), '--output', 'json', ...options];
-  const { status, stdout, stderr, error } = spawnSync(process.execPath, [ordinal, ...args], {
+  const result = run([ordinal, ...args], env);
+  const lacksHistory = result.report?.applications?.some(({ brokenBase }) => brokenBase);
+  return base && lacksHistory && fetchHistory(base) ? run([ordinal, ...args], env) : result;
+}
+
+function run(args: readonly string[], env: NodeJS.ProcessEnv) {
+  const { status, stdout, stderr, error } = spawnSync(process.execPath, args, {
     env,
     encoding: 'utf8',
     maxBuffer: REPORT_BYTES_MAX,

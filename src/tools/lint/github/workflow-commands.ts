@@ -26,13 +26,27 @@ export function asPlainText(text: string): string {
 }
 
 export function annotationsOf(report: LintReport): string {
-  const findings = report.findings.map(({ severity, rule, object, message, fix, file, line }) =>
-    workflowCommand(severity, `${message}\n${fix}`, { file, line, title: `${object} (${rule})` }),
-  );
-  const unexamined = unexaminedOf(report).flatMap(({ name, reason = '', accepted }) =>
+  const { optionsFile, unusedEntries = [] } = report;
+  const accepting = (entry: string | undefined) =>
+    entry === undefined ? '' : `\nIf this is intended, add to accept in ${optionsFile}: ${entry}`;
+  const findings = report.findings.map((finding) => {
+    const { severity, rule, object, message, fix, accept, file, line } = finding;
+    const title = `${object} (${rule})`;
+    return workflowCommand(severity, `${message}\n${fix}${accepting(accept)}`, {
+      file,
+      line,
+      title,
+    });
+  });
+  const unexamined = unexaminedOf(report).flatMap(({ name, reason = '', accepted, accept }) =>
     accepted === undefined
-      ? workflowCommand('error', reason, { title: `${name} was not examined` })
+      ? workflowCommand('error', reason + accepting(accept), { title: `${name} was not examined` })
       : [],
   );
-  return [...findings, ...unexamined].join('');
+  const unused = unusedEntries.map((entry) =>
+    workflowCommand('warning', `This entry of accept matches nothing: ${entry}`, {
+      file: optionsFile,
+    }),
+  );
+  return [...findings, ...unexamined, ...unused].join('');
 }

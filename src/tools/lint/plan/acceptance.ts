@@ -1,11 +1,19 @@
 // Matches the `accept` entries of the options file with findings.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
-import type { Acceptance, Finding } from './finding.ts';
+import type { Acceptance, Finding, RuleName } from './finding.ts';
+import { TRAITS } from './rule-traits.ts';
 
 /** Followed by the name of a rule. The value of the annotation is the reason. */
 export const ACCEPT_ANNOTATION = 'lint.ordinal.dev/accept-';
 
 export type Target = Pick<Acceptance, 'object' | 'namespace'>;
+
+export interface UnexaminedAcceptance {
+  readonly application: string;
+  /** It accepts one change that may delete data: the one from the version with this digest. */
+  readonly from?: string | undefined;
+  readonly reason: string;
+}
 
 const SHORT_KINDS: Readonly<Record<string, string>> = {
   PersistentVolumeClaim: 'pvc',
@@ -17,12 +25,33 @@ const SHORT_KINDS: Readonly<Record<string, string>> = {
   Service: 'svc',
 };
 
-/** Entries that accept nothing, although their rule has an open finding: their object is wrong. */
-export function misdirected(accepted: readonly Acceptance[], findings: readonly Finding[]) {
+export const accepts = (entry: Acceptance, { rule, object }: Finding) =>
+  entry.rule === rule && isAbout(entry, object);
+
+/** `ordinal audit` applies it too, so an entry for it may be meant for the cluster. */
+export const isAudited = (rule: RuleName) =>
+  TRAITS[rule].isStanding || rule === 'pvc-deleted-on-uninstall';
+
+/** An entry for such a rule is needed for every change of its application, and not just for one. */
+export const recurs = (rule: RuleName) =>
+  isAudited(rule) || /^(secret-needs-lookup|secret-regenerated|value-ignored)$/.test(rule);
+
+interface Run {
+  readonly findings: readonly Finding[];
+  /** Of both versions. */
+  readonly objects: readonly KubernetesObject[];
+  readonly isUpgrade: boolean;
+}
+
+/** The entries that accept nothing, although a run on one chart or on manifests could need them. */
+export function unusedEntries(accepted: readonly Acceptance[], run: Run): Acceptance[] {
   return accepted.filter((entry) => {
-    const ofRule = findings.filter(({ rule }) => rule === entry.rule);
-    const isOpen = ofRule.some((finding) => finding.accepted === undefined);
-    return isOpen && !ofRule.some(({ object }) => isAbout(entry, object));
+    const { rule, object, application } = entry;
+    if (application !== undefined || run.findings.some((one) => accepts(entry, one))) return false;
+    // Its object is probably mistyped.
+    if (run.findings.some((one) => one.rule === rule && one.accepted === undefined)) return true;
+    if (!isAudited(rule)) return run.isUpgrade;
+    return object !== undefined && run.objects.some((one) => isAbout(entry, one));
   });
 }
 

@@ -49,6 +49,12 @@ export function inputError(message: string, action?: string): OrdinalError {
   return new OrdinalError('ORD_CHECK_INPUT', message, action === undefined ? {} : { action });
 }
 
+/** The files are wrong, so no tool can deploy them. Other errors say only that we cannot render. */
+export class BuildError extends OrdinalError {}
+
+export const buildError = (message: string, action?: string) =>
+  new BuildError('ORD_CHECK_INPUT', message, action === undefined ? {} : { action });
+
 export function notInstalled(need: string): OrdinalError {
   const action = 'install it, or pass rendered manifests with -f';
   return inputError(`${need}, which is not on the PATH`, action);

@@ -9,6 +9,7 @@ import { objectsOf } from '../../../core/client/manifest-objects.ts';
 import { definedKindOf } from '../plan/object-names.ts';
 import type { ToolOutcome } from '../../../core/shell/run-tool.ts';
 import {
+  buildError,
   inputError,
   type ApplicationSource,
   type ChartSource,
@@ -55,7 +56,9 @@ export function renderError(source: ChartSource, outcome: ToolOutcome) {
     : /\bCRDs?\b|\bAPI\b|\/v\d+((alpha|beta)\d+)?\b/.test(problem)
       ? 'if the chart needs the API of an operator, name it with --api-versions'
       : undefined;
-  return inputError(`helm cannot render the chart ${basename(source.chart)}: ${problem}`, action);
+  const message = `helm cannot render the chart ${basename(source.chart)}: ${problem}`;
+  // The user's cluster may have the version or the API that the chart asks for.
+  return action === undefined ? buildError(message) : inputError(message, action);
 }
 
 /** Reads what helm has rendered. */

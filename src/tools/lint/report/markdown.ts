@@ -1,5 +1,7 @@
 // Findings for a comment on a pull request, or for the summary of a job.
 import {
+  acceptanceAdvice,
+  earlierBaseTexts,
   originText,
   resolvedText,
   ROLLBACK_TEXT,
@@ -30,6 +32,11 @@ export function lintMarkdown(report: LintReport, view: View): string {
     ...(rollback ? ['### Rollback', ROLLBACK_TEXT, ...rollback.flatMap(stepParagraphs)] : []),
     ...(accepted.length === 0 ? [] : ['### Accepted']),
     ...accepted.map(({ rule, object, reason }) => `- ${escaped(`${object} (${rule}): ${reason}`)}`),
+    ...earlierBaseTexts(report).map(escaped),
+    ...acceptanceAdvice(report, view).flatMap(([text, lines]) => [
+      escaped(text),
+      codeBlock(lines, 'yaml'),
+    ]),
     summaryOf(report, view),
   ];
   return `${paragraphs.join('\n\n')}\n`;
@@ -65,9 +72,9 @@ export function escaped(text: string): string {
     .replaceAll('@', '@&#8203;');
 }
 
-function codeBlock(lines: readonly string[]): string {
+function codeBlock(lines: readonly string[], language = 'sh'): string {
   const text = lines.join('\n');
   const longest = (text.match(/`+/g) ?? []).reduce((most, run) => Math.max(most, run.length), 2);
   const fence = '`'.repeat(longest + 1);
-  return `${fence}sh\n${text}\n${fence}`;
+  return `${fence}${language}\n${text}\n${fence}`;
 }

@@ -29,6 +29,8 @@ export interface WrittenFinding<Rule extends string = RuleName> {
   readonly steps: readonly WrittenStep[];
   /** The previous version has this warning too. */
   readonly unchanged?: true;
+  /** The entry of the options file that accepts it. */
+  readonly accept?: string;
 }
 
 export interface WrittenApplication {
@@ -39,6 +41,14 @@ export interface WrittenApplication {
   readonly reason?: string;
   /** Why the user accepts that. */
   readonly accepted?: string;
+  /** The entry of the options file that accepts that. */
+  readonly accept?: string;
+  /** If the change may delete its data unseen: a digest of its previous version. */
+  readonly from?: string;
+  /** The base cannot build it, so it was compared with this earlier commit. */
+  readonly comparedWith?: string;
+  /** The base cannot build it, and no such commit was found. */
+  readonly brokenBase?: true;
 }
 
 export interface LintReport {
@@ -57,6 +67,10 @@ export interface LintReport {
   readonly applications?: readonly WrittenApplication[];
   /** The applications were compared with a base revision. */
   readonly compared?: true;
+  /** The file that has the list `accept`, or would have it. */
+  readonly optionsFile?: string;
+  /** The entries of that list that match nothing. */
+  readonly unusedEntries?: readonly string[];
 }
 
 const hasErrors = ({ findings }: LintReport) =>
@@ -106,10 +120,76 @@ export function foldedUnexamined(report: LintReport): WrittenApplication[] {
 export interface View {
   /** Warnings that the upgrade does not change are only counted. */
   readonly folds?: boolean;
+  /** Each PVC that goes with its application is a finding of its own, as programs need it. */
+  readonly listsEach?: boolean;
 }
 
-export const shownFindings = ({ findings }: LintReport, { folds }: View) =>
+const unfolded = ({ findings }: LintReport, { folds }: View) =>
   findings.filter(({ unchanged }) => !(folds && unchanged));
+
+const isOfUninstall = ({ rule }: WrittenFinding) => rule === 'pvc-deleted-on-uninstall';
+
+/** Most PVCs go with their application, and a paragraph for each would bury the other findings. */
+export function shownFindings(report: LintReport, view: View): WrittenFinding[] {
+  const shown = unfolded(report, view);
+  const alike = shown.filter(isOfUninstall);
+  if (alike.length < 2 || view.listsEach) return shown;
+  const byFix = new Map<string, string[]>();
+  for (const { steps, object, namespace } of alike) {
+    const name = namespace === undefined ? object : `${object} in ${namespace}`;
+    append(byFix, steps.map(({ how }) => how).join(' '), name);
+  }
+  const steps = [...byFix].map(([how, names]) => ({
+    how: `For each of ${[...new Set(names)].join(', ')}: ${how}`,
+    commands: [],
+  }));
+  const summary: WrittenFinding = {
+    rule: 'pvc-deleted-on-uninstall',
+    severity: 'warning',
+    object: counted(alike.length, 'object'),
+    message:
+      'Uninstalling, removing or renaming their application deletes these PVCs, or the PVCs of these sets, and with most storage classes also their data.',
+    fix: steps.map(stepText).join('\n'),
+    steps,
+  };
+  return [...shown.filter((one) => !isOfUninstall(one)), summary];
+}
+
+/** In a printed entry, the user replaces it with the reason. */
+export const SOME_REASON = 'WHY';
+
+/** A sentence, and the YAML that follows it. */
+type Snippet = readonly [text: string, lines: readonly string[]];
+
+/** What to add to the options file, and what to remove from it. */
+export function acceptanceAdvice(report: LintReport, view: View): Snippet[] {
+  const { optionsFile: file, unusedEntries = [] } = report;
+  // Without --all, findings that are printed as one do not get a line each here either.
+  const findings = view.folds ? shownFindings(report, view) : report.findings;
+  const entries = [...findings, ...unexaminedOf(report)].flatMap(({ accept }) => accept ?? []);
+  const items = (list: readonly string[]) => [...new Set(list)].map((one) => `  - ${one}`);
+  const adding: Snippet = [
+    `To accept what is intended, add its entry to the list accept in ${file}, and replace ${SOME_REASON} with your reason:`,
+    ['accept:', ...items(entries)],
+  ];
+  const removing: Snippet = [
+    `These entries of accept in ${file} match nothing here. Remove those that no other change needs, because they would hide a later finding:`,
+    items(unusedEntries),
+  ];
+  return [...(unusedEntries.length > 0 ? [removing] : []), ...(entries.length > 0 ? [adding] : [])];
+}
+
+/** One sentence for each earlier commit that stands in for the base. */
+export function earlierBaseTexts({ applications = [] }: LintReport): string[] {
+  const byCommit = new Map<string, string[]>();
+  for (const { name, comparedWith } of applications) {
+    if (comparedWith !== undefined) append(byCommit, comparedWith, name);
+  }
+  return [...byCommit].map(
+    ([commit, names]) =>
+      `The base cannot build ${listText(names)}, so the comparison is with ${commit.slice(0, 12)}, the last commit without that fault.`,
+  );
+}
 
 export const counted = (count: number, noun: string) =>
   `${count === 0 ? 'no' : count} ${noun}${count === 1 ? '' : 's'}`;
@@ -118,7 +198,8 @@ export const counted = (count: number, noun: string) =>
 export function summaryOf(report: LintReport, view: View): string {
   const shown = shownFindings(report, view);
   const errors = shown.filter(({ severity }) => severity === 'error').length;
-  const [accepted, folded] = [report.accepted.length, report.findings.length - shown.length];
+  const accepted = report.accepted.length;
+  const folded = report.findings.length - unfolded(report, view).length;
   const others = [
     accepted > 0 && `${accepted} accepted`,
     folded > 0 && `${counted(folded, 'unchanged warning')} (see --all)`,

@@ -25,7 +25,7 @@ export function lintSarif(report: LintReport, places: readonly Place[] = []): st
         text: `${one.name} was not examined: ${unexaminedText(one)}`,
         isAccepted: one.accepted !== undefined,
       })),
-    properties: { summary: summaryOf(report, {}), examined, applications },
+    properties: { summary: summaryOf(report, { listsEach: true }), examined, applications },
   });
 }
 

@@ -1,6 +1,8 @@
 // Findings for a terminal.
 import { terminalLine } from '../../../core/base/terminal-text.ts';
 import {
+  acceptanceAdvice,
+  earlierBaseTexts,
   originText,
   resolvedText,
   ROLLBACK_TEXT,
@@ -50,6 +52,8 @@ export function lintText(report: LintReport, view: View = {}): string {
     ...(resolved ? [[resolvedText(report), ...(upgrade ? [`      ${upgrade}`] : [])]] : []),
     ...(rollback ? [rollbackLines(rollback)] : []),
     ...(note === undefined ? [] : [[note]]),
+    ...earlierBaseTexts(report).map((text) => [text]),
+    ...acceptanceAdvice(report, view).map(([text, lines]) => [text, ...lines]),
     [summaryOf(report, view)],
   ];
   return paragraphs.map((lines) => `${lines.map(terminalLine).join('\n')}\n`).join('\n');

@@ -180,3 +180,50 @@ test('without a base, the standing warnings of all applications are reported', (
     { unchanged: true },
   ]);
 });
+
+test('a finding points at the files of its object, although the commit changes others first', () => {
+  const version = (suffix: string) => {
+    const names = ['blog', 'wiki'];
+    const objects = names.map((name) => ({
+      ...data,
+      metadata: { ...data.metadata, namespace: name + suffix },
+    }));
+    const files = names.flatMap((name) => [
+      [`base/${name}/data.yaml`, manifest('data', '1Gi')],
+      [`prod/${name}/kustomization.yaml`, `namespace: ${name}${suffix}\n`],
+    ]);
+    return [withFiles(kustomization('apps', objects), Object.fromEntries(files))];
+  };
+  const { findings } = lintApplications({ previous: version(''), current: version('-prod') });
+  const deleted = findings.filter(({ rule }) => rule === 'pvc-deleted');
+  expect(deleted.map(({ namespace, file, steps }) => [namespace, file, steps[0]?.file])).toEqual([
+    ['blog', 'prod/blog/kustomization.yaml', 'base/blog/data.yaml'],
+    ['wiki', 'prod/wiki/kustomization.yaml', 'base/wiki/data.yaml'],
+  ]);
+});
+
+test('people get one finding for all PVCs that go with their applications, and programs each', () => {
+  const current = ['a', 'b', 'c'].map((name) => kustomization(name, [claim(name)]));
+  const report = lintApplications({ current });
+  for (const text of [lintText(report), lintMarkdown(report, {})]) {
+    expect(text.match(/pvc-deleted-on-uninstall/g)).toHaveLength(1);
+    expect(text.match(/persistentvolumeclaim\/[abc]/g)).toHaveLength(3);
+    expect(text).toContain('no errors and 1 warning,');
+  }
+  expect(JSON.parse(lintSarif(report)).runs[0].results).toHaveLength(3);
+});
+
+test.for([
+  [{ rule: 'pvc-deleted', application: 'db' }, true],
+  [{ rule: 'pvc-deleted', application: 'unchanged' }, true],
+  [{ rule: 'no-readiness-probe', application: 'db' }, true],
+  [{ rule: 'no-readiness-probe', application: 'unchanged' }, false],
+  [{ rule: 'no-readiness-probe' }, false],
+  [{ rule: 'pvc-deleted-on-uninstall', application: 'db' }, false],
+  [{ rule: 'pvc-deleted', application: 'private' }, false],
+] as const)('the entry %j is reported as unused: %s', ([entry, isUnused]) => {
+  const all = [kustomization('db', [data]), failed(kustomization('private', []))];
+  const accepted = [{ ...entry, reason: 'It is meant.' }];
+  const { unusedEntries = [] } = lintApplications({ previous: all, current: all }, { accepted });
+  expect(unusedEntries).toHaveLength(Number(isUnused));
+});

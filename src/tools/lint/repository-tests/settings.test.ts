@@ -65,7 +65,7 @@ test('a change of the namespace names both', () => {
 test('a broken base comes with the next step', () => {
   const previous = [{ ...argo('db', []), failure: 'db does not exist' }];
   const { applications } = lintApplications({ previous, current: [argo('db', [])] });
-  expect(applications?.[0]?.reason).toContain('--since');
+  expect(applications?.[0]?.reason).toContain('fetch its history');
 });
 
 test('a Secret that moves and changes needs its old value, and no mark', () => {

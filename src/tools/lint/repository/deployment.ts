@@ -2,16 +2,27 @@
 import { availableParallelism } from 'node:os';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
-import { inputError } from '../render/application-source.ts';
+import { buildError, inputError } from '../render/application-source.ts';
 import { declared, unreadable, type Application } from './application.ts';
 import { cached, jsonText, once } from './fields.ts';
-import { ancestorsOf, hasFailed, objectsOf, type Deployment, type Node } from './node.ts';
+import {
+  ancestorsOf,
+  hasFailed,
+  objectsOf,
+  type Deployment,
+  type Node,
+  type Root,
+} from './node.ts';
 import type { Revision } from './revision.ts';
 import { scopeOf } from './scope.ts';
 import { declaresByTemplates, isDeclaration, sourceOf, sourcesIn } from './sources/declarations.ts';
 
 /** Real trees are three or four deep. */
 const DEPTH_MAX = 16;
+/** The largest installations have a few thousand. */
+const APPLICATIONS_MAX = 50_000;
+/** A chart of Applications may use itself for a second level. More levels multiply quickly. */
+const SELF_DECLARED_MAX = 30;
 /** Each run of Helm takes up to 200 MB for a large chart. */
 const PARALLEL_MAX = 8;
 
@@ -45,20 +56,20 @@ export function addNode(application: Application, position: Position, deployment
   if (twin && isSame(twin)) return undefined;
   const key = twin ? `${plain} in ${parent?.key} ${application.inputs[0]}` : plain;
   if (root.nodes.has(key)) return undefined;
-  const render = once(async () => {
-    node.result = await Promise.resolve()
+  const rendered = once(() =>
+    Promise.resolve()
       .then(application.render)
-      .catch((error: unknown) => asFailure(error, deployment.revision));
-    return node.result;
-  });
+      .catch((error: unknown) => asFailure(error, deployment.revision)),
+  );
+  const render = async () => (node.result ??= await rendered());
   const destination = application.destination ?? parent?.destination ?? '';
   const isBranch = mayBeBranch(application, deployment.revision);
   const node: Node = { application, key, root, parent, twin, destination, isBranch, render };
   root.nodes.set(key, node);
+  const { tree } = deployment.revision;
   for (const file of [...application.inputs, ...(application.reads ?? [])]) {
-    cached(deployment.readers, deployment.revision.tree.realPath(file) ?? file, () => []).push(
-      node,
-    );
+    const real = tree.realPath(file) ?? tree.submoduleOf(file) ?? file;
+    cached(deployment.readers, real, () => []).push(node);
   }
   return node;
 }
@@ -71,7 +82,7 @@ export async function applicationsOf(
   const source = sourceOf(declaration);
   if (!source) return [];
   try {
-    if (ancestorsOf(position).length > DEPTH_MAX) throw inputError('it is nested too deeply');
+    if (ancestorsOf(position).length > DEPTH_MAX) throw buildError('it is nested too deeply');
     return await source.applications(declaration, scopeOf(position, deployment));
   } catch (error) {
     const fields = { ...declared(declaration, source.deployer), mayDeclare: true };
@@ -103,6 +114,7 @@ export async function expand(nodes: readonly Node[], deployment: Deployment): Pr
   await inParallel(open, (node) => node.render());
   const children: Node[] = [];
   for (const parent of open) {
+    if (parent.root.nodes.size > APPLICATIONS_MAX) break;
     const position = { root: parent.root, parent };
     const declarations = hasFailed(parent)
       ? await assumedDeclarations(parent, revision)
@@ -113,10 +125,36 @@ export async function expand(nodes: readonly Node[], deployment: Deployment): Pr
       }
     }
   }
+  for (const root of new Set(children.map((child) => child.root))) stopGrowth(root);
   await expand(
-    children.filter(({ isBranch }) => isBranch),
+    children.filter((child) => child.isBranch && child.root.nodes.get(child.key) === child),
     deployment,
   );
+}
+
+/** An application that declares too many others fails, and these are dropped. */
+function stopGrowth({ nodes }: Root): void {
+  const below = new Map<Node, Node[]>();
+  for (const node of nodes.values()) {
+    for (const ancestor of ancestorsOf(node)) cached(below, ancestor, () => []).push(node);
+  }
+  for (const [top, all] of below) {
+    const problem = excessOf(top, all, nodes.size);
+    if (problem === undefined || !nodes.has(top.key)) continue;
+    top.result = inputError(problem);
+    for (const { key } of all) nodes.delete(key);
+  }
+}
+
+function excessOf(top: Node, below: readonly Node[], total: number): string | undefined {
+  if (total > APPLICATIONS_MAX && !top.parent)
+    return `it leads to more than ${APPLICATIONS_MAX} applications`;
+  const [path] = top.application.inputs;
+  const isCopy = ({ application }: Node) => path !== undefined && application.inputs[0] === path;
+  const repeated = below.filter((one) => isCopy(one) && ancestorsOf(one).filter(isCopy).length > 1);
+  return repeated.length > SELF_DECLARED_MAX
+    ? `it declares copies of itself, which declare more than ${SELF_DECLARED_MAX} further copies`
+    : undefined;
 }
 
 /** Of a parent that cannot be rendered. A partial render may still patch them. */

@@ -204,7 +204,9 @@ function changedNames(deployments: Deployments, changed: readonly string[]): str
     const unread = changed.filter((file) => !readers.has(file));
     return [
       ...(isInChart ? charts.filter(isChanged) : []).map((chart) => posix.basename(chart)),
-      ...unread.filter((file) => /\.(ya?ml|tgz)$/.test(file)).map((file) => posix.basename(file)),
+      ...unread
+        .filter((file) => /\.(ya?ml|tgz)$/.test(file) || tree.submoduleOf(file))
+        .map((file) => posix.basename(file)),
       ...unread
         .flatMap((file) => (index.kindsIn(file).length > 0 ? index.objectsIn(file) : []))
         .flatMap((one) => (REFERRED_KINDS.test(one.kind) ? nameOf(one) : [])),
@@ -242,8 +244,11 @@ function withUnread(
 ): Affected {
   const all = SIDES.flatMap((side) => deployments[side] ?? []);
   const rootFiles = new Set(all.flatMap(({ roots }) => roots.map(({ file }) => file)));
+  const isSubmodule = (file: string) => all.some(({ revision }) => revision.tree.submoduleOf(file));
   const unread = changedFiles
-    .filter((file) => /\.(ya?ml|gotmpl)$/.test(file) && !/(^|\/)\./.test(file))
+    .filter(
+      (file) => (/\.(ya?ml|gotmpl)$/.test(file) && !/(^|\/)\./.test(file)) || isSubmodule(file),
+    )
     .filter((file) => !OPTIONS_FILES.includes(posix.basename(file)))
     .filter((file) => !rootFiles.has(file) && !all.some(({ readers }) => readers.has(file)));
   const parents = new Set(pairs.map(({ current }) => current?.parent));

@@ -28,6 +28,19 @@ interface Candidate {
 }
 
 export async function findDeployment(revision: Revision): Promise<Deployment> {
+  const first = await searchRoots(revision, new Set());
+  // A patch or a replacement may set the path of an application, which then only a render shows.
+  const order = new Map(first.roots.map((root, index) => [root, index]));
+  const isDeployed = ({ file }: Root, index: number) =>
+    first.readers
+      .get(file)
+      ?.some(({ application, root }) => application.declaration && (order.get(root) ?? 0) > index);
+  const deployed = new Set(first.roots.filter(isDeployed).map(({ file }) => file));
+  return deployed.size === 0 ? first : await searchRoots(revision, deployed);
+}
+
+/** The files in `last` become roots only if no other candidate leads to them. */
+async function searchRoots(revision: Revision, last: ReadonlySet<string>): Promise<Deployment> {
   const deployment: Deployment = { revision, roots: [], readers: new Map() };
   const files = [...revision.tree.entries.keys()].filter((file) => !file.startsWith('.github/'));
   const candidates = new Map<string, Candidate>();
@@ -40,7 +53,8 @@ export async function findDeployment(revision: Revision): Promise<Deployment> {
   }
   const coverage = coverageOf(candidates, deployment);
   const openAll = async (isWanted: (file: string) => boolean) => {
-    for (const candidate of byReach(candidates, revision)) {
+    const rank = ({ file }: Candidate) => Number(last.has(file));
+    for (const candidate of byReach(candidates, revision).sort((a, b) => rank(a) - rank(b))) {
       if (isWanted(candidate.file))
         await coverage.open(candidate, { isWeak: candidate.isDeclared });
     }

@@ -5,7 +5,7 @@ import { isRelease } from './application.ts';
 import { at, jsonText, mappingsAt, textAt } from './fields.ts';
 import { pathFrom } from './git/file-tree.ts';
 import type { Node } from './node.ts';
-import type { Pair } from './pair-applications.ts';
+import { sidesOf, type Deployments, type Pair } from './pair-applications.ts';
 import { readMapping } from './render/assemble-chart.ts';
 import { lockedVersion } from './render/chart-lock.ts';
 import type { Revision } from './revision.ts';
@@ -15,6 +15,17 @@ export const gapOf = (pair: Pair, revision: Revision) =>
   [sourceGap, repositoryGap, branchGap, digestGap, lockGap]
     .map((find) => find(pair, revision))
     .find(Boolean);
+
+/** An application that reads all files below a folder is rendered without the submodules there. */
+export function submoduleGap(pair: Pair, { previous, current }: Deployments): string | undefined {
+  if (!previous) return undefined;
+  const [before, after] = [previous.revision.tree, current.revision.tree];
+  const unread = sidesOf(pair)
+    .flatMap(({ application }) => application.inputs)
+    .filter((path) => before.submoduleOf(path) ?? after.submoduleOf(path))
+    .find((path) => sidesOf(pair).length < 2 || before.idOf(path) !== after.idOf(path));
+  return unread && `the change affects the git submodule ${unread}, which is not read`;
+}
 
 /** A source that was missing before comes from elsewhere, but a new name may be a mistake. */
 function sourceGap({ previous, current }: Pair): string | undefined {

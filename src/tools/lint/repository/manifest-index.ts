@@ -2,7 +2,7 @@
 import { isJsonObject, type Json, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { parseYaml } from '../../../core/api/meta/parse-yaml.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
-import { inputError } from '../render/application-source.ts';
+import { buildError } from '../render/application-source.ts';
 import { cached, listAt, once, orElse, textAt } from './fields.ts';
 import { pathFrom, type FileTree } from './git/file-tree.ts';
 import { shared, type Workspace } from './workspace.ts';
@@ -24,7 +24,7 @@ export function documentsIn(text: string, file: string): Json[] {
   try {
     return text.split(/^---(?=\s|$)/m).map((document) => parseYaml(document).value);
   } catch (error) {
-    throw inputError(`${file}: ${errorMessage(error)}`);
+    throw buildError(`${file}: ${errorMessage(error)}`);
   }
 }
 

@@ -52,7 +52,10 @@ export function pathsOf(node: Node, revision: Revision): string[] {
 }
 
 /** The files of the objects from which a declaration takes its values, variables or chart. */
-function referredPaths({ application: { declaration } }: Node, { index }: Revision): string[] {
+export function referredPaths(
+  { application: { declaration } }: Node,
+  { index }: Revision,
+): string[] {
   const spec = mappingAt(declaration, 'spec');
   const references = [
     ...mappingsAt(spec, 'valuesFrom'),

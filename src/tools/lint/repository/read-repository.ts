@@ -15,6 +15,7 @@ import { isWithin } from './git/file-tree.ts';
 import { findBase, repositoryRoot } from './git/find-base.ts';
 import { changedPaths, commitTree, workingTree } from './git/read-trees.ts';
 import { askGit, type Git } from './git/run-git.ts';
+import { withLastBuilds, type Past } from './last-build.ts';
 import { SIDES, sidesOf, type Deployments, type Pair } from './pair-applications.ts';
 import { pathsOf } from './places.ts';
 import { renderRevisions } from './render-revisions.ts';
@@ -32,6 +33,8 @@ export interface Repository {
   readonly changedFiles: readonly string[];
   /** For sentences. Undefined if there is no commit yet. */
   readonly baseName: string | undefined;
+  /** Absent if nothing differs from the base. */
+  readonly past?: Past | undefined;
 }
 
 export async function readRepository(
@@ -79,7 +82,8 @@ export async function readRepository(
       'specify the application with -f, -k or --chart',
     );
   }
-  return { deployments: { previous, current }, changedFiles, baseName: base?.name };
+  const past = base && previous && { commit: base.commit, git, clone };
+  return { deployments: { previous, current }, changedFiles, baseName: base?.name, past };
 }
 
 async function cloneOf(git: Git): Promise<Clone> {
@@ -95,11 +99,13 @@ async function cloneOf(git: Git): Promise<Clone> {
 
 export interface RenderedRepository extends Pick<Affected, 'unread'> {
   readonly revisions: Revisions;
+  /** The folders that are left out, because nothing deploys them and they cannot be built. */
+  readonly unused: readonly string[];
 }
 
 /** `paths` narrow it to the applications that have files there. They start at `cwd`. */
 export async function renderRepository(
-  { deployments, changedFiles }: Repository,
+  { deployments, changedFiles, past }: Repository,
   { paths, cwd }: { readonly paths: readonly string[]; readonly cwd: string },
 ): Promise<RenderedRepository> {
   const { pairs, changed, unread } = await findAffected(deployments, changedFiles);
@@ -124,11 +130,14 @@ export async function renderRepository(
   const isChosen = (pair: Pair) => places.length === 0 || places.some((place) => isAt(pair, place));
   const chosen = [...changed].filter(isChosen);
   const context = [...changed].filter((pair) => sidesOf(pair).every(({ result }) => result));
+  const { unused, ...revisions } = await renderRevisions(
+    { pairs, chosen, context: deployments.previous ? context : [], changedFiles },
+    deployments,
+  );
+  const comparison = { revisions, pairs, deployments, changedFiles };
   return {
-    revisions: await renderRevisions(
-      { pairs, chosen, context: deployments.previous ? context : [] },
-      deployments,
-    ),
+    revisions: past ? await withLastBuilds(comparison, past) : revisions,
+    unused,
     unread: unread.filter(
       (file) => places.length === 0 || places.some((place) => isWithin(file, place)),
     ),

@@ -3,6 +3,7 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { withoutLogin } from '../../catalog/plan/hide-secrets.ts';
 import type { RenderedApplication } from '../plan/repository/rendered-application.ts';
+import { BuildError } from '../render/application-source.ts';
 import { renderCharts } from '../render/lint-sources.ts';
 import { isRelease, type Output, type Release } from './application.ts';
 import { asFailure } from './deployment.ts';
@@ -22,6 +23,7 @@ export type Rendered = Pick<
   | 'failure'
   | 'gap'
   | 'isBroken'
+  | 'cannotBeBuilt'
 >;
 
 type Result = Output | Release | OrdinalError | undefined;
@@ -100,7 +102,9 @@ async function alone(result: Result, revision: Revision): Promise<Rendered | und
     const { renders } = await renderCharts({ current: result.source }, revision.workspace);
     return await rendered(result, renders);
   } catch (error) {
-    return failed(asFailure(error, revision), revision);
+    const failure = failed(asFailure(error, revision), revision);
+    // The chart may only miss a value that the cluster has.
+    return result.unknown?.length ? { ...failure, cannotBeBuilt: false } : failure;
   }
 }
 
@@ -127,12 +131,12 @@ async function rendered(release: Release, renders: Renders): Promise<Rendered> {
   return { objects, repeated, unknown, chart };
 }
 
-export function failed({ message }: OrdinalError, { workspace }: Revision): Rendered {
-  const text = withoutLogin(message)
+export function failed(error: OrdinalError, { workspace }: Revision): Rendered {
+  const text = withoutLogin(error.message)
     .replaceAll(workspace.folder, '')
     .replaceAll(/\/(render|values)-\w{6}\//g, '')
     .replace('--chart needs helm', 'it needs helm')
     .replaceAll(/\s+/g, ' ');
   const failure = text.length > REASON_LENGTH_MAX ? `${text.slice(0, REASON_LENGTH_MAX)}…` : text;
-  return { objects: [], failure };
+  return { objects: [], failure, cannotBeBuilt: error instanceof BuildError };
 }

@@ -1,17 +1,18 @@
 // Renders the chosen applications, and gives them the form that the rules take.
-import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
-import { OrdinalError } from '../../../core/base/errors.ts';
 import type { RenderedApplication, Revisions } from '../plan/repository/rendered-application.ts';
+import { blockerOf } from './blockers.ts';
 import { inParallel } from './deployment.ts';
+import { submoduleGap } from './gaps.ts';
 import { isWithin } from './git/file-tree.ts';
-import { ancestorsOf, nodesOf, type Node } from './node.ts';
-import { sidesOf, type Deployments, type Pair } from './pair-applications.ts';
+import { ancestorsOf, type Node } from './node.ts';
+import { SIDES, sidesOf, type Deployments, type Pair } from './pair-applications.ts';
 import { filesOf, placeOf } from './places.ts';
 import { providersOfClaims, usersOfSecrets } from './related-applications.ts';
 import { failed, renderPair, type Rendered } from './render-pair.ts';
 import type { Revision } from './revision.ts';
 import { targetsOf } from './targets.ts';
 import { unknownIn } from './unknown-values.ts';
+import { isUnused } from './unused-folders.ts';
 
 export interface Choice {
   readonly pairs: readonly Pair[];
@@ -19,6 +20,7 @@ export interface Choice {
   readonly chosen: readonly Pair[];
   /** These may have taken objects from the chosen ones. */
   readonly context: readonly Pair[];
+  readonly changedFiles: readonly string[];
 }
 
 type Results = Map<Pair, Partial<Record<keyof Deployments, Rendered | undefined>>>;
@@ -67,20 +69,26 @@ async function renderNeeded(choice: Choice, deployments: Deployments, pairOf: Pa
 export async function renderRevisions(
   choice: Choice,
   deployments: Deployments,
-): Promise<Revisions> {
+): Promise<Revisions & { readonly unused: readonly string[] }> {
   const { revision } = deployments.current;
   const pairOf = new Map(choice.pairs.flatMap((pair) => sidesOf(pair).map((node) => [node, pair])));
   const { chosen, results } = await renderNeeded(choice, deployments, pairOf);
+  const unused = [...results]
+    .filter(([pair, result]) => isUnused(pair, result, { deployments, ...choice }))
+    .map(([pair]) => pair);
   for (const [pair, result] of results) {
     const isGuess = sidesOf(pair).every(({ root }) => root.isGuess);
-    if (isGuess && Object.values(result).every((one) => !one || one.failure)) results.delete(pair);
-    const blocker = !pair.current && pair.previous && blockerOf(pair.previous, deployments);
-    if (blocker) result.current = failed(blocker, revision);
+    const hasNoRender = Object.values(result).every((one) => !one || one.failure);
+    const isLeftOver = sidesOf(pair).every((node) =>
+      unused.some((one) => sidesOf(one).some(({ root }) => root === node.root)),
+    );
+    if ((isGuess && hasNoRender) || isLeftOver) results.delete(pair);
   }
+  addUnread(results, { deployments, pairOf, ...choice });
   const list = (side: keyof Deployments) =>
     [...results].flatMap(([pair, result]): RenderedApplication[] => {
-      const [node, rendered] = [pair[side] ?? pair.previous, result[side]];
-      const own = (pair[side] ? deployments[side] : deployments.previous)?.revision;
+      const written = pair[side] ? side : otherSide(side);
+      const [node, rendered, own] = [pair[written], result[side], deployments[written]?.revision];
       if (!node || !rendered || !own) return [];
       const { deployer, declaration, generator } = node.application;
       const marked = unknownIn(
@@ -109,7 +117,39 @@ export async function renderRevisions(
         },
       ];
     });
-  return { previous: deployments.previous && list('previous'), current: list('current') };
+  return {
+    previous: deployments.previous && list('previous'),
+    current: list('current'),
+    unused: unused.map((pair) => sidesOf(pair)[0]?.application.name ?? ''),
+  };
+}
+
+const otherSide = (side: keyof Deployments) => (side === 'current' ? 'previous' : 'current');
+
+/** Records what the renders do not show, because a submodule or a declaration is not read. */
+function addUnread(
+  results: Results,
+  surroundings: Choice & { readonly deployments: Deployments; readonly pairOf: PairOf },
+): void {
+  const { deployments, changedFiles, pairOf } = surroundings;
+  for (const [pair, result] of results) {
+    const gap = submoduleGap(pair, deployments);
+    for (const side of SIDES) {
+      const [rendered, deployment, other] = [
+        result[side],
+        deployments[side],
+        pair[otherSide(side)],
+      ];
+      if (rendered && gap !== undefined) result[side] = { ...rendered, gap: rendered.gap ?? gap };
+      const blocker =
+        !pair[side] && other && deployment && blockerOf(other, deployment, changedFiles);
+      if (!blocker) continue;
+      result[side] = failed(blocker.error, deployment.revision);
+      // The applications of a file are reported in its place.
+      const ofFile = blocker.node?.application.key.startsWith('file ') && pairOf.get(blocker.node);
+      if (ofFile && !ofFile[otherSide(side)]) results.delete(ofFile);
+    }
+  }
 }
 
 /** A manifest that is still in a folder from which a root has moved away. */
@@ -122,19 +162,4 @@ function leftBehind({ previous, current }: Pair, { tree, index }: Revision): str
     ...folders.flatMap((folder) => tree.filesUnder(folder)),
     ...inputs.flatMap((one) => tree.list(one)),
   ].find((file) => index.kindsIn(file).length > 0 && !to.some((one) => isWithin(file, one)));
-}
-
-/** An application is not removed if its file or its generator merely cannot be read any more. */
-function blockerOf({ application: { generator }, root }: Node, { current }: Deployments) {
-  const keys = [
-    `file ${root.file}`,
-    ...(generator ? [`${generator.kind}/${namespaceOf(generator)}/${nameOf(generator)}`] : []),
-  ];
-  const blocker = nodesOf(current).find(
-    ({ application, root: own }) =>
-      keys.includes(application.key) &&
-      own.variant === root.variant &&
-      (application.declaration ?? application.inputs[0]),
-  );
-  return blocker?.result instanceof OrdinalError ? blocker.result : undefined;
 }

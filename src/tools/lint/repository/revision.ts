@@ -46,7 +46,8 @@ export function revisionsOf(
   workspace: Workspace,
 ): Revision[] {
   const indexes = trees.map((tree) => [tree, manifestIndex(tree, workspace)] as const);
-  const exists = (path: string) => path !== '.' && trees.some((tree) => tree.realPath(path));
+  const exists = (path: string) =>
+    path !== '.' && trees.some((tree) => tree.realPath(path) ?? tree.submoduleOf(path));
   // A fork, a mirror or a copy has another URL than its manifests name, but it has their paths.
   const ownNames = once(() => {
     const proven = indexes

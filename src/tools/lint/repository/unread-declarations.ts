@@ -1,11 +1,7 @@
 // Manifests that the user names may declare applications, of which the rules then see nothing.
 import { keyOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import type { UnexaminedAcceptance } from '../plan/acceptance.ts';
 import type { WrittenApplication } from '../report/report.ts';
-
-export interface UnexaminedAcceptance {
-  readonly application: string;
-  readonly reason: string;
-}
 
 /** This file is loaded for each `lint`, so it does not import the sources. */
 const DECLARATIONS = {

@@ -45,6 +45,9 @@ function problemOf(
           'this set, and its retention policy then deletes its PVCs',
           'Set persistentVolumeClaimRetentionPolicy.whenDeleted to Retain.',
         ];
-  const steps = [{ how: `${how}${versionAdviceOf(application)}` }];
+  const ofRemediation = remediatesByUninstalling(application.declaration)
+    ? ' Also set spec.upgrade.remediation.strategy to rollback, so that a failed upgrade does not uninstall the release.'
+    : '';
+  const steps = [{ how: `${how}${ofRemediation}${versionAdviceOf(application)}` }];
   return { severity: 'warning', object, message: `${event} deletes ${what}.`, steps };
 }

@@ -24,7 +24,7 @@ export interface Pair {
 
 export const isJudged = ({ isChanged, failure }: Pair) => isChanged && failure === undefined;
 
-export const gapOf = ({ old, next }: Pair) => next?.gap ?? old?.gap;
+export const gapOf = ({ old, next }: Pick<Pair, 'old' | 'next'>) => next?.gap ?? old?.gap;
 
 type ById = ReadonlyMap<string, RenderedApplication>;
 
@@ -59,7 +59,21 @@ export function pairsOf({ previous, current }: Revisions): Pair[] {
 }
 
 const inBase = (failure: string) =>
-  `In the base revision: ${failure.replace(/\.$/, '')}. If this change repairs that, run lint with --since and the last commit in which the application was intact. If no earlier commit can be rendered, review the change by hand and accept it in the options file`;
+  `In the base revision: ${failure.replace(/\.$/, '')}. It was not compared with an earlier commit either. If the clone is shallow, fetch its history. Otherwise review the change by hand, and accept it`;
+
+/** The ids of the applications that the base cannot deploy, and that the change repairs or removes. */
+export function repairedIn({ previous = [], current }: Revisions): string[] {
+  const news = new Map(current.map((one) => [one.id, one]));
+  const isRepaired = (old: RenderedApplication) => {
+    const next = news.get(old.id);
+    if (next?.failure !== undefined && !old.isBroken) return false;
+    if (old.failure !== undefined) return old.cannotBeBuilt === true;
+    if (applicationOf(old.objects).malformed.size === 0) return false;
+    const [before, after] = [withoutUnreadableFields(old), next && withoutUnreadableFields(next)];
+    return invalidObject(before, after) !== undefined && !(after && invalidObject(after, before));
+  };
+  return previous.filter((old) => !old.isContext && isRepaired(old)).map(({ id }) => id);
+}
 
 /** An invalid object that the change leaves alone hides nothing about the change. */
 function invalidObject({ objects, chart }: RenderedApplication, other?: RenderedApplication) {

@@ -1,7 +1,12 @@
 // Finds the line of the repository that causes a finding, and the line at which its object is
 // written. Renders do not record either, so both are searched for by their text.
 import { changedFields, type FieldChange } from '../../../../core/api/meta/changed-fields.ts';
-import { isJsonObject, nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import {
+  isJsonObject,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
 import { TRAITS } from '../rule-traits.ts';
 import { manifestsOf, type Case } from './case.ts';
 import { changedLines, linesOf, type ChangedLine } from './changed-lines.ts';
@@ -47,6 +52,12 @@ function documentsIn({ path: file, text }: SourceFile): Document[] {
   });
 }
 
+const foldersOf = ({ file }: Place) => file.split('/').slice(0, -1);
+
+/** How many names of folders they share, as `base/wiki` and `prod/wiki` share one. */
+const nearness = (place: Place, other: Place | undefined) =>
+  other ? foldersOf(place).filter((name) => foldersOf(other).includes(name)).length : 0;
+
 /** The document with the object, whose name may have variables or get a prefix from kustomize. */
 export function documentOf(object: KubernetesObject, application: RenderedApplication | undefined) {
   const scored = (application ? documentsOf(application) : [])
@@ -54,7 +65,9 @@ export function documentOf(object: KubernetesObject, application: RenderedApplic
     .map((document) => {
       const literals = document.name.split(/\$\{.*?\}|\{\{.*?\}\}|^\*\w+$/);
       const fits = literals.every((part) => nameOf(object).includes(part));
-      return { document, score: fits ? literals.join('').length : -1 };
+      // Several folders may have an object of that name, each for its own namespace.
+      const isOfNamespace = foldersOf(document).some((one) => namespaceOf(object).includes(one));
+      return { document, score: fits ? literals.join('').length + +isOfNamespace / 2 : -1 };
     });
   const [best] = scored.toSorted((left, right) => right.score - left.score);
   return best && best.score >= 0 ? best.document : undefined;
@@ -118,17 +131,49 @@ function cluesOf(found: Case): [added: string[], removed: string[]] {
   return wordsOfChanges(changedFields(old, next).filter(({ field }) => pattern?.test(field)));
 }
 
+const ownDocument = ({ finding, pair }: Case) =>
+  documentOf(finding.object, pair.application) ?? documentOf(finding.object, pair.old);
+
+/** In the folder of the object, in one above it, or in an overlay that has the folder's name. */
+function concerns(place: Place, own: Place): boolean {
+  const [folders, ownFolders] = [foldersOf(place), foldersOf(own)];
+  const name = ownFolders.findLast((one) => !/^(apps?|bases?|manifests|resources)$/.test(one));
+  return folders.every((one, index) => one === ownFolders[index]) || folders.includes(name ?? '');
+}
+
+/** One application may have the folders of many programs, of which a commit changes several. */
+function changedCause(found: Case): Place | undefined {
+  const { pair, removal } = found;
+  const own = ownDocument(found);
+  // A variable or a patch of the parent may be the cause.
+  const withValue = lineWithValue(found) ?? (pair.parent && lineWithValue(found, pair.parent));
+  const changes = changesOf(pair);
+  if (!own) return withValue ?? changes[0] ?? firstOfParent(pair);
+  const [near] = changes
+    .filter((one) => concerns(one, own))
+    .toSorted((left, right) => nearness(right, own) - nearness(left, own));
+  // The kind, which is a clue for a removal, is also in the files of other objects.
+  const isTelling = withValue && (!removal || !near || concerns(withValue, own));
+  if (isTelling) return withValue;
+  const isInOneFile = changes.every(({ file }) => file === changes[0]?.file);
+  return near ?? (isInOneFile ? (changes[0] ?? firstOfParent(pair)) : undefined) ?? own;
+}
+
 /** The changed line that has the value behind a finding. */
 export function lineWithValue(found: Case, pair = found.pair): ChangedLine | undefined {
   const { finding, deletion } = found;
   const document = documentOf(deletion?.object ?? finding.object, pair.next);
   const isInside = ({ file, line }: Place) =>
     document?.file === file && line >= document.lines[0] && line <= document.lines[1];
+  const own = ownDocument(found);
   const clues = cluesOf(found).map((words) => new Set(words));
   const [best] = changesOf(pair)
     .filter(({ text, isRemoved }) => wordsOf(text).some((word) => clues[+isRemoved]?.has(word)))
     .toSorted(
-      (left, right) => +isInside(right) - +isInside(left) || +left.isRemoved - +right.isRemoved,
+      (left, right) =>
+        +isInside(right) - +isInside(left) ||
+        nearness(right, own) - nearness(left, own) ||
+        +left.isRemoved - +right.isRemoved,
     );
   return best;
 }
@@ -154,13 +199,11 @@ export function causeOf(found: Case): Place | undefined {
   const { pair, finding, removal } = found;
   const ended = removal?.reason.is === 'ended' ? rootOf(removal).pair : undefined;
   const own = documentOf(finding.object, pair.application);
-  // A variable or a patch of the parent may be the cause.
-  const ofParent = () => pair.parent && lineWithValue(found, pair.parent);
   const place = ended
     ? endingPlace(ended, own)
     : finding.isUnchanged || pair.old === pair.next || !pair.old
       ? own
-      : (lineWithValue(found) ?? ofParent() ?? changesOf(pair)[0] ?? firstOfParent(pair) ?? own);
+      : changedCause(found);
   const { file, line } = place ?? declarationPlace(pair.application) ?? {};
   return file === undefined || line === undefined ? undefined : { file, line };
 }

@@ -104,6 +104,10 @@ export interface RenderedApplication {
   readonly files?: (() => readonly SourceFile[]) | undefined;
   /** Why it could not be rendered. Then it has no objects. */
   readonly failure?: string | undefined;
+  /** The failure is a fault of its files, so its tool cannot deploy it either. */
+  readonly cannotBeBuilt?: boolean | undefined;
+  /** The base cannot build it, so it is compared with this earlier commit. */
+  readonly comparedWith?: string | undefined;
   /** Why a part could not be rendered. Both revisions lack that part, and the rest is judged. */
   readonly gap?: string | undefined;
   /** Not even a part can be rendered, although one can in the other revision. */

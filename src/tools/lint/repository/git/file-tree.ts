@@ -1,7 +1,7 @@
 // The files of one revision. All reading goes through this, so no path and no symbolic link of a
 // repository can lead outside it. Paths start at its root, which is `.`, and have forward slashes.
 import { posix } from 'node:path';
-import { inputError } from '../../render/application-source.ts';
+import { buildError, inputError } from '../../render/application-source.ts';
 import { decodeUserFile } from '../../../../core/user-files/user-file.ts';
 import { cached } from '../fields.ts';
 
@@ -9,6 +9,7 @@ export interface TreeEntry {
   /** The same for the same content. */
   readonly id: string;
   readonly type: 'file' | 'link' | 'submodule';
+  readonly isExecutable?: boolean;
 }
 
 export interface FileTree {
@@ -18,6 +19,8 @@ export interface FileTree {
   realPath(path: string): string | undefined;
   isFile(path: string): boolean;
   isFolder(path: string): boolean;
+  /** The git submodule that the path is, or into which it leads. */
+  submoduleOf(path: string): string | undefined;
   /** The paths of the files and folders in a folder, sorted. */
   list(folder: string): string[];
   /** Also those in subfolders, and links that lead nowhere. */
@@ -66,11 +69,13 @@ export function fileTree(entries: ReadonlyMap<string, TreeEntry>, readEntry: Rea
       .sort()
       .map((name) => (folder === '.' ? name : `${folder}/${name}`));
   const missing = (path: string) =>
-    inputError(`${path} ${follow(path).problem ?? 'does not exist'}`);
+    follow(path).problem === undefined
+      ? buildError(`${path} does not exist`)
+      : inputError(`${path} ${follow(path).problem}`);
   const read = (path: string) => {
     const entry = entryOf(path);
     if (entry && isFile(path)) return readEntry(follow(path).path, entry);
-    throw isFolder(path) ? inputError(`${path} is a folder`) : missing(path);
+    throw isFolder(path) ? buildError(`${path} is a folder`) : missing(path);
   };
   const filesUnder = (top: string) => {
     const files: string[] = [];
@@ -91,6 +96,7 @@ export function fileTree(entries: ReadonlyMap<string, TreeEntry>, readEntry: Rea
     realPath: (path) => (isFile(path) || isFolder(path) ? follow(path).path : undefined),
     isFile,
     isFolder,
+    submoduleOf: (path) => (entryOf(path)?.type === 'submodule' ? follow(path).path : undefined),
     list,
     filesUnder,
     idOf: (path) => entryOf(path)?.id ?? follow(path).problem ?? `${isFolder(path)}`,

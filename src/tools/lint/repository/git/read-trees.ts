@@ -13,6 +13,7 @@ const FILE_MIB_MAX = 32;
 const BATCH_BYTES_MAX = 8 * 2 ** 20;
 /** Small files, such as kustomizations, are needed many times, and many of them are alike. */
 const KEPT_BYTES_MAX = 16 * 2 ** 10;
+const EXECUTABLE = '100755';
 const TYPES: Readonly<Record<string, TreeEntry['type']>> = { 120000: 'link', 160000: 'submodule' };
 
 const recordsOf = (output: string) => output.split('\0').filter(Boolean);
@@ -28,7 +29,7 @@ export async function workingTree(git: Git): Promise<FileTree> {
   const entries = new Map<string, TreeEntry>();
   for (const record of recordsOf(index)) {
     const [, mode = '', id = '', path = ''] = /^(\d+) (\w+) \d\t(.*)$/s.exec(record) ?? [];
-    entries.set(path, { id, type: TYPES[mode] ?? 'file' });
+    entries.set(path, { id, type: TYPES[mode] ?? 'file', isExecutable: mode === EXECUTABLE });
   }
   for (const record of recordsOf(changes).filter((one) => one[1] !== ' ')) {
     const path = record.slice(3);
@@ -63,21 +64,26 @@ function readFromDisk(path: string, { id, type }: TreeEntry, git: Git): Buffer {
   }
 }
 
-/** Files that the tree `nearby` has too are read from there, which is quicker. */
-export async function commitTree(
-  commit: string,
-  git: Git,
-  nearby?: Promise<FileTree>,
-): Promise<FileTree> {
+type CommitEntries = ReadonlyMap<string, TreeEntry & { readonly size: number }>;
+
+export async function commitEntries(commit: string, git: Git): Promise<CommitEntries> {
   const entries = new Map<string, TreeEntry & { size: number }>();
   for (const record of recordsOf(await runGit(['ls-tree', '-rlz', '--full-tree', commit], git))) {
     const [, mode = '', id = '', size = '', path = ''] =
       /^(\d+) \w+ (\w+) +(\S+)\t(.*)$/s.exec(record) ?? [];
     // git itself refuses to check out such a path.
     if (path.split('/').some((name) => ['', '.', '..'].includes(name))) continue;
-    entries.set(path, { id, type: TYPES[mode] ?? 'file', size: Number(size) });
+    const isExecutable = mode === EXECUTABLE;
+    entries.set(path, { id, type: TYPES[mode] ?? 'file', isExecutable, size: Number(size) });
   }
-  const similar = await nearby;
+  return entries;
+}
+
+export const commitTree = async (commit: string, git: Git, nearby?: Promise<FileTree>) =>
+  storedTree(await commitEntries(commit, git), git, await nearby);
+
+/** Files that the tree `similar` has too are read from there, which is quicker. */
+export function storedTree(entries: CommitEntries, git: Git, similar?: FileTree): FileTree {
   const isShared = (path: string, { id, type }: TreeEntry) =>
     type === 'file' && similar?.entries.get(path)?.id === id;
   const own = [...entries].filter(([path, one]) => one.size >= 0 && !isShared(path, one));
@@ -118,9 +124,10 @@ function readBlobs(ids: readonly string[], git: Git): Map<string, Buffer> {
   );
 }
 
-/** The files that were added, removed or edited. */
+/** The files that were added, removed or edited, or that have another mode. */
 export function changedPaths(previous: FileTree, current: FileTree): string[] {
-  return [...new Set([...previous.entries.keys(), ...current.entries.keys()])].filter(
-    (path) => previous.entries.get(path)?.id !== current.entries.get(path)?.id,
-  );
+  return [...new Set([...previous.entries.keys(), ...current.entries.keys()])].filter((path) => {
+    const [old, next] = [previous.entries.get(path), current.entries.get(path)];
+    return old?.id !== next?.id || old?.isExecutable !== next?.isExecutable;
+  });
 }

@@ -2,8 +2,8 @@
 // a request and without reading anything else.
 import { join, posix } from 'node:path';
 import type { JsonObject } from '../../../../core/api/meta/object.ts';
-import { errorMessage } from '../../../../core/base/errors.ts';
-import { inputError } from '../../render/application-source.ts';
+import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
+import { buildError, inputError } from '../../render/application-source.ts';
 import { inArchive } from '../../render/chart-files.ts';
 import { readYamlMapping } from '../../../../core/user-files/user-file.ts';
 import { valuesFile } from '../../render/values-files.ts';
@@ -34,8 +34,13 @@ const DEPTH_MAX = 10;
 const BESIDE_CHART = /^(?!templates\/|charts\/|crds\/)(.*\/)?([^/]+\.ya?ml|[^/]+\.md(\.gotmpl)?)$/;
 const OF_CHART = /^(Chart|values|requirements)\.yaml$/;
 
-export const readMapping = (name: string, text: string): JsonObject =>
-  readYamlMapping({ ...valuesFile(name), name }, text);
+export function readMapping(name: string, text: string): JsonObject {
+  try {
+    return readYamlMapping({ ...valuesFile(name), name }, text);
+  } catch (error) {
+    throw error instanceof OrdinalError ? buildError(error.message, error.action) : error;
+  }
+}
 
 /** The files on which the render of a chart in the repository depends, besides its given values. */
 export function chartInputs(tree: FileTree, path: string, parents: string[] = []): string[] {
@@ -130,8 +135,8 @@ async function filesOf(
   const { tree, path } = place;
   if (tree.isFile(path)) return unpacked(tree.read(path), path, depth);
   if (!tree.isFolder(path)) throw tree.missing(path);
-  if (!tree.isFile(pathFrom(path, 'Chart.yaml'))) throw inputError(`${path} has no Chart.yaml`);
-  if (depth > DEPTH_MAX) throw inputError(`the dependencies of ${path} form a cycle`);
+  if (!tree.isFile(pathFrom(path, 'Chart.yaml'))) throw buildError(`${path} has no Chart.yaml`);
+  if (depth > DEPTH_MAX) throw buildError(`the dependencies of ${path} form a cycle`);
   const own = tree
     .filesUnder(path)
     .map((file) => [posix.relative(`/${path}`, `/${file}`), tree.read(file)] as const);

@@ -2,7 +2,7 @@
 // own folder. kustomize then builds the copy with its load restrictor on, and needs no network.
 import { posix } from 'node:path';
 import type { Json, JsonObject } from '../../../../core/api/meta/object.ts';
-import { inputError } from '../../render/application-source.ts';
+import { buildError, inputError } from '../../render/application-source.ts';
 import { jsonText, mappingsAt, textAt, textsAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
 import { documentsIn } from '../manifest-index.ts';
@@ -67,7 +67,7 @@ export async function copyKustomization(kustomization: Kustomization, step: Step
     parents.some((one) => one.tree === tree && one.folder === folder) ||
     parents.length > DEPTH_MAX
   ) {
-    throw inputError(`the kustomization in ${folder} includes itself`);
+    throw buildError(`the kustomization in ${folder} includes itself`);
   }
   const inner = { ...step, parents: [...parents, kustomization] };
   const own = step.revision.isPartial

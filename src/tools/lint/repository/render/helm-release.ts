@@ -1,5 +1,5 @@
 // A chart with its values, and `helm template` for the tools that only take its output.
-import { inputError, type ChartSource } from '../../render/application-source.ts';
+import { buildError, type ChartSource } from '../../render/application-source.ts';
 import { templateChart } from '../../render/render-source.ts';
 import { saveValues } from '../../render/values-files.ts';
 import { digestOf, jsonText } from '../fields.ts';
@@ -28,7 +28,7 @@ export function chartSourceOf(
   workspace: Workspace,
 ): ChartSource {
   const { release } = settings;
-  if (!/^[a-z\d][a-z\d.-]*$/.test(release)) throw inputError(`${release} is no name of a release`);
+  if (!/^[a-z\d][a-z\d.-]*$/.test(release)) throw buildError(`${release} is no name of a release`);
   return {
     kind: 'chart',
     set: [],

@@ -1,7 +1,7 @@
 // Reads a kustomization, and finds every file, folder and URL that it refers to.
 import { posix } from 'node:path';
 import { isJsonObject, type Json, type JsonObject } from '../../../../core/api/meta/object.ts';
-import { inputError } from '../../render/application-source.ts';
+import { buildError } from '../../render/application-source.ts';
 import { cached, listAt, mappingsAt, textAt, textsAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
 import { documentsIn } from '../manifest-index.ts';
@@ -61,12 +61,12 @@ export function readKustomization(
 ): Kustomization {
   if (!tree.isFolder(folder)) throw tree.missing(folder);
   const [file, other] = kustomizationFilesIn(tree, folder);
-  if (file === undefined) throw inputError(`${folder} has no kustomization.yaml`);
-  if (other !== undefined) throw inputError(`kustomize refuses ${other} beside ${file}`);
+  if (file === undefined) throw buildError(`${folder} has no kustomization.yaml`);
+  if (other !== undefined) throw buildError(`kustomize refuses ${other} beside ${file}`);
   const bytes = tree.read(file);
   const { content, unknown } = cached(CONTENTS, bytes, () => contentOf(file, tree));
   if (unknown !== undefined && !dropsUnknown) {
-    throw inputError(`${file} has the unknown field "${unknown}"`);
+    throw buildError(`${file} has the unknown field "${unknown}"`);
   }
   return { tree, folder: tree.realPath(folder) ?? folder, content };
 }

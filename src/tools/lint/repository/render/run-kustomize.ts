@@ -3,7 +3,7 @@ import { chmodSync } from 'node:fs';
 import { devNull } from 'node:os';
 import { join } from 'node:path';
 import type { JsonObject, KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { inputError } from '../../render/application-source.ts';
+import { buildError, inputError } from '../../render/application-source.ts';
 import { runTool } from '../../../../core/shell/run-tool.ts';
 import { jsonText } from '../fields.ts';
 import { fileTree } from '../git/file-tree.ts';
@@ -149,5 +149,5 @@ async function run(copy: KustomizationCopy, name: string, workspace: Workspace):
       /(?:copy-\d+-\/)*(copy-\d+-)/g,
       (all, last: string) => copy.origins.get(last) ?? all,
     );
-  throw inputError(`kustomize cannot build ${name}: ${problem}`);
+  throw buildError(`kustomize cannot build ${name}: ${problem}`);
 }

@@ -1,6 +1,6 @@
 // An ApplicationSet of Argo CD: it generates Applications from a template.
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { inputError } from '../../render/application-source.ts';
+import { buildError, inputError } from '../../render/application-source.ts';
 import {
   declared,
   unreadable,
@@ -77,7 +77,7 @@ async function applications(set: KubernetesObject, scope: Scope): Promise<Applic
       : !isValidName(nameOf(declaration)) && 'its name is not valid in Kubernetes';
     if (!problem) return one;
     const fields = { ...declared(declaration, 'argocd'), inputs, generator: set };
-    return unreadable(fields, inputError(`Argo CD does not create it, because ${problem}`));
+    return unreadable(fields, buildError(`Argo CD does not create it, because ${problem}`));
   });
   return [...checked, ...rest];
 }

@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { identityOf } from '../../plan/object-names.ts';
-import { inputError } from '../../render/application-source.ts';
+import { buildError, inputError } from '../../render/application-source.ts';
 import { withNamespaces } from '../../render/render-source.ts';
 import { declared, type Application, type DeclaredSource, type Scope } from '../application.ts';
 import { at, mappingAt, mappingsAt, textAt } from '../fields.ts';
@@ -121,8 +121,8 @@ async function renderSource(source: ArgoSource) {
   checkPlugin(source);
   if (isPackaged(source)) return await argoHelm.render(source, undefined);
   const path = textAt(fields, 'path');
-  if (path === undefined) throw inputError('its source has neither a path nor a chart');
-  if (path.startsWith('/')) throw inputError(`its path ${path} is absolute, which Argo CD refuses`);
+  if (path === undefined) throw buildError('its source has neither a path nor a chart');
+  if (path.startsWith('/')) throw buildError(`its path ${path} is absolute, which Argo CD refuses`);
   const tree = await scope.treeOf(placeOf(fields));
   const complete = withOverrides(source, tree);
   checkPlugin(complete);

@@ -12,7 +12,8 @@ import { placeOf, type ArgoSource, type SourceTool } from './argo-source.ts';
 export const argoDirectory: SourceTool = {
   plan: (source, tree) => ({ inputs: filesOf(source, tree) }),
   render(source, tree) {
-    const objects = filesOf(source, tree).flatMap((file) => {
+    const files = filesOf(source, tree).filter((file) => !isSubmodule(file, tree));
+    const objects = files.flatMap((file) => {
       if (file.endsWith('.jsonnet')) throw inputError(`${file} is Jsonnet, which is not rendered`);
       return manifestsInFile(tree.text(file), file);
     });
@@ -21,6 +22,9 @@ export const argoDirectory: SourceTool = {
   },
 };
 
+const isSubmodule = (path: string, tree: FileTree) => tree.entries.get(path)?.type === 'submodule';
+
+/** A submodule stands for the manifests that it may have. */
 function filesOf({ fields }: ArgoSource, tree: FileTree): string[] {
   const { path } = placeOf(fields);
   const isRecursive = at(fields, 'directory', 'recurse') === true;
@@ -40,7 +44,9 @@ function filesOf({ fields }: ArgoSource, tree: FileTree): string[] {
       ? undefined
       : matchesGlob(inner, pattern, { crossesFolders: true });
   };
-  return filesIn(path)
-    .filter((file) => isManifestName(file) || file.endsWith('.jsonnet'))
-    .filter((file) => matches(file, 'exclude') !== true && matches(file, 'include') !== false);
+  const isRead = (file: string) =>
+    (isManifestName(file) || file.endsWith('.jsonnet')) &&
+    matches(file, 'exclude') !== true &&
+    matches(file, 'include') !== false;
+  return filesIn(path).filter((file) => (isSubmodule(file, tree) ? isRecursive : isRead(file)));
 }

@@ -8,7 +8,7 @@ import {
 } from '../../../../core/api/meta/object.ts';
 import { applyMergePatch } from '../../../../core/api/meta/patch/merge-patch.ts';
 import { RESOURCES_FINALIZER } from '../../plan/effect/argo-cd.ts';
-import { inputError } from '../../render/application-source.ts';
+import { buildError } from '../../render/application-source.ts';
 import { at, mappingAt, merged, textAt, textsAt } from '../fields.ts';
 import { documentsIn } from '../manifest-index.ts';
 import { isZero } from './argo-tool-options.ts';
@@ -37,7 +37,7 @@ export function generatedApplication(filled: Json, set: KubernetesObject): Kuber
   );
   const name = textAt(metadata, 'name') ?? '';
   if (!/^[^\s{}]+$/.test(name))
-    throw inputError(`it generates an Application with the name "${name}"`);
+    throw buildError(`it generates an Application with the name "${name}"`);
   return {
     apiVersion: set.apiVersion,
     kind: 'Application',
@@ -53,7 +53,7 @@ function patched(application: JsonObject, patch: JsonObject): JsonObject {
     [application, patch].map((one) => at(valuesOf(one), name)).every(isCollection),
   );
   if (nested !== undefined) {
-    throw inputError(
+    throw buildError(
       `both its template and its templatePatch have ${nested} in valuesObject, which Argo CD cannot merge`,
     );
   }

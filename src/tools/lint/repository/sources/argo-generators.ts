@@ -1,7 +1,7 @@
 // The generators of an ApplicationSet: each gives a list of parameters for its template.
 import { posix } from 'node:path';
 import { isJsonObject, type Json, type JsonObject } from '../../../../core/api/meta/object.ts';
-import { inputError } from '../../render/application-source.ts';
+import { buildError, inputError } from '../../render/application-source.ts';
 import type { Scope } from '../application.ts';
 import { at, jsonText, listAt, mappingAt, mappingsAt, merged, textAt, textsAt } from '../fields.ts';
 import { isWithin, pathFrom, type FileTree } from '../git/file-tree.ts';
@@ -73,7 +73,7 @@ function selects(selector: Json | undefined, labels: Record<string, string>): bo
     const operator = textAt(expression, 'operator') ?? '';
     const result = at(results, operator);
     if (result === undefined)
-      throw inputError(`its selector has the unknown operator "${operator}"`);
+      throw buildError(`its selector has the unknown operator "${operator}"`);
     return result;
   };
   const equalities = Object.entries(mappingAt(selector, 'matchLabels')).map(([key, value]) => ({
@@ -113,7 +113,7 @@ function list(fields: JsonObject, context: GeneratorContext): Promise<Generated[
         .flatMap((one) => Object.entries(one))
         .find(([, value]) => typeof value !== 'string') ?? [];
     if (context.isGoTemplate || name === undefined) return asParameters(element, context);
-    throw inputError(`${name} in its list is no string, which Argo CD refuses without goTemplate`);
+    throw buildError(`${name} in its list is no string, which Argo CD refuses without goTemplate`);
   });
   const all = [...elements, ...written.filter(isJsonObject)];
   return Promise.resolve(all.map((parameters) => ({ parameters, files: [] })));
@@ -141,7 +141,7 @@ function mappingsIn(file: string, tree: FileTree): JsonObject[] {
   const all = [documentsIn(tree.text(file), file).find((one) => one !== null) ?? {}].flat();
   if (all.every((one) => one === null || isJsonObject(one)))
     return all.map((one) => mappingAt(one));
-  throw inputError(`${file} has neither a mapping of parameters nor a list of them`);
+  throw buildError(`${file} has neither a mapping of parameters nor a list of them`);
 }
 
 async function git(fields: JsonObject, context: GeneratorContext) {
@@ -205,13 +205,13 @@ function pathParameters(
 
 /** What is found for the clusters of the repository need not be all for one Argo CD. */
 function refuse(problem: string, { gaps }: GeneratorContext): void {
-  if (gaps.size === 0) throw inputError(`${problem}, which Argo CD refuses`);
+  if (gaps.size === 0) throw buildError(`${problem}, which Argo CD refuses`);
 }
 
 async function matrix(fields: JsonObject, context: GeneratorContext) {
   const [first, second, ...others] = mappingsAt(fields, 'generators');
   if (!first || !second || others.length > 0) {
-    throw inputError('its matrix must have exactly two generators');
+    throw buildError('its matrix must have exactly two generators');
   }
   const combined: Generated[] = [];
   const outer = await generate(first, context);
@@ -250,7 +250,7 @@ async function matrix(fields: JsonObject, context: GeneratorContext) {
 async function merge(fields: JsonObject, context: GeneratorContext) {
   const [keys, generators] = [textsAt(fields, 'mergeKeys'), mappingsAt(fields, 'generators')];
   if (keys.length === 0 || generators.length < 2) {
-    throw inputError('its merge generator must have mergeKeys and at least two generators');
+    throw buildError('its merge generator must have mergeKeys and at least two generators');
   }
   // With `goTemplate`, a key such as `path.basename` finds nothing.
   const keyOf = ({ parameters }: Generated) => jsonText(keys.map((key) => at(parameters, key)));

@@ -1,6 +1,6 @@
 // A source of Argo CD that is a kustomization, with the edits that the Application makes to it.
 import type { JsonObject } from '../../../../core/api/meta/object.ts';
-import { inputError } from '../../render/application-source.ts';
+import { buildError } from '../../render/application-source.ts';
 import { listAt, mappingAt, mappingsAt, textAt, textsAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
 import {
@@ -68,7 +68,7 @@ function kustomizationOf(source: ArgoSource, tree: FileTree) {
 
 function replicasOf(entry: JsonObject): JsonObject {
   const count = textAt(entry, 'count') ?? '0';
-  if (!/^[+-]?\d+$/.test(count)) throw inputError(`${count} is no number of replicas`);
+  if (!/^[+-]?\d+$/.test(count)) throw buildError(`${count} is no number of replicas`);
   return { ...entry, count: Number(count) };
 }
 
@@ -83,7 +83,7 @@ function withPairs(
 ) {
   const added = Object.entries(mappingAt(options, `common${field}`)).map(([name, value]) => {
     if (Object.hasOwn(old, name) && options[`forceCommon${field}`] !== true) {
-      throw inputError(
+      throw buildError(
         `its kustomization already has ${name} of its common${field}, which Argo CD refuses without forceCommon${field}`,
       );
     }
@@ -103,7 +103,7 @@ function withLabels(content: JsonObject, options: JsonObject, expand: Expand): J
   if (Object.keys(mappingAt(options, 'commonLabels')).length === 0) return {};
   const includeTemplates = options['labelIncludeTemplates'] === true;
   if (options['labelWithoutSelector'] !== true) {
-    if (includeTemplates) throw inputError('its labelIncludeTemplates needs labelWithoutSelector');
+    if (includeTemplates) throw buildError('its labelIncludeTemplates needs labelWithoutSelector');
     return {
       commonLabels: withPairs(mappingAt(content, 'commonLabels'), options, 'Labels', expand),
     };
@@ -141,7 +141,7 @@ function withImages(content: JsonObject, texts: readonly string[]): JsonObject {
 function imageOf(text: string): JsonObject {
   const [, name, image = '', newTag, digest] =
     /^(?:([^=]+)=)?(.*?)(?::([^:/@]+))?(?:@(.+))?$/.exec(text) ?? [];
-  if (image === text) throw inputError(`its image ${text} has no new name, tag or digest`);
+  if (image === text) throw buildError(`its image ${text} has no new name, tag or digest`);
   return {
     name: name ?? image,
     ...(name !== undefined && { newName: image }),

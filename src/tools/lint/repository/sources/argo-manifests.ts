@@ -5,7 +5,7 @@ import {
   type Json,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
-import { inputError } from '../../render/application-source.ts';
+import { buildError } from '../../render/application-source.ts';
 import { mappingAt, textAt } from '../fields.ts';
 import { documentsIn, objectsAmong } from '../manifest-index.ts';
 
@@ -15,7 +15,7 @@ const hasKind = (document: Json) =>
 export function manifestsIn(text: string, origin: string): KubernetesObject[] {
   const documents = documentsIn(text, origin);
   if (documents.some((one) => one !== null && !hasKind(one))) {
-    throw inputError(`${origin} has a document without a kind, which Argo CD refuses`);
+    throw buildError(`${origin} has a document without a kind, which Argo CD refuses`);
   }
   return objectsAmong(documents);
 }
@@ -49,7 +49,7 @@ export function checkAnnotations(object: KubernetesObject): void {
       ([, value]) => value !== null && typeof value !== 'string',
     ) ?? [];
   if (name === undefined || object.kind === 'CustomResourceDefinition') return;
-  throw inputError(
+  throw buildError(
     `the annotation ${name} of ${object.kind} ${nameOf(object)} is no string, which Argo CD refuses`,
   );
 }

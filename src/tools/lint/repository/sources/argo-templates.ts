@@ -1,6 +1,6 @@
 // Fills the templates of an ApplicationSet, with or without `goTemplate`.
 import type { Json, JsonObject } from '../../../../core/api/meta/object.ts';
-import { inputError } from '../../render/application-source.ts';
+import { buildError } from '../../render/application-source.ts';
 import { at, mapTexts, textsAt } from '../fields.ts';
 import { evaluateTemplates, mapActions, mapCode } from '../render/go-templates.ts';
 import type { Workspace } from '../workspace.ts';
@@ -62,7 +62,7 @@ const ONLY_OF_HELM =
 function checked(code: string): string {
   const name = ONLY_OF_HELM.exec(code)?.[0];
   if (name === undefined) return code;
-  throw inputError(`its template uses the function ${name}, which Argo CD does not have`);
+  throw buildError(`its template uses the function ${name}, which Argo CD does not have`);
 }
 
 const NORMALIZED = 'regexReplaceAll "[^a-z0-9.-]" (lower .) "-" | trunc 253 | trimAll "-."';

@@ -6,7 +6,7 @@ import {
   type JsonObject,
 } from '../../../../core/api/meta/object.ts';
 import { applyMergePatch } from '../../../../core/api/meta/patch/merge-patch.ts';
-import { inputError } from '../../render/application-source.ts';
+import { buildError } from '../../render/application-source.ts';
 import { at, mappingAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
 import { readMapping } from '../render/assemble-chart.ts';
@@ -56,5 +56,5 @@ export function withOverrides(source: ArgoSource, tree: FileTree): ArgoSource {
 export function namedTool({ fields }: ArgoSource): string | undefined {
   const named = TOOLS.filter((tool) => fields[tool]);
   if (named.length <= 1) return named[0];
-  throw inputError(`its source has both ${named[0]} and ${named[1]}, which Argo CD refuses`);
+  throw buildError(`its source has both ${named[0]} and ${named[1]}, which Argo CD refuses`);
 }

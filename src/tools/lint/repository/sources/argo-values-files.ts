@@ -1,6 +1,6 @@
 // The files that a Helm source of Argo CD names in `valueFiles` and `fileParameters`.
 import { posix } from 'node:path';
-import { inputError } from '../../render/application-source.ts';
+import { buildError, inputError } from '../../render/application-source.ts';
 import { at, mappingsAt, textAt, textsAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
 import { matchesGlob } from '../globs.ts';
@@ -62,7 +62,7 @@ async function locate(file: string, source: ArgoSource, own: Own): Promise<Locat
   const place = fileOf(file, source);
   const isOfRef = typeof place !== 'string' && place.isOfRef;
   if (file.startsWith('$') && source.all.length > 1 && !isOfRef) {
-    throw inputError(`none of its sources has the ref that ${file} names`);
+    throw buildError(`none of its sources has the ref that ${file} names`);
   }
   if (typeof place === 'string') return { path: place };
   return { files: isOfRef ? await source.scope.treeOf(place) : own, path: place.path };
@@ -75,7 +75,7 @@ async function read({ files, path }: Located, { scope: { workspace } }: ArgoSour
   }
   if ('entries' in files) return plainValues(files.text(path), path, workspace);
   const text = files.text(path);
-  if (text === undefined) throw inputError(`the chart has no file ${path}`);
+  if (text === undefined) throw buildError(`the chart has no file ${path}`);
   return text;
 }
 
@@ -96,7 +96,7 @@ export async function readValueFiles(source: ArgoSource, own: Own): Promise<stri
     if (!files) return [{ path: pattern }];
     if (!isGlob(pattern)) return [{ files, path: pattern }];
     const found = matching(pattern, files).map((path) => ({ files, path }));
-    if (found.length === 0 && !isOptional) throw inputError(`no values file matches ${pattern}`);
+    if (found.length === 0 && !isOptional) throw buildError(`no values file matches ${pattern}`);
     return found.filter((one) => !named.some(sameAs(one)));
   });
   const used = all.filter(

@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import type { Json, KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { VersionedChart } from '../../plan/repository/rendered-application.ts';
-import { inputError } from '../../render/application-source.ts';
+import { buildError, inputError } from '../../render/application-source.ts';
 import type { Release, Scope } from '../application.ts';
 import { at, digestOf, jsonText, textAt, textsAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
@@ -71,7 +71,7 @@ function remoteChart(place: RemoteChart, spec: Json | undefined): FluxChart {
     valuesFilesOf(spec).flatMap((file) => {
       const text = chart.text(file);
       if (text !== undefined || at(spec, 'ignoreMissingValuesFiles') === true) return text ?? [];
-      throw inputError(`the chart ${place.name} has no file ${file}`);
+      throw buildError(`the chart ${place.name} has no file ${file}`);
     });
   return {
     identity: [place, valuesFilesOf(spec)],
@@ -92,7 +92,7 @@ function versionedChart(tree: FileTree, path: string, spec: Json | undefined) {
 
 async function chartOfSpec(spec: Json | undefined, owner: KubernetesObject, scope: Scope) {
   const name = textAt(spec, 'chart');
-  if (name === undefined) throw inputError('it names no chart');
+  if (name === undefined) throw buildError('it names no chart');
   const reference = referenceOf(at(spec, 'sourceRef'), owner);
   if (reference.kind === 'HelmRepository') {
     const repository = textAt(await scope.find(reference), 'spec', 'url');

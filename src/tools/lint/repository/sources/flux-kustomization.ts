@@ -1,7 +1,7 @@
 // A Kustomization of Flux: a folder, the changes that its spec makes to it, and its variables.
 import { posix } from 'node:path';
 import type { Json, KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { inputError } from '../../render/application-source.ts';
+import { buildError } from '../../render/application-source.ts';
 import { withNamespaces } from '../../render/render-source.ts';
 import { declared, type Application, type DeclaredSource, type Scope } from '../application.ts';
 import { at, cached, listAt, mappingAt, once, textAt, textsAt } from '../fields.ts';
@@ -56,10 +56,10 @@ function applicationOf(declaration: KubernetesObject, scope: Scope): Application
   const substitution = once(() => substitutionOf(declaration, scope));
   const build = async (mode: RenderMode = {}) => {
     if (leftOut() !== undefined)
-      throw inputError(`${leftOut()} is left out of its source by .sourceignore or spec.ignore`);
+      throw buildError(`${leftOut()} is left out of its source by .sourceignore or spec.ignore`);
     const inflating = inputs.find((file) => helmChartsIn(file, scope).length > 0);
     if (inflating !== undefined)
-      throw inputError(`${inflating} has helmCharts, which Flux refuses`);
+      throw buildError(`${inflating} has helmCharts, which Flux refuses`);
     const objects = await buildKustomization(read(await source.tree()), { ...scope, ...mode });
     return withNamespaces(objects, 'default');
   };
@@ -71,7 +71,7 @@ function applicationOf(declaration: KubernetesObject, scope: Scope): Application
   };
   return {
     destination: kubeConfigOf(spec),
-    inputs,
+    inputs: source.isHere ? [...inputs, ...submodulesIn(path, scope.tree)] : inputs,
     kustomization,
     branches: source.branches,
     repositories: source.repositories,
@@ -85,6 +85,12 @@ function applicationOf(declaration: KubernetesObject, scope: Scope): Application
     ...declared(declaration, 'flux'),
   };
 }
+
+/** The kustomization that Flux generates has their manifests, if the source checks them out. */
+const submodulesIn = (path: string, tree: FileTree) =>
+  kustomizationFileIn(tree, path) === undefined
+    ? tree.filesUnder(path).filter((one) => tree.submoduleOf(one))
+    : [];
 
 function planOf(path: string, read: (tree: FileTree) => Kustomization, scope: Scope) {
   const own = kustomizationFileIn(scope.tree, path) ?? path;
@@ -101,7 +107,7 @@ function withSpec(kustomization: Kustomization, spec: Json): Kustomization {
   const { tree, folder, content } = kustomization;
   const components = textsAt(spec, 'components').filter((one) => {
     if (remoteOf(one) || one.startsWith('/')) {
-      throw inputError(`Flux refuses the component ${one}, because it is no relative path`);
+      throw buildError(`Flux refuses the component ${one}, because it is no relative path`);
     }
     return at(spec, 'ignoreMissingComponents') !== true || tree.isFolder(pathFrom(folder, one));
   });

@@ -5,7 +5,7 @@ import {
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
 import type { UnknownValue, ValuesSource } from '../../plan/repository/rendered-application.ts';
-import { inputError } from '../../render/application-source.ts';
+import { buildError } from '../../render/application-source.ts';
 import type { Scope } from '../application.ts';
 import { at, mappingAt, mappingsAt, merged, textAt } from '../fields.ts';
 import { readMapping } from '../render/assemble-chart.ts';
@@ -39,7 +39,7 @@ export async function valuesOf(declaration: KubernetesObject, scope: Scope) {
     const text = source && dataOf(source).get(key);
     const isOptional = at(entry, 'optional') === true;
     if (text === undefined && isOptional && (source || reference.kind === 'ConfigMap')) continue;
-    if (source && text === undefined) throw inputError(`${where} has no key ${key}`);
+    if (source && text === undefined) throw buildError(`${where} has no key ${key}`);
     if (path !== undefined) {
       const value =
         text ?? placeholderFor(`${key} in ${where}`, `${where} ${key}`, scope.workspace);

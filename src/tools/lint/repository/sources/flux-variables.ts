@@ -1,7 +1,7 @@
 // The variables of a Kustomization's `postBuild`.
 import { nameOf, type Json, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { errorMessage } from '../../../../core/base/errors.ts';
-import { inputError } from '../../render/application-source.ts';
+import { buildError } from '../../render/application-source.ts';
 import type { Scope } from '../application.ts';
 import { at, jsonText, mappingAt, mappingsAt, textAt } from '../fields.ts';
 import { isManifestName } from '../manifest-index.ts';
@@ -46,10 +46,10 @@ function isStrict({ tree, index }: Scope): boolean {
 function checkVariables(names: readonly string[], postBuild: Json | undefined): void {
   const invalid = names.find((name) => !/^[a-z_]\w*$/i.test(name));
   if (invalid !== undefined)
-    throw inputError(`Flux refuses "${invalid}" as the name of a variable`);
+    throw buildError(`Flux refuses "${invalid}" as the name of a variable`);
   for (const [name, value] of Object.entries(mappingAt(postBuild, 'substitute'))) {
     if (typeof value === 'string' || value === null) continue;
-    throw inputError(`the value of ${name} in postBuild.substitute must be a string`);
+    throw buildError(`the value of ${name} in postBuild.substitute must be a string`);
   }
 }
 
@@ -67,7 +67,7 @@ function substituted(object: KubernetesObject, variables: Variables): Objects {
     return [{ ...result, metadata: { ...metadata, namespace } }];
   } catch (error) {
     const label = `${object.kind.toLowerCase()}/${nameOf(object)}`;
-    throw inputError(`Flux cannot substitute variables in ${label}: ${errorMessage(error)}`);
+    throw buildError(`Flux cannot substitute variables in ${label}: ${errorMessage(error)}`);
   }
 }
 
@@ -101,7 +101,7 @@ export async function substitutionOf(
     if (hasExternal) return placeholder(name);
     if (!STRICT.has(scope.tree)) STRICT.set(scope.tree, isStrict(scope));
     if (STRICT.get(scope.tree))
-      throw inputError(`the variable ${name} is not set and has no default`);
+      throw buildError(`the variable ${name} is not set and has no default`);
     return undefined;
   };
   const isActive =

@@ -1,7 +1,7 @@
 // The lock file of a helmfile, which decides the versions of the charts of its repositories.
 import { posix } from 'node:path';
 import type { JsonObject } from '../../../../core/api/meta/object.ts';
-import { inputError } from '../../render/application-source.ts';
+import { buildError } from '../../render/application-source.ts';
 import { mappingsAt, textAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
 import { readMapping, type ChartPlace } from '../render/assemble-chart.ts';
@@ -29,7 +29,7 @@ export function withLockedVersion(
   const entries = mappingsAt(readMapping(file, tree.text(file)), 'dependencies');
   const version = lockedVersion(entries, place.name, place.version);
   if (version !== undefined) return { ...place, version };
-  throw inputError(
+  throw buildError(
     `${file} has no version of the chart ${place.name} that fits, so helmfile fails until you run helmfile deps`,
   );
 }

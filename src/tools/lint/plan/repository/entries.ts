@@ -1,0 +1,72 @@
+// Matches the `accept` entries of the options file with the applications of a repository.
+import { accepts, isAudited, recurs, type UnexaminedAcceptance } from '../acceptance.ts';
+import type { Acceptance } from '../finding.ts';
+import { isNamed, type RepositoryFinding } from './judge-applications.ts';
+import type { RenderedApplication } from './rendered-application.ts';
+
+export interface AcceptOptions {
+  readonly accepted?: readonly Acceptance[] | undefined;
+  /** The applications that need not be examined. */
+  readonly acceptedUnexamined?: readonly UnexaminedAcceptance[] | undefined;
+  /** Paths have left some of the affected applications out. */
+  readonly isNarrowed?: boolean;
+}
+
+type Entry = Acceptance | UnexaminedAcceptance;
+
+/** What has become of an application that the change affects. */
+export interface Outcome {
+  readonly application: RenderedApplication;
+  /** Why it was not examined. */
+  readonly reason: string | undefined;
+  /** If the change may then delete its data: a digest of its previous version. */
+  readonly from: string | undefined;
+  /** The entry that accepts that it was not examined. */
+  readonly entry: Entry | undefined;
+}
+
+/** Accepting that an application is never examined does not accept the loss of its data. */
+export function entryForGap(
+  application: RenderedApplication,
+  from: string | undefined,
+  { accepted = [], acceptedUnexamined = [] }: AcceptOptions,
+): Entry | undefined {
+  const ofAnyLoss = accepted.filter(({ rule, object }) => rule === 'pvc-deleted' && !object);
+  return [
+    ...acceptedUnexamined.filter((one) => one.from === from),
+    ...(from === undefined ? [] : ofAnyLoss),
+  ].find((one) => one.application && isNamed(application, one.application));
+}
+
+interface Run {
+  readonly findings: readonly RepositoryFinding[];
+  readonly changed: readonly Outcome[];
+  readonly isUpgrade: boolean;
+}
+
+/** The entries that accept nothing, as far as this run can tell. */
+export function unusedInRepository(options: AcceptOptions, { findings, changed, isUpgrade }: Run) {
+  const { accepted = [], acceptedUnexamined = [], isNarrowed = false } = options;
+  const used = new Set(changed.map(({ entry }) => entry));
+  const isFor = ({ application: name }: Entry, application: RenderedApplication) =>
+    name === undefined || isNamed(application, name);
+  /** `isLasting`: other changes of its application need it too. */
+  const isUnused = (entry: Entry, isLasting: boolean) => {
+    const own = changed.filter(({ application }) => isFor(entry, application));
+    if (used.has(entry) || own.some(({ reason }) => reason !== undefined)) return false;
+    if (entry.application !== undefined && own.length > 0) return true;
+    return !isNarrowed && !(isLasting && isUpgrade);
+  };
+  const ofRules = accepted
+    .filter(({ rule, application }) => application !== undefined || !isAudited(rule))
+    .filter(
+      (entry) => !findings.some((one) => accepts(entry, one) && isFor(entry, one.application)),
+    )
+    // Only an upgrade shows whether the others of these are needed.
+    .filter(({ rule }) => isUpgrade || isAudited(rule) || !recurs(rule))
+    .filter((entry) => isUnused(entry, recurs(entry.rule)));
+  const ofGaps = acceptedUnexamined.filter((entry) =>
+    entry.from === undefined ? isUnused(entry, true) : !used.has(entry) && !isNarrowed,
+  );
+  return [...ofRules, ...ofGaps.map((entry) => ({ rule: 'not-examined', ...entry }))];
+}

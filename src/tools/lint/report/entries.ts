@@ -1,0 +1,54 @@
+// Writes the entries of the options file that accept what a report has found.
+import {
+  SOME_REASON,
+  type LintReport,
+  type WrittenApplication,
+  type WrittenFinding,
+} from './report.ts';
+
+const KEYS = ['rule', 'application', 'from', 'namespace', 'object', 'reason'] as const;
+
+type Entry = Partial<Record<(typeof KEYS)[number], string | undefined>>;
+
+/** YAML would read anything else as a number, a boolean or markup. */
+const isPlain = (text: string) =>
+  /^[a-z][\w./-]*$/i.test(text) && !/^(y|n|yes|no|on|off|true|false|null)$/i.test(text);
+
+/** A terminal would change or obey these characters, so they could not be copied. */
+const quoted = (text: string) =>
+  JSON.stringify(text).replaceAll(
+    /[\u007f-\u009f\u200b-\u200f\u2028-\u202e\u2066-\u2069\ufeff]/g,
+    (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
+
+/** `{ rule: pvc-deleted, object: pvc/cache, reason: WHY }`. */
+export function entryText(entry: Entry): string {
+  const members = KEYS.flatMap((key) => {
+    const value = entry[key];
+    return value === undefined ? [] : `${key}: ${isPlain(value) ? value : quoted(value)}`;
+  });
+  return `{ ${members.join(', ')} }`;
+}
+
+/** Adds to each open finding, and each application that was not examined, its narrowest entry. */
+export function withEntries(report: LintReport, optionsFile: string): LintReport {
+  const ofFinding = (finding: WrittenFinding): WrittenFinding => {
+    const { rule, application, namespace, object } = finding;
+    // An object with generateName has no name.
+    const named = /^[^/]+\/[^/]+$/.test(object) ? object : undefined;
+    const entry = { rule, application, namespace, object: named, reason: SOME_REASON };
+    return { ...finding, accept: entryText(entry) };
+  };
+  const ofApplication = (one: WrittenApplication): WrittenApplication => {
+    if (one.examined || one.accepted !== undefined) return one;
+    const { name: application, from } = one;
+    const accept = entryText({ rule: 'not-examined', application, from, reason: SOME_REASON });
+    return { ...one, accept };
+  };
+  return {
+    ...report,
+    findings: report.findings.map(ofFinding),
+    ...(report.applications && { applications: report.applications.map(ofApplication) }),
+    optionsFile,
+  };
+}

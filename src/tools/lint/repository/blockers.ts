@@ -1,0 +1,62 @@
+// An application only seems to be missing from a revision in which its declaration cannot be read.
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import { buildError } from '../render/application-source.ts';
+import { at, orElse } from './fields.ts';
+import { isManifestName, objectsIn } from './manifest-index.ts';
+import { nodesOf, type Deployment, type Node } from './node.ts';
+import type { Revision } from './revision.ts';
+import { sourceOf } from './sources/declarations.ts';
+
+interface Blocker {
+  readonly error: OrdinalError;
+  /** The file or the generator that stands for its applications. */
+  readonly node?: Node;
+}
+
+/** `node` is the application in the revision that has it, and `deployment` the other revision. */
+export function blockerOf(
+  node: Node,
+  deployment: Deployment,
+  changedFiles: readonly string[],
+): Blocker | undefined {
+  const { generator, declaration } = node.application;
+  const keys = [
+    `file ${node.root.file}`,
+    ...(generator ? [`${generator.kind}/${namespaceOf(generator)}/${nameOf(generator)}`] : []),
+  ];
+  const found = nodesOf(deployment).find(
+    ({ application, root }) =>
+      keys.includes(application.key) &&
+      root.variant === node.root.variant &&
+      (application.declaration ?? application.inputs[0]),
+  );
+  if (found?.result instanceof OrdinalError) return { error: found.result, node: found };
+  const written = generator ?? declaration;
+  const file = written && changedFiles.find((one) => hasGarbled(one, written, deployment.revision));
+  if (!written || file === undefined) return undefined;
+  const message = `${file} still seems to declare it, but not with a readable kind ${written.kind} and apiVersion ${written.apiVersion}; look for a typo or an invisible character`;
+  return { error: buildError(message) };
+}
+
+/** Whether a document has the name and the fields of the declaration, but declares nothing. */
+function hasGarbled(file: string, declaration: KubernetesObject, { index }: Revision): boolean {
+  const source = sourceOf(declaration);
+  // A template cannot be parsed, and may switch its declaration off.
+  if (!source || !isManifestName(file) || /(^|\/)templates\//.test(file)) return false;
+  const text = index.textOf(file);
+  if (!text.includes(nameOf(declaration))) return false;
+  return text.split(/^---(?=\s|$)/m).some((document) => {
+    const words = new Set(document.replaceAll(/(^|\s)#.*/gm, '').match(/[\w.-]+/g));
+    const isAlike =
+      [nameOf(declaration), 'metadata', 'spec'].every((word) => words.has(word)) &&
+      source.fields.some((field) => words.has(field)) &&
+      (words.has(source.kind) || words.has(source.group));
+    if (!isAlike) return false;
+    const [object] = orElse(() => objectsIn(document, file), []);
+    // A kustomization or a values file may have a declaration further inside.
+    if (!object) return /^(?:\{.*)?"?spec"?:/m.test(document);
+    const hasFields = source.fields.some((field) => at(object, 'spec', field));
+    return !sourceOf(object) && hasFields && nameOf(object) === nameOf(declaration);
+  });
+}

@@ -1,0 +1,96 @@
+// The repair of a base that cannot be built is compared with what the cluster still runs.
+import { expect, test } from 'vitest';
+import {
+  argo,
+  chartAt,
+  fluxFolder,
+  helmRelease,
+  OWN_URL,
+  pvc,
+  repositoryWorkshop,
+  type Contents,
+} from './repositories.fixture.ts';
+
+const listing = (...resources: string[]) => ({ 'wiki/kustomization.yaml': { resources } });
+const parent = (...more: string[]) => ({
+  'cluster/kustomization.yaml': { resources: ['root.yaml', 'apps.yaml', ...more] },
+});
+const FLUX = {
+  ...parent(),
+  'cluster/root.yaml': fluxFolder('flux-system', './cluster'),
+  'cluster/apps.yaml': [fluxFolder('wiki', './wiki'), fluxFolder('db', './db')],
+  ...listing('pvc.yaml'),
+  'wiki/pvc.yaml': pvc('wiki'),
+  'db/pvc.yaml': pvc('db'),
+};
+const APPLICATION = argo('wiki', { source: { repoURL: OWN_URL, path: 'wiki' } });
+const ARGO = { 'argo/wiki.yaml': APPLICATION, 'wiki/pvc.yaml': pvc('wiki') };
+const SMALLER = { 'wiki/pvc.yaml': pvc('wiki', '1Gi') };
+const RELEASE = { ...chartAt('chart'), 'apps/wiki.yaml': helmRelease('wiki') };
+
+const BREAKS: [string, intact: Contents, broken: Contents, shrinking?: Contents][] = [
+  ['a missing file', FLUX, listing('pvc.yaml', 'forgotten.yaml')],
+  ['a parent', FLUX, parent('forgotten.yaml')],
+  ['an invalid object', FLUX, { 'wiki/pvc.yaml': pvc('wiki', 'much') }],
+  ['a syntax error', ARGO, { 'argo/wiki.yaml': `${JSON.stringify(APPLICATION)}]` }],
+  ['a mistyped kind', ARGO, { 'argo/wiki.yaml': { ...APPLICATION, kind: 'Aplication' } }],
+  [
+    'a template',
+    RELEASE,
+    { 'chart/templates/pvc.yaml': '{{ fail "no" }}' },
+    { 'apps/wiki.yaml': helmRelease('wiki', { values: { size: '1Gi' } }) },
+  ],
+];
+
+test.for(BREAKS)('the repair of %s passes unless it is dangerous', async (row, context) => {
+  const [, intact, broken, shrinking = SMALLER] = row;
+  const { commit, edit, lint } = repositoryWorkshop(context, intact);
+  commit(broken);
+  commit({ 'README.md': 'Another commit follows.' });
+  edit(intact);
+  expect(await lint()).toMatchObject({ errors: [], reasons: [] });
+  edit(shrinking);
+  expect((await lint()).errors).toEqual([expect.stringMatching(/^upgrade-rejected \w+\/wiki$/)]);
+});
+
+test('what was merged while an application was broken counts only for that one', async (context) => {
+  const { commit, edit, lint } = repositoryWorkshop(context, FLUX);
+  commit(listing('pvc.yaml', 'forgotten.yaml'));
+  commit({ ...SMALLER, 'db/pvc.yaml': pvc('db', '1Gi') });
+  edit({ ...listing('pvc.yaml'), 'db/pvc.yaml': pvc('db', '2Gi') });
+  expect(await lint()).toMatchObject({ errors: ['upgrade-rejected default/wiki'], reasons: [] });
+});
+
+test('the children of a broken parent were still deployed from their own files', async (context) => {
+  const { commit, edit, lint } = repositoryWorkshop(context, FLUX);
+  commit(parent('forgotten.yaml'));
+  commit({ 'db/more.yaml': pvc('more'), ...SMALLER });
+  edit({ ...parent(), 'db/more.yaml': null });
+  expect(await lint()).toMatchObject({ errors: ['pvc-deleted default/more'], reasons: [] });
+});
+
+test('a parent and a child may be repaired together', async (context) => {
+  const { commit, edit, lint } = repositoryWorkshop(context, FLUX);
+  commit({ ...parent('forgotten.yaml'), ...listing('forgotten.yaml') });
+  edit({ ...FLUX, ...SMALLER });
+  expect(await lint()).toMatchObject({ errors: ['upgrade-rejected default/wiki'], reasons: [] });
+});
+
+test('an application that was never built is new, and a removed one loses its PVC', async (context) => {
+  const onlyDb = { 'cluster/apps.yaml': fluxFolder('db', './db') };
+  const { commit, edit, lint } = repositoryWorkshop(context, { ...FLUX, ...onlyDb });
+  commit({ ...FLUX, ...listing('forgotten.yaml') });
+  edit({ ...FLUX, ...SMALLER });
+  expect(await lint()).toMatchObject({ errors: [], reasons: [] });
+  commit();
+  commit(listing('forgotten.yaml'));
+  edit({ ...onlyDb, wiki: null });
+  expect(await lint()).toMatchObject({ errors: ['pvc-deleted default/wiki'], reasons: [] });
+});
+
+test('a base that only lint cannot render was deployed, so no older commit stands in', async (context) => {
+  const { commit, edit, lint } = repositoryWorkshop(context, ARGO);
+  commit({ 'wiki/more.jsonnet': '{}' });
+  edit({ 'wiki/more.jsonnet': null });
+  expect((await lint()).reasons).toEqual([expect.stringContaining('In the base revision')]);
+});

@@ -1,0 +1,143 @@
+// An application that the base cannot build still runs as it was in an earlier commit, so its
+// repair is compared with that. All other applications are still compared with the base.
+import { repairedIn } from '../plan/repository/pairs.ts';
+import type { RenderedApplication, Revisions } from '../plan/repository/rendered-application.ts';
+import { findAffected } from './find-affected.ts';
+import { findDeployment } from './find-roots.ts';
+import { isWithin } from './git/file-tree.ts';
+import { historyOf } from './git/read-history.ts';
+import { changedPaths, commitEntries, storedTree } from './git/read-trees.ts';
+import type { Git } from './git/run-git.ts';
+import { ancestorsOf, type Node } from './node.ts';
+import { SIDES, sidesOf, type Deployments, type Pair } from './pair-applications.ts';
+import { pathsOf, referredPaths } from './places.ts';
+import { renderRevisions } from './render-revisions.ts';
+import { revisionsOf, type Clone } from './revision.ts';
+
+export interface Past {
+  /** The base. */
+  readonly commit: string;
+  readonly git: Git;
+  readonly clone: Clone;
+}
+
+interface Comparison {
+  readonly revisions: Revisions;
+  readonly pairs: readonly Pair[];
+  readonly deployments: Deployments;
+  readonly changedFiles: readonly string[];
+}
+
+/** An application that the change repairs. */
+interface Repair {
+  readonly id: string;
+  /** Its own files. */
+  readonly paths: ReadonlySet<string>;
+  /** Those of the applications that it declares, whose tool has kept deploying them. */
+  readonly pathsBelow: readonly string[];
+}
+
+/** Each takes as long as a run of `lint`. Only commits that touch the application are tried. */
+const ATTEMPTS_MAX = 10;
+
+export async function withLastBuilds(first: Comparison, past: Past): Promise<Revisions> {
+  let { revisions } = first;
+  let repairs = repairsIn(first);
+  let history = repairs.length > 0 ? await historyOf(past.commit, past.git) : [];
+  for (let attempt = 0; attempt < ATTEMPTS_MAX && repairs.length > 0; attempt++) {
+    // The repair itself usually touches the cause, wherever that is.
+    const watched = new Set([...first.changedFiles, ...repairs.flatMap(({ paths }) => [...paths])]);
+    const index = history.findIndex(({ files }) => files.some((file) => watched.has(file)));
+    const commit = history[index]?.parent;
+    if (commit === undefined) break;
+    const earlier = await compareWith(commit, repairs, { ...past, first });
+    const stillBroken = repairsIn(earlier);
+    const open = repairs.filter(({ id }) => stillBroken.some((one) => one.id === id));
+    const built = new Set(repairs.filter((one) => !open.includes(one)).map(({ id }) => id));
+    revisions = replaced(revisions, earlier.revisions, { ids: built, commit });
+    // A parent that is built again may show a child that is broken too.
+    const left = new Set(repairedIn(revisions));
+    const children = stillBroken.filter(
+      ({ id }) => left.has(id) && !repairs.some((one) => one.id === id),
+    );
+    repairs = [...open, ...children];
+    history = history.slice(children.length > 0 ? index : index + 1);
+  }
+  return revisions;
+}
+
+function repairsIn({ revisions, pairs, deployments }: Comparison): Repair[] {
+  const ids = new Set(repairedIn(revisions));
+  const pathsIn = (pair: Pair) =>
+    SIDES.flatMap((side) => {
+      const [node, revision] = [pair[side], deployments[side]?.revision];
+      return node && revision ? [...pathsOf(node, revision), ...referredPaths(node, revision)] : [];
+    });
+  return pairs
+    .filter(({ id }) => ids.has(id))
+    .map((pair) => ({
+      id: pair.id,
+      paths: new Set(pathsIn(pair)),
+      pathsBelow: pairs
+        .flatMap(sidesOf)
+        .filter((node) => isBelow(node, [pair]))
+        .flatMap(({ application: { inputs, folders = [] } }) => [...inputs, ...folders]),
+    }));
+}
+
+const isBelow = (node: Node, pairs: readonly Pair[]) =>
+  ancestorsOf(node).some((one) => pairs.some((pair) => sidesOf(pair).includes(one)));
+
+async function compareWith(
+  commit: string,
+  repairs: readonly Repair[],
+  { first, git, clone, commit: base }: Past & { readonly first: Comparison },
+): Promise<Comparison> {
+  const { tree, workspace } = first.deployments.current.revision;
+  const below = [...new Set(repairs.flatMap(({ pathsBelow }) => pathsBelow))];
+  const isOfBase = (path: string) =>
+    !repairs.some(({ paths }) => paths.has(path)) && below.some((one) => isWithin(path, one));
+  const [old, recent] = await Promise.all([commitEntries(commit, git), commitEntries(base, git)]);
+  const entries = new Map([
+    ...[...old].filter(([path]) => !isOfBase(path)),
+    ...[...recent].filter(([path]) => isOfBase(path)),
+  ]);
+  const deployed = storedTree(entries, git, tree);
+  const [current = first.deployments.current, previous] = await Promise.all(
+    revisionsOf([tree, deployed], clone, workspace).map(findDeployment),
+  );
+  const [deployments, changedFiles] = [{ previous, current }, changedPaths(deployed, tree)];
+  const { pairs, changed } = await findAffected(deployments, changedFiles);
+  const own = pairs.filter((pair) => repairs.some(({ id }) => id === pair.id));
+  const isOwn = (pair: Pair) => sidesOf(pair).some((node) => isBelow(node, own));
+  const chosen = [...new Set([...own, ...[...changed].filter(isOwn)])];
+  const choice = { pairs, chosen, context: [], changedFiles };
+  const revisions = await renderRevisions(choice, deployments);
+  return { revisions, pairs, deployments, changedFiles };
+}
+
+/** Takes the applications with the `ids`, and those that they declare, from `earlier`. */
+function replaced(
+  revisions: Revisions,
+  earlier: Revisions,
+  { ids, commit }: { readonly ids: ReadonlySet<string>; readonly commit: string },
+): Revisions {
+  const listed = ({ previous = [], current }: Revisions) => [...previous, ...current];
+  const known = new Set(listed(earlier).map(({ id }) => id));
+  const all = [...listed(revisions), ...listed(earlier)];
+  // One that is not rendered there either has another name, or has never been deployed.
+  const isLost = (id: string) => !known.has(id) && revisions.current.some((one) => one.id === id);
+  const family = new Set([...ids].filter((id) => !isLost(id)));
+  for (const id of family) for (const one of all) if (one.parent === id) family.add(one.id);
+  const present = new Set(listed(revisions).map(({ id }) => id));
+  const merge = (own: readonly RenderedApplication[], other: readonly RenderedApplication[]) => [
+    ...own.filter(({ id }) => !family.has(id)),
+    ...other
+      .filter(({ id, isContext }) => family.has(id) || (isContext && !present.has(id)))
+      .map((one) => (ids.has(one.id) ? { ...one, comparedWith: commit } : one)),
+  ];
+  return {
+    previous: merge(revisions.previous ?? [], earlier.previous ?? []),
+    current: merge(revisions.current, earlier.current),
+  };
+}
