@@ -11,6 +11,7 @@ import {
 import { doubtsPrevious, withoutCommands } from './doubts.ts';
 import { identityOf } from './object-names.ts';
 import { TRAITS } from './rule-traits.ts';
+import { backupRenamed } from './rules/backup-renamed.ts';
 import { budgetsOverlap } from './rules/budgets-overlap.ts';
 import { crdDeleted } from './rules/crd-deleted.ts';
 import { dataLeftBehind } from './rules/data-left-behind.ts';
@@ -55,6 +56,7 @@ const IMPLEMENTATIONS: Record<RuleName, Rule> = {
   'operator-storage': operatorStorage,
   'name-too-long': nameTooLong,
   'secret-regenerated': secretRegenerated,
+  'backup-renamed': backupRenamed,
   'value-ignored': valueIgnored,
   'pvc-deleted-on-rollback': pvcDeletedOnRollback,
   'secret-needs-lookup': secretNeedsLookup,

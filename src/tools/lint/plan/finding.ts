@@ -20,6 +20,8 @@ export const RULES = {
   'operator-storage': "A database's operator rejects or ignores a change of its storage.",
   'name-too-long': 'The name of a set is too long for the labels of its pods.',
   'secret-regenerated': 'A password or key on which stored data depends changes.',
+  'backup-renamed':
+    'The backups of a PVC continue under another name, apart from the earlier ones.',
   'value-ignored':
     'Only one of the two charts reads a given value, or values change that cannot be read.',
   'pvc-deleted-on-rollback':

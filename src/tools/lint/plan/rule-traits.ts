@@ -39,6 +39,7 @@ export const TRAITS: Readonly<Record<RuleName, Traits>> = {
   'files-deleted': PLAIN,
   'members-removed': { ...PLAIN, fields: /replicas|instances|members|size/i },
   'operator-storage': { ...PLAIN, fields: /storage|volume|persistence/i },
+  'backup-renamed': PLAIN,
   'value-ignored': PLAIN,
   'pvc-deleted-on-rollback': PLAIN,
   'secret-needs-lookup': { ...PLAIN, isCommon: true },
