@@ -22,7 +22,7 @@ const DEPTH_MAX = 16;
 /** The largest installations have a few thousand. */
 const APPLICATIONS_MAX = 50_000;
 /** A chart of Applications may use itself for a second level. More levels multiply quickly. */
-const SELF_DECLARED_MAX = 30;
+const SELF_DECLARED_MAX = 100;
 /** Each run of Helm takes up to 200 MB for a large chart. */
 const PARALLEL_MAX = 8;
 
@@ -114,12 +114,15 @@ export async function expand(nodes: readonly Node[], deployment: Deployment): Pr
   await inParallel(open, (node) => node.render());
   const children: Node[] = [];
   for (const parent of open) {
-    if (parent.root.nodes.size > APPLICATIONS_MAX) break;
     const position = { root: parent.root, parent };
     const declarations = hasFailed(parent)
       ? await assumedDeclarations(parent, revision)
       : objectsOf(parent).filter(isDeclaration).map(inItsNamespace);
     for (const declaration of declarations) {
+      if (parent.root.nodes.size > APPLICATIONS_MAX) {
+        parent.result = inputError(`it leads to more than ${APPLICATIONS_MAX} applications`);
+        break;
+      }
       for (const application of await applicationsOf(declaration, position, deployment)) {
         children.push(...[addNode(application, position, deployment) ?? []].flat());
       }
@@ -132,29 +135,22 @@ export async function expand(nodes: readonly Node[], deployment: Deployment): Pr
   );
 }
 
-/** An application that declares too many others fails, and these are dropped. */
+/** An application that multiplies itself fails, and all that it has declared is dropped. */
 function stopGrowth({ nodes }: Root): void {
   const below = new Map<Node, Node[]>();
   for (const node of nodes.values()) {
     for (const ancestor of ancestorsOf(node)) cached(below, ancestor, () => []).push(node);
   }
   for (const [top, all] of below) {
-    const problem = excessOf(top, all, nodes.size);
-    if (problem === undefined || !nodes.has(top.key)) continue;
-    top.result = inputError(problem);
+    const [path] = top.application.inputs;
+    const isCopy = ({ application }: Node) => path !== undefined && application.inputs[0] === path;
+    const further = all.filter((one) => isCopy(one) && ancestorsOf(one).filter(isCopy).length > 1);
+    if (further.length <= SELF_DECLARED_MAX || !nodes.has(top.key)) continue;
+    top.result = inputError(
+      `it declares copies of itself, which declare more than ${SELF_DECLARED_MAX} further copies`,
+    );
     for (const { key } of all) nodes.delete(key);
   }
-}
-
-function excessOf(top: Node, below: readonly Node[], total: number): string | undefined {
-  if (total > APPLICATIONS_MAX && !top.parent)
-    return `it leads to more than ${APPLICATIONS_MAX} applications`;
-  const [path] = top.application.inputs;
-  const isCopy = ({ application }: Node) => path !== undefined && application.inputs[0] === path;
-  const repeated = below.filter((one) => isCopy(one) && ancestorsOf(one).filter(isCopy).length > 1);
-  return repeated.length > SELF_DECLARED_MAX
-    ? `it declares copies of itself, which declare more than ${SELF_DECLARED_MAX} further copies`
-    : undefined;
 }
 
 /** Of a parent that cannot be rendered. A partial render may still patch them. */

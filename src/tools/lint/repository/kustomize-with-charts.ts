@@ -62,6 +62,7 @@ function diskTree(root: string): FileTree {
     realPath,
     isFile,
     isFolder,
+    submoduleOf: () => undefined,
     list,
     filesUnder,
     missing,

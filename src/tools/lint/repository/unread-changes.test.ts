@@ -73,7 +73,7 @@ test('a chart that declares copies of itself is stopped', async (context) => {
   const { lint } = repositoryWorkshop(context, {
     'root.yaml': folder('chart'),
     'chart/Chart.yaml': { apiVersion: 'v2', name: 'apps', version: '1.0.0' },
-    'chart/templates/apps.yaml': `{{ range until 6 }}\n---\napiVersion: ${copy.apiVersion}\nkind: Application\nmetadata: ${JSON.stringify(copy.metadata)}\nspec: ${JSON.stringify(copy.spec)}\n{{ end }}`,
+    'chart/templates/apps.yaml': `{{ range until 11 }}\n---\napiVersion: ${copy.apiVersion}\nkind: Application\nmetadata: ${JSON.stringify(copy.metadata)}\nspec: ${JSON.stringify(copy.spec)}\n{{ end }}`,
   });
   expect((await lint()).reasons).toEqual([expect.stringContaining('declares copies of itself')]);
 });
