@@ -31,16 +31,16 @@ export async function findDeployment(revision: Revision): Promise<Deployment> {
   const first = await searchRoots(revision, new Set());
   // A patch or a replacement may set the path of an application, which then only a render shows.
   const order = new Map(first.roots.map((root, index) => [root, index]));
-  const isDeployed = ({ file }: Root, index: number) =>
-    first.readers
-      .get(file)
-      ?.some(({ application, root }) => application.declaration && (order.get(root) ?? 0) > index);
-  const deployed = new Set(first.roots.filter(isDeployed).map(({ file }) => file));
-  return deployed.size === 0 ? first : await searchRoots(revision, deployed);
+  const late = first.roots.flatMap(({ file }, index) =>
+    (first.readers.get(file) ?? [])
+      .filter(({ application, root }) => application.declaration && (order.get(root) ?? 0) > index)
+      .map(({ root }) => root.file),
+  );
+  return late.length === 0 ? first : await searchRoots(revision, new Set(late));
 }
 
-/** The files in `last` become roots only if no other candidate leads to them. */
-async function searchRoots(revision: Revision, last: ReadonlySet<string>): Promise<Deployment> {
+/** The files in `leading` are opened before the others. */
+async function searchRoots(revision: Revision, leading: ReadonlySet<string>): Promise<Deployment> {
   const deployment: Deployment = { revision, roots: [], readers: new Map() };
   const files = [...revision.tree.entries.keys()].filter((file) => !file.startsWith('.github/'));
   const candidates = new Map<string, Candidate>();
@@ -53,7 +53,7 @@ async function searchRoots(revision: Revision, last: ReadonlySet<string>): Promi
   }
   const coverage = coverageOf(candidates, deployment);
   const openAll = async (isWanted: (file: string) => boolean) => {
-    const rank = ({ file }: Candidate) => Number(last.has(file));
+    const rank = ({ file }: Candidate) => Number(!leading.has(file));
     for (const candidate of byReach(candidates, revision).sort((a, b) => rank(a) - rank(b))) {
       if (isWanted(candidate.file))
         await coverage.open(candidate, { isWeak: candidate.isDeclared });

@@ -75,7 +75,11 @@ async function partsOf(pair: Pair, error: OrdinalError, revision: Revision): Pro
   const part = async (node: Pair['current']) =>
     await node?.application.renderAgain?.({ isPartial: true }).then(
       ({ objects }): Rendered => ({ objects, gap }),
-      (cause: unknown) => failed(asFailure(cause, revision), revision),
+      (cause: unknown) => {
+        const failure = failed(asFailure(cause, revision), revision);
+        // A patch may be for an object of the chart that is left out.
+        return failure.failure?.includes('patch') ? { ...failure, cannotBeBuilt: false } : failure;
+      },
     );
   const [previous, current] = await Promise.all([part(pair.previous), part(pair.current)]);
   return { previous, current };
