@@ -1,4 +1,5 @@
 // Judges the rendered applications of a GitOps repository, and makes a report of the result.
+import { createHash } from 'node:crypto';
 import { namespaceOf } from '../../core/api/meta/object.ts';
 import { builtInRules } from './lint-objects.ts';
 import { totalOf } from './plan/examined.ts';
@@ -20,7 +21,6 @@ import {
   type WrittenApplication,
   type WrittenFinding,
 } from './report/report.ts';
-import { digestOf, jsonText } from './repository/fields.ts';
 
 export function lintApplications(revisions: Revisions, options: AcceptOptions = {}): LintReport {
   const { accepted = [] } = options;
@@ -59,7 +59,8 @@ export function lintApplications(revisions: Revisions, options: AcceptOptions = 
 /** It stays the same while other pull requests are merged, and differs once this one is. */
 function versionOf(id: string, { previous = [] }: Revisions): string {
   const old = previous.find((one) => one.id === id);
-  return digestOf(jsonText([id, old?.parent, old?.targets?.(), old?.files?.()])).slice(0, 12);
+  const version = JSON.stringify([id, old?.parent, old?.targets?.(), old?.files?.()]);
+  return createHash('sha256').update(version).digest('hex').slice(0, 12);
 }
 
 const MAY_LOSE_DATA = 'The change may uninstall it or delete its data.';
