@@ -23,7 +23,9 @@ test('Flux deploys a mark in a chart only with a new version, or with the strate
     'chart/templates/pvc.yaml': { ...pvc('db'), metadata: { name: 'db', annotations } },
   };
   edit({ 'chart/values.yaml': 'size: 6Gi' });
-  expect(await lint()).toMatchObject({ errors: [], warnings: ['upgrade-rejected shop/db'] });
+  // The second is about the growth of a PVC in the default class.
+  const warnings = ['upgrade-rejected shop/db', 'upgrade-rejected shop/db'];
+  expect(await lint()).toMatchObject({ errors: [], warnings });
   edit(kept);
   expect((await lint()).errors).toEqual(['upgrade-rejected shop/db']);
   edit({ ...chartAt('chart', { version: '1.0.1' }), ...kept });
