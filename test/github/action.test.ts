@@ -28,6 +28,7 @@ metadata: { name: data }
 spec:
   accessModes: [ReadWriteOnce]
   resources: { requests: { storage: ${size} } }
+  storageClassName: fast
 `;
 
 async function pullRequest(context: TestContext) {
