@@ -21,6 +21,14 @@ const LONG_ALONE = [
   'test/fuzz/fuzz.test.ts',
 ];
 
+/** They are slow, and seldom affected by a change. Of CI's runs, only the full one has them. */
+const NIGHTLY = [
+  'test/e2e/{container,controller-image,images,image-command,install,operator-new}.test.ts',
+  'test/e2e/{cassandra,postgresql,link,several-clusters,egress,fencing,ui,ui-access,learn}.test.ts',
+  'test/e2e/kubectl-{create,streams,versions,workloads}.test.ts',
+  'test/{exhaustive/exhaustive,integrations/cluster}.test.ts',
+];
+
 /** They start pods, or create namespaces, mounts and devices as pods do. */
 const WITH_PODS = [
   'src/cluster/node/image/store/{crash,random-layers}.test.ts',
@@ -88,9 +96,10 @@ export default defineConfig({
       project(
         'long',
         ['test/*/**/*.test.ts', ...WITH_PODS],
-        [...MAIN_PATHS, ...LONG_ALONE, ...OWN_COMMAND],
+        [...MAIN_PATHS, ...LONG_ALONE, ...NIGHTLY, ...OWN_COMMAND],
       ),
       project('long alone', LONG_ALONE, [], true),
+      project('long nightly', NIGHTLY),
     ],
   },
 });
