@@ -156,10 +156,13 @@ export async function resticPod(namespace, { claim, prefix, script }) {
 
 /** Polling would take processor time from what is measured. */
 async function watchPods(selection) {
-  const all = new Map();
+  const { items, metadata } = await client.resource(pods).list(selection);
+  const all = new Map(items.map((pod) => [pod.metadata.name, pod]));
   let check = () => {};
-  const stream = await client.resource(pods).watch(selection, {
+  const fromList = { ...selection, resourceVersion: metadata.resourceVersion };
+  const stream = await client.resource(pods).watch(fromList, {
     event({ type, object }) {
+      if (type === 'ERROR') throw new Error(object.message);
       if (type === 'DELETED') all.delete(object.metadata.name);
       else all.set(object.metadata.name, object);
       check();
