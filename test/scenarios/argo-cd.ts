@@ -163,7 +163,6 @@ async function recoverPinned(
 export const argoCdScenario: Scenario = {
   name: 'argo-cd',
   alsoWithRestic: true,
-  withoutController: true,
   profiles: ['hardened'],
   runsAlone: true,
   needsRealCluster: true,
