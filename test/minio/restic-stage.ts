@@ -71,7 +71,8 @@ export class ResticStage {
       const local = (text: string) =>
         text
           .replaceAll('/volumes/0', this.volume)
-          .replace('/tmp/ordinal-restic-', `${this.root}/cache-`);
+          .replace('/tmp/ordinal-restic-', `${this.root}/cache-`)
+          .replaceAll('/tmp/ordinal-gate-', `${this.root}/gate-`);
       const stdin =
         typeof streams.stdin === 'string' ? Buffer.from(local(streams.stdin)) : undefined;
       const shell = localShell({ ...(this.uid && { uid: this.uid }) });

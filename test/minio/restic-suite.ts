@@ -96,12 +96,32 @@ for line in sys.stdin: page[:1] = line[:1].encode(); print(flush=True)`;
       const before = changed();
       await write('2');
       expect(changed()).toBe(before);
-      await volumes.prepare!(shell, { claims }, work);
-      await volumes.write(shell, { claims, isStopped: true }, work);
+      await volumes.stopAndWrite!(shell, { claims, stop: async () => true }, work);
     },
   });
   expect(stage.restic('/volumes-shop', ['dump', 'latest', '/new\nline']).stdout).toBe('2');
   expect(snapshotsIn(stage)).toHaveLength(1);
+});
+
+test('restic locks its repository before the stop, and reads only after it', async () => {
+  const stage = newStage();
+  const { shell, work } = stage;
+  const locks = () => stage.restic('/volumes-shop', ['list', 'locks', '--no-lock']).stdout;
+  const backUpAround = (script: string) => {
+    const stop = async () => {
+      await until('restic has its lock', () => locks() !== '');
+      stage.sh(script);
+      return true;
+    };
+    return stage.backUp({
+      copy: ({ volumes }, claims) => volumes.stopAndWrite!(shell, { claims, stop }, work),
+    });
+  };
+  stage.sh('echo running >file');
+  await backUpAround('echo stopped >file');
+  expect(stage.restic('/volumes-shop', ['dump', 'latest', '/file']).stdout).toBe('stopped\n');
+  await expect(backUpAround('echo refused >&2; false')).rejects.toThrow('refused');
+  expect([snapshotsIn(stage).length, locks()]).toEqual([1, '']);
 });
 
 test('what a helper pod gets reaches no other backup, and is in no argument', async () => {

@@ -49,21 +49,25 @@ export async function copyStopped(
 ): Promise<void> {
   const { claims, output } = copying;
   const reader = readerOf(cluster, copying);
-  const read = async (shell: Shell) => {
-    const isStopped = !(await warnOfWriters(cluster, copying, work));
-    await output.volumes.write(shell, { claims, isStopped }, work);
-    await stoppable.checkStillStopped();
+  const stop = async () => {
+    await stoppable.stop();
+    return !(await warnOfWriters(cluster, copying, work));
   };
   // Such a volume can be mounted only after the member has stopped, by a second helper.
   const isExclusive = claims.some(isForOnePod);
   const blocker = { ...reader, blocks: stoppable.blocks, ...(isExclusive && { volumes: [] }) };
+  const stopAndWrite = async (helper: Shell) => {
+    if (output.volumes.stopAndWrite && !isExclusive)
+      return await output.volumes.stopAndWrite(helper, { claims, stop }, work);
+    const isStopped = await stop();
+    const write = (shell: Shell) => output.volumes.write(shell, { claims, isStopped }, work);
+    await (isExclusive ? withHelper(cluster, { request: reader, work }, write) : write(helper));
+  };
   const copy = async () => {
     await withHelper(cluster, { request: blocker, work }, async (helper) => {
       await output.volumes.check(helper, claims, work);
-      if (!isExclusive) await output.volumes.prepare?.(helper, { claims }, work);
-      await stoppable.stop();
-      if (isExclusive) await withHelper(cluster, { request: reader, work }, read);
-      else await read(helper);
+      await stopAndWrite(helper);
+      await stoppable.checkStillStopped();
       await helper.end();
       await stoppable.wake();
     });

@@ -25,6 +25,12 @@ export interface MountedClaims {
   readonly ignoresExclusions?: boolean;
 }
 
+export interface StoppableClaims {
+  readonly claims: Claims;
+  /** Stops the member. Returns false if another pod still uses the volumes. */
+  readonly stop: () => Promise<boolean>;
+}
+
 /** Puts volumes into one new backup. */
 export interface VolumeWriter {
   readonly helper: HelperNeeds;
@@ -32,10 +38,10 @@ export interface VolumeWriter {
   check(shell: Shell, claims: Claims, work: Work): Promise<void>;
   /** Copies volumes that are in use, so that `write` has less to do. That is no backup yet. */
   copyAhead?(shell: Shell, mounted: MountedClaims, work: Work): Promise<void>;
-  /** Does the part of `write` that does not need the member to be stopped. */
-  prepare?(shell: Shell, mounted: MountedClaims, work: Work): Promise<void>;
   /** A volume that fails leaves nothing in the backup. */
   write(shell: Shell, mounted: MountedClaims, work: Work): Promise<void>;
+  /** As `write`, but it first does all that does not need the member to be stopped. */
+  stopAndWrite?(shell: Shell, stopping: StoppableClaims, work: Work): Promise<void>;
   discard(claims: Claims): Promise<void>;
   /** Returns what the description has to record. */
   complete(): Promise<Partial<BackupInfo>>;

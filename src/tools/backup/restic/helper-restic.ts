@@ -7,6 +7,7 @@ import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
 import { outputOf, type HelperNeeds, type Shell } from '../../../core/volume-copy/helper-job.ts';
 import { timeoutOf, type Work } from '../../../core/volume-copy/work.ts';
 import { OWN_ACCESS, RESTIC_IMAGE, RESTIC_LABELS } from '../plan/restic-names.ts';
+import { gatedScript } from './gate.ts';
 import { FILE_VARIABLES, helperVariables } from './helper-variables.ts';
 import type { Access, Variables } from './helper-variables.ts';
 import { checkVersion, complaintsOf, EXIT, lineReader, messageOf } from './outcome.ts';
@@ -40,6 +41,8 @@ export interface HelperCall {
   readonly seconds?: number;
   /** For the progress that is reported. */
   readonly what?: string;
+  /** See `behindGate`. */
+  readonly gate?: string | undefined;
 }
 
 export type HelperRestic = (words: readonly string[], call?: HelperCall) => Promise<ExecOutcome>;
@@ -59,10 +62,11 @@ function resticScript(variables: Variables, words: readonly string[], call: Help
   });
   const limit = call.seconds ? `timeout ${call.seconds} ` : '';
   const output = call.outputTo ? ` >${call.outputTo}` : '';
+  const command = `${limit}restic --json ${words.map(shellQuote).join(' ')} 2>"$errors"${output}`;
   return `${settings.join('\n')}
 export RESTIC_CACHE_DIR=/tmp/ordinal-restic-$(id -u) RESTIC_PROGRESS_FPS=0.5 GOMAXPROCS=2 GOMEMLIMIT=${HEAP_LIMIT}
 cd ${call.directory ?? '/'} && errors=$(mktemp) || exit
-${limit}restic --json ${words.map(shellQuote).join(' ')} 2>"$errors"${output}
+${call.gate ? gatedScript(call.gate, command) : command}
 code=$?; tail -n 20 "$errors" >&2; rm "$errors"; exit $code`;
 }
 

@@ -12,11 +12,12 @@ import { timeoutOf, type Work } from '../../../core/volume-copy/work.ts';
 import { RESTIC_FORMAT, sha256 } from '../format/backup-format.ts';
 import { isSnapshot, namespaceOfSnapshot, RAW_FILE } from '../format/restic-snapshot.ts';
 import type { ResticSnapshot, Seconds } from '../format/restic-snapshot.ts';
-import type { MountedClaims, Tally, VolumeWriter } from '../format/volume-data.ts';
+import type { MountedClaims, StoppableClaims, Tally, VolumeWriter } from '../format/volume-data.ts';
 import { dataKindOf } from '../objects/claim-users.ts';
 import { excludedPaths } from '../objects/exclusions.ts';
+import { behindGate } from './gate.ts';
 import { connectHelper, helperNeeds, helperRestic, runScript } from './helper-restic.ts';
-import type { HelperRestic } from './helper-restic.ts';
+import type { HelperCall, HelperRestic } from './helper-restic.ts';
 import type { Variables } from './helper-variables.ts';
 import { derivedHost, tagsOf } from './leftovers.ts';
 import { complaintsOf, EXIT, listSnapshots, outlastingLocks } from './outcome.ts';
@@ -51,14 +52,19 @@ interface Preparation {
   readonly parent?: string | undefined;
 }
 
+interface Pass extends Preparation, Pick<MountedClaims, 'snapshotMs' | 'isStopped'> {
+  readonly volume: Volume;
+  /** Has to end before the first file is read. */
+  readonly stop?: StoppableClaims['stop'];
+}
+
 export class ResticWriter implements VolumeWriter {
   readonly helper: HelperNeeds;
   readonly #store: ResticStore;
   readonly #wanted: NewBackup;
   readonly #connections = new WeakMap<Shell, Promise<Variables>>();
-  /** These three are by `namespace/name`. */
+  /** These two are by `namespace/name`. */
   readonly #lastPasses = new Map<string, ResticSnapshot>();
-  readonly #prepared = new Map<string, Preparation & { readonly shell: Shell }>();
   readonly #written = new Map<string, ResticSnapshot>();
 
   constructor(store: ResticStore, wanted: NewBackup) {
@@ -72,24 +78,21 @@ export class ResticWriter implements VolumeWriter {
 
   async copyAhead(shell: Shell, mounted: MountedClaims, work: Work): Promise<void> {
     for (const volume of await this.#volumesOf(shell, mounted, work))
-      await this.#pass(volume, mounted, work);
-  }
-
-  async prepare(shell: Shell, mounted: MountedClaims, work: Work): Promise<void> {
-    for (const volume of await this.#volumesOf(shell, mounted, work))
-      this.#prepared.set(keyOf(volume.claim), { ...(await this.#prepare(volume, work)), shell });
+      await this.#pass({ ...mounted, volume, ...(await this.#prepare(volume, work)) }, work);
   }
 
   async write(shell: Shell, mounted: MountedClaims, work: Work): Promise<void> {
-    const { measures, written, gaps } = this.#wanted.tally;
-    for (const volume of await this.#volumesOf(shell, mounted, work)) {
-      const { snapshot, contents, unread } = await this.#pass(volume, mounted, work);
-      const { claim, bytes } = snapshot;
-      this.#written.set(claim, snapshot);
-      written.bytes += bytes;
-      measures.set(claim, { storedBytes: bytes, compression: 'restic', ...contents });
-      if (unread) gaps.set(claim, { what: `some files of PVC ${claim}`, reason: unread });
-    }
+    for (const volume of await this.#volumesOf(shell, mounted, work))
+      await this.#lastPass({ ...mounted, volume, ...(await this.#prepare(volume, work)) }, work);
+  }
+
+  async stopAndWrite(shell: Shell, { claims, stop }: StoppableClaims, work: Work): Promise<void> {
+    const passes: Pass[] = [];
+    for (const volume of await this.#volumesOf(shell, { claims }, work))
+      passes.push({ volume, ...(await this.#prepare(volume, work)) });
+    let stopping: Promise<boolean> | undefined;
+    for (const pass of passes)
+      await this.#lastPass({ ...pass, stop: () => (stopping ??= stop()) }, work);
   }
 
   async discard(claims: readonly PersistentVolumeClaim[]): Promise<void> {
@@ -166,21 +169,35 @@ export class ResticWriter implements VolumeWriter {
     return { survey, parent: (await listSnapshots(restic, [`--host=${host}`]))[0]?.id };
   }
 
-  async #pass(volume: Volume, { snapshotMs, isStopped }: MountedClaims, work: Work) {
+  async #lastPass(pass: Pass, work: Work): Promise<void> {
+    const { measures, written, gaps } = this.#wanted.tally;
+    const { snapshot, contents, unread } = await this.#pass(pass, work);
+    const { claim, bytes } = snapshot;
+    this.#written.set(claim, snapshot);
+    written.bytes += bytes;
+    measures.set(claim, { storedBytes: bytes, compression: 'restic', ...contents });
+    if (unread) gaps.set(claim, { what: `some files of PVC ${claim}`, reason: unread });
+  }
+
+  async #pass({ volume, survey, parent, snapshotMs, isStopped, stop }: Pass, work: Work) {
     const { shell, claim, path } = volume;
     const key = keyOf(claim);
-    const prepared = this.#prepared.get(key);
-    this.#prepared.delete(key);
-    const { survey, parent } =
-      prepared?.shell === shell ? prepared : await this.#prepare(volume, work);
     const clock = async (then = ':') => Number(await outputOf(shell, `date +%s && ${then}`));
     let from: number | undefined;
-    if (survey && snapshotMs !== undefined)
-      from = Math.floor(snapshotMs / 1000) - WRITEBACK_SECONDS;
-    // After the flush, the next write through `mmap` changes the times of its file.
-    else if (survey && !isStopped) from = (await clock(`sync -f ${path}`)) - TICK_SECONDS;
-    const waitMs = isStopped ? STOPPED_LOCK_MS_MAX : timeoutOf(work);
-    const { summary, unread } = await this.#backUp(volume, { parent, waitMs }, work);
+    const first = async () => {
+      const isInUse = !(stop ? await stop() : isStopped);
+      if (survey && snapshotMs !== undefined)
+        from = Math.floor(snapshotMs / 1000) - WRITEBACK_SECONDS;
+      // After the flush, the next write through `mmap` changes the times of its file.
+      else if (survey && isInUse) from = (await clock(`sync -f ${path}`)) - TICK_SECONDS;
+    };
+    const waitMs = isStopped || stop ? STOPPED_LOCK_MS_MAX : timeoutOf(work);
+    const backUp = (gate?: string) => this.#backUp(volume, { parent, waitMs, gate }, work);
+    // A raw volume has no exclusions to wait for.
+    const { summary, unread } =
+      stop && survey
+        ? await behindGate(shell, { backUp, first })
+        : await first().then(() => backUp());
     const doubt: Seconds | undefined =
       from === undefined ? undefined : [from, (await clock()) + TICK_SECONDS];
     const bytes = Number(summary['total_bytes_processed']);
@@ -206,7 +223,11 @@ export class ResticWriter implements VolumeWriter {
 
   async #backUp(
     { shell, restic, claim, path, excluded }: Volume,
-    { parent, waitMs }: { readonly parent: string | undefined; readonly waitMs: number },
+    {
+      parent,
+      waitMs,
+      gate,
+    }: Pick<Preparation, 'parent'> & Pick<HelperCall, 'gate'> & { readonly waitMs: number },
     work: Work,
   ) {
     const isRaw = dataKindOf(claim) === 'raw';
@@ -223,7 +244,7 @@ export class ResticWriter implements VolumeWriter {
       ...source,
     ];
     const runIn = (directory: string) =>
-      outlastingLocks((all) => restic(all, { what, directory }), { ...work, waitMs })(words);
+      outlastingLocks((all) => restic(all, { what, directory, gate }), { ...work, waitMs })(words);
     let outcome = await runIn(isRaw ? '/' : path);
     if (outcome.exitCode === 1 && !isRaw) {
       const standIn = (await outputOf(shell, standInScript(path, excluded))).trim();
