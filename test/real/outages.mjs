@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 // Stops the API server, the kubelet and MinIO for two minutes each, while backups and restores of
-// every kind are in the middle of a transfer: outages.mjs [apiserver|kubelet|bucket]...
+// every kind are in the middle of a transfer: outages.mjs [--restic] [apiserver|kubelet|bucket]...
 // It starts its own cluster, so it needs what cluster.sh needs, and minio (on the PATH, or MINIO).
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { pipeline } from 'node:stream';
 import { setTimeout as wait } from 'node:timers/promises';
-import { promisify } from 'node:util';
+import { parseArgs, promisify } from 'node:util';
 
 const OUTAGE_MS = 120_000;
 const COMMAND_MS_MAX = 900_000;
@@ -29,6 +29,10 @@ const CASES = [
   { name: 'verify', at: 0.6, verb: 'restore', flags: ['--verify', '--without-isolation'] },
 ];
 
+const { values: options, positionals } = parseArgs({
+  options: { restic: { type: 'boolean' } },
+  allowPositionals: true,
+});
 const home = mkdtempSync('/srv/outages-');
 const env = {
   PATH: process.env.PATH,
@@ -38,6 +42,7 @@ const env = {
   AWS_SECRET_ACCESS_KEY: 'testertester',
   AWS_REGION: 'us-east-1',
   AWS_EC2_METADATA_DISABLED: 'true',
+  RESTIC_PASSWORD: 'made-up',
   MINIO_ROOT_USER: 'tester',
   MINIO_ROOT_PASSWORD: 'testertester',
   MINIO_UPDATE: 'off',
@@ -78,7 +83,12 @@ const OUTAGES = {
     begin: () => cluster('stop-kubelet', 'node-1'),
     end: () => cluster('start-kubelet', 'node-1'),
   },
-  bucket: { message: /waiting .* the bucket/, begin: () => minio.kill('SIGKILL'), end: startMinio },
+  bucket: {
+    // restic repeats its requests without a message.
+    message: !options.restic && /waiting .* the bucket/,
+    begin: () => minio.kill('SIGKILL'),
+    end: startMinio,
+  },
 };
 
 /** Passes so many bytes to and from MinIO, and holds the rest until `released` resolves. */
@@ -99,10 +109,19 @@ async function startRelay(bytes, released) {
   return { port: await listen(server), holding };
 }
 
+async function storageOf(namespace, port) {
+  const url = `http://127.0.0.1:${port}`;
+  if (!options.restic) return [`s3://bucket/${namespace}`, { AWS_ENDPOINT_URL: url }];
+  const forwarded = (await cluster('forward', port)).stdout.trim().replace('https:', 'http:');
+  const [here, inPods] = [url, forwarded].map((one) => `restic:s3:${one}/bucket/${namespace}`);
+  return [here, { ORDINAL_RESTIC_IN_PODS: inPods }];
+}
+
 async function ordinal(namespace, [verb, ...flags], port = minioPort) {
+  const [location, variables] = await storageOf(namespace, port);
   const program = join(import.meta.dirname, '../../bin/ordinal.js');
-  const words = [program, verb, `s3://bucket/${namespace}`, 'sts/app', '-n', namespace, ...flags];
-  const own = { ...env, AWS_ENDPOINT_URL: `http://127.0.0.1:${port}` };
+  const words = [program, verb, location, 'sts/app', '-n', namespace, ...flags];
+  const own = { ...env, ...variables };
   const running = run(process.execPath, words, { env: own, signal, timeout: COMMAND_MS_MAX });
   createInterface(running.child.stderr).on('line', (line) => log(`${namespace}: ${line}`));
   return (await running).stderr;
@@ -149,12 +168,18 @@ async function prepare({ namespace, verb }) {
 
 async function play({ name, namespace, verb, flags, checksum }, { port, message }) {
   const check = name === 'verify' ? ['--run', `[ "$(${CHECKSUM})" = '${checksum}' ]`] : [];
-  assert.match(await ordinal(namespace, [verb, ...flags, ...check], port), message);
+  const printed = await ordinal(namespace, [verb, ...flags, ...check], port);
+  if (message) assert.match(printed, message);
   if (verb === 'backup') await ordinal(namespace, ['restore', '--new-name', 'copy']);
   const pod = verb === 'backup' || name === 'plain' ? 'copy-0' : 'app-0';
   if (name !== 'verify') assert.equal(await inPod(namespace, pod, CHECKSUM), checksum);
   log(`${namespace}: PASSED`);
   await kubectl(namespace, 'delete', 'namespace', namespace, '--wait=false');
+}
+
+function fail({ namespace }, reason) {
+  log(`${namespace}: FAILED: ${reason}`);
+  process.exitCode = 1;
 }
 
 async function playOutage(outage, batch) {
@@ -166,13 +191,14 @@ async function playOutage(outage, batch) {
   const checksums = await Promise.all(cases.map(prepare));
   const plays = cases.map(async (one, index) => {
     await play({ ...one, checksum: checksums[index] }, { ...relays[index], message }).catch(
-      (error) => {
-        log(`${one.namespace}: FAILED: ${error.message.split('\n')[0]}`);
-        process.exitCode = 1;
-      },
+      (error) => fail(one, error.message.split('\n')[0]),
     );
   });
-  await Promise.all(relays.map(({ holding }, index) => Promise.race([holding, plays[index]])));
+  const meetOutage = async ({ holding }, index) => {
+    const hasEnded = await Promise.race([holding, plays[index].then(() => true)]);
+    if (hasEnded) fail(cases[index], 'it has ended before the outage');
+  };
+  await Promise.all(relays.map(meetOutage));
   await begin();
   log(`the ${outage} is down`);
   release();
@@ -184,13 +210,15 @@ async function playOutage(outage, batch) {
 
 for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => ended.abort());
 try {
-  const chosen = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(OUTAGES);
+  const chosen = positionals.length > 0 ? positionals : Object.keys(OUTAGES);
   for (const outage of chosen) assert(outage in OUTAGES, `there is no outage named ${outage}`);
   startMinio();
   await once(minio, 'spawn');
   await cluster('up', '--nodes', '1');
   try {
-    await cluster('image', 'node');
+    await cluster('image', 'node', ...(options.restic ? ['restic'] : []));
+    // The cases would otherwise all begin to forward this port at once.
+    if (options.restic) await cluster('forward', minioPort);
     for (const outage of chosen) {
       // The time in which a relay waits for the slower cases adds to an outage of the bucket.
       const halves = [false, true].map((isLate) => CASES.filter(({ at }) => at > 1 === isLate));
