@@ -229,11 +229,11 @@ export const argoCdScenario: Scenario = {
     // Argo CD notices the deleted namespace only when the restore has begun.
     await argo.annotate(`${SKIP}=true`);
     await deleteNamespace(namespace);
-    const healing = namespace
-      .until('the restore writes', isWriting('data-postgresql-0'))
-      .then(() => argo.annotate(`${SKIP}-`));
-    await restoreTwice(fromGood, [], () => !!namespace.pod('postgresql-0'));
-    await healing;
+    const meanwhile = async () => {
+      await argo.annotate(`${SKIP}-`);
+      await namespace.until('Argo CD has created the set', () => !!namespace.pod('postgresql-0'));
+    };
+    await restoreTwice({ ...fromGood, meanwhile }, [], isWriting('data-postgresql-0'));
     await expectBackedUp();
 
     await recoverPinned(fromGood, argo, expectBackedUp);

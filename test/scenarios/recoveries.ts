@@ -24,7 +24,11 @@ export interface Recoverable {
 
 /** Kills the restore as soon as it has reached a state, and runs it again. Returns its output. */
 export async function restoreTwice(
-  app: Pick<Recoverable, 'namespace' | 'location' | 'word'> & { readonly api?: Api },
+  app: Pick<Recoverable, 'namespace' | 'location' | 'word'> & {
+    readonly api?: Api;
+    /** Runs while the killed command's helper pods are still there. */
+    readonly meanwhile?: () => Promise<void>;
+  },
   options: string[],
   isMidway: () => boolean,
 ) {
@@ -39,6 +43,7 @@ export async function restoreTwice(
   } finally {
     await first.stop();
   }
+  await app.meanwhile?.();
   await expireJobs(namespace);
   return await user.ordinal([...args, '-n', namespace.name]);
 }
