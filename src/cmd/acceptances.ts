@@ -59,7 +59,10 @@ function entryOf(entry: Json, file: string): Entry {
   if (!isJsonObject(entry)) throw refuse('is not a mapping');
   const { rule: named, reason, ...targets } = entry;
   const unknown = Object.keys(targets).find((key) => !TARGETS.some((one) => one === key));
-  if (unknown !== undefined) throw refuse(`has the unknown key "${unknown}"`);
+  if (unknown !== undefined) {
+    const hint = targets[unknown] === null ? '; put a text that has a comma in quotes' : '';
+    throw refuse(`has the unknown key "${unknown}"${hint}`);
+  }
   const rule = RULES.find((name) => name === named);
   if (!rule) throw refuse(`needs one of the rules ${RULES.join(', ')}`);
   if (typeof reason !== 'string' || reason.trim() === '') throw refuse('needs a reason');

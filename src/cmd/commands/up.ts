@@ -102,7 +102,7 @@ function placeOptions(): Option[] {
       .env('ORDINAL_DNS_PORT'),
     new Option(
       '--kubeconfig <file>',
-      'kubeconfig file to add the context to (default: $KUBECONFIG or ~/.kube/config)',
+      'kubeconfig file to add the context to (default: $KUBECONFIG or ~/.kube/config, but none with --data-dir)',
     )
       .argParser(nonEmpty)
       .env('ORDINAL_KUBECONFIG'),

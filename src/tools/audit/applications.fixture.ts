@@ -49,8 +49,22 @@ interface Parts {
   readonly ofClaims?: object;
 }
 
+/** Where the charts and operators of these images mount their PVCs. */
+const MOUNT_PATHS: readonly (readonly [RegExp, string])[] = [
+  [/^bitnami\/postgresql/, '/bitnami/postgresql'],
+  [/spilo/, '/home/postgres/pgdata'],
+  [/crunchy/, '/pgdata'],
+  [/postgres|pgvecto/, '/var/lib/postgresql/data'],
+  [/^mongo/, '/data/db'],
+  [/mysql|mariadb|xtradb/, '/var/lib/mysql'],
+  [/^elasticsearch/, '/usr/share/elasticsearch/data'],
+  [/opensearch/, '/usr/share/opensearch/data'],
+  [/rabbitmq/, '/var/lib/rabbitmq'],
+];
+
 function podSpec(image: string, { disk = 'data', env }: Parts, claimName?: string) {
-  const volumeMounts = [{ name: disk, mountPath: '/data' }];
+  const [, mountPath = '/data'] = MOUNT_PATHS.find(([pattern]) => pattern.test(image)) ?? [];
+  const volumeMounts = [{ name: disk, mountPath }];
   const readinessProbe = { tcpSocket: { port: 1 } };
   const volumes = claimName ? [{ name: disk, persistentVolumeClaim: { claimName } }] : [];
   return { containers: [{ name: 'main', image, env, volumeMounts, readinessProbe }], volumes };

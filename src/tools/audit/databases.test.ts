@@ -67,7 +67,7 @@ describe('a hostPath', () => {
 
   test('at another path does not have the data', () => {
     expect(auditOf('Deployment', 'bitnami/mysql:8.4', '/etc/localtime')).toMatchObject({
-      findings: [{ rule: 'data-not-on-pvc' }],
+      findings: [{ rule: 'data-not-on-pvc', severity: 'error' }],
       volumes: [],
     });
   });
@@ -102,7 +102,7 @@ test("an operator's pods with a database on an emptyDir get one row and one find
   expect(
     audit(['log-0', 'log-1'].map((name) => object('v1 Pod', name, { metadata, spec }))),
   ).toMatchObject({
-    findings: [{ rule: 'data-not-on-pvc', object: 'pod/log-0' }],
+    findings: [{ rule: 'data-not-on-pvc', object: 'pod/log-0', severity: 'warning' }],
     volumes: [{ status: 'emptyDir', backup: 'not-found', deletedBy: ['deleting its pod'] }],
   });
 });

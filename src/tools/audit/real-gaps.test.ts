@@ -138,6 +138,7 @@ describe.each(CLUSTERS)('$name', ({ report, errors, claims, gaps, others }) => {
     expect(report.volumes).toHaveLength(claims);
     expect(errors.toSorted()).toEqual([...gaps, ...others].toSorted());
     expect(errors[0]).toBe(gaps[0]);
+    expect(report.findings.filter(({ rule }) => rule === 'data-not-on-pvc')).toEqual([]);
   });
 
   test('has each real gap on the first screen, in a row that differs from the harmless ones', () => {

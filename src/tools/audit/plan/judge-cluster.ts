@@ -91,7 +91,8 @@ function ranker({ volumes, stores }: Facts): (finding: AuditFinding) => number {
   ]);
   return ({ severity, rule, object, isOfExpendable }) => {
     // An old backup of a database is worse than none of other files.
-    const place = ORDER.indexOf(rule === 'backup-too-old' ? 'no-backup' : rule);
+    const isAboutCoverage = rule === 'backup-too-old' || rule === 'data-not-on-pvc';
+    const place = ORDER.indexOf(isAboutCoverage ? 'no-backup' : rule);
     const content = databases.has(object) ? 0 : isOfExpendable ? 2 : 1;
     return ((severity === 'error' ? 0 : ORDER.length) + place) * 3 + content;
   };

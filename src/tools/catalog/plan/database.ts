@@ -113,6 +113,8 @@ export interface Files {
 export interface Backends {
   /** Captures the name of the backend in the configuration. It has the flag `g`. */
   readonly setting: RegExp;
+  /** Captures the directory of a backend that keeps files. It has the flag `g`. */
+  readonly directory: RegExp;
   /** The backend that keeps nothing. */
   readonly inMemory: string;
   /** Matches a command or a configuration that copies the data to another backend. */

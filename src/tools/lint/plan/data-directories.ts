@@ -97,7 +97,20 @@ export function directoriesOf(server: Server): Directory[] {
     const path = valueOfOption(setting, [settings]);
     return path ? { content, path, ...locate(path, server) } : [];
   });
-  return main ? [main, ...further] : further;
+  return main ? [main, ...further, ...mountedInside(main, server)] : further;
+}
+
+/** A volume of the pod that is mounted inside the data directory takes a part of the files. */
+function mountedInside(main: Directory, server: Server): Directory[] {
+  return (server.container.volumeMounts ?? []).flatMap(({ name, mountPath, readOnly }) => {
+    if (readOnly || !isBelow(mountPath, main.path) || name === main.volume) return [];
+    const inner = mountPath.slice(main.path.length).replaceAll(/^\/|\/$/g, '');
+    const location = locate(mountPath, server);
+    const isData = !OTHER_FILES.test(inner) && !/cache|sock|plugin|dump|backup/.test(inner);
+    return isData && ['emptyDir', 'ephemeral'].includes(location.storage) && outlivesPod(main)
+      ? { content: `directory ${inner}`, path: mountPath, ...location }
+      : [];
+  });
 }
 
 /** Those that a backup of the PVCs lacks. A cache has none. */

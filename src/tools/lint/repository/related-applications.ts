@@ -1,10 +1,10 @@
 // Finds unchanged applications that the rules need beside the changed ones: those that use a Secret
-// that changes, and those that have a PVC that a changed one uses.
+// that changes, and those that have a PVC or a StorageClass that a changed one needs.
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { applicationOf } from '../plan/application.ts';
 import { identityOf } from '../plan/object-names.ts';
-import { jsonText } from './fields.ts';
+import { jsonText, textAt } from './fields.ts';
 import type { Deployment, Node } from './node.ts';
 
 export type Versions = Record<'previous' | 'current', readonly KubernetesObject[]>;
@@ -40,12 +40,27 @@ export async function usersOfSecrets(
 export const startsOf = (name: string) =>
   name.split('-').map((_, index, parts) => parts.slice(0, index + 1).join('-'));
 
-export function providersOfClaims(changed: readonly Versions[], deployment: Deployment): Node[] {
-  const claims = new Set(changed.flatMap(exchangedClaims));
-  return (claims.size > 0 ? deployment.revision.index.objectsOfKind('PersistentVolumeClaim') : [])
-    .filter(([, one]) => claims.has(nameOf(one)))
-    .flatMap(([file]) => deployment.readers.get(file) ?? []);
+export function providersOfStorage(changed: readonly Versions[], deployment: Deployment): Node[] {
+  const providersOf = (kind: string, names: readonly string[]) =>
+    (names.length > 0 ? deployment.revision.index.objectsOfKind(kind) : [])
+      .filter(([, one]) => names.includes(nameOf(one)))
+      .flatMap(([file]) => deployment.readers.get(file) ?? []);
+  return [
+    ...providersOf('PersistentVolumeClaim', changed.flatMap(exchangedClaims)),
+    ...providersOf('StorageClass', changed.flatMap(classesOfResizedClaims)),
+  ];
 }
+
+function classesOfResizedClaims({ previous, current }: Versions): string[] {
+  const old = new Map(previous.map((one) => [identityOf(one), one]));
+  return current
+    .filter((one) => one.kind === 'PersistentVolumeClaim' && old.has(identityOf(one)))
+    .filter((one) => sizeOf(one) !== sizeOf(old.get(identityOf(one))))
+    .flatMap((one) => textAt(one, 'spec', 'storageClassName') ?? []);
+}
+
+const sizeOf = (claim: KubernetesObject | undefined) =>
+  textAt(claim, 'spec', 'resources', 'requests', 'storage');
 
 function changedSecrets({ previous, current }: Versions): string[] {
   const { manifests } = applicationOf(current);

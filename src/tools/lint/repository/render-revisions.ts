@@ -7,7 +7,7 @@ import { isWithin } from './git/file-tree.ts';
 import { ancestorsOf, type Node } from './node.ts';
 import { SIDES, sidesOf, type Deployments, type Pair } from './pair-applications.ts';
 import { filesOf, placeOf } from './places.ts';
-import { providersOfClaims, usersOfSecrets } from './related-applications.ts';
+import { providersOfStorage, usersOfSecrets } from './related-applications.ts';
 import { failed, renderPair, type Rendered } from './render-pair.ts';
 import type { Revision } from './revision.ts';
 import { targetsOf } from './targets.ts';
@@ -55,7 +55,7 @@ async function renderNeeded(choice: Choice, deployments: Deployments, pairOf: Pa
     }));
     const others = choice.pairs.flatMap((pair) => (results.has(pair) ? [] : (pair.current ?? [])));
     const users = await usersOfSecrets(changed, others, deployments.current);
-    const providers = providersOfClaims(changed, deployments.current);
+    const providers = providersOfStorage(changed, deployments.current);
     await render([...users, ...providers].map((one) => pairOf.get(one)));
     around.push(...users);
   }

@@ -214,3 +214,17 @@ test('a renamed Kustomization takes along what is two levels below it', async (c
   edit({ 'cluster/apps.yaml': fluxFolder('applications', './apps') });
   expect((await lint()).errors).toEqual(['pvc-deleted shop/data']);
 });
+
+test('a PVC grows in a StorageClass of an unchanged application', async (context) => {
+  const claim = (size: string) => ({
+    'files/pvc.yaml': pvc('files', size, { storageClassName: 'slow' }),
+  });
+  const slow = { apiVersion: 'storage.k8s.io/v1', provisioner: 'example.com/disk' };
+  const { edit, lint } = repositoryWorkshop(context, {
+    'cluster/all.yaml': [inShop('files'), fluxFolder('storage', './storage')],
+    'storage/slow.yaml': object('StorageClass', 'slow', slow),
+    ...claim('5Gi'),
+  });
+  edit(claim('9Gi'));
+  expect((await lint({ since: 'HEAD' })).errors).toEqual(['upgrade-rejected shop/files']);
+});

@@ -23,3 +23,12 @@ test('an init container may migrate the data to the new backend', () => {
   const current = vault(hcl('raft'), [{ name: 'copy', command: ['bao', 'operator', 'migrate'] }]);
   expect(found({ previous: vault(hcl('file')), current })).toMatch(/^warning: .*copy may migrate/);
 });
+
+test.each([
+  [hcl('file'), hcl('file').replace('/data', '/vault/file'), 'error'],
+  [hcl('raft'), '{"storage": {"raft": {"node_id": "a", "path": "/data/raft"}}}', 'error'],
+  [hcl('raft'), hcl('raft').replace('/data', '/data/'), ''],
+  [hcl('file').replace('/data', '/tmp'), hcl('file'), ''],
+])('the path of the backend changes from %j to %j', (from, to, severity) => {
+  expect(found({ previous: vault(from), current: vault(to) }).split(':')[0]).toBe(severity);
+});

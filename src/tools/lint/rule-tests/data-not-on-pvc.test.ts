@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { lintObjects } from '../lint-objects.ts';
 import { CLAIM, deployment, linesOf, mountAt, object, set } from '../manifests.fixture.ts';
 
 const found = linesOf('data-not-on-pvc');
@@ -127,4 +128,32 @@ test.each([
   ['pxc.percona.com/v1 PerconaXtraDBCluster', { pxc: { volumeSpec: { emptyDir: {} } } }, /is set/],
 ])('the resource %s with %j', (type, spec, expected) => {
   expect(found({ current: [object(type, 'db', { spec })] })).toMatch(expected);
+});
+
+test.each([
+  ['pg_wal', /^warning: .*directory pg_wal in .* on an emptyDir/],
+  ['pg_stat_tmp', /^$/],
+  ['log', /^$/],
+])('an emptyDir is mounted at %s inside the data directory', (name, expected) => {
+  const mountPath = '/var/lib/postgresql/data';
+  const volumeMounts = [
+    { name: 'data', mountPath },
+    { name: 'fast', mountPath: `${mountPath}/${name}` },
+  ];
+  const pod = { volumes: [{ name: 'fast', emptyDir: {} }] };
+  const container = { image: 'postgres:17', volumeMounts };
+  expect(found({ current: [set('db', { container, pod })] })).toMatch(expected);
+});
+
+test('an upgrade that replaces a pod with data beside its PVC gets a new warning', () => {
+  const db = (container: object) =>
+    set('db', { container: { image: 'postgres:17.1', ...container } });
+  const after = (container: object) =>
+    lintObjects({ release: 'db', previous: [db({})], current: [db(container)] })
+      .findings.filter(({ rule, isUnchanged }) => rule === 'data-not-on-pvc' && !isUnchanged)
+      .map(({ message }) => message)
+      .join();
+  expect(after({})).toBe('');
+  expect(after({ image: 'postgres:17.2' })).toContain('copy their data out first');
+  expect(after(mountAt('/var/lib/postgresql/data'))).toContain('copy their data out first');
 });

@@ -121,5 +121,5 @@ function adviceFor(volume: AuditedVolume): readonly string[] {
 function scheduleAdvice({ backups: { doubts } }: AuditedVolume): string {
   const own =
     doubts.length > 0 ? 'Make your backup tool copy its data' : 'Add it to your backup tool';
-  return `${own}, or apply the schedule that \`ordinal integration backup s3://BUCKET/PREFIX --all-namespaces --image IMAGE\` prints. IMAGE is the image that \`ordinal image controller\` builds, in a registry from which your nodes can pull.`;
+  return `${own}, or apply the schedule that \`ordinal integration backup s3://BUCKET/PREFIX --all-namespaces --image IMAGE --s3-secret SECRET\` prints. IMAGE is the image that \`ordinal image controller\` builds, in a registry from which your nodes can pull. SECRET has the bucket's AWS_* variables.`;
 }

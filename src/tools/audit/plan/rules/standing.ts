@@ -1,5 +1,7 @@
 // Applies the standing rules of `lint` to the objects of a cluster.
+import { contentOf } from '../../../catalog/plan/contents.ts';
 import { changeOf } from '../../../lint/plan/change.ts';
+import { outlivesPod } from '../../../lint/plan/data-directories.ts';
 import { findProblems } from '../../../lint/plan/find-problems.ts';
 import { RULE_NAMES } from '../../../lint/plan/finding.ts';
 import { TRAITS } from '../../../lint/plan/rule-traits.ts';
@@ -9,9 +11,16 @@ const SWITCHED_OFF = Object.fromEntries(
   RULE_NAMES.filter((rule) => !TRAITS[rule].isStanding).map((rule) => [rule, () => []]),
 );
 
-export const standingRules: AuditRule = ({ manifests }) => {
+export const standingRules: AuditRule = ({ manifests, stores }) => {
   const change = changeOf({ current: manifests }, () => undefined);
-  return findProblems(change, [], SWITCHED_OFF).map(
-    ({ rule, severity, object, message, steps }) => ({ rule, severity, object, message, steps }),
+  const uncovered = new Set(
+    stores
+      .filter(({ container }) => contentOf(container) === 'database')
+      .filter(({ offPvc }) => !offPvc.every(outlivesPod))
+      .map(({ workload }) => workload.object),
   );
+  return findProblems(change, [], SWITCHED_OFF).map(({ rule, object, message, steps, ...own }) => {
+    const isGap = rule === 'data-not-on-pvc' && uncovered.has(object);
+    return { rule, severity: isGap ? 'error' : own.severity, object, message, steps };
+  });
 };

@@ -122,7 +122,12 @@ function againstRejection(found: Case): Edit[] {
       object.kind === 'PersistentVolumeClaim'
         ? 'Or add a second PVC in one commit, copy the data to it, and switch the pods over in the next. Do not force this change, because that deletes the data.'
         : `Do not force this change, because that deletes the ${object.kind} with its content.`;
-    return [keep, { how }];
+    const isGrowth = change.effect.refusals.some(
+      (one) => one.is === 'cannot-expand' && identityOf(one.object) === identityOf(object),
+    );
+    const allow =
+      "Or first set allowVolumeExpansion in its StorageClass, if the class's driver can expand volumes.";
+    return [keep, ...(isGrowth ? [{ how: allow }] : []), { how }];
   }
   const old = change.before.workloads.get(identityOf(object));
   const claims = old?.disks.some(({ template }) => template)

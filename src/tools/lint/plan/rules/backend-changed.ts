@@ -1,6 +1,6 @@
 // The part of data-left-behind about servers that can store their data in several ways.
 import type { Rule } from '../change.ts';
-import { serverIn, type Server } from '../data-directories.ts';
+import { locate, outlivesPod, serverIn, type Server } from '../data-directories.ts';
 import { settingsText } from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
 import { allContainers } from '../workload.ts';
@@ -9,12 +9,12 @@ export const backendChanged: Rule = ({ before, after }) =>
   [...before.workloads].flatMap(([identity, workload]) => {
     const successor = after.workloads.get(identity);
     const [old, next] = [serverIn(workload, before), successor && serverIn(successor, after)];
-    return (old && next && problemOf(old, next)) ?? [];
+    return (old && next && (otherBackend(old, next) ?? otherDirectory(old, next))) ?? [];
   });
 
-function problemOf(old: Server, next: Server): Problem | undefined {
+function otherBackend(old: Server, next: Server): Problem | undefined {
   const { name, backends } = next.database;
-  const [from, to] = [old, next].map(backendOf);
+  const [from, to] = [old, next].map((one) => valueOf('setting', one));
   if (!backends || !from || !to || from === to || from === backends.inMemory) return undefined;
   const migrator = allContainers(next.workload).find((container) =>
     backends.migration.test(settingsText({ ...next, container })),
@@ -29,10 +29,30 @@ function problemOf(old: Server, next: Server): Problem | undefined {
   };
 }
 
+/** Other rules compare the mounts, but do not know the setting. */
+function otherDirectory(old: Server, next: Server): Problem | undefined {
+  const [from, to] = [old, next].map((one) => valueOf('directory', one));
+  if (!from || !to || from === to) return undefined;
+  const [before, after] = [locate(from, old), locate(to, next)];
+  if (!outlivesPod(before)) return undefined;
+  if (before.volume === after.volume && before.inner === after.inner) return undefined;
+  return {
+    severity: 'error',
+    object: next.workload.object,
+    message: `${next.database.name} has its files in ${from}, but will use ${to}, so the server starts uninitialized.`,
+    steps: [
+      {
+        how: `Keep the path ${from}, or stop the server and move the files before the upgrade, and accept this finding.`,
+      },
+    ],
+    scenarios: ['upgrade'],
+  };
+}
+
 /** Undefined unless the manifests show exactly one. */
-function backendOf(server: Server): string | undefined {
-  const setting = server.database.backends?.setting;
+function valueOf(pattern: 'setting' | 'directory', server: Server): string | undefined {
+  const setting = server.database.backends?.[pattern];
   const found = setting ? [...settingsText(server).matchAll(setting)] : [];
-  const [backend, ...others] = new Set(found.map(([, name]) => name));
-  return others.length === 0 ? backend : undefined;
+  const [value, ...others] = new Set(found.map(([, name]) => name));
+  return others.length === 0 ? value : undefined;
 }

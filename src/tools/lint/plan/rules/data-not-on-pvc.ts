@@ -1,6 +1,8 @@
 // Finds data that is deleted with its pod.
+import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { ephemeralStorageOf } from '../../../catalog/plan/ephemeral-resources.ts';
+import type { Application } from '../application.ts';
 import type { Rule } from '../change.ts';
 import {
   directoriesOffPvc,
@@ -16,14 +18,30 @@ import type { Problem } from '../finding.ts';
 import { listText } from '../object-names.ts';
 import type { Workload } from '../workload.ts';
 
-export const dataNotOnPvc: Rule = ({ after }) => [
-  ...[...after.workloads.values()].flatMap((workload) => {
-    const server = serverIn(workload, after);
-    const lost = server && directoriesOffPvc(server).find((one) => !outlivesPod(one));
-    return lost ? lostDirectory(lost, server) : (unmounted(workload) ?? []);
+export const dataNotOnPvc: Rule = ({ before, after }) => [
+  ...[...after.workloads].flatMap(([identity, workload]) => {
+    const old = before.workloads.get(identity);
+    const isReplaced = old && old.disks.length > 0 && !jsonEqual(old.pod, workload.pod);
+    const lostNow = isReplaced && lostWithPod(old, before);
+    if (lostNow) return lostInUpgrade(lostNow, workload);
+    return lostWithPod(workload, after) ?? unmounted(workload) ?? [];
   }),
   ...[...after.objects.values()].flatMap((object) => withoutStorage(object) ?? []),
 ];
+
+function lostWithPod(workload: Workload, application: Application): Problem | undefined {
+  const server = serverIn(workload, application);
+  const lost = server && directoriesOffPvc(server).find((one) => !outlivesPod(one));
+  return lost && lostDirectory(lost, server);
+}
+
+/** Its PVC shows that the data was meant to stay, so this is not counted as an old warning. */
+const lostInUpgrade = (old: Problem, { object }: Workload): Problem => ({
+  ...old,
+  object,
+  message: `This upgrade replaces the pods, so copy their data out first. In the previous version, ${old.message}`,
+  isUnchanged: false,
+});
 
 function placeText({ storage, source, path }: Directory, { container }: Server): string {
   if (storage === 'emptyDir') return 'on an emptyDir';
