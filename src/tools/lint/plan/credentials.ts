@@ -58,6 +58,8 @@ export function credentialsOf(application: Application): Map<string, Credential>
   for (const user of [...stores, ...clients]) {
     const isStore = user.disks.length > 0;
     const store = isStore ? user : (mainStores.get(user.namespace) ?? user);
+    // A store that is no database may be unrelated to a client, whose data is then elsewhere.
+    const isRelated = user.object.kind === 'Job' || store.pod.containers?.some(databaseOf);
     for (const container of allContainers(user)) {
       for (const found of sourcesOf(container, user, application)) {
         const place = `${identityOf(found.holder)} ${found.key}`;
@@ -66,7 +68,7 @@ export function credentialsOf(application: Application): Map<string, Credential>
         // A store knows better than its clients what their common password means to it.
         if (!matters || credentials.has(id) || (!isStore && ofStores.has(place))) continue;
         if (isStore) ofStores.add(place);
-        credentials.set(id, { ...found, user, store, matters });
+        credentials.set(id, { ...found, user, store: isRelated ? store : user, matters });
       }
     }
   }

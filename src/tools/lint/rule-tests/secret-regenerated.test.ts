@@ -34,6 +34,14 @@ test('a generated secret key may encrypt what is in a database outside the appli
   expect(changed(using())).toBe('');
 });
 
+test('the key of a client is not blamed on an unrelated workload with a PVC', () => {
+  const app = workload('apps/v1 Deployment', 'app', { container: secretAs('APP_SECRET_KEY') });
+  const alerts = set('alerts', { container: { image: 'alertmanager:v0.27.0' } });
+  const database = set('db', { container: { image: 'postgres:17' } });
+  expect(changed(alerts, app)).toMatch(/^warning: .*data of deployment\/app/);
+  expect(changed(alerts, database, app)).toMatch(/^warning: .*data of statefulset\/db/);
+});
+
 test('a Job stores a password, but Redis does not', () => {
   const job = workload('batch/v1 Job', 'setup', { container: secretAs('DB_PASSWORD') });
   expect(changed(set('db'), annotated(job, { 'helm.sh/hook': 'post-install' }))).toMatch(
