@@ -92,8 +92,8 @@ function ephemeralRowOf({ kinds, when }: EphemeralResource): string[] {
   const text =
     'none' in when
       ? `It has none of ${when.none.map(code).join(', ')}`
-      : 'any' in when
-        ? `It has ${when.any.map(code).join(' or ')}`
+      : 'emptyDirIn' in when
+        ? `${code(when.emptyDirIn)} has an \`emptyDir\` and no \`persistentVolumeClaim\``
         : conditionText(when);
   return [kinds.join(', '), text];
 }
@@ -106,6 +106,9 @@ function sectionOf(operator: Operator): string[] {
   };
   const rows = [
     ...row('A later major version', operator.onUpgrade),
+    ...(operator.oldestUpgradeTarget
+      ? row(`A later major version before ${operator.oldestUpgradeTarget}`, REJECTS)
+      : []),
     ...row('A version that cannot open the files', operator.guardsVersion && REJECTS),
     ...row('An earlier version', operator.onDowngrade),
     ...operator.changes.flatMap((rule) =>

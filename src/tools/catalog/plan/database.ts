@@ -78,6 +78,8 @@ export interface Versions {
   readonly opensFilesOf?: Readonly<Record<string, string>>;
   /** Matches a command, an image or a variable that converts the files before the server starts. */
   readonly converter?: RegExp;
+  /** The converter refuses the files of earlier versions. */
+  readonly oldestConverted?: string;
   readonly advice: string;
 }
 

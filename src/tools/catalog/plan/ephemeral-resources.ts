@@ -1,5 +1,5 @@
 // The custom resources whose operators can run a store without a PVC, and when they do.
-import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { isJsonObject, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { fieldsAt, textOf } from './operated-store.ts';
 import type { Condition, FieldPath } from './operator.ts';
 
@@ -7,10 +7,10 @@ export interface EphemeralResource {
   /** `KIND.GROUP`. */
   readonly kinds: readonly string[];
   readonly name: string;
-  /** It has no PVC if a field has a value, if one is set at all, or if none is set. */
+  /** It has no PVC if a field has a value, a section has only an `emptyDir`, or no field is set. */
   readonly when:
     | Condition
-    | { readonly any: readonly FieldPath[] }
+    | { readonly emptyDirIn: FieldPath }
     | { readonly none: readonly FieldPath[] };
   readonly advice: string;
 }
@@ -36,13 +36,19 @@ export const EPHEMERAL_RESOURCES: readonly EphemeralResource[] = [
   {
     kinds: ['PerconaServerMongoDB.psmdb.percona.com'],
     name: 'MongoDB',
-    when: { any: ['spec.replsets[].volumeSpec.emptyDir'] },
+    when: { emptyDirIn: 'spec.replsets[].volumeSpec' },
     advice: 'Give the volumeSpec a persistentVolumeClaim instead.',
   },
   {
     kinds: ['PerconaXtraDBCluster.pxc.percona.com'],
     name: 'MySQL',
-    when: { any: ['spec.pxc.volumeSpec.emptyDir'] },
+    when: { emptyDirIn: 'spec.pxc.volumeSpec' },
+    advice: 'Give the volumeSpec a persistentVolumeClaim instead.',
+  },
+  {
+    kinds: ['PerconaServerMySQL.ps.percona.com'],
+    name: 'MySQL',
+    when: { emptyDirIn: 'spec.mysql.volumeSpec' },
     advice: 'Give the volumeSpec a persistentVolumeClaim instead.',
   },
   {
@@ -79,7 +85,14 @@ export function ephemeralStorageOf(object: KubernetesObject) {
 function reasonOf({ when }: EphemeralResource, object: KubernetesObject): string | undefined {
   const setAt = (paths: readonly FieldPath[]) => paths.flatMap((one) => [...fieldsAt(object, one)]);
   if ('none' in when) return setAt(when.none).length > 0 ? undefined : `${when.none[0]} is not set`;
-  if ('any' in when) return setAt(when.any).map(([path]) => `${path} is set`)[0];
+  if ('emptyDirIn' in when) {
+    // Percona's operators ignore an emptyDir beside a PVC.
+    return setAt([when.emptyDirIn])
+      .filter(
+        ([, spec]) => isJsonObject(spec) && spec['emptyDir'] && !spec['persistentVolumeClaim'],
+      )
+      .map(([path]) => `${path}.emptyDir is set`)[0];
+  }
   return setAt(when.fields)
     .filter(([, value]) => when.value.test(textOf(value) ?? ''))
     .map(([path, value]) => `${path} is ${textOf(value)}`)[0];

@@ -36,6 +36,8 @@ export interface Operator {
   readonly version?: readonly FieldPath[];
   /** Absent: it only replaces the image, and the database decides. */
   readonly onUpgrade?: Reaction;
+  /** It rejects an upgrade to a major version before this one. */
+  readonly oldestUpgradeTarget?: string;
   readonly onDowngrade?: Reaction;
   /** It rejects a change that the database would not survive. */
   readonly guardsVersion?: true;

@@ -50,8 +50,14 @@ function digitsOf({ digits, longerBefore = 0, longerFrom }: Versions, version: V
   return isLate || (version[0] ?? 0) < longerBefore ? digits + 1 : digits;
 }
 
-const seriesOf = (versions: Versions, version: Version) =>
-  version.slice(0, digitsOf(versions, version));
+/** The series of both versions, by the stricter of their two ways to count. */
+function seriesOf(versions: Versions, from: Version, to: Version): [Version, Version] {
+  const digits = digitsOf(versions, to);
+  return [from.slice(0, Math.max(digitsOf(versions, from), digits)), to.slice(0, digits)];
+}
+
+export const isBefore = (version: Version | undefined, limit: string | undefined) =>
+  version !== undefined && limit !== undefined && compareVersions(version, parseVersion(limit)) < 0;
 
 /** Both versions, with as many numbers as it takes to show the difference. */
 export function versionTexts(versions: Versions, from: Version, to: Version): [string, string] {
@@ -94,11 +100,11 @@ const CANNOT_OPEN = 'cannot open the existing data';
 function judgeReleases(versions: Versions, from: Version, to: Version): Verdict | undefined {
   if (compareVersions(from, to) > 0) return judgeDowngrade(versions, from, to);
   const { opens, series, oldestOpened } = versions;
-  const [old, next] = [seriesOf(versions, from), seriesOf(versions, to)];
+  const [old, next] = seriesOf(versions, from, to);
   if (compareVersions(old, next) === 0) return undefined;
   if (opens === 'none') return { kind: 'incompatible', effect: CANNOT_OPEN, isCertain: true };
   const oldest = oldestOpened?.[to[0] ?? 0];
-  const isTooOld = oldest !== undefined && compareVersions(from, parseVersion(oldest)) < 0;
+  const isTooOld = isBefore(from, oldest);
   const stop = opens === 'any' ? undefined : skippedSeries(versions, old, next);
   const skipped = stop?.join('.') ?? (isTooOld && from[0] !== to[0] ? oldest : undefined);
   if (skipped !== undefined) {

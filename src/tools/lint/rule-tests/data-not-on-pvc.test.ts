@@ -125,6 +125,12 @@ test.each([
   ],
   [POOL, { storage: { type: 'persistent-claim' } }, /^$/],
   ['pxc.percona.com/v1 PerconaXtraDBCluster', { pxc: { volumeSpec: { emptyDir: {} } } }, /is set/],
+  ['ps.percona.com/v1 PerconaServerMySQL', { mysql: { volumeSpec: { emptyDir: {} } } }, /is set/],
+  [
+    'psmdb.percona.com/v1 PerconaServerMongoDB',
+    { replsets: [{ name: 'rs0', volumeSpec: { emptyDir: {}, persistentVolumeClaim: CLAIM } }] },
+    /^$/,
+  ],
 ])('the resource %s with %j', (type, spec, expected) => {
   expect(found({ current: [object(type, 'db', { spec })] })).toMatch(expected);
 });

@@ -50,6 +50,8 @@ test.each([
   ['sonarqube:10.6.0-developer', 'sonarqube:2025.1.0-developer', ''],
   ['getmeili/meilisearch:v1.15.1', 'getmeili/meilisearch:v1.15.2', 'error'],
   ['getmeili/meilisearch:v1.11.1', 'getmeili/meilisearch:v1.11.3', ''],
+  ['getmeili/meilisearch:v1.13.0', 'getmeili/meilisearch:v1.13.1', ''],
+  ['getmeili/meilisearch:v1.13.1', 'getmeili/meilisearch:v1.13.2', 'error'],
   ['cockroachdb/cockroach:v25.1.2', 'cockroachdb/cockroach:v25.4.1', 'error'],
   ['cockroachdb/cockroach:v25.2.2', 'cockroachdb/cockroach:v25.4.1', 'warning'],
   ['cockroachdb/cockroach:v25.2.2', 'cockroachdb/cockroach:v25.2.9', ''],
@@ -74,6 +76,8 @@ test('a variable lets Meilisearch convert its data', () => {
   const env = [{ name: 'MEILI_UPGRADE_DB', value: 'true' }];
   const of = (tag: string) => [set('db', { container: { image: `meilisearch:${tag}`, env } })];
   expect(found({ previous: of('v1.49.0'), current: of('v1.53.0') })).toMatch(/^warning/);
+  expect(found({ previous: of('v1.12.0'), current: of('v1.53.0') })).toMatch(/^warning/);
+  expect(found({ previous: of('v1.11.3'), current: of('v1.53.0') })).toMatch(/^error/);
 });
 
 test.each([
@@ -136,6 +140,8 @@ function resource(operator: keyof typeof RESOURCES, version: string, more = {}) 
 
 test.each([
   ['cnpg', '16.10', '17.6', /^warning: .*runs pg_upgrade/],
+  ['cnpg', '14.7', '15.2', /^error: .*CloudNativePG rejects/],
+  ['cnpg', '14.7', '16.10', /^warning: .*runs pg_upgrade/],
   ['cnpg', '17.6', '16.10', /^error: .*CloudNativePG rejects/],
   ['cnpg', '17.5', '17.6', /^$/],
   ['zalando', '15', '17', /^warning: .*runs pg_upgrade/],

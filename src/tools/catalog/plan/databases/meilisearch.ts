@@ -7,9 +7,10 @@ export const MEILISEARCH: Database = {
   image: /^meilisearch$/,
   versions: {
     digits: 2,
-    longerFrom: '1.13',
+    longerFrom: '1.13.2',
     opens: 'none',
     converter: /dumpless.upgrade|upgrade.db$/i,
+    oldestConverted: '1.12',
     advice: DUMP,
   },
   protocol: {

@@ -19,6 +19,7 @@ const CLOUDNATIVE_PG: Operator = {
     effect: 'stops all instances and runs pg_upgrade; before its version 1.26, it rejects that',
     advice: 'Take a backup first, and keep the operating system and the extensions of the image.',
   },
+  oldestUpgradeTarget: '16',
   onDowngrade: REJECTS,
   changes: [
     {

@@ -2,7 +2,7 @@
 import { entryOf } from '../../../catalog/plan/catalog.ts';
 import type { Database } from '../../../catalog/plan/database.ts';
 import { imageNameOf } from '../../../catalog/plan/image.ts';
-import { adviceFor, judgeImages } from '../../../catalog/plan/versions.ts';
+import { adviceFor, isBefore, judgeImages, versionOf } from '../../../catalog/plan/versions.ts';
 import type { Change, Rule } from '../change.ts';
 import { variablesOf, type Running } from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
@@ -67,8 +67,12 @@ function problemOf({ old, next }: Heir): Problem[] {
   );
   // An application migrates its data with every release, so that is no news.
   if (!found || (target.application && found.kind === 'one-way')) return [];
+  const isTooOld = isBefore(
+    versionOf(old.container.image, source),
+    target.versions?.oldestConverted,
+  );
   const converter =
-    found.kind === 'downgrade'
+    found.kind === 'downgrade' || isTooOld
       ? undefined
       : allContainers(next.workload).find((container) => converts({ ...next, container }, target));
   const but = converter && found.isCertain ? ` Container ${converter.name} may convert it.` : '';

@@ -1,11 +1,13 @@
 // The part of major-version that is about custom resources, where the operator has a say.
 import { fieldsAt, holds, operatedVersionOf } from '../../../catalog/plan/operated-store.ts';
-import { REJECTS } from '../../../catalog/plan/operator.ts';
+import { REJECTS, type Operator, type Reaction } from '../../../catalog/plan/operator.ts';
 import {
   adviceFor,
+  isBefore,
   judgeVersions,
   versionTexts,
   type Verdict,
+  type Version,
 } from '../../../catalog/plan/versions.ts';
 import type { Change, Rule } from '../change.ts';
 import type { Problem } from '../finding.ts';
@@ -34,7 +36,7 @@ function problemOf(pair: OperatedChange, change: Change): Problem | undefined {
       steps,
     };
   }
-  const own = verdict.kind === 'downgrade' ? operator.onDowngrade : operator.onUpgrade;
+  const own = verdict.kind === 'downgrade' ? operator.onDowngrade : upgradeReaction(operator, to);
   const reaction = own ?? (operator.guardsVersion && verdict.isCertain ? REJECTS : undefined);
   const advice = { how: reaction?.advice ?? operatedAdvice(pair, verdict) };
   const found = { object: next, steps: [keep, advice] };
@@ -49,6 +51,12 @@ function problemOf(pair: OperatedChange, change: Change): Problem | undefined {
     severity: verdict.isCertain && help === undefined ? 'error' : 'warning',
     message: `${what}, which ${verdict.effect}.${help ?? alone}`,
   };
+}
+
+function upgradeReaction(operator: Operator, to: Version): Reaction | undefined {
+  const { onUpgrade, oldestUpgradeTarget: oldest } = operator;
+  if (!isBefore(to, oldest)) return onUpgrade;
+  return { ...REJECTS, advice: `Upgrade to version ${oldest} or later instead.` };
 }
 
 const leavesVersionOpen = ({ operator, next }: OperatedChange) =>
