@@ -44,7 +44,7 @@ test('the simulation notices a controller that forgets a leaving member with its
   expect(violation?.invariant).toBe('noUnaskedRejoin');
 });
 
-test.each([3, 19, 36])('seed %i', async (seed) => {
+test.each([3, 19, 36, 376_535_018, 376_535_069])('seed %i', async (seed) => {
   const { violation } = await run(revertScenario(seed));
   expect(violation, `npm run sim -- ${seed} --reverts`).toBeUndefined();
 });

@@ -227,7 +227,10 @@ export class Shards {
     world.log('shards', `${hook} begins in ${nameOf(pod)}`);
     const shards = this.#ofMember(nameOf(pod));
     if (hook === 'leave' && pod.metadata.annotations?.[CANCEL_LEAVE] === undefined) {
-      for (const shard of shards) shard.isHalfLeft = !shard.isHandedOver;
+      // The hook cannot touch the PVC of a claim template that was removed.
+      const mounted = pod.spec?.volumes?.map((one) => one.persistentVolumeClaim?.claimName);
+      for (const shard of shards.filter(({ claim }) => mounted?.includes(claim)))
+        shard.isHalfLeft = !shard.isHandedOver;
     }
     if (hook === 'join' && shards.some(({ isHalfLeft }) => isHalfLeft)) {
       world.fail('noUnaskedRejoin', `${nameOf(pod)} has half left, and joins again unasked`);

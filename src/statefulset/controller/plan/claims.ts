@@ -116,7 +116,13 @@ export const OLD_VOLUME = 'apps.ordinal.dev/old-volume';
 type ClaimShape = Pick<PersistentVolumeClaim, 'spec'>;
 
 /** OS-404: true when the data of a PVC must move to a volume of another class. */
-export function needsClass(
+export const needsClass = (
+  set: AnySet,
+  found: PersistentVolumeClaim | undefined,
+  wanted: ClaimShape,
+) => hasOtherClass(set, found, wanted) && found?.metadata.annotations?.[OLD_VOLUME] === undefined;
+
+function hasOtherClass(
   { spec }: AnySet,
   found: PersistentVolumeClaim | undefined,
   wanted: ClaimShape,
@@ -124,14 +130,20 @@ export function needsClass(
   const { storageClassName, volumeMode } = wanted.spec ?? {};
   if (!spec?.volumeMigration || storageClassName === undefined) return false;
   if (!found || found.status?.phase !== 'Bound' || isTerminating(found)) return false;
-  if (found.metadata.annotations?.[OLD_VOLUME] !== undefined) return false;
   return volumeMode !== 'Block' && classOf(found) !== storageClassName;
 }
 
 /** True for a member that is to be taken down for it. */
-export function isToMigrate({ set, claim }: Snapshot, ordinal: number): boolean {
+export const isToMigrate = (snapshot: Snapshot, ordinal: number) =>
+  hasClaimThat(needsClass, snapshot, ordinal);
+
+/** True also while the member keeps the old volume of an earlier migration, and has to wait. */
+export const lacksItsClass = (snapshot: Snapshot, ordinal: number) =>
+  hasClaimThat(hasOtherClass, snapshot, ordinal);
+
+function hasClaimThat(test: typeof needsClass, { set, claim }: Snapshot, ordinal: number): boolean {
   if (!set.spec?.volumeMigration || ordinal < 0) return false;
   return memberClaims(set, ordinal).some((wanted) =>
-    needsClass(set, claim(claimName(nameOf(wanted), set, ordinal)), wanted),
+    test(set, claim(claimName(nameOf(wanted), set, ordinal)), wanted),
   );
 }

@@ -13,7 +13,7 @@ import {
   storedClaim,
   texts,
 } from './testing/rules-test-kit.ts';
-import { buildMember, buildSet, NOW_MS, waitTexts } from './testing/set-builder.ts';
+import { buildMember, buildSet, buildSnapshot, NOW_MS, waitTexts } from './testing/set-builder.ts';
 
 type Annotations = Record<string, string>;
 
@@ -142,6 +142,21 @@ it('OS-406: one moment of readiness does not release the old volume', () => {
   expect(planned(readyFor(29), claims)).toEqual([]);
   expect(decide(set, readyFor(29), { claim: claimsIn(claims) }).dueAtMs).toBe(NOW_MS + 1000);
   expect(planned(readyFor(30), claims)).toEqual(['finish data-web-2']);
+});
+
+it('OS-303: a set is not complete while a member waits to migrate back', () => {
+  const reasonWith = (of: string) => {
+    const last = bound('data-web-2', { of, annotations: { [OLD_VOLUME]: 'of-old' } });
+    const claims = [...['0', '1'].map((one) => bound(`data-web-${one}`, { of: 'fast' })), last];
+    const pods = members(set, ['ready', 'ready', { readySeconds: 5 }]);
+    const { revisions } = buildSnapshot(set, pods);
+    const parts = {
+      claim: claimsIn(claims),
+      revisions: { ...revisions, current: revisions.update },
+    };
+    return decide(set, pods, parts).status.conditions?.[0]?.reason;
+  };
+  expect(['fast', 'slow'].map(reasonWith)).toEqual(['Complete', 'Updating']);
 });
 
 it('OS-407: who changes their mind gets the member back as it was', () => {

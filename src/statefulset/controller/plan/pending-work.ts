@@ -6,13 +6,18 @@ import { leaveFailure } from './leaving.ts';
 import type { Wait } from './snapshot.ts';
 
 export interface PendingWork {
-  readonly reason: 'ScalingDown' | 'Joining' | 'Replacing';
+  readonly reason: 'Updating' | 'ScalingDown' | 'Joining' | 'Replacing';
   readonly message: string;
 }
 
 export const REPLACING: PendingWork = {
   reason: 'Replacing',
   message: 'a member is being replaced with one that has empty volumes',
+};
+
+export const MIGRATING_AGAIN: PendingWork = {
+  reason: 'Updating',
+  message: 'a member changes its storage class again once its last migration has ended',
 };
 
 export function pendingWork(

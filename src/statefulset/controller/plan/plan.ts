@@ -9,6 +9,7 @@ import { releaseOverdue, withSuccessors } from './fence.ts';
 import { forgetHandOvers } from './hooks.ts';
 import { ordinalOf } from './identity.ts';
 import { assertKeepsData } from './invariants.ts';
+import { lacksItsClass } from './claims.ts';
 import { withLeaving } from './leaving.ts';
 import type { Slot } from './member.ts';
 import {
@@ -18,7 +19,7 @@ import {
   planKeptClaims,
 } from './plan-condemned.ts';
 import { nextLookMs, planLeftCopies, planReservations } from './migration.ts';
-import { pendingWork } from './pending-work.ts';
+import { MIGRATING_AGAIN, pendingWork } from './pending-work.ts';
 import { planRecreate, recreateProgress } from './plan-recreate.ts';
 import { type Growth, planGrowth } from './plan-growth.ts';
 import { planMarks } from './plan-marks.ts';
@@ -96,7 +97,10 @@ function planMembers(
   const verification = verificationOf(snapshot, layout.slots);
   const replicas = planReplicas(snapshot, layout, isMonotonic(set));
   const { dueAtMs: restMs, ...planned } = planSteps(snapshot, layout, { replicas, verification });
-  const pending = pendingWork(layout.condemned, planned.waits, hasExtra);
+  const isMigrating = layout.slots.some(({ ordinal }) => lacksItsClass(snapshot, ordinal));
+  const pending =
+    pendingWork(layout.condemned, planned.waits, hasExtra) ??
+    (isMigrating ? MIGRATING_AGAIN : undefined);
   const progress = progressOf(snapshot, layout, { counted, growth, verification, pending });
   const kept = keepQuorum(snapshot, layout, planned);
   const { stages: steps, waits, dueAtMs: brokenMs, ...budget } = kept;
