@@ -15,7 +15,9 @@ test.skipIf(!hasGnuTar).each([1, 6, 9, 19, 7028])(
 );
 
 // Restores without blockers and breaks fail these seeds, each for another invariant.
-test.skipIf(!hasGnuTar).each([1, 6, 10, 15])(
+// In the last three, an outage interrupts the unpacking, a member only has to be released, and a
+// backup runs while placeholders keep the members down.
+test.skipIf(!hasGnuTar).each([1, 6, 10, 15, 376_535_009, 376_535_011, 376_535_014])(
   'seed %i: the data comes back although a GitOps tool owns the application',
   async (seed) => {
     expect((await runOwned(seed)).violation).toBeUndefined();

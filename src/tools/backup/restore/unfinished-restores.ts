@@ -16,7 +16,9 @@ export async function unfinishedRestores(client: Client, namespace: string) {
   for (const pod of pods) {
     const { annotations = {}, finalizers = [] } = pod.metadata;
     const backup = annotations[RESTORING];
-    const ofMember = finalizers.includes(RESTORE_FINALIZER) ? claimNames(pod) : [];
+    // The placeholder of a member mounts nothing, and names its PVCs as a blocker does.
+    const isHeld = finalizers.includes(RESTORE_FINALIZER);
+    const ofMember = isHeld ? [...claimNames(pod), ...claimsOfBlocker(pod)] : [];
     for (const claim of isBlocker(pod) ? claimsOfBlocker(pod) : ofMember) {
       if (backup !== undefined) backups.set(claim, backup);
     }

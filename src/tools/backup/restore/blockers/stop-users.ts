@@ -35,7 +35,7 @@ export async function stopUsers(
         const message = `pod ${nameOf(pod)} uses one of the PVCs, and would not come back if it were stopped`;
         throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action: stopAdvice(pod) });
       }
-      await refuseSilentNode(client, pod);
+      await refuseSilentNode(client, pod, work);
       await client
         .resource(pods)
         .delete({ namespace, name: nameOf(pod) }, { preconditions: { uid: uidOf(pod) } })

@@ -1,5 +1,9 @@
 // Finds the PVCs that have no usable volume, and that a restore therefore recreates.
-import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
+import type {
+  NodeCondition,
+  PersistentVolumeClaim,
+  Pod,
+} from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import {
@@ -10,16 +14,20 @@ import {
 } from '../../../../core/api/meta/status-error.ts';
 import { nodes, persistentVolumes } from '../../../../core/api/resources.ts';
 import { isOnNoNode } from '../../../../core/api/storage/lost-volume.ts';
+import { systemClock } from '../../../../core/base/clock.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
-import { untilSeen } from '../../../../core/client/until-seen.ts';
+import { poll, untilSeen } from '../../../../core/client/until-seen.ts';
 import { timeoutOf, type Work } from '../../../../core/volume-copy/work.ts';
 import { listPods } from '../../objects/list-pods.ts';
 import { usersOf } from '../claims/claim-facts.ts';
 
 /** The scheduler's words in several versions of Kubernetes. */
 const OUT_OF_REACH = /volume node affinity conflict|match PersistentVolume's node affinity/;
+
+/** After an outage of the API server, sound nodes count as unreachable until they report again. */
+const RETURN_MS_MAX = 45_000;
 
 /** `empty`: it has never held data, or does not exist. `lost`: its data cannot be reached. */
 export type Loss = 'empty' | 'lost';
@@ -54,11 +62,24 @@ export async function lossOf(
 }
 
 /** Only the kubelet can confirm that a member has stopped. Throws if it does not answer. */
-export async function refuseSilentNode(client: Client, pod: Pod | undefined): Promise<void> {
+export async function refuseSilentNode(
+  client: Client,
+  pod: Pod | undefined,
+  { signal }: Work,
+): Promise<void> {
   const name = pod?.spec?.nodeName;
   if (!pod || !name) return;
-  const node = await client.resource(nodes).get({ name }).catch(ignoring(isHidden));
-  if (findCondition(node?.status?.conditions, 'Ready')?.status !== 'Unknown') return;
+  const readReady = async () => {
+    const node = await client.resource(nodes).get({ name }).catch(ignoring(isHidden));
+    return findCondition(node?.status?.conditions, 'Ready');
+  };
+  const mayReturn = ({ status, lastTransitionTime = '' }: Partial<NodeCondition> = {}) =>
+    status === 'Unknown' && systemClock.now() - Date.parse(lastTransitionTime) < RETURN_MS_MAX;
+  const { last } = await poll(readReady, (ready) => !mayReturn(ready), {
+    timeoutMs: RETURN_MS_MAX,
+    signal,
+  });
+  if (last?.status !== 'Unknown') return;
   const message = `pod ${nameOf(pod)} cannot be stopped, because its node ${name} is unreachable`;
   const action = `if that node is gone for good, run \`kubectl delete node ${name}\` and restore again`;
   throw new OrdinalError('ORD_RESTORE_MEMBER', message, { action });

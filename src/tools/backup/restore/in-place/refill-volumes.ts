@@ -3,7 +3,6 @@
 import type { OwnerReference } from '../../../../core/api/generated/types.ts';
 import { namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
-import { STAGING } from '../../../../core/volume-copy/archive-scripts.ts';
 import {
   createHelper,
   mountAll,
@@ -20,12 +19,16 @@ import type { BackupOutput } from '../../create/part-writer.ts';
 import type { PlannedReplacement } from '../../format/volume-data.ts';
 
 /** A helper for the member that mounts nothing. */
-export function helperFor({ member, volumes }: RestoredMember, backup: ReadBackup): HelperRequest {
+export function helperFor(
+  { set, member, volumes }: RestoredMember,
+  backup: ReadBackup,
+): HelperRequest {
   const fsGroup = member.template.spec?.securityContext?.fsGroup;
   const files = volumes[0]?.files;
   return {
     ...backup.reader.helper,
-    namespace: namespaceOf(volumes[0]?.stored ?? {}),
+    // A member that only has to be released has no volumes to write.
+    namespace: namespaceOf(volumes[0]?.stored ?? set ?? {}),
     member,
     placement: 'beside-member',
     volumes: [],
@@ -108,11 +111,8 @@ export class Refill {
   }
 
   async unstage(): Promise<void> {
-    for (const [claim, replacement] of this.#checked) {
-      await replacement.unstage(this.#helper!.uninterruptible).catch(() => {
-        this.#work.warn(`the directory ${STAGING} in PVC ${claim} is left over; delete it`);
-      });
-    }
+    for (const replacement of this.#checked.values())
+      await replacement.unstage(this.#helper!.uninterruptible);
   }
 
   /** Deletes the old data. It cannot be interrupted. */

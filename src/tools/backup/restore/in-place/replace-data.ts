@@ -58,7 +58,7 @@ interface Run extends Replacement {
   readonly note: (annotations: Record<string, string>) => Promise<void>;
   /** True while the application must not start. */
   isIncomplete: boolean;
-  /** An earlier run was killed while it unpacked, and the application must not find those files. */
+  /** A run could not take back what it had unpacked, and the application must not find those files. */
   hasLeftovers: boolean;
 }
 
@@ -66,7 +66,7 @@ interface Run extends Replacement {
 export async function replaceData(cluster: OpenCluster, wanted: Replacement, work: Work) {
   const { backup, members, suspend } = wanted;
   const { client } = cluster;
-  for (const { member } of members) await refuseSilentNode(client, member.pod);
+  for (const { member } of members) await refuseSilentNode(client, member.pod, work);
   const request = helperFor(members[0]!, backup);
   const { namespace } = request;
   const template = await planHelper(client, request, work);
@@ -147,7 +147,7 @@ async function writeData(cluster: OpenCluster, run: Run, work: Work) {
   }
   await run.note({ [UNPACKING]: 'true' });
   run.hasLeftovers = false;
-  await stageAll(refills, checkClaims, work);
+  await stageAll(run, checkClaims, work);
   run.isIncomplete = true;
   for (const { held } of steps) await held?.fill(backup.name);
   await run.note({ [FILLED_FROM]: backup.name });
@@ -202,7 +202,7 @@ async function letStart(
     );
   else if (hasLeftovers)
     work.warn(
-      `an earlier restore has left unpacked files beside the data of ${names}; it stays down until this command succeeds, or until you call it off as \`ordinal why\` shows`,
+      `a restore has left unpacked files beside the data of ${names}; it stays down until this command succeeds, or until you call it off as \`ordinal why\` shows`,
     );
   try {
     if (isIncomplete || hasLeftovers) await blockers.report();
@@ -217,17 +217,15 @@ async function letStart(
 }
 
 /** No volume loses its data before all that have room for it are staged. */
-async function stageAll(
-  refills: readonly Refill[],
-  check: () => Promise<void>,
-  work: Work,
-): Promise<void> {
+async function stageAll(run: Run, check: () => Promise<void>, work: Work): Promise<void> {
+  const refills = run.steps.map(({ refill }) => refill);
   try {
     await transferAll(refills, (refill) => refill.stage());
     await check();
     work.signal.throwIfAborted();
   } catch (error) {
-    await Promise.all(refills.map((refill) => refill.unstage()));
+    const results = await Promise.allSettled(refills.map((refill) => refill.unstage()));
+    run.hasLeftovers = results.some(({ status }) => status === 'rejected');
     throw error;
   }
 }
