@@ -101,6 +101,8 @@ describeWithPods('the commands', () => {
     await inPod('echo damaged >/d/rows');
     await run('restore', '--in-place');
     expect(await inPod('cksum /d/rows')).toBe(digest);
-    expect(await run('restore', '--list', '--max-age=1h')).toMatch(/^NAME.*\n.* passed\n$/);
+    expect(await run('restore', '--list', '--max-age=1h')).toMatch(
+      /^NAME.*\n.* passed\n.* replaced data +none\n$/,
+    );
   });
 });

@@ -6,7 +6,7 @@ import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { listOf } from '../../../../core/volume-copy/plan/tar-messages.ts';
-import type { Work } from '../../../../core/volume-copy/work.ts';
+import { workOf, type Work } from '../../../../core/volume-copy/work.ts';
 import { describeBackups } from '../../format/backup-description.ts';
 import { scopeName, scopeOf } from '../../format/backup-format.ts';
 import { backupObjects } from '../../create/backup-objects.ts';
@@ -84,7 +84,9 @@ export async function previousData(
     const action = 'give --previous-to a location with restic: only if the source has it too';
     throw new OrdinalError('ORD_RESTORE', message, { action });
   }
-  const { place } = await openPlace(target, options.environment ?? {}, work);
+  // `find` runs after the attempt, which may have succeeded although its signal was aborted.
+  const { signal } = workOf(options);
+  const { place } = await openPlace(target, options.environment ?? {}, { ...work, signal });
   let saved: string | undefined;
   return {
     record,
