@@ -74,8 +74,9 @@ test.for(['\n', '\r\n'])('a finding is at the changed line of its own object', (
 });
 
 test('a new major version is at the line with its tag', () => {
+  const env = [{ name: 'PGDATA', value: '/data' }];
   const version = (other: string, tag: string) => [
-    withFiles(helmRelease('db', [set('db', { container: { image: `postgres:${tag}` } })]), {
+    withFiles(helmRelease('db', [set('db', { container: { image: `postgres:${tag}`, env } })]), {
       'release.yaml': `interval: ${other}\nvalues:\n  image:\n    tag: "${tag}"\n`,
     }),
   ];

@@ -58,7 +58,7 @@ interface Run extends Replacement {
   readonly note: (annotations: Record<string, string>) => Promise<void>;
   /** True while the application must not start. */
   isIncomplete: boolean;
-  /** A run could not take back what it had unpacked, and the application must not find those files. */
+  /** A run has left unpacked files, which the application must not find. */
   hasLeftovers: boolean;
 }
 
