@@ -17,7 +17,7 @@ export const REPLACING: PendingWork = {
 
 export const MIGRATING_AGAIN: PendingWork = {
   reason: 'Updating',
-  message: 'a member changes its storage class again once its last migration has ended',
+  message: 'a member needs another storage class, but its previous migration has not ended yet',
 };
 
 export function pendingWork(

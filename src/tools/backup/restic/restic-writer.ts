@@ -83,7 +83,7 @@ export class ResticWriter implements VolumeWriter {
 
   async write(shell: Shell, mounted: MountedClaims, work: Work): Promise<void> {
     for (const volume of await this.#volumesOf(shell, mounted, work))
-      await this.#lastPass({ ...mounted, volume, ...(await this.#prepare(volume, work)) }, work);
+      await this.#finalPass({ ...mounted, volume, ...(await this.#prepare(volume, work)) }, work);
   }
 
   async stopAndWrite(shell: Shell, { claims, stop }: StoppableClaims, work: Work): Promise<void> {
@@ -92,7 +92,7 @@ export class ResticWriter implements VolumeWriter {
       passes.push({ volume, ...(await this.#prepare(volume, work)) });
     let stopping: Promise<boolean> | undefined;
     for (const pass of passes)
-      await this.#lastPass({ ...pass, stop: () => (stopping ??= stop()) }, work);
+      await this.#finalPass({ ...pass, stop: () => (stopping ??= stop()) }, work);
   }
 
   async discard(claims: readonly PersistentVolumeClaim[]): Promise<void> {
@@ -169,7 +169,7 @@ export class ResticWriter implements VolumeWriter {
     return { survey, parent: (await listSnapshots(restic, [`--host=${host}`]))[0]?.id };
   }
 
-  async #lastPass(pass: Pass, work: Work): Promise<void> {
+  async #finalPass(pass: Pass, work: Work): Promise<void> {
     const { measures, written, gaps } = this.#wanted.tally;
     const { snapshot, contents, unread } = await this.#pass(pass, work);
     const { claim, bytes } = snapshot;

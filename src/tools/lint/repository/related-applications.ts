@@ -3,6 +3,7 @@
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { applicationOf } from '../plan/application.ts';
+import { sizeOf } from '../plan/effect/growth.ts';
 import { identityOf } from '../plan/object-names.ts';
 import { jsonText, textAt } from './fields.ts';
 import type { Deployment, Node } from './node.ts';
@@ -52,15 +53,12 @@ export function providersOfStorage(changed: readonly Versions[], deployment: Dep
 }
 
 function classesOfResizedClaims({ previous, current }: Versions): string[] {
-  const old = new Map(previous.map((one) => [identityOf(one), one]));
+  const isClaim = ({ kind }: KubernetesObject) => kind === 'PersistentVolumeClaim';
+  const sizes = new Map(previous.filter(isClaim).map((one) => [identityOf(one), sizeOf(one)]));
   return current
-    .filter((one) => one.kind === 'PersistentVolumeClaim' && old.has(identityOf(one)))
-    .filter((one) => sizeOf(one) !== sizeOf(old.get(identityOf(one))))
+    .filter((one) => sizes.has(identityOf(one)) && sizes.get(identityOf(one)) !== sizeOf(one))
     .flatMap((one) => textAt(one, 'spec', 'storageClassName') ?? []);
 }
-
-const sizeOf = (claim: KubernetesObject | undefined) =>
-  textAt(claim, 'spec', 'resources', 'requests', 'storage');
 
 function changedSecrets({ previous, current }: Versions): string[] {
   const { manifests } = applicationOf(current);

@@ -9,7 +9,7 @@ export interface Growth {
   readonly obstacle: Obstacle;
 }
 
-const sizeOf = ({ spec }: PersistentVolumeClaim) => spec?.resources?.requests?.['storage'];
+export const sizeOf = ({ spec }: PersistentVolumeClaim) => spec?.resources?.requests?.['storage'];
 
 export function largerSize(stored: PersistentVolumeClaim, wanted: PersistentVolumeClaim) {
   const [from, to] = [stored, wanted].map(sizeOf);
