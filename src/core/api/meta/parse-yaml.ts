@@ -16,7 +16,7 @@ export interface ParsedYaml {
 }
 
 /** Characters that YAML does not allow, not even between quotes. */
-const FORBIDDEN = /(?![\t\n\r\u0085])\p{Cc}|[\ufeff\ufffe\uffff]/u;
+const FORBIDDEN = /[^\t\n\r -~\x85\xa0-\ufefe\uff00-\ufffd]/;
 
 /** The first document of a YAML text, or of its bytes. Throws YamlSyntaxError. */
 export function parseYaml(source: string | Uint8Array): ParsedYaml {

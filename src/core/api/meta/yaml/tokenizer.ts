@@ -13,6 +13,8 @@ export interface Token {
   /** Line where it starts. */
   readonly line: number;
   readonly text: string;
+  /** The number of brackets around it. */
+  readonly level: number;
 }
 
 /** A token that turns out to be a key when a colon follows it. */
@@ -49,8 +51,6 @@ export class Tokenizer {
   #base = 0;
   /** The candidate of each level of brackets, the outermost first. */
   readonly #candidates: (KeyCandidate | undefined)[] = [undefined];
-  /** On which level the candidate is that a token may be. */
-  readonly #levels = new Map<number, number>();
   readonly #indents: number[] = [];
   #indent = -1;
   #allowsKey = true;
@@ -63,7 +63,7 @@ export class Tokenizer {
   peek(): Token {
     for (;;) {
       const token = this.#queue[this.#next];
-      if (token !== undefined && !this.#mayBeKey(this.#base + this.#next)) return token;
+      if (token !== undefined && !this.#mayBeKey(token)) return token;
       this.#read();
     }
   }
@@ -71,7 +71,7 @@ export class Tokenizer {
   take(): Token {
     const token = this.peek();
     this.#next += 1;
-    if (this.#next === this.#queue.length || this.#next > TAKEN_MAX) {
+    if (this.#next > TAKEN_MAX) {
       this.#queue = this.#queue.slice(this.#next);
       this.#base += this.#next;
       this.#next = 0;
@@ -83,10 +83,10 @@ export class Tokenizer {
     return this.#candidates.length > 1;
   }
 
-  /** True while a colon may still make a key of that token. */
-  #mayBeKey(token: number): boolean {
-    const level = this.#levels.get(token);
-    return level !== undefined && this.#candidateAt(level) !== undefined;
+  /** True while a colon may still make a key of the next token. */
+  #mayBeKey({ level }: Token): boolean {
+    const isCandidate = this.#candidates[level]?.token === this.#base + this.#next;
+    return isCandidate && this.#candidateAt(level) !== undefined;
   }
 
   #candidateAt(level: number): KeyCandidate | undefined {
@@ -102,7 +102,6 @@ export class Tokenizer {
     const candidate = this.#candidates[level];
     if (candidate === undefined) return;
     if (candidate.isRequired) throw this.#cursor.fault("could not find expected ':'");
-    this.#levels.delete(candidate.token);
     this.#candidates[level] = undefined;
   }
 
@@ -113,15 +112,15 @@ export class Tokenizer {
     const isRequired = !this.#isFlow && this.#indent === column;
     const token = this.#base + this.#queue.length;
     this.#candidates[this.#candidates.length - 1] = { token, isRequired, at, line, column };
-    this.#levels.set(token, this.#candidates.length - 1);
   }
 
   #push(kind: TokenKind, text = '', line = this.#cursor.line): void {
-    this.#queue.push({ kind, line, text });
+    this.#queue.push({ kind, line, text, level: this.#candidates.length - 1 });
   }
 
   #insert(kind: TokenKind, { token, line }: KeyCandidate): void {
-    this.#queue.splice(token - this.#base, 0, { kind, line, text: '' });
+    const level = this.#candidates.length - 1;
+    this.#queue.splice(token - this.#base, 0, { kind, line, text: '', level });
   }
 
   /** Reads a token, and those that its indentation means. */
@@ -205,10 +204,10 @@ export class Tokenizer {
 
   #open(bracket: '[' | '{'): void {
     this.#noteCandidate();
+    this.#mark(bracket);
     this.#candidates.push(undefined);
     this.#checkDepth();
     this.#allowsKey = true;
-    this.#mark(bracket);
   }
 
   #close(bracket: ']' | '}'): void {
@@ -255,7 +254,6 @@ export class Tokenizer {
     if (key !== undefined) {
       this.#insert('?', key);
       this.#openBlock(key.column, 'block map', key);
-      this.#levels.delete(key.token);
       this.#candidates[level] = undefined;
       this.#allowsKey = false;
     } else {
