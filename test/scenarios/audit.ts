@@ -131,10 +131,10 @@ export const auditScenario: Scenario = {
       'volume-nearly-full',
       'volume-released',
     ]);
-    expect(before.volumes[0]).toMatchObject({
-      reclaimPolicy: 'Delete',
-      deletedBy: ['deleting the PVC'],
-    });
+    expect(before.volumes.slice(0, 2)).toMatchObject([
+      { status: 'emptyDir', findings: ['data-not-on-pvc'] },
+      { reclaimPolicy: 'Delete', deletedBy: ['deleting the PVC'] },
+    ]);
 
     await bindAgain(old, before);
     await leaveVolumes(namespace);
