@@ -117,7 +117,7 @@ function whereIs(path: string, { onDisk }: View): string {
 }
 
 /** Whether a container with the disk gets a new script that moves or copies files. */
-function movesFiles(old: Side, next: Side): boolean {
+export function movesFiles(old: Side, next: Side): boolean {
   const linesOf = ({ application, workload, disk }: Side) =>
     allContainers(workload)
       .filter((container) => mountsOf(container, disk).length > 0)

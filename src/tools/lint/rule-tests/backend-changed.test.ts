@@ -27,8 +27,17 @@ test('an init container may migrate the data to the new backend', () => {
 test.each([
   [hcl('file'), hcl('file').replace('/data', '/vault/file'), 'error'],
   [hcl('raft'), '{"storage": {"raft": {"node_id": "a", "path": "/data/raft"}}}', 'error'],
+  [hcl('raft'), 'storage "raft" { retry_join { a = "b" } path = "/data/raft" }', 'error'],
+  [hcl('raft'), 'storage "raft" { } audit "socket" { path = "/data/audit" }', ''],
   [hcl('raft'), hcl('raft').replace('/data', '/data/'), ''],
   [hcl('file').replace('/data', '/tmp'), hcl('file'), ''],
 ])('the path of the backend changes from %j to %j', (from, to, severity) => {
   expect(found({ previous: vault(from), current: vault(to) }).split(':')[0]).toBe(severity);
+});
+
+test('an init container may move the files to the new path', () => {
+  const volumeMounts = [{ name: 'data', mountPath: '/data' }];
+  const mover = { name: 'move', command: ['sh', '-c', 'mv /data/core /data/new/'], volumeMounts };
+  const current = vault(hcl('file').replace('/data', '/data/new'), [mover]);
+  expect(found({ previous: vault(hcl('file')), current })).toMatch(/^warning: .*unless a script/);
 });

@@ -3,6 +3,7 @@ import type { Rule } from '../change.ts';
 import { locate, outlivesPod, serverIn, type Server } from '../data-directories.ts';
 import { settingsText } from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
+import { movesFiles } from '../moved-path.ts';
 import { allContainers } from '../workload.ts';
 
 export const backendChanged: Rule = ({ before, after }) =>
@@ -36,10 +37,13 @@ function otherDirectory(old: Server, next: Server): Problem | undefined {
   const [before, after] = [locate(from, old), locate(to, next)];
   if (!outlivesPod(before)) return undefined;
   if (before.volume === after.volume && before.inner === after.inner) return undefined;
+  const disk = old.workload.disks.find(({ volume }) => volume === before.volume);
+  const mayMove = disk && movesFiles({ ...old, disk }, { ...next, disk });
+  const unless = mayMove ? ', unless a script moves them' : '';
   return {
-    severity: 'error',
+    severity: mayMove ? 'warning' : 'error',
     object: next.workload.object,
-    message: `${next.database.name} has its files in ${from}, but will use ${to}, so the server starts uninitialized.`,
+    message: `${next.database.name} has its files in ${from}, but will use ${to}, so the server starts uninitialized${unless}.`,
     steps: [
       {
         how: `Keep the path ${from}, or stop the server and move the files before the upgrade, and accept this finding.`,
