@@ -160,6 +160,6 @@ test('an upgrade that replaces a pod with data beside its PVC gets a new warning
       .map(({ message }) => message)
       .join();
   expect(after({})).toBe('');
-  expect(after({ image: 'postgres:17.2' })).toContain('copy their data out first');
-  expect(after(mountAt('/var/lib/postgresql/data'))).toContain('copy their data out first');
+  expect(after({ image: 'postgres:17.2' })).toContain('before they are replaced');
+  expect(after(mountAt('/var/lib/postgresql/data'))).toContain('before they are replaced');
 });

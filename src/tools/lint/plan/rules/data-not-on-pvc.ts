@@ -39,7 +39,7 @@ function lostWithPod(workload: Workload, application: Application): Problem | un
 const lostInUpgrade = (old: Problem, { object }: Workload): Problem => ({
   ...old,
   object,
-  message: `This upgrade replaces the pods, so copy their data out first. In the previous version, ${old.message}`,
+  message: `Copy the data out of the pods before they are replaced for this upgrade. In the previous version, ${old.message}`,
   isUnchanged: false,
 });
 
