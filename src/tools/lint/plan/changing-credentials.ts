@@ -26,6 +26,8 @@ export function changingCredentials(change: Change): ChangingCredential[][] {
   const { previous, current, repeated, upgraded } = renders;
   if (!previous && !repeated) return [];
   const rendered = previous && upgraded ? applicationOf(current) : after;
+  const credentials = credentialsOf(rendered);
+  if (credentials.size === 0) return [];
   // Without a previous version, the application is upgraded to itself.
   const inInstalled = counterpartFinder(previous ? before : after);
   const inRepeated = counterpartFinder(applicationOf(repeated ?? []));
@@ -37,7 +39,7 @@ export function changingCredentials(change: Change): ChangingCredential[][] {
   );
   const inUse = finderOfUsed(previous ? before : after);
   const lists = new Map<string, ChangingCredential[]>();
-  for (const credential of credentialsOf(rendered).values()) {
+  for (const credential of credentials.values()) {
     const user = predecessors.get(identityOf(credential.user.object)) ?? credential.user;
     const installed = inUse(credential) ?? inInstalled({ ...credential, user });
     const [second, ofUpgrade] = [inRepeated(credential), inUpgraded(credential)];

@@ -4,7 +4,6 @@ import type { Container } from '../../../core/api/generated/types.ts';
 import { imageNameOf } from '../../catalog/plan/image.ts';
 import { append } from './application.ts';
 import type { Change } from './change.ts';
-import { identityOf } from './object-names.ts';
 import { allContainers, containersOn, mountsOf, type Disk, type Workload } from './workload.ts';
 
 export interface Succession {
@@ -20,17 +19,15 @@ const CANDIDATES_MAX = 20;
 const FOLLOWER = /slave|replica|secondary|read|standby/;
 
 export function successionsOf({ before, after }: Change): Succession[] {
-  const stateful = [...before.workloads.values()].filter(({ disks }) => disks.length > 0);
-  const sameAs = ({ object }: Workload) => after.workloads.get(identityOf(object));
+  const stateful = [...before.workloads]
+    .filter(([, { disks }]) => disks.length > 0)
+    .map(([identity, old]) => ({ old, next: after.workloads.get(identity), isGuess: false }));
   const isFollower = ({ object }: Workload) => Number(FOLLOWER.test(nameOf(object)));
   // Where two sets become one, it gets the data of the primary.
-  const gone = stateful.filter((old) => !sameAs(old));
+  const gone = stateful.flatMap(({ old, next }) => (next ? [] : old));
   gone.sort((left, right) => isFollower(left) - isFollower(right));
   const added = [...after.workloads].flatMap(([id, one]) => (before.workloads.has(id) ? [] : one));
-  return [
-    ...stateful.filter(sameAs).map((old) => ({ old, next: sameAs(old), isGuess: false })),
-    ...pairUp(gone, added),
-  ];
+  return [...stateful.filter(({ next }) => next), ...pairUp(gone, added)];
 }
 
 /** Pairs by one trait after the other, so that a weak likeness never takes a better match. */

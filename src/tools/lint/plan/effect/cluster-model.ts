@@ -151,25 +151,29 @@ export class ClusterModel {
 
   /** What the controller of a set does to its PVCs. */
   #syncClaims(set: KubernetesObject, before?: KubernetesObject): void {
+    if (![set, before].some((one?: AnySet) => one?.spec?.volumeClaimTemplates)) return;
     const wanted = templateClaimsOf(set);
-    const staying = new Set(wanted.map(identityOf));
+    const staying = new Set(wanted.map(nameOf));
     const leaving = (before ? templateClaimsOf(before) : []).filter(
-      (claim) => !staying.has(identityOf(claim)),
+      (claim) => !staying.has(nameOf(claim)),
     );
     if (wanted.length + leaving.length === 0) return;
     const { spec } = set as AnySet;
     const policy = spec?.persistentVolumeClaimRetentionPolicy;
-    for (const claim of wanted) if (!this.find(claim)) this.#create(claim);
-    for (const claim of [...wanted, ...leaving]) {
+    const isOwned = policy?.whenDeleted === 'Delete';
+    for (const claim of wanted) {
       const stored = this.find(claim);
-      if (stored) this.#own(stored, set, policy?.whenDeleted === 'Delete');
+      if (!stored) this.#create(claim);
+      this.#own(stored ?? claim, set, isOwned);
     }
+    for (const stored of leaving.flatMap((claim) => this.find(claim) ?? []))
+      this.#own(stored, set, isOwned);
     if (policy?.whenScaled !== 'Delete') return;
     // The PVCs of a template that is gone belong to no member.
     const replicas = { ...spec, replicas: (before as AnySet | undefined)?.spec?.replicas ?? 1 };
     const ordinals = (before as AnySet | undefined)?.spec?.ordinals;
     for (const claim of templateClaimsOf({ ...set, spec: { ...replicas, ordinals } } as AnySet)) {
-      if (!staying.has(identityOf(claim))) this.delete(claim, { is: 'scaled', of: set });
+      if (!staying.has(nameOf(claim))) this.delete(claim, { is: 'scaled', of: set });
     }
   }
 
