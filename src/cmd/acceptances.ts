@@ -23,7 +23,7 @@ export interface Acceptances {
 /** It stands for an application that cannot be rendered, or a resource that cannot be read. */
 const NOT_EXAMINED = 'not-examined';
 const RULES = [...RULE_NAMES, ...ACCEPTABLE, ...OWN_RULE_NAMES, NOT_EXAMINED] as const;
-const TARGETS = ['object', 'namespace', 'application', 'resource', 'from'] as const;
+const TARGETS = ['object', 'namespace', 'application', 'resource', 'from', 'severity'] as const;
 
 type Entry = Partial<Record<(typeof TARGETS)[number], string>> & {
   readonly rule: (typeof RULES)[number];
@@ -73,8 +73,11 @@ function entryOf(entry: Json, file: string): Entry {
   const [mistyped] = Object.entries(names).find(([, value]) => typeof value !== 'string') ?? [];
   if (mistyped !== undefined) throw refuse(`needs a text for ${mistyped}`);
   const keys = Object.keys(targets).sort().join();
-  if (rule !== NOT_EXAMINED && 'from' in targets) {
-    throw refuse(`has the key from, which is only for ${NOT_EXAMINED}`);
+  if (rule !== NOT_EXAMINED && rule !== 'major-version' && 'from' in targets) {
+    throw refuse(`has the key from, which is only for ${NOT_EXAMINED} and major-version`);
+  }
+  if ('severity' in targets && targets['severity'] !== 'warning') {
+    throw refuse('has a severity other than warning; without the key, it accepts errors too');
   }
   if (rule === NOT_EXAMINED && !['application', 'application,from', 'resource'].includes(keys)) {
     throw refuse(`for ${NOT_EXAMINED} needs an application or a resource, and nothing else`);

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { cronJob } from './applications.fixture.ts';
 import { audit, claim, hoursAgo, object, persistent, set } from './cluster.fixture.ts';
 import { exitCodeOf } from './report/report.ts';
 import { viewOf } from './report/view.ts';
@@ -41,6 +42,10 @@ describe.each([
 });
 
 describe('a hostPath', () => {
+  const onNode = workload(
+    'Deployment',
+    podOf('postgres:17', PGDATA, { hostPath: { path: '/db' } }),
+  );
   const auditOf = (kind: string, image: string, path: string) =>
     audit([workload(kind, podOf(image, path, { hostPath: { path: '/mnt/db' } }))]);
 
@@ -63,6 +68,30 @@ describe('a hostPath', () => {
     ['Deployment', 'redis:7', '/data'],
   ])('is no risk in a %s of %s at %s', (kind, image, path) => {
     expect(auditOf(kind, image, path)).toMatchObject({ findings: [], volumes: [] });
+  });
+
+  test.each([
+    ['shop/nightly', 'pg_dump -h db', 3, 'unknown warning'],
+    ['shop/nightly', 'pg_dump -h db', null, 'not-found error'],
+    ['shop/nightly', 'pg_dump -h other', 3, 'not-found error'],
+    ['shop/nightly', 'mysqldump -h db', 3, 'not-found error'],
+    ['wiki/nightly', 'pg_dump -h db', 3, 'not-found error'],
+  ])('beside CronJob %s with `%s`, which succeeded %s hours ago', (key, script, hours, result) => {
+    const { volumes, findings } = audit([onNode, cronJob(key, script, { hours })]);
+    expect(`${volumes[0]?.backup} ${findings[0]?.severity}`).toBe(result);
+  });
+
+  test('an entry for the warning does not accept the error once the dump is gone', () => {
+    const accepted = [{ rule: 'no-backup', severity: 'warning', reason: 'It was restored.' }];
+    const dump = cronJob('shop/nightly', 'pg_dump -h db');
+    expect(audit([onNode, dump], { accepted }).findings).toEqual([]);
+    expect(audit([onNode], { accepted }).findings).toMatchObject([{ severity: 'error' }]);
+  });
+
+  test('comes after a database that loses its data with its pod', () => {
+    const spec = { template: { spec: podOf('postgres:17', PGDATA, { emptyDir: {} }) } };
+    const { findings } = audit([onNode, object('apps/v1 Deployment', 'wiki', { spec })]);
+    expect(findings.map(({ rule }) => rule)).toEqual(['data-not-on-pvc', 'no-backup']);
   });
 
   test('at another path does not have the data', () => {

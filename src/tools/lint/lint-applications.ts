@@ -93,6 +93,7 @@ function writeFinding(finding: RepositoryFinding): WrittenFinding {
     message,
     fix: steps.map(stepText).join('\n'),
     steps,
+    ...(finding.from !== undefined && { from: finding.from }),
     ...(isUnchanged && { unchanged: true }),
   };
 }

@@ -22,6 +22,8 @@ import { isActive, type Volume } from './volume.ts';
 
 export interface Store extends Server {
   readonly offPvc: readonly Directory[];
+  /** If it has such directories: a sentence on the CronJob that seems to dump it. */
+  readonly dump: string | undefined;
 }
 
 export const INLINE_STORAGE = ['hostPath', 'nfs', 'emptyDir'] as const;
@@ -34,6 +36,7 @@ export interface InlineVolume {
   readonly workloads: [Workload, ...Workload[]];
   /** Such as "PostgreSQL keeps its files". Undefined for an unknown program. */
   readonly use: string | undefined;
+  readonly dump: Store['dump'];
 }
 
 /** The objects of a cluster, as the rules of `lint` take them. */
@@ -73,11 +76,16 @@ function asManifest(object: KubernetesObject & { status?: unknown }): Kubernetes
   return { ...rest, metadata };
 }
 
-export function storesIn(manifests: readonly KubernetesObject[]): Store[] {
+export function storesIn(
+  manifests: readonly KubernetesObject[],
+  dumpOf: (server: Server) => Store['dump'],
+): Store[] {
   const application = applicationOf(manifests);
   return [...application.workloads.values()].flatMap((workload) => {
     const server = serverIn(workload, application);
-    return server ? { ...server, offPvc: directoriesOffPvc(server) } : [];
+    if (!server) return [];
+    const offPvc = directoriesOffPvc(server);
+    return { ...server, offPvc, dump: offPvc.length > 0 ? dumpOf(server) : undefined };
   });
 }
 
@@ -86,20 +94,25 @@ export function inlineVolumesOf(facts: {
   readonly manifests: readonly KubernetesObject[];
   readonly stores: readonly Store[];
 }): InlineVolume[] {
-  const ofStores = facts.stores.flatMap(({ database, workload, offPvc }) =>
-    offPvc.map((one) => ({ ...one, workload, use: `${database.name} keeps its ${one.content}` })),
+  const ofStores = facts.stores.flatMap(({ database, workload, offPvc, dump }) =>
+    offPvc.map((one) => ({
+      ...one,
+      workload,
+      dump,
+      use: `${database.name} keeps its ${one.content}`,
+    })),
   );
   const workloads = [...applicationOf(facts.manifests).workloads.values()];
   const found = new Map<string, InlineVolume>();
   for (const one of [...ofStores, ...workloads.flatMap(writableSharesOf)]) {
-    const { workload, source, volume, use } = one;
+    const { workload, source, volume, use, dump } = one;
     const storage = INLINE_STORAGE.find((kind) => kind === one.storage);
     if (!storage) continue;
     const place = source ?? volume ?? '';
     // Only a share is the same volume for several workloads.
     const key = `${storage === 'nfs' ? workload.namespace : identityOf(workload.object)} ${place}`;
     const known = found.get(key);
-    if (!known) found.set(key, { storage, place, workloads: [workload], use });
+    if (!known) found.set(key, { storage, place, workloads: [workload], use, dump });
     else if (!known.workloads.includes(workload)) known.workloads.push(workload);
   }
   return [...found.values()];
@@ -111,7 +124,12 @@ function writableSharesOf(workload: Workload) {
     containers.some((one) => one.volumeMounts?.some((at) => at.name === volume && !at.readOnly));
   return volumes
     .filter(({ name, nfs }) => nfs && !nfs.readOnly && isWritten(name))
-    .map(({ name }) => ({ ...locateVolume(name, workload), workload, use: undefined }));
+    .map(({ name }) => ({
+      ...locateVolume(name, workload),
+      workload,
+      use: undefined,
+      dump: undefined,
+    }));
 }
 
 /** Returns the workload whose database has files on the PVC of an ephemeral volume. */

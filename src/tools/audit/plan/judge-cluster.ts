@@ -1,7 +1,8 @@
 // Applies all rules to what was read, and marks the findings that the user has accepted.
 import { keyOf } from '../../../core/api/meta/object.ts';
-import { ACCEPT_ANNOTATION, isAbout, type Target } from '../../lint/plan/acceptance.ts';
+import { ACCEPT_ANNOTATION, accepts, type Target } from '../../lint/plan/acceptance.ts';
 import { deletersOf } from '../../owners/plan/deleters.ts';
+import { dumpFinder } from './backups/cron-jobs.ts';
 import { backupFinder, searchOf } from './backups/find-backups.ts';
 import { holdingFinder } from './content.ts';
 import { ephemeralStoreFinder, manifestsOf, storesIn } from './databases.ts';
@@ -27,7 +28,6 @@ import { scratchAcceptor } from './scratch.ts';
 import { volumesOf } from './volume.ts';
 
 export interface AuditAcceptance extends Target {
-  readonly rule: string;
   readonly reason: string;
 }
 
@@ -62,7 +62,7 @@ export function judgeCluster(inventory: Inventory, criteria: Criteria): Judgemen
   const backupsOf = backupFinder(inventory, joined, criteria);
   const [holdingOf, find] = [holdingFinder(joined), objectFinder(inventory)];
   const manifests = manifestsOf(inventory, joined);
-  const stores = storesIn(manifests);
+  const stores = storesIn(manifests, dumpFinder(inventory));
   const ephemeralStoreOf = ephemeralStoreFinder(stores);
   const volumes = joined.map((volume) => ({
     ...volume,
@@ -93,6 +93,8 @@ function ranker({ volumes, stores }: Facts): (finding: AuditFinding) => number {
     // An old backup of a database is worse than none of other files.
     const isAboutCoverage = rule === 'backup-too-old' || rule === 'data-not-on-pvc';
     const place = ORDER.indexOf(isAboutCoverage ? 'no-backup' : rule);
+    // One deleted pod is enough to lose this data.
+    if (rule === 'data-not-on-pvc' && severity === 'error') return place * 3 - 1;
     const content = databases.has(object) ? 0 : isOfExpendable ? 2 : 1;
     return ((severity === 'error' ? 0 : ORDER.length) + place) * 3 + content;
   };
@@ -103,7 +105,7 @@ function reasonOfUser(finding: AuditFinding, entries: readonly AuditAcceptance[]
   return [object, ...related]
     .flatMap((one) => [
       one.metadata.annotations?.[`${ACCEPT_ANNOTATION}${rule}`],
-      entries.find((entry) => entry.rule === rule && isAbout(entry, one))?.reason,
+      entries.find((entry) => accepts(entry, { ...finding, object: one }))?.reason,
     ])
     .find((reason) => reason !== undefined && reason.trim() !== '');
 }

@@ -4,7 +4,7 @@ import type { InlineVolume } from '../plan/databases.ts';
 import type { VolumeRow } from './report.ts';
 
 export function inlineRow(volume: InlineVolume): Omit<VolumeRow, 'findings'> {
-  const { storage, place, workloads } = volume;
+  const { storage, place, workloads, dump } = volume;
   const [{ namespace, pod }] = workloads;
   const node = pod.nodeName ?? pod.nodeSelector?.['kubernetes.io/hostname'];
   const deletedBy = {
@@ -21,7 +21,7 @@ export function inlineRow(volume: InlineVolume): Omit<VolumeRow, 'findings'> {
     usedPercent: null,
     inodesPercent: null,
     reclaimPolicy: null,
-    backup: storage === 'nfs' ? 'unknown' : 'not-found',
+    backup: storage === 'nfs' || dump ? 'unknown' : 'not-found',
     lastBackup: null,
     deletedBy: deletedBy[storage],
   };

@@ -155,7 +155,7 @@ function skippedSeries({ series }: Versions, from: Version, to: Version): Versio
 
 export const adviceFor = ({ kind }: Verdict, versions: Versions | undefined) =>
   kind === 'downgrade' || !versions
-    ? 'Only a dump or a backup can take the data back.'
+    ? 'If the newer version has never opened the data, as after a failed upgrade, accept this finding. Otherwise only a dump or a backup can take the data back.'
     : versions.advice;
 
 interface Side {

@@ -6,7 +6,11 @@ import { TRAITS } from './rule-traits.ts';
 /** Followed by the name of a rule. The value of the annotation is the reason. */
 export const ACCEPT_ANNOTATION = 'lint.ordinal.dev/accept-';
 
-export type Target = Pick<Acceptance, 'object' | 'namespace'>;
+export type Target = Pick<Acceptance, 'object' | 'namespace' | 'from' | 'severity'> & {
+  readonly rule: string;
+};
+
+type Found = Pick<Finding, 'object' | 'from' | 'severity'> & { readonly rule: string };
 
 export interface UnexaminedAcceptance {
   readonly application: string;
@@ -25,8 +29,11 @@ const SHORT_KINDS: Readonly<Record<string, string>> = {
   Service: 'svc',
 };
 
-export const accepts = (entry: Acceptance, { rule, object }: Finding) =>
-  entry.rule === rule && isAbout(entry, object);
+export const accepts = (entry: Target, { rule, object, from, severity }: Found) =>
+  entry.rule === rule &&
+  isAbout(entry, object) &&
+  (entry.from === undefined || entry.from === from) &&
+  (entry.severity !== 'warning' || severity === 'warning');
 
 /** `ordinal audit` applies it too, so an entry for it may be meant for the cluster. */
 export const isAudited = (rule: RuleName) =>
@@ -55,7 +62,7 @@ export function unusedEntries(accepted: readonly Acceptance[], run: Run): Accept
   });
 }
 
-export function isAbout({ object: named, namespace }: Target, object: KubernetesObject): boolean {
+function isAbout({ object: named, namespace }: Target, object: KubernetesObject): boolean {
   if (namespace !== undefined && namespace !== namespaceOf(object)) return false;
   const kinds = [object.kind.toLowerCase(), SHORT_KINDS[object.kind]];
   const [kind = '', name] = named?.split('/') ?? [];

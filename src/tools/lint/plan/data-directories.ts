@@ -142,11 +142,19 @@ const filesAt = (path: string, server: Server): Directory => ({
 
 function dataDirectoryOf(server: Server, settings: string): Directory | undefined {
   const { container, workload } = server;
-  const path = certainPathOf(server, settings);
+  const path = backendOf(server, 'directory') ?? certainPathOf(server, settings);
   const directory = path === undefined ? likelyDirectoryOf(server) : filesAt(path, server);
   // With a command of its own and no volume, the image may only serve as a client.
   const mayBeClient = container.command && workload.disks.length === 0;
   return mayBeClient && directory?.volume === undefined ? undefined : directory;
+}
+
+/** Of a server with several backends. Undefined unless the manifests show exactly one. */
+export function backendOf(server: Server, part: 'setting' | 'directory'): string | undefined {
+  const pattern = server.database.backends?.[part];
+  const found = pattern ? [...settingsText(server).matchAll(pattern)] : [];
+  const [value, ...others] = new Set(found.map(([, name]) => name));
+  return others.length === 0 ? value : undefined;
 }
 
 /** What the database's own option or variable says, or else the default of its image. */

@@ -1,5 +1,5 @@
 // Applies all rules, and marks the findings that the user has accepted.
-import { ACCEPT_ANNOTATION, isAbout } from './acceptance.ts';
+import { ACCEPT_ANNOTATION, accepts } from './acceptance.ts';
 import { changeOf, withoutUpgrade, type Change, type Rule } from './change.ts';
 import {
   RULE_NAMES,
@@ -125,10 +125,8 @@ export function findProblems(
         ...[problem.object, change.after.objects.get(identity), live.get(identity)].map(
           (object) => object?.metadata.annotations?.[`${ACCEPT_ANNOTATION}${rule}`],
         ),
-        accepted.find(
-          (one) =>
-            one.rule === rule && one.application === undefined && isAbout(one, problem.object),
-        )?.reason,
+        accepted.find((one) => one.application === undefined && accepts(one, { rule, ...problem }))
+          ?.reason,
       ].find((text) => typeof text === 'string' && text.trim() !== '');
       return { rule, ...problem, ...(reason === undefined ? {} : { accepted: reason }) };
     }),

@@ -69,6 +69,8 @@ export interface Problem {
   readonly severity: 'error' | 'warning';
   readonly object: KubernetesObject;
   readonly message: string;
+  /** The image or version that is left. An entry with it accepts no later change. */
+  readonly from?: string | undefined;
   /** The immutable fields that it is about. */
   readonly fields?: readonly FieldChange[];
   /** The directory that needs a PVC, if another new PVC would not help. */
@@ -97,5 +99,9 @@ export interface Acceptance {
   readonly namespace?: string;
   /** The name of an application of a repository. Absent: any application. */
   readonly application?: string;
+  /** Absent: from any version. */
+  readonly from?: string;
+  /** With `warning`, the finding counts again if it becomes an error. */
+  readonly severity?: string;
   readonly reason: string;
 }

@@ -117,7 +117,7 @@ const writeStep = ({ how, commands = [] }: Step, flags: WritingFlags): WrittenSt
 });
 
 function writeFinding(finding: Finding, flags: WritingFlags): WrittenFinding {
-  const { rule, severity, object, message, scenarios, isUnchanged } = finding;
+  const { rule, severity, object, message, scenarios, from, isUnchanged } = finding;
   const steps = [
     ...finding.steps.map((step) => writeStep(step, flags)),
     ...(scenarios ? [checkStep(scenarios, flags)] : []),
@@ -125,8 +125,11 @@ function writeFinding(finding: Finding, flags: WritingFlags): WrittenFinding {
   const fix = steps.flatMap(({ how, commands }) => [how, ...commands]).join('\n');
   const namespace = namespaceOf(object);
   const place = namespace === '' ? {} : { namespace };
-  const age = isUnchanged ? { unchanged: true as const } : {};
-  return { rule, severity, object: labelOf(object), ...place, message, fix, steps, ...age };
+  const origin = {
+    ...(from !== undefined && { from }),
+    ...(isUnchanged && { unchanged: true as const }),
+  };
+  return { rule, severity, object: labelOf(object), ...place, message, fix, steps, ...origin };
 }
 
 function commandText({ program, args, outputFile }: Command, flags: WritingFlags): string {

@@ -1,4 +1,5 @@
 // Writes the entries of the options file that accept what a report has found.
+import { isAudited } from '../plan/acceptance.ts';
 import {
   SOME_REASON,
   type LintReport,
@@ -6,7 +7,7 @@ import {
   type WrittenFinding,
 } from './report.ts';
 
-const KEYS = ['rule', 'application', 'from', 'namespace', 'object', 'reason'] as const;
+const KEYS = ['rule', 'application', 'from', 'namespace', 'object', 'severity', 'reason'] as const;
 
 type Entry = Partial<Record<(typeof KEYS)[number], string | undefined>>;
 
@@ -33,11 +34,13 @@ export function entryText(entry: Entry): string {
 /** Adds to each open finding, and each application that was not examined, its narrowest entry. */
 export function withEntries(report: LintReport, optionsFile: string): LintReport {
   const ofFinding = (finding: WrittenFinding): WrittenFinding => {
-    const { rule, application, namespace, object } = finding;
+    const { rule, application, from, namespace, object } = finding;
     // An object with generateName has no name.
     const named = /^[^/]+\/[^/]+$/.test(object) ? object : undefined;
-    const entry = { rule, application, namespace, object: named, reason: SOME_REASON };
-    return { ...finding, accept: entryText(entry) };
+    // A standing danger is the same one where `audit` calls it an error.
+    const severity = finding.severity === 'warning' && !isAudited(rule) ? 'warning' : undefined;
+    const entry = { rule, application, from, namespace, object: named, severity };
+    return { ...finding, accept: entryText({ ...entry, reason: SOME_REASON }) };
   };
   const ofApplication = (one: WrittenApplication): WrittenApplication => {
     if (one.examined || one.accepted !== undefined) return one;

@@ -27,6 +27,8 @@ export interface WrittenFinding<Rule extends string = RuleName> {
   /** The steps as one text, with each command on a line of its own. */
   readonly fix: string;
   readonly steps: readonly WrittenStep[];
+  /** Of `major-version`: the image or version that is left. */
+  readonly from?: string;
   /** The previous version has this warning too. */
   readonly unchanged?: true;
   /** The entry of the options file that accepts it. */

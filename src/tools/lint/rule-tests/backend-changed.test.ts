@@ -41,3 +41,22 @@ test('an init container may move the files to the new path', () => {
   const current = vault(hcl('file').replace('/data', '/data/new'), [mover]);
   expect(found({ previous: vault(hcl('file')), current })).toMatch(/^warning: .*unless a script/);
 });
+
+function vaultOn(volume: object, mountPath = '/data') {
+  const env = [{ name: 'VAULT_LOCAL_CONFIG', value: hcl('file') }];
+  const container = {
+    image: 'hashicorp/vault:1.20',
+    env,
+    volumeMounts: [{ name: 'v', mountPath }],
+  };
+  return [set('vault', { container, pod: { volumes: [{ name: 'v', ...volume }] } })];
+}
+
+test('the path of the backend is the data directory for all rules', () => {
+  const [previous, current = []] = ['/srv', '/mnt'].map((path) => vaultOn({ hostPath: { path } }));
+  expect(found({ previous, current })).toMatch(
+    /^error: .*in \/srv on its node, but will use \/mnt/,
+  );
+  const beside = vaultOn({ persistentVolumeClaim: { claimName: 'v' } }, '/vault/data');
+  expect(linesOf('data-not-on-pvc')({ current: beside })).toContain('keeps its files in /data,');
+});

@@ -1,6 +1,14 @@
 import { expect, test } from 'vitest';
 import { lintObjects } from '../lint-objects.ts';
-import { CLAIM, deployment, linesOf, mountAt, object, set } from '../manifests.fixture.ts';
+import {
+  CLAIM,
+  deployment,
+  linesOf,
+  mountAt,
+  object,
+  set,
+  workload,
+} from '../manifests.fixture.ts';
 
 const found = linesOf('data-not-on-pvc');
 
@@ -162,4 +170,15 @@ test('an upgrade that replaces a pod with data beside its PVC gets a new warning
   expect(after({})).toBe('');
   expect(after({ image: 'postgres:17.2' })).toContain('before they are replaced');
   expect(after(mountAt('/var/lib/postgresql/data'))).toContain('before they are replaced');
+});
+
+test('the upgrade that gives a database its PVC warns of the data that it has so far', () => {
+  const container = { image: 'postgres:17', ...mountAt('/var/lib/postgresql/data') };
+  const pod = { volumes: [{ name: 'data', emptyDir: {} }] };
+  const previous = [workload('apps/v1 StatefulSet', 'db', { container, pod })];
+  const { findings } = lintObjects({ previous, current: [set('db', { container })] });
+  expect(findings.find(({ rule }) => rule === 'data-not-on-pvc')).toMatchObject({
+    isUnchanged: false,
+    steps: [{ how: 'Take a dump now, and load it after the upgrade.' }],
+  });
 });

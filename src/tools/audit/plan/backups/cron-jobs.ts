@@ -9,9 +9,10 @@ import {
 } from '../../../../core/api/meta/object.ts';
 import { DUMP_PROGRAMS } from '../../../catalog/plan/contents.ts';
 import { append } from '../../../lint/plan/application.ts';
+import type { Server } from '../../../lint/plan/data-directories.ts';
 import { labelOf } from '../../../lint/plan/object-names.ts';
 import { databaseOn, podSpecOf, serverNameOf } from '../content.ts';
-import { lacksAny, listOf, timeOf } from '../inventory.ts';
+import { lacksAny, listOf, timeOf, type Inventory } from '../inventory.ts';
 import { POSSIBLE_USERS, type Volume } from '../volume.ts';
 import { intervalOf } from './interval.ts';
 import { handlesBackups } from './ordinal/calls.ts';
@@ -37,12 +38,7 @@ export const otherCronJobs: BackupSource = {
   name: 'a CronJob',
   resources: [],
   index(inventory, { volumes }) {
-    const scripts = new Map(
-      listOf<ConfigMap>(inventory, 'configmaps').map((one) => [keyOf(one), one]),
-    );
-    const tasks = listOf<CronJob>(inventory, 'cronjobs.batch').flatMap(
-      (one) => taskOf(one, scripts) ?? [],
-    );
+    const tasks = tasksIn(inventory);
     const byCronJob = new Map<KubernetesObject, Task>(tasks.map((task) => [task.cronJob, task]));
     const byDatabase = new Map<string, Volume[]>();
     for (const volume of tasks.some(({ dumps }) => dumps.length > 0) ? volumes : []) {
@@ -74,6 +70,31 @@ export const otherCronJobs: BackupSource = {
   },
 };
 
+/** For a database without a PVC: says which working CronJob of its namespace seems to dump it. */
+export function dumpFinder(inventory: Inventory) {
+  let tasks: Task[] | undefined;
+  return ({ database, workload }: Server): string | undefined =>
+    (tasks ??= tasksIn(inventory))
+      .filter(({ cronJob }) => namespaceOf(cronJob) === workload.namespace)
+      .filter(({ dumps }) => dumps.includes(database.name))
+      .filter(({ text }) => hostsIn(text).some(([, host]) => isOf(host, nameOf(workload.object))))
+      .map((task) => hint(task, 'dump this database'))
+      .flatMap((trace) => ('unconfirmed' in trace ? trace.unconfirmed : []))[0];
+}
+
+function tasksIn(inventory: Inventory): Task[] {
+  const scripts = new Map(
+    listOf<ConfigMap>(inventory, 'configmaps').map((one) => [keyOf(one), one]),
+  );
+  return listOf<CronJob>(inventory, 'cronjobs.batch').flatMap((one) => taskOf(one, scripts) ?? []);
+}
+
+/** Each word that may be a host, and its namespace. */
+const hostsIn = (text: string) => [...text.matchAll(/([a-z0-9][a-z0-9-]*)(?:\.([a-z0-9-]+))?/g)];
+
+/** Services and Secrets have the name of their database, often with an ending such as -rw. */
+const isOf = (host: string | undefined, server: string) => `${host}-`.startsWith(`${server}-`);
+
 function taskOf(cronJob: CronJob, scripts: ReadonlyMap<string, ConfigMap>): Task | undefined {
   const { initContainers = [], containers, volumes = [] } = podSpecOf(cronJob);
   const all = [...initContainers, ...containers];
@@ -95,13 +116,10 @@ function dumpedBy({ cronJob, text }: Task, candidates: readonly Volume[]): Volum
     (one) => isNear(one) || text.includes(`.${namespaceOf(one.claim)}`),
   );
   const named = new Set<Volume>();
-  for (const [, host = '', namespace] of text.matchAll(
-    /([a-z0-9][a-z0-9-]*)(?:\.([a-z0-9-]+))?/g,
-  )) {
-    // Services and Secrets have the name of their database, often with an ending such as -rw.
+  for (const [, host, namespace] of hostsIn(text)) {
     const matches = inReach
       .filter((one) => isNear(one) || namespaceOf(one.claim) === namespace)
-      .filter((one) => `${host}-`.startsWith(`${serverNameOf(one)}-`));
+      .filter((one) => isOf(host, serverNameOf(one)));
     const longest = Math.max(...matches.map((one) => serverNameOf(one).length));
     for (const one of matches) if (serverNameOf(one).length === longest) named.add(one);
   }

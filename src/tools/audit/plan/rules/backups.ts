@@ -114,7 +114,7 @@ function adviceFor(volume: AuditedVolume): readonly string[] {
   const ofOperator = keepersOf(volume).find(({ of }) => of.advice)?.of.advice;
   if (proof === undefined) return [ofOperator ?? scheduleAdvice(volume)];
   return [
-    'Restore that backup once, to see that it has the data. If it does, accept this finding.',
+    'Restore that backup once, to see that it has the data. If it does, accept this finding with `severity: warning`.',
   ];
 }
 

@@ -8,25 +8,28 @@ import type { AuditRule } from '../finding.ts';
 
 /** The rule data-not-on-pvc reports an emptyDir. */
 export const filesOnNodes: AuditRule = (facts) =>
-  inlineVolumesOf(facts).flatMap(({ storage, place, workloads, use = 'Its pods can write' }) => {
-    if (storage === 'emptyDir') return [];
-    const isOnNode = storage === 'hostPath';
-    const where = isOnNode
-      ? `No backup of the data was found. ${use} in the hostPath ${place}, which is lost with its node.`
-      : `No backup of the data could be confirmed. ${use} on the NFS share ${place}, whose server may have backups of its own.`;
-    return {
-      rule: 'no-backup',
-      severity: isOnNode ? 'error' : 'warning',
-      object: workloads[0].object,
-      related: workloads.map(({ object }) => object),
-      message: `${where} The backups that the audit knows have only PVCs.`,
-      steps: [
-        {
-          how: 'Move the data to a PVC, and back that up. If you back it up in another way, accept this finding.',
-        },
-      ],
-    };
-  });
+  inlineVolumesOf(facts).flatMap(
+    ({ storage, place, workloads, dump, use = 'Its pods can write' }) => {
+      if (storage === 'emptyDir') return [];
+      const isGap = storage === 'hostPath' && !dump;
+      const where =
+        storage === 'hostPath'
+          ? `in the hostPath ${place}, which is lost with its node`
+          : `on the NFS share ${place}, whose server may have backups of its own`;
+      return {
+        rule: 'no-backup',
+        severity: isGap ? 'error' : 'warning',
+        object: workloads[0].object,
+        related: workloads.map(({ object }) => object),
+        message: `No backup of the data ${isGap ? 'was found' : 'could be confirmed'}. ${use} ${where}. ${dump ?? 'The backups that the audit knows have only PVCs.'}`,
+        steps: [
+          {
+            how: 'Move the data to a PVC, and back that up. If you back it up in another way, accept this finding.',
+          },
+        ],
+      };
+    },
+  );
 
 export const persistenceOff: AuditRule = ({ stores }) =>
   stores.flatMap((store) => {

@@ -8,7 +8,7 @@ export const VAULT: Database = {
     // In HCL or in JSON.
     setting: /\b(?:storage|backend)(?:\s+"?|"\s*:[\s[]*\{\s*")(\w+)"?[\s:]*[{[]/g,
     directory:
-      /"?\b(?:file|raft)"?[\s:[]*\{(?:[^{}]|\{[^{}]*\})*?\bpath"?\s*[=:]\s*"(\/[\w./-]*)"/g,
+      /\b(?:storage|backend)(?:\s+"?|"\s*:[\s[]*\{\s*")(?:file|raft)"?[\s:[]*\{(?:[^{}]|\{[^{}]*\})*?\bpath"?\s*[=:]\s*"(\/[\w./-]*)"/g,
     inMemory: 'inmem',
     migration: /operator\s+migrate|storage_source/,
     advice:

@@ -1,6 +1,6 @@
 // Judges the applications of a repository, those of each cluster together.
 import { nameOf } from '../../../../core/api/meta/object.ts';
-import { isAbout } from '../acceptance.ts';
+import { accepts } from '../acceptance.ts';
 import { applicationOf } from '../application.ts';
 import { changeOf } from '../change.ts';
 import { unrenderedUpgrade } from '../deployer-refusals.ts';
@@ -112,9 +112,7 @@ function examinedIn(pairs: readonly Pair[], hasBase: boolean): Examined {
 function acceptanceOf(finding: Finding, { application }: Pair, accepted: readonly Acceptance[]) {
   const reason = accepted.find(
     (entry) =>
-      entry.rule === finding.rule &&
-      isNamed(application, entry.application ?? application.name) &&
-      isAbout(entry, finding.object),
+      isNamed(application, entry.application ?? application.name) && accepts(entry, finding),
   )?.reason;
   return finding.accepted ?? reason;
 }

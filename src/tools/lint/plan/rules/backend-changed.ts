@@ -1,6 +1,6 @@
 // The part of data-left-behind about servers that can store their data in several ways.
 import type { Rule } from '../change.ts';
-import { locate, outlivesPod, serverIn, type Server } from '../data-directories.ts';
+import { backendOf, locate, outlivesPod, serverIn, type Server } from '../data-directories.ts';
 import { settingsText } from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
 import { movesFiles } from '../moved-path.ts';
@@ -15,7 +15,7 @@ export const backendChanged: Rule = ({ before, after }) =>
 
 function otherBackend(old: Server, next: Server): Problem | undefined {
   const { name, backends } = next.database;
-  const [from, to] = [old, next].map((one) => valueOf('setting', one));
+  const [from, to] = [old, next].map((one) => backendOf(one, 'setting'));
   if (!backends || !from || !to || from === to || from === backends.inMemory) return undefined;
   const migrator = allContainers(next.workload).find((container) =>
     backends.migration.test(settingsText({ ...next, container })),
@@ -32,10 +32,11 @@ function otherBackend(old: Server, next: Server): Problem | undefined {
 
 /** Other rules compare the mounts, but do not know the setting. */
 function otherDirectory(old: Server, next: Server): Problem | undefined {
-  const [from, to] = [old, next].map((one) => valueOf('directory', one));
+  const [from, to] = [old, next].map((one) => backendOf(one, 'directory'));
   if (!from || !to || from === to) return undefined;
   const [before, after] = [locate(from, old), locate(to, next)];
-  if (!outlivesPod(before)) return undefined;
+  // leftOnNodes judges a directory with a `source`.
+  if (!outlivesPod(before) || before.source !== undefined) return undefined;
   if (before.volume === after.volume && before.inner === after.inner) return undefined;
   const disk = old.workload.disks.find(({ volume }) => volume === before.volume);
   const mayMove = disk && movesFiles({ ...old, disk }, { ...next, disk });
@@ -51,12 +52,4 @@ function otherDirectory(old: Server, next: Server): Problem | undefined {
     ],
     scenarios: ['upgrade'],
   };
-}
-
-/** Undefined unless the manifests show exactly one. */
-function valueOf(pattern: 'setting' | 'directory', server: Server): string | undefined {
-  const setting = server.database.backends?.[pattern];
-  const found = setting ? [...settingsText(server).matchAll(setting)] : [];
-  const [value, ...others] = new Set(found.map(([, name]) => name));
-  return others.length === 0 ? value : undefined;
 }

@@ -21,10 +21,10 @@ import type { Workload } from '../workload.ts';
 export const dataNotOnPvc: Rule = ({ before, after }) => [
   ...[...after.workloads].flatMap(([identity, workload]) => {
     const old = before.workloads.get(identity);
-    const isReplaced = old && old.disks.length > 0 && !jsonEqual(old.pod, workload.pod);
-    const lostNow = isReplaced && lostWithPod(old, before);
-    if (lostNow) return lostInUpgrade(lostNow, workload);
-    return lostWithPod(workload, after) ?? unmounted(workload) ?? [];
+    const isMeantToStay = old && old.disks.length + workload.disks.length > 0;
+    const lostNow = isMeantToStay && !jsonEqual(old.pod, workload.pod) && lostWithPod(old, before);
+    const standing = lostWithPod(workload, after) ?? unmounted(workload);
+    return lostNow ? lostInUpgrade(lostNow, workload, standing) : (standing ?? []);
   }),
   ...[...after.objects.values()].flatMap((object) => withoutStorage(object) ?? []),
 ];
@@ -35,11 +35,12 @@ function lostWithPod(workload: Workload, application: Application): Problem | un
   return lost && lostDirectory(lost, server);
 }
 
-/** Its PVC shows that the data was meant to stay, so this is not counted as an old warning. */
-const lostInUpgrade = (old: Problem, { object }: Workload): Problem => ({
+/** A PVC shows that the data was meant to stay, so this is not counted as an old warning. */
+const lostInUpgrade = (old: Problem, { object }: Workload, standing?: Problem): Problem => ({
   ...old,
   object,
   message: `Copy the data out of the pods before they are replaced for this upgrade. In the previous version, ${old.message}`,
+  steps: [{ how: 'Take a dump now, and load it after the upgrade.' }, ...(standing?.steps ?? [])],
   isUnchanged: false,
 });
 

@@ -1,7 +1,7 @@
 // Finds databases that keep their files on a host path or on NFS, and will look for them elsewhere.
 import { directoryOf } from '../../../catalog/plan/families.ts';
 import type { Rule } from '../change.ts';
-import { locate, serverIn, type Server } from '../data-directories.ts';
+import { backendOf, locate, serverIn, type Server } from '../data-directories.ts';
 import { comparablePathsOf, DATA_DIRECTORY } from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
 
@@ -37,6 +37,7 @@ const isOnNfs = ({ storage }: { storage: string }) => storage === 'nfs';
 function filesOf(server: Server) {
   const { container, workload, application, database } = server;
   const directory =
+    backendOf(server, 'directory') ??
     comparablePathsOf(container, workload, application).get(DATA_DIRECTORY) ??
     directoryOf(container.image, database);
   if (directory === undefined) return undefined;

@@ -86,6 +86,7 @@ function problemOf({ old, next }: Heir): Problem[] {
       severity: found.isCertain && !converter ? 'error' : 'warning',
       object: next.workload.object,
       message: `${found.change}, which ${found.effect}.${but}`,
+      from: old.container.image,
       steps: [{ how: keep }, { how: advice }],
       scenarios: ['upgrade'],
     },

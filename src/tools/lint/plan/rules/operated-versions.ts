@@ -27,11 +27,12 @@ function problemOf(pair: OperatedChange, change: Change): Problem | undefined {
   const [fromText, toText] = versionTexts(versions, from, to);
   const what = `${database.name} changes from ${fromText} to ${toText}`;
   const keep = { how: `To upgrade the rest now, keep the version at ${fromText}.` };
+  const about = { object: next, from: fromText };
   if (!operator) {
     const steps = [keep, { how: 'Look up whether its operator can carry out this change.' }];
     return {
+      ...about,
       severity: 'warning',
-      object: next,
       message: `${what}, which ${verdict.effect}.`,
       steps,
     };
@@ -39,7 +40,7 @@ function problemOf(pair: OperatedChange, change: Change): Problem | undefined {
   const own = verdict.kind === 'downgrade' ? operator.onDowngrade : upgradeReaction(operator, to);
   const reaction = own ?? (operator.guardsVersion && verdict.isCertain ? REJECTS : undefined);
   const advice = { how: reaction?.advice ?? operatedAdvice(pair, verdict) };
-  const found = { object: next, steps: [keep, advice] };
+  const found = { ...about, steps: [keep, advice] };
   if (reaction) {
     const message = `${what}. ${operator.name} ${reaction.effect}.`;
     return { ...found, severity: reaction.severity, message };
