@@ -48,7 +48,7 @@ export interface Bug {
   /** Chart values and a limit, for the broken and the corrected version alike. */
   readonly values?: Readonly<Record<string, string>>;
   readonly maxDowntimeSeconds?: number;
-  /** It needs only the API and no workload, so it is also compared with the real cluster. */
+  /** Its fault needs only the API, so it is also compared with the real cluster. */
   readonly onRealCluster?: true;
 }
 

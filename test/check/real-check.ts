@@ -34,7 +34,7 @@ export async function checkOnRealCluster(
   version: ChartVersion,
 ): Promise<Report> {
   const loadImage = await imageLoaderOf(directory);
-  for (const image of APPLICATIONS[bug.application].images) await loadImage(image);
+  for (const image of ['node', ...APPLICATIONS[bug.application].images]) await loadImage(image);
   const kubeconfig = join(directory, 'kubeconfig');
   if (bug.scenario === 'drain') return await checkWithNodes(kubeconfig, bug, version);
   const { context = '' } = loadKubeconfig({ path: kubeconfig });
@@ -45,7 +45,9 @@ export async function checkOnRealCluster(
     context,
     `--timeout=${RECOVERY_MS / 1000}s`,
   ];
-  return await runCheckCommand([...bugArguments(bug, version), ...own]);
+  // Files are not compared there, so only writes let a scenario pass.
+  const args = bugArguments({ ...bug, needsWorkload: true }, version);
+  return await runCheckCommand([...args, ...own]);
 }
 
 /** `--context` never touches a node, so a drain needs the runner itself. */
