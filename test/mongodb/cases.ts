@@ -2,7 +2,7 @@
 import { events, ordinalSets, persistentVolumeClaims, pods, secrets } from 'ordinalset';
 import { services, volumeSnapshots } from 'ordinalset';
 import { expect } from 'vitest';
-import { readReport } from '../../operators/mongodb/member-report.ts';
+import { isHealthy, readReport } from '../../operators/mongodb/member-report.ts';
 import { Database, type World } from './world.ts';
 
 const REPLICA_SET_ID = 'databases.ordinal.dev/replica-set-id';
@@ -157,8 +157,16 @@ export const cases: Readonly<Record<string, Case>> = {
     await db.change({}, { annotations: { [key]: token } });
     expect((await db.says(/^Waiting: shop-0 does not respond/)).primary).toBe('shop-1');
     await freeze(false);
-    // A real primary may write a no-op before it learns of the repair.
-    await db.deleteAsAdvised((await db.says(/^(Ready|ResyncRequired: shop-0, shop-2)/)).message);
+    // A real primary may write a no-op before it learns of the repair, and its peer may copy it.
+    let advice = '';
+    const isEachBackOrNamed = async () => {
+      advice = (await db.says(/^(Ready|ResyncRequired)/)).message;
+      const others = ['shop-0', 'shop-2'].filter((pod) => !advice.includes(`pod/${pod}`));
+      const reports = await Promise.all(others.map((pod) => db.at(pod, readReport)));
+      return reports.every(({ state }) => isHealthy(state));
+    };
+    await expect.poll(isEachBackOrNamed, LONG).toBe(true);
+    await db.deleteAsAdvised(advice);
     expect((await db.ready()).votes).toBe('0:1 1:1 2:1');
     expect(await db.rows()).toEqual([7]);
   },
