@@ -43,7 +43,7 @@ export function pairsOf({ previous, current }: Revisions): Pair[] {
     const failure =
       // A broken base matters more than a chart that neither revision can get.
       (old?.isBroken ? undefined : failureOf(next, old)) ??
-      (former && (next ? inBase(former) : former)) ??
+      (former && (next ? inBase(former, old) : former)) ??
       (next ? undefined : hiddenBy(application, olds, news)) ??
       (old ? undefined : hiddenBy(application, news, olds));
     if (isChanged && failure === undefined) return { application, old, next, isChanged };
@@ -58,8 +58,12 @@ export function pairsOf({ previous, current }: Revisions): Pair[] {
   return pairs;
 }
 
-const inBase = (failure: string) =>
-  `In the base revision: ${failure.replace(/\.$/, '')}. It was not compared with an earlier commit either. If the clone is shallow, fetch its history. Otherwise review the change by hand, and accept it`;
+function inBase(failure: string, old: RenderedApplication | undefined): string {
+  const text = `In the base revision: ${failure.replace(/\.$/, '')}`;
+  // The history does not help where the base fails only for `lint`, as with a missing download.
+  if (old?.failure !== undefined && !old.cannotBeBuilt) return text;
+  return `${text}. It was not compared with an earlier commit either. If the clone is shallow, fetch its history. Otherwise review the change by hand, and accept it`;
+}
 
 /** The ids of those that the base cannot deploy, and that the change repairs or removes. */
 export function repairedIn({ previous = [], current }: Revisions): string[] {
