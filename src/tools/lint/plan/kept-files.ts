@@ -38,7 +38,16 @@ export function keptMountsOf(running: Running) {
  * For each workload with a successor, its containers that have data, each with the one that takes
  * over. A PVC with a new name counts too, because the user will give it the old volume.
  */
-export function heirsOf(change: Change): Heir[][] {
+export function heirsOf(change: Change): readonly (readonly Heir[])[] {
+  const heirs = HEIRS.get(change) ?? findHeirs(change);
+  HEIRS.set(change, heirs);
+  return heirs;
+}
+
+/** Five rules need them. */
+const HEIRS = new WeakMap<Change, Heir[][]>();
+
+function findHeirs(change: Change): Heir[][] {
   const { before, after } = change;
   const withoutClaims = [...before.workloads.values()]
     .filter(({ disks }) => disks.length === 0)

@@ -60,7 +60,7 @@ export class Composer {
     else if (hasDirective) {
       throw orderFault(this.#tokens.peek(), 'did not find expected <document start>');
     }
-    if (this.#at('end', 'document start', 'document end', 'directive')) return null;
+    if (this.#atOneOf(['end', 'document start', 'document end', 'directive'])) return null;
     const value = this.#node('block');
     if (this.#fault !== undefined) throw this.#fault;
     return value;
@@ -77,7 +77,11 @@ export class Composer {
     }
   }
 
-  #at(...kinds: readonly TokenKind[]): boolean {
+  #at(kind: TokenKind): boolean {
+    return this.#tokens.peek().kind === kind;
+  }
+
+  #atOneOf(kinds: readonly TokenKind[]): boolean {
     return kinds.includes(this.#tokens.peek().kind);
   }
 
@@ -183,7 +187,7 @@ export class Composer {
     while (this.#at('-')) {
       this.#tokens.take();
       const isEmpty =
-        place === 'block' ? this.#at('-', 'block end') : this.#at('-', ...AFTER_VALUE);
+        this.#at('-') || (place === 'block' ? this.#at('block end') : this.#atOneOf(AFTER_VALUE));
       items.push(isEmpty ? null : this.#node('block'));
     }
     if (place === 'block') this.#close('block end', "did not find expected '-' indicator");
@@ -213,13 +217,13 @@ export class Composer {
     { place, after }: { place: 'indentless' | 'flow'; after: readonly TokenKind[] },
   ): void {
     const isMerge = this.#tokens.peek().kind === 'plain' && this.#tokens.peek().text === '<<';
-    const key = this.#at(...after) ? null : this.#node(place);
+    const key = this.#atOneOf(after) ? null : this.#node(place);
     let value: Json = null;
     let { line } = this.#tokens.peek();
     if (this.#at(':')) {
       this.#tokens.take();
       ({ line } = this.#tokens.peek());
-      if (!this.#at(...after)) value = this.#node(place);
+      if (!this.#atOneOf(after)) value = this.#node(place);
     }
     if (isMerge) this.#understand(() => merge(map, value), undefined);
     else this.#set(map, { key, value, line });

@@ -154,7 +154,8 @@ export class ClusterModel {
     if (![set, before].some((one?: AnySet) => one?.spec?.volumeClaimTemplates)) return;
     const wanted = templateClaimsOf(set);
     const staying = new Set(wanted.map(nameOf));
-    const leaving = (before ? templateClaimsOf(before) : []).filter(
+    const mayLoseClaims = before && claimNamingOf(before) !== claimNamingOf(set);
+    const leaving = (mayLoseClaims ? templateClaimsOf(before) : []).filter(
       (claim) => !staying.has(nameOf(claim)),
     );
     if (wanted.length + leaving.length === 0) return;
@@ -185,6 +186,10 @@ export class ClusterModel {
     this.#store(withMetadata(claim, { ownerReferences: isOwned ? [...others, own] : others }));
   }
 }
+
+/** The fields from which the names of a set's PVCs follow. */
+const claimNamingOf = ({ spec }: AnySet) =>
+  `${spec?.replicas} ${spec?.ordinals?.start} ${spec?.volumeClaimTemplates?.map(nameOf).join()}`;
 
 const ownerKey = (owner: KubernetesObject) => `${owner.kind}/${nameOf(owner)}`;
 

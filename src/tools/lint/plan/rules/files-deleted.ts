@@ -13,9 +13,10 @@ import { containersWithFiles, heirsOf, keptVolumesOf } from '../kept-files.ts';
 
 export const filesDeleted: Rule = (change) =>
   heirsOf(change).flatMap(([heir]): Problem[] => {
-    if (!heir) return [];
+    const deletions = heir ? deletionsIn(heir.next) : [];
+    if (!heir || deletions.length === 0) return [];
     const known = new Set(deletionsIn(heir.old).map(({ place }) => place));
-    const added = deletionsIn(heir.next).find(({ place }) => !known.has(place));
+    const added = deletions.find(({ place }) => !known.has(place));
     if (!added) return [];
     return [
       {
