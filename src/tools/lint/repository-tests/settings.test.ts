@@ -68,6 +68,12 @@ test('a broken base comes with the next step', () => {
   expect(applications?.[0]?.reason).toContain('fetch its history');
 });
 
+test('a base that only lacks a download gets no advice about the history', () => {
+  const previous = [{ ...argo('db', []), failure: 'db is not in the cache', cannotBeBuilt: false }];
+  const { applications } = lintApplications({ previous, current: [argo('db', [])] });
+  expect(applications?.[0]?.reason).toBe('In the base revision: db is not in the cache');
+});
+
 test('a Secret that moves and changes needs its old value, and no mark', () => {
   const db = set('db', { container: { image: 'postgres:17', ...secretAs('POSTGRES_PASSWORD') } });
   const [finding] = newFindings(

@@ -61,7 +61,7 @@ export function pairsOf({ previous, current }: Revisions): Pair[] {
 function inBase(failure: string, old: RenderedApplication | undefined): string {
   const text = `In the base revision: ${failure.replace(/\.$/, '')}`;
   // The history does not help where the base fails only for `lint`, as with a missing download.
-  if (old?.failure !== undefined && !old.cannotBeBuilt) return text;
+  if (old?.cannotBeBuilt === false) return text;
   return `${text}. It was not compared with an earlier commit either. If the clone is shallow, fetch its history. Otherwise review the change by hand, and accept it`;
 }
 
