@@ -73,6 +73,7 @@ describe('a hostPath', () => {
   test.each([
     ['shop/nightly', 'pg_dump -h db', 3, 'unknown warning'],
     ['shop/nightly', 'pg_dump -h db', null, 'not-found error'],
+    ['shop/nightly', 'pg_dump -h db', 100, 'not-found error'],
     ['shop/nightly', 'pg_dump -h other', 3, 'not-found error'],
     ['shop/nightly', 'mysqldump -h db', 3, 'not-found error'],
     ['wiki/nightly', 'pg_dump -h db', 3, 'not-found error'],

@@ -62,7 +62,7 @@ export function judgeCluster(inventory: Inventory, criteria: Criteria): Judgemen
   const backupsOf = backupFinder(inventory, joined, criteria);
   const [holdingOf, find] = [holdingFinder(joined), objectFinder(inventory)];
   const manifests = manifestsOf(inventory, joined);
-  const stores = storesIn(manifests, dumpFinder(inventory));
+  const stores = storesIn(manifests, dumpFinder(inventory, criteria));
   const ephemeralStoreOf = ephemeralStoreFinder(stores);
   const volumes = joined.map((volume) => ({
     ...volume,

@@ -13,6 +13,7 @@ import type { Server } from '../../../lint/plan/data-directories.ts';
 import { labelOf } from '../../../lint/plan/object-names.ts';
 import { databaseOn, podSpecOf, serverNameOf } from '../content.ts';
 import { lacksAny, listOf, timeOf, type Inventory } from '../inventory.ts';
+import { permittedAgeMs } from '../max-age.ts';
 import { POSSIBLE_USERS, type Volume } from '../volume.ts';
 import { intervalOf } from './interval.ts';
 import { handlesBackups } from './ordinal/calls.ts';
@@ -70,16 +71,21 @@ export const otherCronJobs: BackupSource = {
   },
 };
 
-/** For a database without a PVC: says which working CronJob of its namespace seems to dump it. */
-export function dumpFinder(inventory: Inventory) {
-  let tasks: Task[] | undefined;
+/** For a database without a PVC: says which CronJob beside it seems to have a recent dump. */
+export function dumpFinder(
+  inventory: Inventory,
+  { nowMs, maxAgeMs }: { readonly nowMs: number; readonly maxAgeMs?: number | undefined },
+) {
+  const tasks = tasksIn(inventory);
+  const isRecent = ({ atMs, intervalMs }: Copy) =>
+    nowMs - atMs <= permittedAgeMs(intervalMs, maxAgeMs);
   return ({ database, workload }: Server): string | undefined =>
-    (tasks ??= tasksIn(inventory))
+    tasks
       .filter(({ cronJob }) => namespaceOf(cronJob) === workload.namespace)
       .filter(({ dumps }) => dumps.includes(database.name))
       .filter(({ text }) => hostsIn(text).some(([, host]) => isOf(host, nameOf(workload.object))))
       .map((task) => hint(task, 'dump this database'))
-      .flatMap((trace) => ('unconfirmed' in trace ? trace.unconfirmed : []))[0];
+      .flatMap((trace) => ('unconfirmed' in trace && isRecent(trace) ? trace.unconfirmed : []))[0];
 }
 
 function tasksIn(inventory: Inventory): Task[] {

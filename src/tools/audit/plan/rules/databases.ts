@@ -24,7 +24,7 @@ export const filesOnNodes: AuditRule = (facts) =>
         message: `No backup of the data ${isGap ? 'was found' : 'could be confirmed'}. ${use} ${where}. ${dump ?? 'The backups that the audit knows have only PVCs.'}`,
         steps: [
           {
-            how: 'Move the data to a PVC, and back that up. If you back it up in another way, accept this finding.',
+            how: `Move the data to a PVC, and back that up. If you back it up in another way, accept this finding${dump ? ' with `severity: warning`' : ''}.`,
           },
         ],
       };
