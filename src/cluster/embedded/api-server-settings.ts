@@ -1,21 +1,24 @@
-// What the flags of kube-apiserver can change when Ordinal runs in its place, as plain data.
+// The settings that kube-apiserver's flags can change when Ordinal runs in its place.
 import type { ApiHandler, UserInfo } from '../apiserver/api-request.ts';
 import type { AuthorizationMode } from '../apiserver/authorization/authorizer.ts';
 import type { KeyedCertificate } from '../../core/pki/certificate-authority.ts';
 
 export interface ApiServerSettings {
   /**
-   * Of the secure port. The caller listens there, and passes the connections to `Embedded.accept`.
+   * The address of the secure port. The caller listens there, and passes the connections to
+   * `Embedded.accept`.
    */
   readonly address: { readonly host: string; readonly port: number };
-  /** The certificate of that port. Pods still get the cluster's own. */
+  /**
+   * The certificate of the secure port. Pods are still served with the cluster's own certificate.
+   */
   readonly serving: KeyedCertificate;
   /** Trusted for client certificates besides the cluster's CA; PEM. */
   readonly clientCa: string | undefined;
   readonly tokens: readonly (readonly [token: string, user: UserInfo])[];
   readonly allowsAnonymous: boolean;
   readonly authorizationModes: readonly AuthorizationMode[];
-  /** What is undefined is as usual. */
+  /** Undefined fields keep their defaults. */
   readonly serviceAccounts: {
     readonly issuer: string | undefined;
     readonly key: string | undefined;

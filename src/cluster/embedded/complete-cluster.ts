@@ -40,20 +40,20 @@ import { settleVolumes } from '../apiserver/registry/settle-volumes.ts';
 
 import type { ControllerContext } from '../../core/client/controller-context.ts';
 
-/** What embedded.ts has created. */
+/** The components that embedded.ts has created. */
 export interface ClusterCore {
   readonly isNew: boolean;
   readonly api: Api;
   readonly certificates: Certificates;
   readonly server: { readonly url: string; readonly port: number };
   readonly admin: Client;
-  /** For the writes of a start, which no webhook can reject. */
+  /** The client for writes during startup, which no webhook can reject. */
   readonly starter: Client;
-  /** With the client of the controller manager. Its informers have not been started. */
+  /** Has the client of the controller manager. Its informers have not been started. */
   readonly context: ControllerContext;
   /** The nodes that the API server reaches, by name. */
   readonly connections: Map<string, NodeConnection>;
-  /** Starts a part, and has it stopped with the cluster. */
+  /** Starts a component and registers it to be stopped with the cluster. */
   readonly start: (part: Runnable) => Promise<unknown>;
   readonly onSynced: () => void;
 }
@@ -111,7 +111,7 @@ async function bootstrapServices(options: EmbeddedOptions): Promise<void> {
   ]);
 }
 
-/** What another server has left: definitions of its version, nodes and places that are gone. */
+/** Updates the data of a previous server: outdated CRDs, absent nodes and moved volume paths. */
 async function settleOldData(options: EmbeddedOptions, client: Client): Promise<void> {
   await settleVolumes(options);
   const definitions = definitionsFor(options);

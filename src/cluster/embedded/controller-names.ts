@@ -2,7 +2,10 @@
 import { OPERATOR_NAMES } from '../../core/api/ordinal/operator-names.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 
-/** Those of controllers.ts, named as in the Kubernetes controller manager without `-controller`. */
+/**
+ * The controllers of controllers.ts, named as in the Kubernetes controller manager without
+ * `-controller`.
+ */
 export const OWN_CONTROLLERS = [
   'scheduler',
   'persistentvolume-binder',
@@ -44,10 +47,10 @@ export const OWN_CONTROLLERS = [
   'validatingadmissionpolicy-status',
 ] as const;
 
-/** They carry requests too: http-routing.ts starts them. */
+/** These controllers also proxy requests. http-routing.ts starts them. */
 const WAYS_IN = ['ingress', 'gateway'];
 
-/** Operators are started by operators.ts, and imports are made by links.ts. */
+/** Controllers that are started elsewhere, such as by operators.ts and links.ts. */
 export const OF_OTHERS: readonly string[] = [...WAYS_IN, 'serviceimport', ...OPERATOR_NAMES];
 
 const controllerNames: readonly string[] = [...OWN_CONTROLLERS, ...OF_OTHERS];
@@ -66,8 +69,9 @@ const FOR_NODES: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Reads a list in Kubernetes' form: `*` all, `name` that one, `-name` not that one; the empty list
- * runs none. Throws OrdinalError `ORD_CONTROLLERS` for an unknown name.
+ * Reads a list in Kubernetes' form: `*` enables all controllers, `name` enables one and `-name`
+ * disables one. The empty list runs none. Throws OrdinalError `ORD_CONTROLLERS` for an unknown
+ * name.
  */
 export function selectControllers(
   list: string,

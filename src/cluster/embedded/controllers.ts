@@ -76,25 +76,25 @@ export interface ControllerSettings extends Pick<RuleContext, 'featureGates' | '
   readonly volumeBackend: VolumeBackend;
   readonly snapshotBackend?: SnapshotBackend | undefined;
   readonly nodeMonitor: NodeMonitorPeriods;
-  /** Absent: nothing can be broken. */
+  /** Without a backend, faults cannot be injected. */
   readonly breakageBackend?: BreakageBackend;
   /** Absent: no node runs here that could still have a cloud disk. */
   readonly attachDisk?: DiskAttacher;
-  /** For the hooks of OrdinalSets; absent: they have none. */
+  /** Runs the hooks of OrdinalSets. Without it, hooks are unavailable. */
   readonly runInPod?: RunInPod;
-  /** Absent: the members of sets are asked how full their volumes are. */
+  /** Without it, volume usage is measured by asking the members of each set. */
   readonly measureVolumes?: MeasureVolumes;
-  /** For fenced members; absent: there can be none. */
+  /** The fencing sidecar. Without it, fencing is unavailable. */
   readonly guard?: GuardProgram | undefined;
   readonly servedTypes: ServedTypes;
   readonly remoteTypes: RemoteTypes;
-  /** Absent: no other cluster is reached. */
+  /** Access to linked clusters, if there is any. */
   readonly links?: LinkedClusters;
 }
 
 type Factory = (context: ControllerContext, settings: ControllerSettings) => Runnable;
 
-/** Loaded with the first object of the resource. */
+/** Loads a controller lazily, when the first object of the resource appears. */
 function whenNeeded<T extends KubernetesObject>(
   resource: ResourceDefinition<T>,
   load: (settings: ControllerSettings) => ReturnType<Need<T>['load']>,

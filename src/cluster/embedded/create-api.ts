@@ -38,14 +38,16 @@ import { warnOnce, type ApiServerSettings } from './api-server-settings.ts';
 import type { MachineSettings } from './machines.ts';
 
 export interface ApiOptions extends MachineSettings {
-  /** Not started. */
+  /** The store, which has not been started yet. */
   readonly store: Store;
   readonly listen: ListenAddress;
   /** Set when Ordinal runs in the place of kube-apiserver. */
   readonly apiServer?: ApiServerSettings | undefined;
   /** Connects to webhooks that are not in the cluster; default: directly. */
   readonly dialOutside?: OutsideDialer | undefined;
-  /** Trusted besides those of Node.js, by clients of webhooks and other API servers. */
+  /**
+   * CAs that clients of webhooks and aggregated API servers trust, in addition to Node.js's own.
+   */
   readonly moreAuthorities?: MoreAuthorities | undefined;
   /** Names of the controllers to run (selectControllers). */
   readonly controllers: ReadonlySet<string>;
@@ -65,10 +67,13 @@ const ENVTEST_REMOVAL_DELAY_MS = 10;
 export const clusterIpRangeOf = ({ apiServer }: ApiOptions) =>
   apiServer?.clusterIpRange ?? DEFAULT_CLUSTER_IP_RANGE;
 
-/** Served until somebody installs metrics-server, and so without an API service in its way. */
+/**
+ * The built-in metrics API. It has no APIService, so that metrics-server can be installed in its
+ * place.
+ */
 const standInsOf = ({ nodes }: ApiOptions) => (nodes.length > 0 ? metricsResources : []);
 
-/** The reference has the scheduler in a process of its own. */
+/** Upstream runs the scheduler as a separate component. */
 function componentsOf(controllers: ApiOptions['controllers']): ReadonlySet<ComponentName> {
   const others = [...controllers].filter((name) => name !== 'scheduler');
   return new Set<ComponentName>([
@@ -128,7 +133,7 @@ export function createApi(
     dialNode(name: string) {
       const connection = connections.get(name);
       if (connection) return connection;
-      // In the reference's words, which speak of pods here, too.
+      // kube-apiserver's error also names pods here.
       if (!getObject(store, { resource: nodes, namespace: '', name })) throw notFound(pods, name);
       throw statusError('ServiceUnavailable', `the agent of node "${name}" is not connected`);
     },

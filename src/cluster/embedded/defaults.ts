@@ -1,5 +1,5 @@
-// What users expect to be there when `ordinal up` says that it is ready, and upstream leaves to
-// others. Part of the composition root.
+// Creates the objects that users expect once `ordinal up` is ready, and that upstream leaves to
+// installers. Part of the composition root.
 import { crc32 } from 'node:zlib';
 import type {
   ClusterRole,
@@ -40,10 +40,13 @@ import type { Client } from '../../core/client/client.ts';
 import { OUR_AGENT } from './in-process-transport.ts';
 import { dnsObjects } from './network.ts';
 
-/** Tells one version of a definition from another. */
+/** The annotation that identifies the version of a bundled CRD. */
 const DEFINITION = 'apps.ordinal.dev/definition';
 
-/** The upstream project has its definitions applied server-side: no field of ours is in the way. */
+/**
+ * Owns only our annotation, so that applying the upstream project's CRDs server-side causes no
+ * field conflict.
+ */
 const ONLY_THE_MARK = [
   {
     manager: OUR_AGENT,
@@ -59,22 +62,22 @@ export interface DefaultObjects extends Omit<KnownOptions, 'manager'> {
   readonly nodes: readonly unknown[];
   /** Undefined: pods have no network of their own. */
   readonly podListen?: object | undefined;
-  /** Undefined: nobody takes snapshots. */
+  /** Undefined if snapshots are not supported. */
   readonly snapshotBackend?: object | undefined;
   readonly operators?: readonly { readonly definition: CustomResourceDefinition }[];
 }
 
-/** Creates what is missing of the default account, the classes of storage and the definitions. */
+/** Creates the default ServiceAccount, the StorageClasses and the CRDs if they are missing. */
 export async function createDefaultObjects(options: DefaultObjects): Promise<void> {
   const known = { ...options, manager: OUR_AGENT };
   const create = <T extends KubernetesObject>(resource: ResourceDefinition<T>, objects: T[]) =>
     objects.map((object) => createKnown(known, resource, object));
-  // A controller makes service accounts: the first is there at once.
+  // A controller creates ServiceAccounts, but the first one must exist immediately.
   const hasAccounts = options.controllers.has('serviceaccount');
   const hasNodes = options.nodes.length > 0;
   const dns = options.podListen && lacksDnsService(options) ? [dnsObjects()] : [];
   const definitions = definitionsFor(options);
-  // At once: one group of writes costs one write to the disk.
+  // Concurrent writes are batched into one disk write.
   await Promise.all([
     ...create(customResourceDefinitions, definitions),
     ...create(clusterRoles, definitions.filter(isForTenants).flatMap(aggregatedRoles)),
@@ -112,7 +115,9 @@ const TENANT_KINDS = ['VolumeSnapshot', 'VolumeGroupSnapshot', 'ServiceExport'];
 const isForTenants = ({ spec }: CustomResourceDefinition) =>
   spec.group.endsWith('.ordinal.dev') || TENANT_KINDS.includes(spec.names.kind);
 
-/** Users of earlier releases may have made one themselves, of that name or with that address. */
+/**
+ * Users of earlier releases may have created a Service with the same name or address themselves.
+ */
 function lacksDnsService({ store }: DefaultObjects): boolean {
   const { metadata, spec } = dnsObjects().service;
   return !listObjects(store, services, '').some(
@@ -120,7 +125,7 @@ function lacksDnsService({ store }: DefaultObjects): boolean {
   );
 }
 
-/** The definitions that we bring along, each with its mark. */
+/** The bundled CRDs, each with its version annotation. */
 export function definitionsFor({
   controllers,
   snapshotBackend,
@@ -146,8 +151,8 @@ export function definitionsFor({
 }
 
 /**
- * A store may have the definition of another version, without the fields of this one. What somebody
- * else has installed or changed stays as it is.
+ * Updates a CRD that another release stored, which may lack newer fields. A CRD that the user has
+ * installed or changed is left alone.
  */
 export async function updateDefinition(
   client: Client,
@@ -166,7 +171,7 @@ export async function updateDefinition(
     await api.patch(name, { type: 'merge', body: { metadata: { managedFields } } });
 }
 
-/** By its managed fields: nobody else has written what it defines. */
+/** Whether `managedFields` shows that only Ordinal has written the CRD's spec. */
 function isOursAlone({ metadata }: CustomResourceDefinition): boolean {
   const writers = metadata.managedFields?.filter(({ fieldsV1 }) =>
     Object.hasOwn(Object(fieldsV1), 'f:spec'),

@@ -1,4 +1,4 @@
-// What the embedded cluster is started with.
+// The options of the embedded cluster.
 import type { CertificateFiles } from '../apiserver/identity/certificates.ts';
 import type { Client } from '../../core/client/client.ts';
 import type { VolumeBackend } from '../controllers/persistentvolume/volume-backend.ts';
@@ -15,16 +15,18 @@ export interface EmbeddedOptions extends ApiOptions, Pick<LinkSettings, 'tunnels
   readonly hostNames: readonly string[];
   /** Directory of the `local` storage class. */
   readonly volumesDirectory: string;
-  /** Makes a directory of a volume's disk; absent: disks are mounted here, or stay as they are. */
+  /**
+   * Converts a volume's disk image to a directory. Absent if images are mounted or left unchanged.
+   */
   readonly unpackVolume?: ((path: string) => Promise<boolean>) | undefined;
   /** Makes, grows and removes the data of volumes. */
   readonly volumeBackend: VolumeBackend;
   /** Takes and removes snapshots of volumes; absent: there are none. */
   readonly snapshotBackend?: SnapshotBackend | undefined;
   readonly operators?: readonly EmbeddedOperator[];
-  /** Runs beside fenced members; absent: there can be none. */
+  /** The fencing sidecar. Without it, fencing is unavailable. */
   readonly guard?: GuardProgram | undefined;
-  /** For Ingresses and Gateways; absent: nobody serves them. */
+  /** Without these settings, Ingresses and Gateways are not served. */
   readonly http?: HttpSettings | undefined;
   /** Called when the namespaces exist, and before any client is served. */
   readonly createMoreDefaults?: (admin: Client) => Promise<void>;

@@ -33,7 +33,7 @@ export interface Embedded {
   readonly certificates: Certificates;
   /** Port of each DNS listener. */
   readonly dnsPorts: readonly number[];
-  /** As administrator, in process. */
+  /** An in-process client with administrator permissions. */
   readonly client: Client;
   /** Loads the HTTP and TLS code now, instead of on the first connection. */
   readonly prepare: () => Promise<void>;
@@ -143,14 +143,17 @@ function urlOf(server: ApiServer): string {
   return `https://${host.includes(':') ? `[${host}]` : host}:${port}`;
 }
 
-/** Also at the address that kubeconfigs have: programs in the cluster's network bring theirs. */
+/**
+ * Also listens on the kubeconfig's address, because programs that run in the cluster's network use
+ * the host's kubeconfig.
+ */
 async function listenToPods(
   server: ApiServer,
   podListen: NonNullable<EmbeddedOptions['podListen']>,
 ): Promise<void> {
   await server.listen(podListen);
   const { port } = server.address();
-  // A pod in that network may have taken it while no server was there.
+  // A pod in that network may have taken the port while the server was down.
   await server.listen({ host: '127.0.0.1', port }).catch(() => {});
 }
 
@@ -162,7 +165,7 @@ interface StartState {
 
 function checksOf(state: StartState, store: Store): HealthChecks {
   return {
-    // The store, by the name that is known for it. One that has stopped throws.
+    // Checks the store, under upstream's name for this check. A stopped store throws.
     etcd() {
       store.watch('', store.revision, { events: () => {}, end: () => {} }).stop();
     },
@@ -180,7 +183,7 @@ function checksOf(state: StartState, store: Store): HealthChecks {
 
 interface ClientParts {
   readonly agent: string;
-  /** For clients that users get. */
+  /** The response to `/version`, for clients that are handed to users. */
   readonly version?: VersionInfo;
 }
 

@@ -1,4 +1,4 @@
-// What OrdinalSets need of the agents of our nodes: to run hooks, and to know how full volumes are.
+// Lets the OrdinalSet controller run hooks and measure volume usage through the embedded kubelets.
 // Part of the composition root.
 import type { Readable } from 'node:stream';
 import type { NodeConnection } from '../../core/base/node-connection.ts';

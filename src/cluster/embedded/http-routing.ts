@@ -1,5 +1,5 @@
-// Ingresses and Gateways, where pods run. Part of the composition root; the code is loaded with the
-// first of them, or at once when their ports were asked for.
+// Serves Ingresses and Gateways in clusters that run pods. Part of the composition root. The code
+// is loaded with the first such object, or at startup if their ports were specified.
 import { gatewayClasses, gateways } from '../../core/api/gateway/gateway-resources.ts';
 import { nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { OWN_CLASS } from '../../core/api/networking/own-classes.ts';

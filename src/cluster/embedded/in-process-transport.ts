@@ -17,11 +17,11 @@ import type {
 
 export interface InProcessTransportOptions {
   readonly handler: ApiHandler;
-  /** Whom the server takes the caller for. */
+  /** The user that requests are authenticated as. */
   readonly user: UserInfo;
   /** Shows up as the default field manager (API-641). */
   readonly userAgent: string;
-  /** What `/version` answers; other paths that are no resources need a connection. */
+  /** The response to `/version`. Other non-resource paths need a real connection. */
   readonly version?: VersionInfo;
 }
 
@@ -47,7 +47,7 @@ export function createInProcessTransport(options: InProcessTransportOptions): Tr
 }
 
 const NEVER_ABORTED = new AbortController().signal;
-// All requests without a signal share it, and each call of a webhook listens.
+// All requests without a signal share this one, and each webhook call adds a listener.
 setMaxListeners(0, NEVER_ABORTED);
 
 function toApiRequest(

@@ -1,5 +1,5 @@
-// Gives nodes the labels and taints of the cluster's file, which no agent may give itself. Part of
-// the composition root.
+// Applies the configuration file's labels and taints to nodes, since a kubelet may not set them
+// itself. Part of the composition root.
 import { isSameTaint } from '../../core/api/core/node/taint.ts';
 import type { Node } from '../../core/api/generated/types.ts';
 import { nameOf } from '../../core/api/meta/object.ts';
@@ -7,12 +7,15 @@ import { nodes } from '../../core/api/resources.ts';
 import { withNewest, type NodeWriter } from '../controllers/nodelifecycle/change-node.ts';
 import type { Layout, NodeLayout } from './layout.ts';
 
-/** Has what the file said the last time: that goes when it no longer does, and all else stays. */
+/**
+ * Records the labels and taints last applied, so that only these are removed when the file drops
+ * them.
+ */
 const LAID_OUT = 'ordinal.dev/layout';
 
 type Marks = Pick<NodeLayout, 'labels' | 'taints'>;
 
-/** Call it when the nodes, whose names these are in order, are registered. */
+/** Call this once the nodes are registered. `names` lists them in order. */
 export async function layOutNodes(
   writer: NodeWriter,
   names: readonly string[],
@@ -29,7 +32,10 @@ export async function layOutNodes(
   await Promise.all(ours.map((node) => withNewest(writer, node, layOut)));
 }
 
-/** Undefined: it has got these before; what the user has changed since is left so. */
+/**
+ * Returns undefined if these labels and taints were applied before, which preserves later user
+ * edits.
+ */
 export function withMarks({ metadata, spec, ...rest }: Node, marks: Marks): Node | undefined {
   const [text, told] = [JSON.stringify(marks), metadata.annotations?.[LAID_OUT]];
   if (text === told) return undefined;
@@ -57,6 +63,6 @@ function readMarks(text = '{}'): Marks {
     const { labels, taints = [] } = JSON.parse(text) as Partial<Marks>;
     return { labels: { ...labels }, taints: taints.filter(Boolean) };
   } catch {
-    return { labels: {}, taints: [] }; // somebody has edited it
+    return { labels: {}, taints: [] }; // the annotation was edited
   }
 }

@@ -1,4 +1,4 @@
-// What a file says of a cluster beyond the options of `up`, as plain data.
+// The settings of a cluster's configuration file that are not options of `up`.
 import type { Taint } from '../../core/api/generated/types.ts';
 import type { AdmissionSettings } from '../apiserver/admission/admission-settings.ts';
 import type { NodeMount } from '../node/volume/node-mounts.ts';
@@ -11,7 +11,7 @@ export interface NodeLayout {
 }
 
 export interface Layout {
-  /** In the order of their numbers; there may be more nodes, or fewer. */
+  /** Ordered by node number. The cluster may have more or fewer nodes than entries. */
   readonly nodes: readonly NodeLayout[];
   readonly ports: readonly PortMapping[];
   readonly admission: AdmissionSettings;

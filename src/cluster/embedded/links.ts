@@ -1,5 +1,5 @@
-// The clusters that this one is linked to: the way to their APIs, and the Services that all of them
-// share. Part of the composition root; the code is loaded with the first link, export or import.
+// Connects to the APIs of linked clusters and shares Services with them. Part of the composition
+// root; the code is loaded with the first link, export or import.
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
 import { LINK_SECRETS, type Link } from '../../core/api/multicluster/link-secret.ts';
 import { serviceExports, serviceImports } from '../../core/api/multicluster/service-resources.ts';

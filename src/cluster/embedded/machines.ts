@@ -1,5 +1,5 @@
-// Nodes as machines of their own, each with an agent, a cable and a switch: users cut them off and
-// turn them off on purpose. Part of the composition root.
+// Models each node as a machine with a kubelet, a network link and a power switch, so that users
+// can partition it or turn it off. Part of the composition root.
 import { gitVersion } from '../../core/api/emulated-version.ts';
 import type { PersistentVolume, Pod } from '../../core/api/generated/types.ts';
 import { breakagesOf, NOT_RUNNING } from '../../core/api/ordinal/breakage.ts';
@@ -43,43 +43,46 @@ export interface EmbeddedNode {
   readonly stateDir: string;
   /** The node's own address. */
   readonly address: string;
-  /** Absent: its pods are in the machine's own network. */
+  /** Absent if the node's pods use the host network. */
   readonly podCable?: PodCable | undefined;
 }
 
-/** What connects the pods of a node with all others. */
+/** The network link between a node's pods and the rest of the cluster. */
 export interface PodCable {
-  /** From here the node's agent reaches its pods also while it is cut. */
+  /** The source address from which the kubelet reaches its pods, even during a partition. */
   readonly agentAddress: string;
-  /** Throws OrdinalError when it can't be done. */
+  /** Partitions the node's pods. Throws OrdinalError on failure. */
   cut(): Promise<void>;
   plugIn(): Promise<void>;
 }
 
-/** What all machines have in common. */
+/** The settings that all nodes share. */
 export interface MachineSettings extends ClusterNetworkOptions {
   readonly random: Random;
   readonly nodes: readonly EmbeddedNode[];
-  /** Where pods find the API server, which listens there too; undefined: as everybody. */
+  /**
+   * An additional API server address for pods. If undefined, pods use the same address as other
+   * clients.
+   */
   readonly podListen: { readonly host: string; readonly port: number } | undefined;
-  /** Where the nodes have the images of containers from; absent: there are none. */
+  /** Provides container images to the nodes. Absent if images are not supported. */
   readonly images?: ImageService | undefined;
   readonly imageMode?: 'images' | 'only-images' | 'machine' | undefined;
-  /** Of volumes whose size is enforced; absent: none is. */
+  /** The disks that enforce volume sizes. Absent if sizes are not enforced. */
   readonly volumeDisks?: VolumeDisks | undefined;
   readonly emulatedVersion: RuleContext['emulatedVersion'];
-  /** When silent nodes are given up. */
+  /** The timeouts for nodes that send no heartbeats. */
   readonly nodeMonitor: NodeMonitorPeriods;
   readonly kubelet?: KubeletSettings | undefined;
 }
 
 interface MachineOptions {
   readonly node: EmbeddedNode;
-  /** Of its agent, to the API server. */
+  /** The kubelet's transport to the API server. */
   readonly transport: Transport;
-  /** Of the user, who stands beside it. */
+  /** An administrator's client, which the node's faults do not affect. */
   readonly admin: Client;
-  /** By name of the node, for the API server: those that it reaches. */
+  /** The API server's connections to reachable nodes, by node name. */
   readonly connections: Map<string, NodeConnection>;
   readonly disks: VolumeDisks | undefined;
   readonly createAgent: (parts: AgentParts) => NodeAgent;
@@ -88,12 +91,12 @@ interface MachineOptions {
   readonly logger: Logger;
 }
 
-/** What an agent has as long as its machine has power. */
+/** The kubelet's dependencies that exist only while the node is powered on. */
 type AgentParts = Pick<NodeAgentOptions, 'client' | 'informers' | 'agentAddress'>;
 
 type PowerFault = Exclude<NodeBreakage, 'cut'>;
 
-/** As upstream's defaults have it: a Lease is renewed every 10 s, and a node given up after 50. */
+/** Upstream's default ratio: a Lease is renewed every 10 s, and the grace period is 50 s. */
 const HEARTBEATS_PER_GRACE_PERIOD = 5;
 
 export class Machine implements Runnable {
@@ -101,12 +104,12 @@ export class Machine implements Runnable {
   #cable: Cable;
   #running: { readonly agent: NodeAgent; readonly informers: InformerFactory } | undefined;
   #isCut = false;
-  /** The machine is off while it has any of them. */
+  /** The node is off while any of these faults is active. */
   readonly #powerFaults = new Set<PowerFault>();
   #started: Promise<void> | undefined;
-  /** Aborted when the API server loses its connection to the agent. */
+  /** Aborted when the API server loses its connection to the kubelet. */
   #connected = new AbortController();
-  /** One change after the other. */
+  /** Serializes state changes. */
   #turn: Promise<unknown> = Promise.resolve();
 
   constructor(options: MachineOptions) {
@@ -136,7 +139,7 @@ export class Machine implements Runnable {
     await this.#inTurn(() => this.#letGo());
   }
 
-  /** Throws Error when it can't be done. */
+  /** Injects or heals a fault. Throws Error on failure. */
   async break(breakage: NodeBreakage, isBroken: boolean): Promise<void> {
     await this.#inTurn(() =>
       breakage === 'cut' ? this.#setCable(isBroken) : this.#setPowerFault(breakage, isBroken),
@@ -160,7 +163,7 @@ export class Machine implements Runnable {
     return containers.some(({ startedAtMs }) => isOld(startedAtMs));
   }
 
-  /** Throws Error if none of its containers is running. */
+  /** Throws Error if none of the pod's containers is running. */
   async kill(pod: Pod): Promise<void> {
     if ((await this.#killContainers(uidOf(pod))) > 0) return;
     throw new Error(NOT_RUNNING);
@@ -190,7 +193,7 @@ export class Machine implements Runnable {
     return this.#powerFaults.size > 0;
   }
 
-  /** Resolves with their number, once they have ended. */
+  /** Resolves with the number of killed containers once they have exited. */
   async #killContainers(podUid: string): Promise<number> {
     const { runtime } = this.#options.node;
     const alive = runtime.listContainers(podUid).filter(({ state }) => state !== 'exited');
@@ -229,7 +232,7 @@ export class Machine implements Runnable {
     }
     if (fault === 'power-loss') await requireOwnDisks(admin, node.name);
     this.#powerFaults.add(fault);
-    // The agent takes a moment to stop, in which nodes that fail together could still flush.
+    // The kubelet takes a moment to stop, in which nodes that fail together could still flush.
     if (fault === 'power-loss' && this.#running) await this.#suspendContainers();
     await this.#letGo();
     await node.runtime.start();
@@ -247,7 +250,7 @@ export class Machine implements Runnable {
   async #suspendContainers(): Promise<void> {
     const { runtime } = this.#options.node;
     const running = runtime.listContainers().filter(({ state }) => state === 'running');
-    // One that has just ended cannot be suspended, and need not be.
+    // A container that has just ended cannot be suspended, and need not be.
     await Promise.allSettled(running.map(({ id }) => runtime.freezeContainer(id, true)));
   }
 
@@ -304,7 +307,7 @@ export class Machine implements Runnable {
     this.#connected.abort(new Error(`the connection to node ${node.name} is lost`));
   }
 
-  /** Ends the agent; containers run on. */
+  /** Stops the kubelet. Containers keep running. */
   async #letGo(): Promise<void> {
     const running = this.#running;
     this.#running = undefined;
@@ -329,7 +332,10 @@ export interface MachineParts {
   readonly policies: Pick<NodeAgentOptions, 'guardPod'> | undefined;
 }
 
-/** By name. Their code is loaded with the first: tests seldom have any. */
+/**
+ * Creates the nodes, by name. The kubelet is loaded only if there are nodes, which is rare in
+ * tests.
+ */
 export async function createMachines(
   options: MachineSettings,
   parts: MachineParts,
@@ -379,7 +385,7 @@ export async function createMachines(
   return machines;
 }
 
-/** The hands of the controller of breakage. */
+/** The backend through which the Breakage controller injects faults. */
 export function breakMachines(
   machines: ReadonlyMap<string, Machine>,
   disks: VolumeDisks | undefined,

@@ -1,5 +1,5 @@
-// Names and connections of the cluster, where somebody asks for them. Part of the composition root;
-// the code is loaded when it is needed.
+// Sets up the optional DNS, Service proxying and NetworkPolicies. Part of the composition root; the
+// code is loaded when it is needed.
 import type { EndpointSlice, Service } from '../../core/api/generated/types.ts';
 import { pods } from '../../core/api/resources.ts';
 import type { Clock } from '../../core/base/clock.ts';
@@ -28,24 +28,24 @@ export interface ClusterNetworkOptions {
   readonly dns: {
     readonly listeners: readonly DnsListener[];
     readonly forwarder: Forwarder | undefined;
-    /** What pods have in their resolv.conf. */
+    /** The nameserver address in the pods' resolv.conf. */
     readonly podAddress: string;
-    /** What pods know as the machine; by default they are in its network. */
+    /** The address at which pods reach the host. By default they share its network. */
     readonly hostAddress?: string;
     /** Answers the pods' queries while the server is down. It is started with the first pod. */
     readonly follower?: ZoneFollower & { want(): void };
-    /** Resolver settings of pods that look up names as the machine does; default: its file. */
+    /** Resolver settings for pods that use the host's DNS. Defaults to the host's resolv.conf. */
     readonly machine?: () => DnsSettings;
   };
-  /** What a file says of the cluster. */
+  /** The settings from the cluster's configuration file. */
   readonly layout?: Layout | undefined;
-  /** Carries connections to Services; absent: nobody does. */
+  /** Proxies connections to Services. Without it, they are not proxied. */
   readonly traffic?: TrafficFollower | undefined;
-  /** Enforces NetworkPolicies, or knows why not; absent: no pods run. */
+  /** Enforces NetworkPolicies, or reports why it cannot. Absent if no pods run. */
   readonly policies?: PolicyEnforcer | undefined;
 }
 
-/** DNS, where it is asked for. */
+/** Creates the DNS server, if DNS is enabled. */
 export async function createDns(
   { dns, clock, logger, controllers }: ClusterNetworkOptions,
   { informers, filled }: { informers: InformerFactory; filled: Promise<void> },
@@ -68,7 +68,7 @@ export async function createDns(
   });
 }
 
-/** Connections to Services, where somebody carries them. */
+/** Creates the Service proxy, if the cluster has a backend for it. */
 export async function createTraffic(
   { traffic: follower, layout }: ClusterNetworkOptions,
   context: ControllerContext,
@@ -79,7 +79,7 @@ export async function createTraffic(
   return createServiceTraffic(context, { served, follower, portMappings: layout?.ports });
 }
 
-/** NetworkPolicies, where pods run. */
+/** Sets up NetworkPolicy enforcement, if the cluster runs pods. */
 export async function createPolicies(
   { policies: enforcer }: ClusterNetworkOptions,
   context: ControllerContext,
@@ -89,7 +89,9 @@ export async function createPolicies(
   return createPolicyFeeder(context, { enforcer, dnsAddress: DNS_SERVICE_ADDRESS });
 }
 
-/** The cluster's DNS under its usual name, by which configurations of nginx and others ask it. */
+/**
+ * The `kube-dns` Service, which configurations of nginx and other programs name as their resolver.
+ */
 export function dnsObjects(): { service: Service; slice: EndpointSlice } {
   const metadata = { name: 'kube-dns', namespace: 'kube-system' };
   const ports = [

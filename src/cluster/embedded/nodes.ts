@@ -1,5 +1,5 @@
-// Nodes of ours that ran once and do not run now: after `--nodes 2`, `--nodes 1`. Others find out
-// by waiting for heartbeats; we know from the first moment which nodes there are. Part of the
+// Handles embedded nodes that no longer run, such as after `--nodes 2` and then `--nodes 1`.
+// Upstream waits for missed heartbeats, but this server knows its nodes at startup. Part of the
 // composition root.
 import { TAINT } from '../../core/api/core/node/taint.ts';
 import type { Node, Taint } from '../../core/api/generated/types.ts';
@@ -20,18 +20,18 @@ export interface NodeSettlement {
   readonly started: ReadonlySet<string>;
 }
 
-/** What our agents say of themselves; nodes that somebody made by hand are left alone. */
+/** Matches the version that embedded kubelets report. Manually created nodes are left alone. */
 const OUR_VERSION = /\+ordinal$/;
 
-/** So that nothing new is scheduled there. */
+/** Keeps new pods off an absent node. */
 const UNREACHABLE: Taint = { key: TAINT.unreachable, effect: 'NoSchedule' };
 /**
- * Says that nothing runs there: pods that are deleted go at once. With the effect NoExecute, which
- * people use, it would delete all of them, and the node may come back.
+ * Declares that nothing runs on the node, so deleted pods are removed immediately. The usual
+ * effect, NoExecute, would delete all of its pods, although the node may come back.
  */
 const OUT_OF_SERVICE: Taint = { key: TAINT.outOfService, effect: 'NoSchedule' };
 
-/** Resolves when absent nodes and their pods are not ready. Call it before anybody schedules. */
+/** Resolves when absent nodes and their pods are not ready. Call it before the scheduler starts. */
 export async function settleNodes(settlement: NodeSettlement): Promise<void> {
   const { client, clock, started } = settlement;
   const { items } = await client.resource(nodes).list();
@@ -54,7 +54,7 @@ export async function settleNodes(settlement: NodeSettlement): Promise<void> {
   const names = new Set(absent.map(nameOf));
   const all = await client.resource(pods).list();
   const lost = all.items.filter(({ spec }) => names.has(spec?.nodeName ?? ''));
-  // Nobody could read events yet.
+  // No client can read events yet.
   await markPodsNotReady({ client, clock, recorder: { event() {} } }, lost);
 }
 
@@ -76,8 +76,8 @@ function isOurs({ status }: Node): boolean {
 const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
 
 /**
- * Manifests made for kind select the first node by this label, which no agent may give itself. Call
- * it when the node is registered; one that is cut off may not be yet.
+ * Manifests made for kind select the first node by this label, which a kubelet may not set itself.
+ * Call it when the node is registered; a partitioned node may not be yet.
  */
 export async function labelControlPlane(client: Client, name: string): Promise<void> {
   const api = client.resource(nodes);

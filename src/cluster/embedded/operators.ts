@@ -26,7 +26,7 @@ export function createOperators(
   { url, certificates }: { url: string; certificates: Certificates },
 ): Runnable[] {
   const { ca, adminToken: token } = certificates;
-  // In the cluster's own network the machine's addresses lead nowhere.
+  // The host's addresses are unreachable from the cluster's network namespace.
   const server = podListen ? `https://${podListen.host}:${podListen.port}` : url;
   return operators.map((operator) => {
     const { group, names, versions } = operator.definition.spec;

@@ -1,5 +1,5 @@
-// The operators of the folder operators/. They are built from the built package, as those of users
-// are, into a program of their own: nothing of them is loaded until one is needed.
+// Loads the operators of operators/. Like users' operators, they are built against the built
+// package. They form a separate bundle, which is loaded only when one is needed.
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
@@ -12,7 +12,10 @@ import type { EmbeddedOperator } from '../embedded/operators.ts';
 const FOLDER = import.meta.url.endsWith('.ts') ? '../../../dist/' : './';
 const pathOf = (file: string) => fileURLToPath(new URL(FOLDER + file, import.meta.url));
 
-/** What operators/index.ts exports; who takes a part of it says what type that has. */
+/**
+ * Loads the exports of operators/index.ts. The caller specifies the type of the exports that it
+ * uses.
+ */
 export function loadOperators<Part>(): Part {
   return createRequire(import.meta.url)(pathOf('operators.cjs')) as Part;
 }
@@ -25,7 +28,7 @@ interface Starter {
   ): ReturnType<EmbeddedOperator['create']>;
 }
 
-/** Those among the controllers, for a server. */
+/** The bundled operators that are among the enabled controllers. */
 export function operatorsAmong(controllers: ReadonlySet<string>): EmbeddedOperator[] {
   return OPERATOR_NAMES.filter((name) => controllers.has(name)).map((name): EmbeddedOperator => {
     let definition: CustomResourceDefinition | undefined;

@@ -1,5 +1,5 @@
-// Keeps what V8 has compiled of a program's chunks, because compiling costs more than all else that
-// a start does. What the start needs is in one file, and what is loaded later in a second one.
+// Caches V8's compiled code for a program's chunks, because compilation dominates startup time. One
+// file has the startup chunks, and a second has the chunks that are loaded later.
 import type { Script } from 'node:vm';
 import { readCache, writeCache } from './directory/cache-directory.ts';
 
@@ -48,7 +48,7 @@ export class CodeCache {
     this.#missing.clear();
   }
 
-  /** Writes everything that has been loaded as the start of a program. */
+  /** Saves all loaded chunks as the startup cache for `key`. */
   saveAs(key: string): void {
     writeCompiled(key, this.#compiled(new Set(this.#scripts.keys())));
     this.#missing.clear();

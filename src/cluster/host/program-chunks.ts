@@ -19,7 +19,7 @@ type Chunk = (
 /** Returns the exports of the first chunk. */
 export function loadChunks(folder: string, cache: CodeCache): unknown {
   const filename = join(folder, 'programs.cjs');
-  // It stays open, so that a server keeps its own code when the package is upgraded.
+  // The file stays open, so that a server keeps its own code when the package is upgraded.
   const file = openSync(filename, 'r');
   const places = JSON.parse(readFileSync(join(folder, 'programs.json'), 'utf8')) as Place[];
   const require = createRequire(filename);

@@ -1,9 +1,9 @@
-// Where the programs of ours are that one starts for another, and which build of them runs.
+// Locates Ordinal's helper programs and identifies their builds.
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { crypto } from '../../core/base/late-builtins.ts';
 
-/** Where their sources are, seen from here. */
+/** The source paths, relative to this file. */
 const SOURCES = {
   'inner-server': './lifecycle/inner-server.ts',
   'host-dialer': 'network/host-dialer.ts',
@@ -28,7 +28,9 @@ export function readCheckAgent(workload: string): Buffer {
   return readFileSync(new URL(`${folder}/${workload}.cjs.gz`, import.meta.url));
 }
 
-/** Differs between builds: a bundled program names what it loads by the hashes of that. */
+/**
+ * A hash that identifies the build, because a bundled program refers to its code by content hashes.
+ */
 export function programMark(name: ProgramName): string {
   return crypto()
     .createHash('sha256')
@@ -36,11 +38,11 @@ export function programMark(name: ProgramName): string {
     .digest('hex');
 }
 
-/** Would the program have this mark if it were started now? */
+/** Whether the installed program is the build that `mark` identifies. */
 export function isCurrentProgram(name: ProgramName, mark: string): boolean {
   try {
     return programMark(name) === mark;
   } catch {
-    return true; // it is being replaced, and another could not start
+    return true; // the file is being replaced, so a new process could not start
   }
 }

@@ -4,7 +4,7 @@ import { readCache } from './directory/cache-directory.ts';
 import { loadChunks } from './program-chunks.ts';
 
 export interface ProgramHost {
-  /** To be called when the program has started: what it runs later need not be quick at once. */
+  /** Saves the code cache. Call this after startup, because later code is not time-critical. */
   readonly keepCompiledCode: () => void;
   /**
    * Unless another program of this bundle has cached code, caches what `warmUp` compiles for it.

@@ -1,5 +1,5 @@
-// What the server and the network process tell each other, over a unix socket in the data
-// directory: one JSON value a line.
+// The messages between the server and the network process, over a unix socket in the data
+// directory: one JSON value per line.
 import type { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 import type { DnsRecord } from './dns/plan/record.ts';
@@ -7,14 +7,14 @@ import type { Traffic } from './services/plan/traffic.ts';
 import type { TrafficContent } from './services/traffic-feeder.ts';
 import type { AccessPolicy } from './egress/plan/access.ts';
 
-/** Holds from now on; names and traffic replace all that was known. */
+/** The full configuration. Its DNS records and Service traffic replace all earlier ones. */
 export interface Orders {
   readonly policy: AccessPolicy;
   /** `cluster.local` */
   readonly domain: string;
   readonly names: readonly (readonly [owner: string, records: readonly DnsRecord[]])[];
   readonly traffic: TrafficContent;
-  /** Of the machine's loopback, for SOCKS; 0: none. */
+  /** The SOCKS port on the host's loopback interface; 0 disables it. */
   readonly socksPort: number;
 }
 
@@ -22,28 +22,30 @@ export type ServerMessage =
   | ({ readonly kind: 'serve' } & Orders)
   | { readonly kind: 'names'; readonly owner: string; readonly records: readonly DnsRecord[] }
   | { readonly kind: 'traffic'; readonly owner: string; readonly traffic: Traffic }
-  /** Whether the kernel carries what pods ask Services for; until this comes, it does. */
+  /** Whether the kernel routes the pods' Service traffic, which is the default. */
   | { readonly kind: 'carrier'; readonly isKernel: boolean }
-  /** Where pods of linked clusters are known; holds while servers come and go. */
+  /** The pod CIDRs of linked clusters. They persist across server restarts. */
   | { readonly kind: 'linked'; readonly networks: readonly string[] }
-  /** Take nothing new, and end with the last connection. */
+  /** Stop accepting connections, and exit when the last one closes. */
   | { readonly kind: 'retire' }
   | { readonly kind: 'end' };
 
-/** How the machine looks up names, for pods that are to do the same. */
+/** The host's resolver settings, for pods that inherit them. */
 export interface MachineDns {
   readonly searches: readonly string[];
   readonly options: readonly string[];
 }
 
 export type ProcessMessage =
-  /** The first. */
+  /** The first message on a connection. */
   | { readonly kind: 'hello'; readonly build: string }
-  /** The answer to new orders. */
+  /** Acknowledges a new configuration. */
   | { readonly kind: 'serving'; readonly dns: MachineDns }
   /** The machine has joined another network. */
   | { readonly kind: 'dns'; readonly dns: MachineDns }
-  /** Ports of a Service or a pod on the machine have been tried; why some are closed, if any. */
+  /**
+   * The result of opening the host ports of a Service or pod, with the reasons for any failures.
+   */
   | { readonly kind: 'doors'; readonly owner: string; readonly problems: readonly string[] };
 
 /** Calls `onMessage` for every line; a connection that sends anything else is closed. */

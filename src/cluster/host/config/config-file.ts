@@ -12,7 +12,7 @@ import { readConfig } from './read-config.ts';
 /** Real files have a few KiB, and the YAML parser takes quadratic time for a map with many keys. */
 const FILE_MIB_MAX = 1 / 8;
 
-/** Not those of the last time when the file is silent: what is taken out of it is gone. */
+/** These options are not remembered from the last `up`, so removing one from the file resets it. */
 const OF_THE_FILE = ['httpPort', 'httpsPort', 'registryPort'];
 
 /** `-` is the standard input. Adds to `given`. Throws OrdinalError `ORD_CONFIG`. */
@@ -52,7 +52,7 @@ function besideOrHere(name: string, configPath: string): string {
   return existsSync(beside) ? beside : name;
 }
 
-/** kind can open them for any user, because its container engine runs as root. */
+/** kind can open privileged ports for any user, because its container engine runs as root. */
 function privilegedPorts(layout: Layout | undefined): string[] {
   if (process.platform !== 'linux' || process.geteuid?.() === 0) return [];
   const first = Number(readProcFile('/proc/sys/net/ipv4/ip_unprivileged_port_start') || 1024);

@@ -1,4 +1,4 @@
-// Reads a file of settings field by field; what is wrong is named with its line.
+// Reads a configuration file field by field, and reports errors with their line numbers.
 import { LineCounter, parseDocument } from 'yaml';
 import { isJsonObject } from '../../../core/api/meta/object.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
@@ -14,7 +14,7 @@ interface Source {
 
 const refusal = (message: string) => new OrdinalError('ORD_CONFIG', message);
 
-/** All that read it throw OrdinalError `ORD_CONFIG`. */
+/** A field of the file. Its accessors throw OrdinalError `ORD_CONFIG`. */
 export class Field {
   readonly value: unknown;
   readonly #path: Path;
@@ -26,7 +26,7 @@ export class Field {
     this.#source = source;
   }
 
-  /** `notes` gets what has no effect, a sentence each. */
+  /** `notes` receives one sentence for each setting that has no effect. */
   static parse(content: string, { name, notes }: { name: string; notes: string[] }): Field {
     const lineCounter = new LineCounter();
     const text = content.replaceAll(/\r\n?/g, '\n');
@@ -55,7 +55,7 @@ export class Field {
     return refusal(`${this.#source.place(this.#path)} ${message}`);
   }
 
-  /** Says so if it is there. */
+  /** If the field is set, records a note that it has no effect. */
   noEffect(why?: string): void {
     const reason = why === undefined ? '' : `: ${why}`;
     if (this.isThere)
@@ -68,14 +68,14 @@ export class Field {
     return Object.keys(this.value).map((name) => [name, this.at(name)]);
   }
 
-  /** Of a map whose other fields are not ours to know. */
+  /** Returns one field of a map, without checking for unknown fields. */
   at(name: string): Field {
     const { value } = this;
     const member = isJsonObject(value) && Object.hasOwn(value, name) ? value[name] : undefined;
     return new Field(member, [...this.#path, name], this.#source);
   }
 
-  /** Of a map that has no others. */
+  /** Returns the named fields of a map, and rejects any other field. */
   members<Name extends string>(...names: Name[]): Record<Name, Field> {
     const unknown = this.entries().find(([name]) => !names.includes(name as Name));
     if (unknown) throw unknown[1].error(`is an unknown field (known fields: ${names.join(', ')})`);
@@ -88,7 +88,7 @@ export class Field {
     return this.value.map((item, index) => new Field(item, [...this.#path, index], this.#source));
   }
 
-  /** Numbers and `true` are texts too, as values of labels are. */
+  /** Numbers and booleans are converted to strings, as label values require. */
   text(): string | undefined {
     if (typeof this.value === 'object') throw this.error('must be a string');
     return (this.value as string | number | boolean | undefined)?.toString();
@@ -107,7 +107,7 @@ export class Field {
   }
 
   flag(): boolean {
-    // As the YAML of Go has them.
+    // Accepts the boolean spellings of Go's YAML parser.
     const text = this.text() ?? 'false';
     if (!/^(true|yes|on|false|no|off)$/i.test(text)) throw this.error('must be true or false');
     return /^(true|yes|on)$/i.test(text);
@@ -124,12 +124,12 @@ export class Field {
     return this.whole(65_535);
   }
 
-  /** A piece of its text, or a part of it; complaints name this field. */
+  /** Wraps a part of this field's value. Errors in the part name this field. */
   part(value: unknown): Field {
     return new Field(value, this.#path, this.#source);
   }
 
-  /** Its text as YAML. */
+  /** Parses the field's string value as YAML. */
   document(): Field {
     return Field.parse(this.required(), {
       name: this.#source.place(this.#path),

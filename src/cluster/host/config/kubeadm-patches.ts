@@ -4,9 +4,9 @@ import { switchPlugin } from './read-admission.ts';
 import { addLabel, addTaint, type NodeDraft } from './read-nodes.ts';
 
 export interface Patched {
-  /** Those that the patch is written for. */
+  /** The nodes that the patch applies to. */
   readonly nodes: readonly NodeDraft[];
-  /** The one that kubeadm would make by `init`; the others join. */
+  /** The node that would run `kubeadm init`. The others would run `kubeadm join`. */
   readonly first: NodeDraft | undefined;
   readonly plugins: Record<string, boolean>;
 }
@@ -63,7 +63,7 @@ const INSTEAD = new Map([
   ['feature-gates', 'use featureGates'],
 ]);
 
-/** A map up to v1beta3 of kubeadm, since then a list. */
+/** Extra arguments are a map up to kubeadm's v1beta3, and a list in later versions. */
 function argumentsOf(field: Field): [string, Field][] {
   if (!Array.isArray(field.value)) return field.entries();
   return field.items().map((item) => [item.at('name').required(), item.at('value')]);

@@ -1,4 +1,4 @@
-// What a cluster's file says of admission: plugins, and the levels of pod security.
+// Reads the admission settings of a configuration file: plugins and Pod Security levels.
 import {
   FIXED_PLUGINS,
   OPTIONAL_PLUGINS,
@@ -9,7 +9,7 @@ import type { Field } from './field.ts';
 
 const SWITCHES: readonly string[] = [...OPTIONAL_PLUGINS, ...USUAL_PLUGINS];
 
-/** False: that can't be had. */
+/** Returns false if the plugin cannot be put into the requested state. */
 export function switchPlugin(
   plugins: Record<string, boolean>,
   name: string,
@@ -20,7 +20,7 @@ export function switchPlugin(
   return true;
 }
 
-/** `plugins`: as kind's patches have switched them. */
+/** `plugins` has the plugins that kind's patches have enabled or disabled. */
 export function readAdmission(field: Field, plugins: Record<string, boolean>): AdmissionSettings {
   const { enable, disable, podSecurity } = field.members('enable', 'disable', 'podSecurity');
   for (const list of [enable, disable]) {
@@ -35,7 +35,7 @@ export function readAdmission(field: Field, plugins: Record<string, boolean>): A
   return { plugins, ...(podSecurity.isThere ? { podSecurity: readPodSecurity(podSecurity) } : {}) };
 }
 
-/** In the words of upstream's PodSecurityConfiguration. */
+/** Uses the field names of upstream's PodSecurityConfiguration. */
 export function readPodSecurity(field: Field): NonNullable<AdmissionSettings['podSecurity']> {
   const { defaults, exemptions } = field.members('defaults', 'exemptions');
   defaults.members(...['enforce', 'audit', 'warn'].flatMap((mode) => [mode, `${mode}-version`]));

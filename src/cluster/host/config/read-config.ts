@@ -1,4 +1,5 @@
-// A cluster as a file: kind's configuration as it is, with k3d's words and some of ours beside it.
+// Reads a cluster configuration file: kind's format, extended with k3d's fields and some of
+// Ordinal's.
 import { isPodNetwork, POD_NETWORK_RULE } from '../../../core/api/core/node/pod-network.ts';
 import { EMULATED_VERSIONS, type EmulatedVersion } from '../../../core/api/emulated-version.ts';
 import { gatesOf } from '../../../core/api/feature-gates.ts';
@@ -18,7 +19,7 @@ export interface ClusterConfig {
   };
   /** The text of a registries.yaml. */
   readonly registries: string | undefined;
-  /** What has no effect, a sentence each. */
+  /** One sentence for each setting that has no effect. */
   readonly notes: readonly string[];
 }
 
@@ -33,7 +34,7 @@ const VERSIONS = [
 const OF_K3D = /^\s*"?apiVersion"?:\s*["']?k3d\.io\//m;
 const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
 
-/** Of kind and k3d, for what is not there here. */
+/** Fields of kind and k3d that have no effect in Ordinal, with the reason. */
 const IDLE = {
   runtimeConfig: 'the same APIs are always served',
   kubeadmConfigPatchesJSON6902: 'Ordinal does not use kubeadm',
@@ -61,7 +62,7 @@ export interface Surroundings {
   readonly readFile: (path: string) => string;
 }
 
-/** `name` is the file's. Throws OrdinalError `ORD_CONFIG` that names line and field. */
+/** `name` is the file name. Throws OrdinalError `ORD_CONFIG` that names line and field. */
 export function readConfig(
   text: string,
   name: string,
@@ -110,7 +111,7 @@ function readLayout(fields: Fields, isOfKind: boolean): { layout: Layout; images
   const drafts = listed.length > 0 ? listed.map(({ node }) => node) : countedNodes(fields);
   if (drafts.length > NODES_MAX)
     throw fields.nodes.error(`must not have more than ${NODES_MAX} entries`);
-  // The first node is always of the control plane.
+  // The first node is always a control plane node.
   const nodes = drafts.toSorted(
     (one, other) => Number(other.isControlPlane) - Number(one.isControlPlane),
   );

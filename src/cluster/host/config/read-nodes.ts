@@ -1,4 +1,4 @@
-// The nodes of a cluster's file, with their labels, taints, mounts and ports.
+// Reads the nodes of a configuration file, with their labels, taints, mounts and ports.
 import { posix, resolve } from 'node:path';
 import type { Taint } from '../../../core/api/generated/types.ts';
 import { isIpv4Loopback } from '../../../core/api/meta/ip-address.ts';
@@ -10,7 +10,7 @@ import type { Field } from './field.ts';
 export interface NodeDraft {
   readonly isControlPlane: boolean;
   readonly labels: Record<string, string>;
-  /** Undefined: nothing was said. */
+  /** Undefined if the file specifies no taints. */
   taints: Taint[] | undefined;
   readonly mounts: NodeMount[];
 }
@@ -29,7 +29,7 @@ export function addLabel(node: NodeDraft, name: string, field: Field): void {
   node.labels[name] = value;
 }
 
-/** As a map, or as `key=value:Effect`. */
+/** Accepts a map or `key=value:Effect`. */
 export function addTaint(node: NodeDraft, field: Field): void {
   const [, ...words] =
     typeof field.value === 'string' ? (/^([^=:]*)=?([^:]*):?(.*)$/s.exec(field.value) ?? []) : [];
@@ -48,7 +48,10 @@ export function addTaint(node: NodeDraft, field: Field): void {
 
 const EFFECTS = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
 
-/** As kind has it, or as k3d: `{ volume: "host:node:ro" }`. Paths start where `up` is called. */
+/**
+ * Accepts kind's format or k3d's `{ volume: "host:node:ro" }`. Paths are relative to the working
+ * directory of `up`.
+ */
 export function readMount(field: Field): NodeMount {
   const short = typeof field.value === 'string' ? field : field.at('volume');
   if (short.isThere) {
@@ -87,7 +90,10 @@ function mountOf(host: Field, node: Field, readOnly: boolean): NodeMount {
   return { hostPath, nodePath, readOnly };
 }
 
-/** As kind has it, or as k3d: `{ port: "127.0.0.1:8080:80/tcp" }`. None: it keeps its number. */
+/**
+ * Accepts kind's format or k3d's `{ port: "127.0.0.1:8080:80/tcp" }`. Returns no mapping if the
+ * port keeps its number.
+ */
 export function readPort(field: Field): PortMapping[] {
   const { containerPort, hostPort, listenAddress, protocol } = portFields(field);
   // Node ports are published under their own numbers anyway.

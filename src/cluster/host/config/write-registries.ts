@@ -1,4 +1,4 @@
-// The mirrors and logins of a cluster's file become its registries.yaml.
+// Writes the mirrors and logins of a configuration file to the cluster's registries.yaml.
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
@@ -6,7 +6,10 @@ import type { DataDirectory } from '../directory/data-directory.ts';
 
 const MARK = '# Written by `ordinal up --config`, and replaced by the next one.\n';
 
-/** Empty: the file names none. Throws OrdinalError `ORD_CONFIG` where the user has written one. */
+/**
+ * `text` is empty if no registries are configured. Throws OrdinalError `ORD_CONFIG` rather than
+ * replace a file that the user wrote.
+ */
 export function writeRegistries({ root }: DataDirectory, text: string): void {
   const path = join(root, 'registries.yaml');
   if (!existsSync(path) || readFileSync(path, 'utf8').startsWith(MARK)) {

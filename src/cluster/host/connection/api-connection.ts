@@ -1,4 +1,4 @@
-// Which API a command works against, and as whom: found as controllers and kubectl find it.
+// Finds the API server and credentials for a command, as controllers and kubectl do.
 import { delimiter } from 'node:path';
 import { systemClock } from '../../../core/base/clock.ts';
 import {
@@ -11,8 +11,8 @@ import { runCredentialProgram } from './credential-program.ts';
 
 /**
  * The given kubeconfig, else those of KUBECONFIG, else the service account of the pod we run in,
- * else `~/.kube/config`; with the proxy that leads there. Throws OrdinalError `ORD_KUBECONFIG`, and
- * `ORD_PROXY` for a proxy that is none.
+ * else `~/.kube/config`. Includes the proxy settings. Throws OrdinalError `ORD_KUBECONFIG`, and
+ * `ORD_PROXY` for an invalid proxy.
  */
 export function findConnection(
   kubeconfig: string | undefined,

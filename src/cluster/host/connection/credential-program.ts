@@ -4,11 +4,11 @@ import { OrdinalError, systemErrorCode } from '../../../core/base/errors.ts';
 import type { CredentialProgram } from '../../../core/client/connection/exec-credential.ts';
 import { isNotInstalled } from '../../node/runtime/command-runner.ts';
 
-/** Some ask a service in the Internet first. */
+/** Some credential plugins call a remote service first. */
 const TIMEOUT_MS = 60_000;
 const OUTPUT_LENGTH_MAX = 1024 * 1024;
 
-/** What it wrote. What it has to say itself goes to our stderr. Throws OrdinalError. */
+/** Returns the plugin's stdout and passes its stderr through. Throws OrdinalError. */
 export async function runCredentialProgram(program: CredentialProgram): Promise<string> {
   const { command, args, env, installHint } = program;
   const child = spawn(command, args, {

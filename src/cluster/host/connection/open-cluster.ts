@@ -1,4 +1,4 @@
-// The cluster that the user means, as kubectl finds it.
+// Connects to the user's cluster, which is found as kubectl finds it.
 import { systemClock } from '../../../core/base/clock.ts';
 import { silentLogger, type Logger } from '../../../core/base/logger.ts';
 import { createClient } from '../../../core/client/create-client.ts';

@@ -1,4 +1,4 @@
-// The kubeconfig of a cluster for those who reach it at another address: a published port.
+// Rewrites a cluster's kubeconfig for clients that use another address, such as a published port.
 import { SERVER_NAMES } from '../../apiserver/identity/certificates.ts';
 
 const ADDRESS = /^(?:([a-z0-9_][\w.-]*)|\[([0-9a-f:.]+)\])(?::(\d{1,5}))?$/i;
@@ -8,7 +8,7 @@ export function isAddress(text: string): boolean {
   return ADDRESS.test(text) && URL.canParse(`https://${text}`);
 }
 
-/** `text` is as the server writes it; `address` has passed `isAddress`. */
+/** `text` is the kubeconfig that the server wrote. `address` has passed `isAddress`. */
 export function addressedKubeconfig(text: string, address: string): string {
   const [, name, ipv6] = ADDRESS.exec(address) ?? [];
   // The certificate can't have every name that somebody gives to a container.

@@ -17,7 +17,7 @@ export interface ContainerOptions extends UpOptions {
   readonly mount?: readonly string[] | false;
 }
 
-/** Those that were given, else those of the last time. Throws OrdinalError `ORD_MOUNT`. */
+/** The specified mounts, or else those of the last `up`. Throws OrdinalError `ORD_MOUNT`. */
 export function mountsOf({ mount }: ContainerOptions, last: ContainerRecord | undefined): string[] {
   const named = mount === false ? [] : (mount ?? last?.mounts ?? []);
   const mounts = [...new Set(named.map((path) => resolve(path)))].toSorted();
@@ -32,7 +32,7 @@ export function mountsOf({ mount }: ContainerOptions, last: ContainerRecord | un
   return mounts;
 }
 
-/** Where the container has this absolute path; undefined: nowhere. */
+/** Maps an absolute host path to its path in the container, or undefined if it is not mounted. */
 export function mountedAt(path: string, mounts: readonly string[]): string | undefined {
   const isMounted = mounts
     .map((mount) => relative(mount, path))
@@ -40,7 +40,7 @@ export function mountedAt(path: string, mounts: readonly string[]): string | und
   return isMounted ? pathInContainer(path) : undefined;
 }
 
-/** For the `up` in the container. Throws OrdinalError `ORD_IN_CONTAINER`. */
+/** The arguments for the `up` in the container. Throws OrdinalError `ORD_IN_CONTAINER`. */
 export function innerWords(options: UpOptions, mounts: readonly string[]): string[] {
   if (options.hostAccess === 'none') {
     const message = '--host-access none is not supported for a cluster in a container';

@@ -9,32 +9,32 @@ import { ENGINE_COMMANDS, type EngineCommand } from './engine.ts';
 
 export interface ContainerRecord {
   readonly engine: EngineCommand;
-  /** Of the container and of its volume. */
+  /** The name of both the container and its volume. */
   readonly name: string;
-  /** The data directory that it was written in. */
+  /** The data directory in which this record was written. */
   readonly root: string;
   readonly image: string;
-  /** Absent: that of the Containerfile. */
+  /** Defaults to the base image of the Containerfile. */
   readonly baseImage?: string | undefined;
-  /** Folders of this machine. */
+  /** The mounted host folders. */
   readonly mounts: readonly string[];
-  /** Of the API, on the loopback. */
+  /** The API server's port on the loopback interface. */
   readonly port: number;
-  /** Of the registry, if the engine publishes it. */
+  /** The registry's port, if the container engine publishes it. */
   readonly registryPort?: number | undefined;
-  /** As ServerRecord has them. */
+  /** The options of `up`, in the format of ServerRecord. */
   readonly options: Readonly<Record<string, unknown>>;
-  /** `down` has begun: a container that is still there is of no use. */
+  /** Set once `down` has begun. A remaining container cannot be reused. */
   readonly isStopped: boolean;
 }
 
 export const isInContainer = ({ containerFile }: DataDirectory) => existsSync(containerFile);
 
-/** Undefined for a cluster of the machine itself. Throws OrdinalError `ORD_DATA_DIR`. */
+/** Undefined for a cluster that runs directly on the host. Throws OrdinalError `ORD_DATA_DIR`. */
 export function readContainerRecord(directory: DataDirectory): ContainerRecord | undefined {
   const record = readFile(directory.containerFile);
   if (!record || fileId(record.root) === fileId(directory.root)) return record;
-  // It was moved, or copied: then `down --wipe` would take the data of the original.
+  // The directory was moved or copied. In a copy, `down --wipe` would delete the original's data.
   if (readFile(dataDirectory(record.root).containerFile)?.name !== record.name) return record;
   const message = `${directory.root} is a copy of ${record.root}, whose data is in a ${record.engine} volume`;
   const action =
@@ -55,7 +55,7 @@ function readFile(path: string): ContainerRecord | undefined {
     if (isOurs) return record;
     throw new Error('it does not name an Ordinal container');
   } catch (cause) {
-    // Whose the directory is, is said by those who read its other files.
+    // Permission errors are reported by the code that reads the directory's other files.
     if (['ENOENT', 'ENOTDIR', 'EACCES'].includes(systemErrorCode(cause) ?? '')) return undefined;
     const message = `cannot read ${path}: ${errorMessage(cause)}`;
     throw new OrdinalError('ORD_DATA_DIR', message, { action: 'choose another --data-dir', cause });

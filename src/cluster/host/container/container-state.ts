@@ -24,7 +24,7 @@ export async function containerState(engine: Engine, name: string): Promise<Cont
   return { status, restarts: Number(restarts) };
 }
 
-/** Its engine, and whether it runs. Throws OrdinalError `ORD_NO_ENGINE`. */
+/** Finds the container engine and the container's status. Throws OrdinalError `ORD_NO_ENGINE`. */
 export async function lookAt(record: ContainerRecord) {
   const engine = await findEngine([record.engine]);
   const { status } = await containerState(engine, record.name);

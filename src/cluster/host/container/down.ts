@@ -5,13 +5,13 @@ import { releaseDirectory } from '../directory/directory-owner.ts';
 import { takeDirectory } from '../lifecycle/take-directory.ts';
 import { removeVolume, stopContainer, stopPods, type StopOptions } from './stop-container.ts';
 
-/** False: it did not run. */
+/** Returns false if the cluster was not running. */
 export async function downInContainer(options: StopOptions): Promise<boolean> {
   const { directory, now, wipe } = options;
   const seen = readContainerRecord(directory);
   if (!seen) return false;
   const { engine, status } = await lookAt(seen);
-  // Another `down` may have the directory, and wait for the pods.
+  // Another `down` may hold the directory lock while it waits for the pods.
   if (now && seen.isStopped && status === 'running')
     await stopPods(engine, seen, { directory, now });
   const found = await takeDirectory(directory);

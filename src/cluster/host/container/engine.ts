@@ -8,7 +8,7 @@ export type EngineCommand = (typeof ENGINE_COMMANDS)[number];
 
 export interface Engine {
   readonly command: EngineCommand;
-  /** Also under the name of the other. */
+  /** Also true if Podman is installed as `docker`. */
   readonly isPodman: boolean;
 }
 
@@ -46,7 +46,9 @@ export function askEngine(
   });
 }
 
-/** Its standard output. Throws OrdinalError `ORD_ENGINE`. */
+/**
+ * Runs a command of the container engine and returns its stdout. Throws OrdinalError `ORD_ENGINE`.
+ */
 export async function tellEngine(engine: Engine, args: readonly string[]): Promise<string> {
   const { isDone, stdout, stderr } = await askEngine(engine, args);
   if (isDone) return stdout;
@@ -61,7 +63,7 @@ export function startEngine(
   return spawn(command, args, { ...settings(), stdio });
 }
 
-/** 1 for one that could not be started, or was killed. */
+/** Resolves with 1 if the process could not be started or was killed. */
 export function exitCodeOf(child: ChildProcess): Promise<number> {
   return new Promise((resolve) => {
     child.once('error', () => resolve(1)).once('close', (code) => resolve(code ?? 1));
@@ -98,7 +100,7 @@ export async function findEngine(
   throw new OrdinalError('ORD_NO_ENGINE', message, { action });
 }
 
-/** Undefined: it is not installed. */
+/** Returns undefined if the command is not installed. */
 async function greet(command: EngineCommand): Promise<Engine | OrdinalError | undefined> {
   const version = await askEngine({ command }, ['--version'], GREETING_MS);
   if (!version.isInstalled) return undefined;

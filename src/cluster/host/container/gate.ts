@@ -5,18 +5,18 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { addressedKubeconfig, isAddress } from './addressed-kubeconfig.ts';
 
 export interface GateOptions {
-  /** Of the API on 127.0.0.1; undefined while there is none. */
+  /** The API server's port on 127.0.0.1, or undefined while the server is down. */
   readonly apiPort: () => number | undefined;
-  /** Undefined: nobody gets it by request. */
+  /** Undefined if the kubeconfig is not served over HTTP. */
   readonly kubeconfig: (() => string) | undefined;
 }
 
 /** The first byte of every TLS connection. */
 const HANDSHAKE = 0x16;
-/** For a client that says nothing, or asks slowly. */
+/** The timeout for idle or slow clients. */
 const SILENCE_MS = 30_000;
 
-/** It does not listen yet. */
+/** Creates the server for the main port. The caller makes it listen. */
 export function createGate(options: GateOptions): Server {
   const plain = createHttpServer((request, response) => {
     const [status, text] = answer(request, options);
@@ -68,7 +68,8 @@ function answer(
   if (url === '/readyz') return [200, 'ok\n'];
   if (!kubeconfig)
     return [403, 'this cluster does not serve its kubeconfig over HTTP; run: ordinal kubeconfig\n'];
-  // Any web page can have its own name lead here, and GET; with a POST the browser says who asks.
+  // With DNS rebinding, any web page can send a GET here. With a POST, browsers send the Origin
+  // header.
   if (method !== 'POST') return [405, 'use the POST method: curl -X POST …\n'];
   if (headers.origin !== undefined) return [403, 'the kubeconfig is not served to web pages\n'];
   const { host = '' } = headers;

@@ -10,7 +10,7 @@ export interface Counts {
   readonly nodes: number;
   readonly statefulSets: number;
   readonly pods: number;
-  /** Volumes can't outgrow their claims. */
+  /** Whether volumes are limited to the size of their PVCs. */
   readonly volumeSizes: boolean;
   readonly broken: readonly string[];
   readonly links?: readonly ListedLink[];

@@ -11,22 +11,25 @@ import { askEngine, exitCodeOf, startEngine, type Engine } from './engine.ts';
 export interface ImageRecipe {
   /** The folder of the package. */
   readonly root: string;
-  /** Undefined: that of the Containerfile. */
+  /** Defaults to the base image of the Containerfile. */
   readonly baseImage: string | undefined;
 }
 
 const RECIPE = 'container/Containerfile';
 const PARTS = ['bin', 'dist', 'examples', 'package.json', 'LICENSE', 'NOTICE'];
-/** What only programs that import the package need, and what was installed for an example. */
+/** Files that the image omits: source maps, type declarations and the dependencies of examples. */
 const UNUSED = /\.map$|^dist[\\/]types\b|\bnode_modules\b/;
 
-/** Its name, which differs between builds of the package; it is built unless the engine has it. */
+/**
+ * Builds the image unless it exists, and returns its name, which is unique to this build of the
+ * package.
+ */
 export async function ensureImage(engine: Engine, recipe: ImageRecipe): Promise<string> {
   const hash = createHash('sha256').update(recipe.baseImage ?? '');
   for (const file of [RECIPE, ...packageFiles(recipe.root)]) {
     hash.update(readFileSync(join(recipe.root, file)));
   }
-  // No registry is ever asked for what is at `localhost`.
+  // Images named `localhost/…` are never pulled from a remote registry.
   const tag = `localhost/ordinal:${VERSION}-${hash.digest('hex').slice(0, 12)}`;
   if ((await askEngine(engine, ['image', 'inspect', tag])).isDone) return tag;
   process.stderr.write(

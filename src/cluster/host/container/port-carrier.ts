@@ -22,7 +22,7 @@ import { openTunnel, splitAddress, type PortAddress, type PortTunnel } from './p
 export interface CarriedPorts {
   readonly process: KnownProcess;
   readonly open: readonly PortAddress[];
-  /** With the error of the system. */
+  /** The ports that could not be opened, each with its system error. */
   readonly closed: Readonly<Record<PortAddress, string>>;
 }
 
@@ -31,7 +31,7 @@ const AGAIN_MS = 3000;
 const END_LOOKS = 250;
 const LOOK_MS = 20;
 
-/** Undefined when nobody carries them. */
+/** Returns undefined if the forwarding process is not running. */
 export function readCarriedPorts({ portsFile }: DataDirectory): CarriedPorts | undefined {
   try {
     const ports = JSON.parse(readFileSync(portsFile, 'utf8')) as CarriedPorts;

@@ -18,7 +18,7 @@ export function splitAddress(address: PortAddress): { host: string; port: number
   return { host, port: Number(port) };
 }
 
-/** What listens on the IPv4 loopback, by the text of /proc/net/tcp. */
+/** Parses the IPv4 loopback listeners from the text of /proc/net/tcp. */
 export function loopbackListeners(table: string): PortAddress[] {
   const rows = table.matchAll(/^ *\d+: ([0-9A-F]{6}7F):([0-9A-F]{4}) \S+ 0A /gm);
   const all = Array.from(rows, ([, address = '', port = '']) => {
@@ -27,7 +27,7 @@ export function loopbackListeners(table: string): PortAddress[] {
   return [...new Set(all)].toSorted();
 }
 
-/** The end in the container; resolves when the other one has gone. */
+/** The container's side of the tunnel. Resolves when the host disconnects. */
 export function offerPorts(
   wire: Duplex,
   { ports, clock }: { ports: () => readonly PortAddress[]; clock: Clock },
@@ -60,7 +60,8 @@ export interface PortTunnel {
 }
 
 /**
- * The end on the machine. `onPorts` is called with the open ports, at once and with every change.
+ * The host's side of the tunnel. `onPorts` is called with the open ports, at once and with every
+ * change.
  */
 export function openTunnel(wire: Duplex, onPorts: (ports: PortAddress[]) => void): PortTunnel {
   const session = connectSession(wire);
@@ -68,7 +69,8 @@ export function openTunnel(wire: Duplex, onPorts: (ports: PortAddress[]) => void
   createInterface({ input: news })
     .on('error', () => {})
     .on('line', (line) => {
-      // What runs in the container has no say in which network of the machine it is reached.
+      // Only loopback addresses are accepted, so the container cannot expose itself on other host
+      // networks.
       onPorts((JSON.parse(line) as string[]).filter((one) => /^127(\.\d+){3}:\d+$/.test(one)));
     });
   return {

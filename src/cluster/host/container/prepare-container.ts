@@ -1,5 +1,5 @@
-// What engines give to a container read-only, though it is the container's own and pods need it.
-// Without the right to mount nothing changes.
+// Makes the container's own network sysctls and cgroups writable. Container engines mount them
+// read-only, but pods need them. Does nothing without permission to mount.
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,7 +7,7 @@ import { readText } from '../../node/runtime/process-identity.ts';
 
 const NETWORK_SETTINGS = '/proc/sys/net';
 const TOP = '/sys/fs/cgroup';
-/** A health check may come in at any time. */
+/** A health check can add a process to the cgroup at any time, so the setup is retried. */
 const TRIES = 5;
 
 export function prepareContainer(): void {
@@ -17,16 +17,16 @@ export function prepareContainer(): void {
 
 const mount = (...args: readonly string[]) => spawnSync('mount', args, { stdio: 'ignore' });
 
-/** Not everybody who starts containers can say `systempaths=unconfined`. */
+/** Not every tool that starts containers can specify `systempaths=unconfined`. */
 function makeNetworkSettable(): void {
   if (!/^\S+ \/proc\/sys proc ro\b/m.test(readText('/proc/self/mounts'))) return;
   mount('--bind', NETWORK_SETTINGS, NETWORK_SETTINGS);
   mount('-o', 'remount,bind,rw', NETWORK_SETTINGS);
 }
 
-/** For limits of pods, in version 2: a group that has processes can't hand controllers down. */
+/** Prepares cgroup v2 for pod limits: a cgroup that has processes cannot delegate controllers. */
 function makeCgroupsDivisible(): void {
-  // The true top, that of the machine, has no type.
+  // The host's root cgroup has no `cgroup.type`.
   if (readText('/proc/self/cgroup') !== '0::/\n' || !existsSync(join(TOP, 'cgroup.type'))) return;
   mount('-o', 'remount,bind,rw', TOP);
   const leaf = join(TOP, 'init');
@@ -35,7 +35,7 @@ function makeCgroupsDivisible(): void {
     for (const pid of readText(join(TOP, 'cgroup.procs')).match(/\d+/g) ?? []) {
       succeeds(() => writeFileSync(join(leaf, 'cgroup.procs'), pid));
     }
-    // From now on the engine puts what it starts beside the first process.
+    // From now on, the container engine starts new processes in the cgroup of PID 1.
     if (succeeds(() => writeFileSync(join(TOP, 'cgroup.subtree_control'), '+memory'))) return;
   }
 }

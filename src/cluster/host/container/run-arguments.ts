@@ -3,21 +3,21 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import type { ContainerRecord } from './container-record.ts';
 import type { Engine } from './engine.ts';
 
-/** As the Containerfile has them. */
+/** These values must match the Containerfile. */
 export const GATE_PORT = 6443;
-/** Leads to the registry, in a container whose environment has the variable below. */
+/** Forwards to the registry if the container has the environment variable below. */
 export const REGISTRY_GATE_PORT = 6444;
 export const PUBLISHES_REGISTRY = 'ORDINAL_PUBLISHES_REGISTRY';
 const VOLUME_PATH = '/var/lib/ordinal';
 
-/** Mounts, the network of pods, and looking into their processes. */
+/** Needed for mounts, for the pod network and for inspecting the processes of pods. */
 const CAPABILITIES = ['SYS_ADMIN', 'NET_ADMIN', 'SYS_PTRACE'];
-/** Of those that every pod has; Docker gives them to all containers, Podman does not. */
+/** Default capabilities of pods, which Docker grants to all containers but Podman does not. */
 const OF_PODS = ['AUDIT_WRITE', 'MKNOD', 'NET_RAW', 'SYS_CHROOT'];
-/** For the grace periods of pods, when the engine stops. */
+/** Leaves time for the pods' grace periods when the container engine stops. */
 const STOP_SECONDS = 60;
 
-/** `upWords`: options of the `ordinal up` in it. */
+/** `upWords` are the options of `ordinal up` inside the container. */
 export function runArguments(
   { isPodman }: Engine,
   { name, image, port, registryPort, mounts }: ContainerRecord,
@@ -31,7 +31,7 @@ export function runArguments(
     '--detach',
     `--name=${name}`,
     '--hostname=ordinal',
-    // Podman's service starts no others after a reboot.
+    // After a reboot, Podman restarts only containers with the policy `always`.
     `--restart=${isPodman ? 'always' : 'unless-stopped'}`,
     `--stop-timeout=${STOP_SECONDS}`,
     '--no-healthcheck',
@@ -55,7 +55,10 @@ export function runArguments(
   ];
 }
 
-/** The same, so that manifests fit with and without a container; `C:\a\b` is `/c/a/b`. */
+/**
+ * Host paths stay the same in the container, so that manifests work with and without a container;
+ * `C:\a\b` is `/c/a/b`.
+ */
 export function pathInContainer(path: string): string {
   const [, drive, rest = ''] = /^([a-z]):(\\.*)$/i.exec(path) ?? [];
   return drive === undefined ? path : `/${drive.toLowerCase()}${rest.replaceAll('\\', '/')}`;

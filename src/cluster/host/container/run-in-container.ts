@@ -18,7 +18,9 @@ interface Running {
   readonly record: ContainerRecord;
 }
 
-/** Undefined for a cluster of the machine. Throws OrdinalError `ORD_NOT_RUNNING`. */
+/**
+ * Undefined for a cluster that runs directly on the host. Throws OrdinalError `ORD_NOT_RUNNING`.
+ */
 async function runningContainer(dataDir: string): Promise<Running | undefined> {
   const directory = dataDirectory(dataDir);
   const record = readContainerRecord(directory);
@@ -30,13 +32,13 @@ async function runningContainer(dataDir: string): Promise<Running | undefined> {
   });
 }
 
-/** For a cluster in a container: runs `ordinal WORDS` there, and ends this process as that ends. */
+/** For a cluster in a container: runs `ordinal WORDS` there, and exits with its exit code. */
 export async function runInContainer(dataDir: string, words: readonly string[]): Promise<void> {
   const running = await runningContainer(dataDir);
   if (running) process.exit(await execute(running, words));
 }
 
-/** The same for `ordinal image load`: files and images are those of this machine. */
+/** Runs `ordinal image load` in the cluster's container, with files and images from the host. */
 export async function passImagesOn(
   dataDir: string,
   { sources, tag }: { sources: readonly string[]; tag: string | undefined },
@@ -51,7 +53,10 @@ export async function passImagesOn(
   process.exit(0);
 }
 
-/** The same for `ordinal logs`; the log of a container that is gone is in the data directory. */
+/**
+ * Runs `ordinal logs` in the cluster's container. The log of a removed container is in the data
+ * directory.
+ */
 export async function passLogsOn(
   dataDir: string,
   { follow, tail }: { follow: boolean; tail?: number },
@@ -83,7 +88,7 @@ async function loadSource(
   const { engine, record } = running;
   if (source === '-') return await execute(running, [...load, source]);
   if (existsSync(source)) {
-    // With its name: an image may have none but that of its file.
+    // The copy keeps the file name, because an unnamed image is named after its file.
     const folder = `/var/tmp/load-${systemRandom.uuid()}`;
     const copy = `${folder}/${basename(resolve(source))}`;
     await tellEngine(engine, ['exec', record.name, 'mkdir', '-p', folder]);

@@ -1,5 +1,5 @@
-// What runs in the container of a cluster. It stays while the server is killed and started again,
-// because the end of a container is that of its pods.
+// The main process of a cluster's container. It outlives server restarts, because the pods would
+// die with the container.
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -16,10 +16,10 @@ import { readServerRecord, type ServerRecord } from '../directory/server-record.
 import { PROGRAM } from '../../../core/shell/printed-commands.ts';
 
 const RESTART_MS = 500;
-/** Where Docker answers names. */
+/** The address of Docker's embedded DNS server. */
 const DOCKER_DNS = '127.0.0.11:';
 
-/** All commands in the container find it so. */
+/** The data directory, resolved as every command in the container resolves it. */
 const ownDirectory = () =>
   dataDirectory(process.env['ORDINAL_DATA_DIR'] || defaultDataDirectory(process.env));
 
@@ -57,7 +57,7 @@ export async function serveInContainer(
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     const ended = exitCodeOf(up);
-    // Its ready line has the address behind the gate, which is of no use outside.
+    // The ready line of `up` has the internal address, which is useless outside the container.
     const isReady = await Promise.race([
       up.stdout && once(up.stdout, 'data'),
       ended.then(() => false),
@@ -65,7 +65,7 @@ export async function serveInContainer(
     if (!isReady) return await ended;
     const record = readServerRecord(directory)?.record;
     apiPort = record && portOf(record);
-    // Not before: some take an open port for a service that is ready.
+    // Listens only now, because some tools treat an open port as readiness.
     if (!gate.listening) await once(gate.listen(GATE_PORT), 'listening').catch(cannotListen);
     process.stdout.write(
       `ordinal is ready: Kubernetes API at port ${GATE_PORT} of the container\n`,
@@ -73,7 +73,8 @@ export async function serveInContainer(
     const code = await ended;
     apiPort = undefined;
     if (asked.signal.aborted) return code;
-    // After `ordinal down`; the engine would start a container again that ended by itself.
+    // Stays alive after `ordinal down`, because the container engine would restart an exited
+    // container.
     if (code === 0) await once(asked.signal, 'abort');
     else await sleep(systemClock, RESTART_MS);
   }
@@ -90,7 +91,7 @@ function cannotListen(cause: unknown): never {
   );
 }
 
-/** To the carrier on the machine, by the standard streams; resolves when that has gone. */
+/** Serves the port tunnel to the host over stdio. Resolves when the host disconnects. */
 export function offerOwnPorts(): Promise<void> {
   const directory = ownDirectory();
   let inner: readonly string[] = [];

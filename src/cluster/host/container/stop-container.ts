@@ -1,4 +1,4 @@
-// The end of a cluster's container, and of its volume.
+// Stops and removes a cluster's container and its volume.
 import { writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { OrdinalError } from '../../../core/base/errors.ts';
@@ -12,15 +12,18 @@ import { placeArguments } from '../lifecycle/cluster-location.ts';
 
 export interface StopOptions {
   readonly directory: DataDirectory;
-  /** Without the grace periods of pods. */
+  /** Skips the grace periods of pods. */
   readonly now: boolean;
-  /** The `down` in it says which volumes go. */
+  /** Makes `down` in the container report which volumes are deleted. */
   readonly wipe?: boolean;
 }
 
 const LOG_LINES_KEPT = 10_000;
 
-/** Ends pods and server as `down` does, and removes the container. False: it did not run. */
+/**
+ * Stops the pods and the server as `down` does, and removes the container. Returns false if it was
+ * not running.
+ */
 export async function stopContainer(
   engine: Engine,
   record: ContainerRecord,
@@ -39,7 +42,10 @@ export async function stopContainer(
   return status === 'running';
 }
 
-/** The `down` in it says whom it waits for. Whatever that leaves goes with the container. */
+/**
+ * Runs `down` in the container, which reports the pods that it waits for. Leftovers die with the
+ * container.
+ */
 export async function stopPods(
   engine: Engine,
   record: ContainerRecord,

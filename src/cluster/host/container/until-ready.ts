@@ -11,10 +11,10 @@ import { askEngine, type Engine } from './engine.ts';
 const READY_MS = 120_000;
 const ANSWER_MS = 2000;
 const LOOK_MS = 100;
-/** The engine is slower to ask than the port. */
+/** The container's state is polled less often than the port, because it is slower to query. */
 const LOOKS_PER_STATE = 10;
 
-/** Throws OrdinalError: that of the `up` in it, or `ORD_CONTAINER`. */
+/** Throws the OrdinalError of `up` in the container, or `ORD_CONTAINER`. */
 export async function untilReady(engine: Engine, { name, port }: ContainerRecord): Promise<void> {
   const endMs = steadyMs(systemClock) + READY_MS;
   let restartsBefore: number | undefined;

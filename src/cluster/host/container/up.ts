@@ -56,7 +56,7 @@ interface Start {
   readonly directory: DataDirectory;
 }
 
-/** As `up` of ../server/up.ts. */
+/** The counterpart of `up` in ../server/up.ts. */
 export async function upInContainer(asked: ContainerOptions): Promise<number> {
   const engine = await chooseEngine(asked);
   const { options, directory } = await prepareUp(asked);
@@ -73,7 +73,7 @@ export async function upInContainer(asked: ContainerOptions): Promise<number> {
   return options.detach || started.isOld ? 0 : await stay(start, started.record);
 }
 
-/** Before anything is made. */
+/** Runs before anything is created. */
 async function chooseEngine(asked: ContainerOptions): Promise<Engine> {
   const directory = dataDirectory(asked.dataDir);
   assertNotOfRoot(directory, 'up');
@@ -124,12 +124,15 @@ async function ensureContainer(start: Start) {
   };
   words.push(...(await takenPortWords(options)));
   await create(start, { record, words, isNew: !last });
-  // The engine refuses that while another cluster runs on it.
+  // The container engine refuses to remove an image that another cluster still uses.
   if (last && last.image !== image) await askEngine(engine, ['rmi', last.image]);
   return { record, isOld: false };
 }
 
-/** An empty cluster in the place of the user's would look like lost data. */
+/**
+ * Fails if the volume is missing, because silently starting an empty cluster would look like data
+ * loss.
+ */
 async function assertVolume({ engine, directory }: Start, { name }: ContainerRecord) {
   if ((await askEngine(engine, ['volume', 'inspect', name])).isDone) return;
   const wipe = ordinalCommand('down', '--wipe', ...placeArguments(directory.root));
@@ -142,7 +145,9 @@ async function assertVolume({ engine, directory }: Start, { name }: ContainerRec
   );
 }
 
-/** A port that the engine chose would be another one after its restart. */
+/**
+ * Picks a fixed port, because one that the container engine picks changes when the engine restarts.
+ */
 async function publishedPort({ options, directory }: Start): Promise<number> {
   return await certainPort((await choosePorts(options, directory)).port);
 }
@@ -163,7 +168,7 @@ async function publishedRegistryPort(
   return await certainPort(await preferredPort(wanted, known));
 }
 
-/** Leaves no container if it fails, and of a new cluster nothing. */
+/** On failure, removes the container and, for a new cluster, everything else that was created. */
 async function create(
   { engine, directory }: Start,
   { record, words, isNew }: { record: ContainerRecord; words: string[]; isNew: boolean },
@@ -181,7 +186,10 @@ async function create(
   }
 }
 
-/** Makes it a cluster of this machine: kubeconfig, ports, and the ready line. */
+/**
+ * Makes the cluster usable from the host: writes the kubeconfig, forwards ports and prints the
+ * ready line.
+ */
 async function connect(
   { engine, options, directory }: Start,
   { record, isOld }: { record: ContainerRecord; isOld: boolean },
@@ -212,7 +220,10 @@ async function connect(
 const CARRIER_LOOKS = 1200;
 const LOOK_MS = 25;
 
-/** Until it has written its name, the next `up` would start another. */
+/**
+ * Starts the port forwarder and waits until it records its PID. Otherwise the next `up` would start
+ * another.
+ */
 async function ensureCarrier(directory: DataDirectory): Promise<void> {
   if (readCarriedPorts(directory)) return;
   const args = [PROGRAM, 'container', 'carry-ports', directory.root];

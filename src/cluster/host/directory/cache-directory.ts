@@ -1,5 +1,5 @@
-// What can be made again at any time, and is the same for all clusters of a user: the XDG cache
-// directory, `ordinal/`. Nothing is wrong if it can't be used.
+// A cache that all clusters of a user share: `ordinal/` in the XDG cache directory. Its content can
+// be regenerated, so an unusable cache is not an error.
 import {
   closeSync,
   fstatSync,
@@ -19,10 +19,10 @@ import { crc32 } from 'node:zlib';
 import { windowsData } from './data-directory.ts';
 import { isOfCaller, rootsHome } from './sudo-caller.ts';
 
-/** At the end of a file: a crash of the machine may leave another content. */
+/** Each file ends with a checksum, because a host crash can corrupt it. */
 const CHECKSUM_BYTES = 4;
 const OTHERS_MAY_WRITE = 0o022;
-/** Enough for all commands of two releases; each build has its own. */
+/** Enough for all commands of two releases; each build has its own files. */
 const FILES_MAX = 64;
 
 /** Undefined for a user without a home directory. */
@@ -35,13 +35,13 @@ export function cacheDirectory(): string | undefined {
     const home = isOfCaller(homedir()) ? rootsHome() : homedir();
     return isAbsolute(home) ? join(home, '.cache', 'ordinal') : undefined;
   } catch {
-    return undefined; // a user without an entry
+    return undefined; // the user has no passwd entry
   }
 }
 
 /**
- * Undefined if there is none, it is damaged, or others could have written it: `sudo` may keep
- * HOME.
+ * Returns undefined if the file is missing, corrupt or writable by other users (`sudo` may keep
+ * HOME).
  */
 export function readCache(name: string): Buffer | undefined {
   const folder = cacheDirectory();
@@ -51,7 +51,7 @@ export function readCache(name: string): Buffer | undefined {
     file = openSync(join(folder, name), 'r');
     const { uid, mode } = fstatSync(file);
     const isOurs = uid === process.geteuid?.() && (mode & OTHERS_MAY_WRITE) === 0;
-    // Windows has neither owners nor modes of that kind: a profile is its user's alone.
+    // Windows has no POSIX owners or modes, and a profile is private to its user.
     if (!isOurs && process.platform !== 'win32') return undefined;
     const bytes = readFileSync(file);
     const content = bytes.subarray(0, -CHECKSUM_BYTES);
@@ -63,7 +63,7 @@ export function readCache(name: string): Buffer | undefined {
   }
 }
 
-/** Replaces the file as a whole; of too many the oldest go. */
+/** Replaces the file atomically, and evicts the oldest files if there are too many. */
 export function writeCache(name: string, content: Uint8Array | string): void {
   const folder = cacheDirectory();
   if (folder === undefined) return;
@@ -89,7 +89,7 @@ function remove(path: string): void {
   try {
     rmSync(path, { force: true });
   } catch {
-    // Neither is the folder there.
+    // The cache folder is unavailable too.
   }
 }
 

@@ -1,5 +1,5 @@
-// Without flock(2), two commands could both find a data directory free. So they look at owner.json
-// and write their name into it one at a time, under a lock as the store has one.
+// Without flock(2), two commands could both find a data directory free. This lock, which works like
+// the store's, serializes their reads and writes of owner.json.
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { lockDirectory, type DirectoryLock } from '../../storage/directory-lock.ts';
@@ -7,7 +7,7 @@ import { StoreLockedError } from '../../storage/store-errors.ts';
 import { lockIdentities } from '../process/known-process.ts';
 import type { DataDirectory } from './data-directory.ts';
 
-/** Undefined while another process is at it. */
+/** Returns undefined while another process holds the lock. */
 export async function withClaim<T>(
   { root }: DataDirectory,
   claim: () => Promise<T | undefined>,

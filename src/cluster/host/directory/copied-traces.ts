@@ -1,5 +1,5 @@
-// A data directory names the processes that use it. In a copy these are another cluster's: they are
-// made out by what they have open and mounted, and forgotten as after a reboot of the machine.
+// A data directory records the processes that use it. In a copy, those belong to the original
+// cluster. They are detected by their open files and mounts, and forgotten as after a reboot.
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
@@ -12,10 +12,13 @@ import { isOwnNamespace } from '../../node/runtime/sandbox/cluster-namespace.ts'
 import type { DataDirectory } from './data-directory.ts';
 import { isServerOfOther, readServerRecord, removeServerRecord } from './server-record.ts';
 
-/** Instead of the id of the boot that a process belongs to: none has it. */
+/** Replaces the boot ID in a process record, so that the record matches no process. */
 const NO_BOOT = 'copied';
 
-/** Forgets the processes of the cluster that this directory was copied from; false: it was not. */
+/**
+ * Forgets the processes of the cluster that this directory was copied from. Returns false if it is
+ * not a copy.
+ */
 export function forgetCopiedTraces(directory: DataDirectory): boolean {
   if (!hasCopiedTraces(directory)) return false;
   for (const path of identityFiles(directory)) {
@@ -29,7 +32,7 @@ export function forgetCopiedTraces(directory: DataDirectory): boolean {
   return true;
 }
 
-/** One process tells for all: they were copied together. */
+/** Checking one process is enough, because all records were copied together. */
 function hasCopiedTraces(directory: DataDirectory): boolean {
   const record = readServerRecord(directory)?.record;
   if (record && isServerOfOther(directory, record)) return true;
@@ -60,7 +63,7 @@ function identityFiles(directory: DataDirectory): string[] {
   ];
 }
 
-/** Directories of all pods (`p`) or containers (`c`), as node/runtime/records.ts has them. */
+/** Directories of all pods (`p`) or containers (`c`), in the layout of node/runtime/records.ts. */
 export function partsOf({ runtime }: DataDirectory, kind: 'c' | 'p'): string[] {
   return namesIn(runtime)
     .filter((name) => /^ordinal-\d+$/.test(name))

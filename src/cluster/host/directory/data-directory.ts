@@ -1,5 +1,5 @@
-// What lies where in the data directory; nothing is ever written elsewhere, but for the context
-// that `up` adds to the user's kubeconfig, and what cache-directory.ts has.
+// The layout of the data directory. The only writes outside it are the context that `up` adds to
+// the user's kubeconfig, and the cache of cache-directory.ts.
 import { existsSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import { homedir, userInfo } from 'node:os';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
@@ -19,7 +19,7 @@ export interface DataDirectory {
   readonly kubeconfig: string;
   readonly serverFile: string;
   readonly logFile: string;
-  /** Version 0.1.0 remembered here what the sandbox can do. */
+  /** Version 0.1.0 cached the sandbox's capabilities here. */
   readonly abilitiesFile: string;
   /** The options of the last `up`: see last-options.ts. */
   readonly lastFile: string;
@@ -27,9 +27,9 @@ export interface DataDirectory {
   readonly ownerFile: string;
   /** The kubeconfigs of the user that have our context: see kubeconfig/user-kubeconfig.ts. */
   readonly contextsFile: string;
-  /** Of a cluster that runs in a container: see container/container-record.ts. */
+  /** The record of a cluster that runs in a container: see container/container-record.ts. */
   readonly containerFile: string;
-  /** Who carries its ports, and which: see container/port-carrier.ts. */
+  /** The port forwarder and its ports: see container/port-carrier.ts. */
   readonly portsFile: string;
 }
 
@@ -50,7 +50,7 @@ export function defaultDataDirectory(
 /** The folder of all clusters that have no `--data-dir`. */
 export function dataHome(environment: NodeJS.ProcessEnv): string {
   const xdg = environment['XDG_DATA_HOME'] ?? '';
-  // A relative one is to be ignored, says its specification.
+  // The XDG specification requires relative paths to be ignored.
   const usual = isAbsolute(xdg)
     ? xdg
     : (windowsData(environment) ?? join(homeFolder(), '.local', 'share'));
@@ -58,13 +58,13 @@ export function dataHome(environment: NodeJS.ProcessEnv): string {
   return join(rootsHome(), '.local', 'share');
 }
 
-/** Where Windows has what stays on this machine; undefined on other systems. */
+/** The local application data folder on Windows; undefined on other systems. */
 export function windowsData(environment: NodeJS.ProcessEnv): string | undefined {
   const folder = environment['LOCALAPPDATA'] ?? '';
   return process.platform === 'win32' && isAbsolute(folder) ? folder : undefined;
 }
 
-/** Earlier releases put root's data into the home of who called sudo: there they stay. */
+/** Earlier releases put root's clusters into the home of the sudo user, where they stay. */
 function hasClustersOfRoot(path: string): boolean {
   const folders = existsSync(path) ? readdirSync(path) : [];
   return folders.some((name) => {
@@ -103,11 +103,14 @@ export function dataDirectory(path: string): DataDirectory {
 /** Where a checkpoint is put together or unpacked. */
 export const CHECKPOINT_STAGING = 'checkpoint.new';
 
-/** What a process of ours that was killed, or a log that was full, has left beside the rest. */
+/** Matches rotated logs and the temporary files that a killed process can leave behind. */
 const REMAINS =
   /^((server|container|container-ports)\.json\.new|server\.log\.1|checkpoint\.new|kubeconfig\.\d+\.new|owner\.(lock|json\.[0-9a-f-]{36})|last-up\.json\.tmp|probe-\w{6})$/;
 
-/** True for names in the root of a data directory that we give; others are the user's. */
+/**
+ * Whether Ordinal creates this name in the root of a data directory. Other names belong to the
+ * user.
+ */
 export function isOurName({ root, ...parts }: DataDirectory, name: string): boolean {
   return Object.values(parts).includes(join(root, name)) || REMAINS.test(name);
 }
@@ -127,7 +130,8 @@ export function createDataDirectory(directory: DataDirectory): void {
 }
 
 /**
- * With its parents. Node's own recursive mkdir never returns where a folder can't be made in /proc.
+ * Creates a folder and its parents. Node's own recursive mkdir never returns where a folder can't
+ * be made in /proc.
  */
 function makeFolder(path: string): void {
   if (existsSync(path)) return;

@@ -1,4 +1,4 @@
-// Tells a data directory of ours from a folder of the user that happens to have a `store` or a
+// Distinguishes a data directory from a folder of the user that happens to have a `store` or a
 // `pki` too. Nothing is written to such a folder, and nothing removed from it.
 import { closeSync, openSync, readFileSync, readSync, readdirSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -7,12 +7,12 @@ import { crypto } from '../../../core/base/late-builtins.ts';
 import type { DataDirectory } from './data-directory.ts';
 import { readServerRecord } from './server-record.ts';
 
-/** What owner.json says first, in every version. */
+/** The value of the first field of owner.json, in every version. */
 export const OWNER_MARK = 'ordinal';
 
 /**
- * True for a directory that a server of ours has used. Version 0.1.0 left no mark: it is known by
- * what it wrote.
+ * Whether an Ordinal server has used the directory. Version 0.1.0 left no marker and is recognized
+ * by its files.
  */
 export function isOurs(directory: DataDirectory): boolean {
   return (
@@ -24,7 +24,7 @@ export function isOurs(directory: DataDirectory): boolean {
   );
 }
 
-/** Names of files and folders, as ours would be called, that have something in them. */
+/** The non-empty files and folders whose names Ordinal would use. */
 export function namesInUse(directory: DataDirectory): string[] {
   return Object.values(directory)
     .filter((path) => path !== directory.root && !isAbsentOrEmpty(path))
@@ -84,11 +84,11 @@ function hasAuthority(path: string): boolean {
   }
 }
 
-/** The head of a store of format 1 (storage/legacy-file.ts). */
+/** The header of a store of format 1 (storage/legacy-file.ts). */
 const STORE_HEAD = Buffer.from('ORDS\0\0\0\x01', 'latin1');
 const CHUNK_BYTES = 1024 * 1024;
 
-/** Looks for the head through the whole file: LMDB puts it on any page. */
+/** Searches the whole file for the header, because LMDB can put it on any page. */
 function hasStore(path: string): boolean {
   let descriptor: number;
   try {
@@ -102,7 +102,7 @@ function hasStore(path: string): boolean {
       const length = readSync(descriptor, chunk, 0, chunk.length, position);
       if (chunk.subarray(0, length).includes(STORE_HEAD)) return true;
       if (length < chunk.length) return false;
-      position += length - STORE_HEAD.length; // it may lie across the border
+      position += length - STORE_HEAD.length; // the header may span two chunks
     }
   } finally {
     closeSync(descriptor);

@@ -1,5 +1,5 @@
-// One server at a time has a data directory, wherever the other one runs: in this PID namespace, in
-// another container, on another machine that shares the disk. owner.json names the owner. The
+// One server at a time owns a data directory, wherever the other one runs: in this PID namespace,
+// in another container, on another machine that shares the disk. owner.json names the owner. The
 // reasoning is in docs/decisions/0016-one-owner.md.
 import {
   closeSync,
@@ -40,12 +40,12 @@ import { replaceFile } from './replace-file.ts';
 export interface Ownership {
   readonly path: string;
   readonly id: string;
-  /** Of the file: whoever takes the directory over puts a new one in its place. */
+  /** The inode of owner.json. A takeover replaces the file. */
   readonly inode: number;
   readonly isLocked: boolean;
   readonly device: number;
   readonly isLocalDisk: boolean;
-  /** The former owner may live, and wake up in the middle of a write. */
+  /** If true, the former owner may still be alive and resume in the middle of a write. */
   readonly isTakenOver: boolean;
 }
 
@@ -57,37 +57,37 @@ export interface HeldDirectory {
 
 export interface AcquireOptions {
   readonly clock: Clock;
-  /** Unique. */
+  /** A unique ID for this ownership. */
   readonly id: string;
-  /** Whoever has the directory loses it. */
+  /** Takes the directory from its current owner. */
   readonly takeOver: boolean;
-  /** Called with what is waited for when it takes longer. */
+  /** Called with the reason for a long wait. */
   readonly onWait: (reason: string) => void;
-  /** Tests bring their own. */
+  /** Overridden by tests. */
   readonly disk?: DiskAbilities;
 }
 
 export interface DiskAbilities {
-  /** No other machine can use it. */
+  /** Whether the path is on a disk that no other machine can use. */
   readonly isLocal: (path: string) => boolean;
   readonly lock: (descriptor: number) => Promise<LockResult>;
 }
 
 const LOOK_MS = 250;
 /**
- * An owner that can't be seen, and gave no sign of life for so many looks (15 s), has none. Looks
- * are counted, not clocks read: those jump.
+ * An owner whose process is not visible counts as dead after this many polls (15 s) without a
+ * heartbeat. Polls are counted because clocks can jump.
  */
 const SILENT_LOOKS = 60;
-/** Another `up` may be between taking the lock and writing its name. */
+/** Another `up` may be between taking the lock and writing its owner record. */
 const SETTLE_LOOKS = 4;
-/** How long an owner that lives has to notice that it lost the directory. */
+/** The number of polls that a live owner gets to notice that it lost the directory. */
 const LEAVE_LOOKS = 20;
 
 /**
- * Takes the directory for this process. Resolves with undefined while a process that we can see has
- * it: it runs, starts or stops. Throws OrdinalError `ORD_DATA_DIR_IN_USE` if one of elsewhere has
- * it.
+ * Acquires the directory. Resolves with undefined while a visible process owns it, whether running,
+ * starting or stopping. Throws OrdinalError `ORD_DATA_DIR_IN_USE` if the owner is in another
+ * container or on another machine.
  */
 export async function acquireDirectory(
   directory: DataDirectory,
@@ -128,19 +128,18 @@ async function acquire(
   }
 }
 
-/** True when the record came here with a copy of the directory that its process uses. */
+/** Whether the record was copied from another directory, which its process still uses. */
 function isOfOriginal(owner: OwnerRecord | undefined, root: string): boolean {
   const known = owner?.process;
   return known !== undefined && isRunning(known) && usesDirectory(known, root) === false;
 }
 
-/** Gives the directory back in good order. */
 export function releaseDirectory({ ownership, descriptor }: HeldDirectory): void {
   if (ownerState(ownership) === 'ours') writeOwner(descriptor, { application: 'ordinal' });
   closeSync(descriptor);
 }
 
-/** So that a directory is known as ours which no server has had yet. */
+/** Marks a directory that no server has used yet as a data directory. */
 export function markDirectory({ ownerFile }: DataDirectory): void {
   try {
     const mark = encodeOwner({ application: 'ordinal' });
@@ -156,7 +155,7 @@ export function markDirectory({ ownerFile }: DataDirectory): void {
 export function ownerState(ownership: Ownership): 'ours' | 'lost' | 'unknown' {
   const { path, id, inode, isLocked, isLocalDisk } = ownership;
   try {
-    // What other machines did is only seen by opening the file.
+    // Changes by other machines become visible only when the file is opened.
     const isCertain = isLocalDisk && isLocked;
     const isOurs = isCertain ? statSync(path).ino === inode : readOwner(path)?.id === id;
     return isOurs ? 'ours' : 'lost';
@@ -165,12 +164,12 @@ export function ownerState(ownership: Ownership): 'ours' | 'lost' | 'unknown' {
   }
 }
 
-/** What the file says now; undefined for none. Throws if the disk does not answer. */
+/** Reads the owner record, or undefined if it is invalid. Throws on I/O errors. */
 export function readOwner(path: string): OwnerRecord | undefined {
   return decodeOwner(readFileSync(path, 'utf8'));
 }
 
-/** The same for those who only look. */
+/** Like `readOwner`, but returns undefined on errors. */
 export function readOwnerIfAny({ ownerFile }: DataDirectory): OwnerRecord | undefined {
   try {
     return readOwner(ownerFile);
@@ -217,9 +216,9 @@ function keep(descriptor: number, { ownerFile, here, isLocalDisk }: Claim): Held
   const { id, isLocked, device } = here;
   try {
     writeOwner(descriptor, here);
-    if (!isLocalDisk) fsyncSync(descriptor); // so that others see it now
+    if (!isLocalDisk) fsyncSync(descriptor); // makes the record visible to other machines
   } catch (error) {
-    // The lock is enough here, and `down --wipe` is what makes room on a disk that is full.
+    // On a local disk the lock is enough, and `down --wipe` must work on a full disk.
     if (!isLocked || !isLocalDisk) throw error;
   }
   const inode = fstatSync(descriptor).ino;
@@ -227,7 +226,7 @@ function keep(descriptor: number, { ownerFile, here, isLocalDisk }: Claim): Held
   return { descriptor, ownership: { ...place, isLocked, isLocalDisk, isTakenOver: false } };
 }
 
-/** Puts a new file in the place of one whose owner may live, and gives it time to notice. */
+/** Replaces the owner file, and gives a former owner that may be alive time to notice. */
 async function replace(
   old: OwnerFile,
   claim: Claim & { clock: Clock; disk: DiskAbilities },
@@ -241,7 +240,7 @@ async function replace(
   if (!IS_LINUX) closeSync(old.descriptor);
   replaceFile(staging, ownerFile);
   const { process: owner, pidNamespace } = old.owner ?? {};
-  // One that we can see is ended: it may be stopped, or busy.
+  // A visible owner is killed, because it may be suspended or too busy to notice.
   if (owner && pidNamespace === here.pidNamespace && isRunning(owner)) {
     signalProcess(owner, 'SIGKILL');
   }
@@ -250,7 +249,7 @@ async function replace(
     await sleep(clock, LOOK_MS);
   }
   if (IS_LINUX) closeSync(old.descriptor);
-  // Where nothing can be locked, somebody else may have done the same at the same time.
+  // Without locks, another process may have taken over at the same time.
   const ownership = { ...held.ownership, isTakenOver: true };
   if (ownerState(ownership) === 'ours') return { descriptor, ownership };
   closeSync(descriptor);
@@ -279,8 +278,8 @@ function inUse(root: string, owner: OwnerRecord | undefined): OrdinalError {
 }
 
 /**
- * File systems that one machine has for itself, by their numbers in linux/magic.h and statfs(2).
- * Any other may be shared: nfs, cifs, 9p, ceph, whatever is behind fuse.
+ * Local file systems, by their numbers in linux/magic.h and statfs(2). Any other may be shared:
+ * nfs, cifs, 9p, ceph, whatever is behind fuse.
  */
 const LOCAL_DISKS: ReadonlySet<number> = new Set([
   0xef53, // ext2, ext3, ext4
@@ -293,9 +292,10 @@ const LOCAL_DISKS: ReadonlySet<number> = new Set([
   0xca451a4e, // bcachefs
 ]);
 
-/** No other machine can use it. */
+/** Whether the path is on a disk that no other machine can use. */
 export function isLocalDisk(path: string): boolean {
-  // Other systems have no fixed numbers for them; their own disk has the temporary files.
+  // Other systems have no fixed file system numbers, so the disk of the temporary folder counts as
+  // local.
   if (!IS_LINUX) return statSync(path).dev === statSync(tmpdir(), { throwIfNoEntry: false })?.dev;
   return LOCAL_DISKS.has(statfsSync(path).type);
 }

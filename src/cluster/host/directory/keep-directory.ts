@@ -1,5 +1,5 @@
-// The owner's side of owner.json: gives the sign of life, and notices when the directory is another
-// server's, as it may be after this machine or container was suspended.
+// Writes the owner's heartbeat to owner.json, and detects a takeover by another server, which can
+// happen while this machine or container is suspended.
 import { closeSync, constants, fstatSync, fsyncSync, openSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Clock, Timer } from '../../../core/base/clock.ts';
@@ -8,7 +8,10 @@ import { declareUse } from '../process/known-process.ts';
 import { ownerState, readOwner, writeOwner, type Ownership } from './directory-owner.ts';
 import { ownRecord, type OwnerRecord } from './owner-record.ts';
 
-/** Several fit into the silence after which an owner is taken for dead. */
+/**
+ * The heartbeat interval. Several heartbeats fit into the timeout after which an owner counts as
+ * dead.
+ */
 const BEAT_MS = 3000;
 
 export interface DirectoryKeeper {
@@ -17,13 +20,15 @@ export interface DirectoryKeeper {
    * another server has the directory, or when that can't be ruled out.
    */
   assertOurs(): void;
-  /** Gives the directory back. */
   release(): void;
 }
 
 export interface KeepOptions {
   readonly clock: Clock;
-  /** Called once; nothing may be written any more. `successor` is undefined if all was removed. */
+  /**
+   * Called once; nothing may be written any more. `successor` is undefined if the directory was
+   * removed.
+   */
   readonly onLost: (successor: OwnerRecord | undefined) => void;
 }
 
@@ -79,7 +84,7 @@ function write({ path, inode, isLocalDisk }: Ownership, record: OwnerRecord): vo
       closeSync(descriptor);
     }
   } catch {
-    // A disk that fails for a while: the next sign of life may get through.
+    // The disk error may be transient, so the next heartbeat tries again.
   }
 }
 

@@ -4,10 +4,10 @@
 import { spawn } from 'node:child_process';
 import { withToolPath } from '../../node/runtime/command-runner.ts';
 
-/** `unknown`: there is no such program here, or the file system has no locks. */
+/** `unknown`: `flock` is not installed, or the file system has no locks. */
 export type LockResult = 'locked' | 'taken' | 'unknown';
 
-/** In the child; 0 to 2 are its standard streams. */
+/** The locked file's descriptor in the child process, after its standard streams. */
 const LOCKED_DESCRIPTOR = 3;
 
 /**

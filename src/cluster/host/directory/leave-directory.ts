@@ -1,5 +1,5 @@
-// The end of a server that lost its data directory to another one. That one may be elsewhere: then
-// pods that kept running here would share their volumes with those that it starts.
+// Shuts down a server that lost its data directory. If the new owner runs elsewhere, pods left
+// running here would share their volumes with the new owner's pods.
 import { readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Logger } from '../../../core/base/logger.ts';
@@ -41,8 +41,8 @@ export function leaveDirectory(
 }
 
 /**
- * Another directory is in the place of ours, such as an older copy of it: nobody looks after our
- * pods any more, and those that it names are not ours.
+ * Whether the directory was replaced, for example by an older copy. Its records then name other
+ * pods, and no server would manage the running ones.
  */
 function isReplaced({ runtime }: DataDirectory): boolean {
   return isSameFile(DEV_MOUNT, deviceTemplate(runtime)) === false;
@@ -54,7 +54,7 @@ function killAll(roots: readonly number[]): void {
   for (const pid of pids) sendSignal(pid, 'SIGKILL');
 }
 
-/** Processes that see the same mounts. */
+/** The processes in this process's mount namespace. */
 function neighbours(): number[] {
   const mountNamespace = (pid: number | 'self') => {
     try {
@@ -67,7 +67,7 @@ function neighbours(): number[] {
   return own === undefined ? [] : allPids().filter((pid) => mountNamespace(pid) === own);
 }
 
-/** The processes that keep containers, by their own files (node/runtime/shim.ts). */
+/** The PIDs of the container shims, read from their identity files (node/runtime/shim.ts). */
 function shims(runtime: string): number[] {
   const list = (path: string) => {
     try {

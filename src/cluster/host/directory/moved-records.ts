@@ -1,5 +1,5 @@
-// What is kept of pods names files by their whole paths. After the data directory was moved or
-// copied these are brought to where it lies now. Paths in the store: settle-volumes.ts.
+// Pod records contain absolute paths, which are rewritten after the data directory was moved or
+// copied. settle-volumes.ts does the same for paths in the store.
 import { existsSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { isDiskFull } from '../../../core/base/errors.ts';
@@ -9,12 +9,12 @@ import type { ContainerRecord } from '../../node/runtime/records.ts';
 import { namesIn, partsOf } from './copied-traces.ts';
 import type { DataDirectory } from './data-directory.ts';
 
-/** Has the path at which the records are right. Earlier releases did not write it. */
+/** Stores the data directory path that the records refer to. Earlier releases did not write it. */
 const placeFile = ({ runtime }: DataDirectory) => join(runtime, 'place');
 
 /**
- * Brings the records to this place; call it with the directory taken. Where the directory was
- * before, if that is known and elsewhere.
+ * Rewrites the records for the current path. The caller must own the directory. Returns the
+ * previous path, if it is known and different.
  */
 export function bringRecordsHere(directory: DataDirectory): string | undefined {
   const { root, runtime } = directory;
@@ -29,13 +29,13 @@ export function bringRecordsHere(directory: DataDirectory): string | undefined {
   try {
     writeFileSync(placeFile(directory), root, { mode: 0o600 });
   } catch (error) {
-    // `down` must work on a full disk. The records themselves show where they are right.
+    // `down` must work on a full disk. The path can also be derived from the records.
     if (!isDiskFull(error)) throw error;
   }
   return [...former][0];
 }
 
-/** Where the record was right, if that is elsewhere. */
+/** Rewrites a container record, and returns its previous data directory if that differs. */
 function bringContainer(path: string, root: string): string | undefined {
   const record = readRecord<ContainerRecord>(path);
   const { logPath = '' } = record?.config ?? {};
@@ -53,7 +53,7 @@ function bringContainer(path: string, root: string): string | undefined {
   return place;
 }
 
-/** By them a node knows which pods have which volumes (node/volume/volume-users.ts). */
+/** The symlinks that record which pods use which volumes (node/volume/volume-users.ts). */
 function volumeLinks({ nodes }: DataDirectory): string[] {
   return namesIn(nodes).flatMap((node) => {
     const pods = join(nodes, node, 'pods');
@@ -85,7 +85,7 @@ function targetOf(link: string): string | undefined {
   }
 }
 
-/** The path, if it is below `from`, at the same place below `to`. */
+/** Replaces the prefix `from` of a path with `to`. */
 function moved(path: string, from: string, to: string): string {
   return path === from || path.startsWith(`${from}/`) ? `${to}${path.slice(from.length)}` : path;
 }

@@ -1,5 +1,5 @@
-// Who has a data directory: what owner.json says, and what follows for another server that wants
-// the directory. The decision is pure; directory-owner.ts carries it out.
+// The format of owner.json, and the pure decision whether another server may acquire the data
+// directory. directory-owner.ts carries it out.
 import { readlinkSync } from 'node:fs';
 import { hostname } from 'node:os';
 import {
@@ -13,21 +13,21 @@ import type { LockResult } from './kernel-lock.ts';
 
 export interface OwnerRecord {
   readonly application: typeof OWNER_MARK;
-  /** Of one server's ownership; absent when nobody has the directory. */
+  /** Identifies one server's ownership. Absent if the directory has no owner. */
   readonly id?: string;
   readonly host?: string;
   readonly process?: KnownProcess;
-  /** Where its process id means something; `pid:[4026531836]`. */
+  /** The owner's PID namespace, such as `pid:[4026531836]`. */
   readonly pidNamespace?: string;
   /** False where the kernel could not lock the file. */
   readonly isLocked?: boolean;
-  /** The number that the owner's kernel gives the mounted disk of the file. */
+  /** The device number of the file's mount, as the owner's kernel reports it. */
   readonly device?: number;
-  /** The sign of life: grows while the server runs. Clocks are not compared. */
+  /** A heartbeat counter that grows while the server runs, so no clocks are compared. */
   readonly beat?: number;
 }
 
-/** This process, as an owner. */
+/** The owner record of this process. */
 export function ownRecord({
   id,
   isLocked,
@@ -45,7 +45,6 @@ export function ownRecord({
   };
 }
 
-/** Where process ids of here mean something. */
 export function pidNamespace(): string {
   try {
     return readlinkSync('/proc/self/ns/pid');
@@ -72,9 +71,9 @@ export function decodeOwner(text: string): OwnerRecord | undefined {
 }
 
 export interface OwnerEvidence {
-  /** What the file said before. */
+  /** The previous content of owner.json. */
   readonly owner: OwnerRecord | undefined;
-  /** What became of our try to lock it. */
+  /** The result of the attempt to lock owner.json. */
   readonly lock: LockResult;
   /** The disk can't be in use by another machine. */
   readonly isLocalDisk: boolean;
@@ -82,18 +81,18 @@ export interface OwnerEvidence {
 }
 
 /**
- * `free`: nobody has it, for certain. `here`: a process that we can see has it. `elsewhere`: one of
- * another container has it. `unknown`: only its sign of life can tell.
+ * `free`: there is certainly no owner. `here`: the owner is a visible process. `elsewhere`: the
+ * owner is in another container. `unknown`: only the heartbeat can decide.
  */
 export type Verdict = 'free' | 'here' | 'elsewhere' | 'unknown';
 
 export function judgeOwner({ owner, lock, isLocalDisk, here }: OwnerEvidence): Verdict {
   const isSameKernel = owner?.process?.bootId === here.process.bootId;
   const isVisible = isSameKernel && owner.pidNamespace === here.pidNamespace;
-  // It may be taken by one that has not written its name yet: that is one of here.
+  // A lock holder that has not written its record yet counts as a local process.
   if (lock === 'taken') return isVisible || owner?.id === undefined ? 'here' : 'elsewhere';
   if (owner?.id === undefined) return 'free';
-  // A laptop changes its name with the network; who answers is here all the same.
+  // A laptop's host name changes with the network, but an owner that responds is still local.
   if (owner.process?.witness && isRunning(owner.process)) return 'here';
   // The kernel knows of every lock on its own disks. On others it may know of those that its own
   // processes made through the same mount only.

@@ -1,12 +1,12 @@
-// Who may look into the data directory: store, keys, tokens, Secrets and volumes are for its owner
-// only, whatever modes a folder had before and whatever the umask is.
+// Sets the permissions of the data directory. Only its owner may read the store, keys, tokens,
+// Secrets and volumes, regardless of earlier modes and of the umask.
 import { chmodSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemErrorCode } from '../../../core/base/errors.ts';
 import { isOurName, type DataDirectory } from './data-directory.ts';
 
 const PRIVATE = 0o700;
-/** Others may pass, if they know the names of what they are after; they can't look around. */
+/** Other users may traverse the folder but not list it. */
 const PASSABLE = 0o711;
 const PRIVATE_FILE = 0o600;
 /** The permissions of other users to read or write. */
@@ -19,7 +19,8 @@ const OTHERS = 0o066;
 export function protectDirectory(directory: DataDirectory, hasGuests: boolean): void {
   const { root, store, pki, images, nodes, runtime, volumes, ...files } = directory;
   const passable = hasGuests ? PASSABLE : PRIVATE;
-  // A folder that has things of the user as well keeps its mode: our parts have their own.
+  // A folder that also has the user's files keeps its mode. Ordinal's entries are protected
+  // individually.
   const isOnlyOurs = readdirSync(root).every((name) => isOurName(directory, name));
   if (isOnlyOurs) setMode(root, passable, (old) => (old & OTHERS) !== 0);
   const folders: [string, number][] = [
@@ -36,8 +37,8 @@ export function protectDirectory(directory: DataDirectory, hasGuests: boolean): 
 }
 
 /**
- * The same for the directory of a node's agent. Pods' volumes, tokens among them, are found by who
- * knows the pod's uid only.
+ * Protects a kubelet's state directory. A pod's volumes, including its tokens, can be reached only
+ * by knowing the pod's UID.
  */
 export function protectNode(stateDir: string): void {
   for (const path of [stateDir, join(stateDir, 'pods')]) {
@@ -46,14 +47,14 @@ export function protectNode(stateDir: string): void {
   }
 }
 
-/** Sets `mode` unless it is set, or the mode there is need not `change`. */
+/** Sets `mode` if the current mode differs and `change` returns true for it. */
 function setMode(path: string, mode: number, change: (old: number) => boolean): void {
   try {
     const old = statSync(path).mode & 0o777;
     if (old !== mode && change(old)) chmodSync(path, mode);
   } catch (error) {
-    // Absent, or somebody else's, as the mount point of a container's volume is: its parts are
-    // ours.
+    // The path is missing or has another owner, as a container's volume mount does. Its entries are
+    // still protected.
     const code = systemErrorCode(error) ?? '';
     if (!['ENOENT', 'EPERM', 'EROFS'].includes(code)) throw error;
   }

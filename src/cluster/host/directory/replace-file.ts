@@ -5,7 +5,7 @@ import { systemErrorCode } from '../../../core/base/errors.ts';
 const TRIES = process.platform === 'win32' ? 100 : 1;
 const PAUSE_MS = 20;
 
-/** As `renameSync`, but readers are waited for. */
+/** Like `renameSync`, but retries while the target is being read. */
 export function replaceFile(staging: string, path: string): void {
   for (let tries = 1; ; tries++) {
     try {

@@ -1,11 +1,11 @@
-// What a running server says of itself, in the data directory, to `up`, `down`, `status` and `ls`.
+// The record that a running server keeps in the data directory for `up`, `down`, `status` and `ls`.
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { OrdinalError, systemErrorCode } from '../../../core/base/errors.ts';
 import { isRunning, usesDirectory, type KnownProcess } from '../process/known-process.ts';
 import type { DataDirectory } from './data-directory.ts';
 import { replaceFile } from './replace-file.ts';
 
-/** Of Ingresses and Gateways, and of the registry, as far as they are open. */
+/** The open host ports of Ingresses, Gateways and the registry. */
 export interface MachinePorts {
   readonly httpPort?: number | undefined;
   readonly httpsPort?: number | undefined;
@@ -20,15 +20,15 @@ export interface ServerRecord extends MachinePorts {
   readonly dnsPort: number | undefined;
   readonly nodes: number;
   readonly version: string;
-  /** What it was started with, by the names of UpOptions; absent in records of version 0.1.0. */
+  /** The server's options, keyed as in UpOptions; absent in records of version 0.1.0. */
   readonly options?: Readonly<Record<string, unknown>>;
-  /** Present where a user sees a cluster of root: see root-cluster.ts. */
+  /** Set in a user's record of a cluster that root runs: see root-cluster.ts. */
   readonly ofRoot?: { readonly dataDir: string; readonly place: readonly string[] };
-  /** Present while it stops. */
+  /** Set while the server shuts down. */
   readonly stopping?: StoppingReport;
 }
 
-/** What a server that stops is waiting for. */
+/** The pods that a stopping server is waiting for. */
 export interface StoppingReport {
   readonly pods: readonly { readonly name: string; readonly untilMs: number }[];
 }
@@ -54,8 +54,8 @@ export function removeServerRecord(directory: DataDirectory): void {
 }
 
 /**
- * The record of the last server that ran here, alive or not; undefined when it stopped in good
- * order, and for a file of that name that is not ours.
+ * The record of the last server that ran here, alive or not; undefined when it stopped cleanly, and
+ * for a file of that name that is not ours.
  */
 export function readServerRecord(directory: DataDirectory): FoundServer | undefined {
   let text: string;
@@ -82,8 +82,8 @@ function notReadable(root: string, cause: unknown): OrdinalError {
 }
 
 /**
- * True when the process of the record runs, and uses another directory: that one was copied while
- * it ran. A process id alone is no identity.
+ * Whether the recorded process runs but uses another directory, of which this one is a copy. The
+ * PID alone cannot show that.
  */
 export function isServerOfOther({ root, store }: DataDirectory, record: ServerRecord): boolean {
   if (!isRunning(record.process)) return false;

@@ -1,5 +1,5 @@
-// `sudo ordinal up`: root runs the cluster, and the user who called sudo works with it. Nothing of
-// root's goes into that user's home, whatever sudo has left of the environment.
+// `sudo ordinal up`: root runs the cluster, and the user who called sudo works with it. No
+// root-owned file is written to that user's home, whatever sudo has left of the environment.
 import { spawnSync } from 'node:child_process';
 import { statSync } from 'node:fs';
 import { userInfo } from 'node:os';
@@ -11,7 +11,7 @@ export interface SudoCaller {
   readonly home: string;
 }
 
-/** Undefined when nobody called sudo, or root did. */
+/** Returns undefined unless a non-root user called sudo. */
 function callerIds(): Pick<SudoCaller, 'uid' | 'gid'> | undefined {
   const [uid, gid] = ['SUDO_UID', 'SUDO_GID'].map((name) => Number(process.env[name] || NaN));
   const isCalled = process.geteuid?.() === 0 && Number.isInteger(uid) && Number.isInteger(gid);
@@ -29,7 +29,7 @@ export function sudoCaller(): SudoCaller | undefined {
   return known === '' ? undefined : { ...ids, home: known };
 }
 
-/** True for a path that lies in what belongs to the user who called sudo. */
+/** Whether the sudo user owns the path or its nearest existing ancestor. */
 export function isOfCaller(path: string): boolean {
   const ids = callerIds();
   if (!ids) return false;

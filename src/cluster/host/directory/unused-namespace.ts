@@ -1,5 +1,5 @@
-// The cluster namespace outlives the server for its pods. When nobody else is in it, the process
-// that holds it would sleep for ever.
+// The cluster namespace outlives the server so that pods keep running. Once it is empty, its holder
+// process must be stopped, or it would sleep forever.
 import { readlinkSync } from 'node:fs';
 import { allPids } from '../../node/runtime/process-identity.ts';
 import {
@@ -20,6 +20,6 @@ function mountNamespace(pid: number): string | undefined {
   try {
     return readlinkSync(`/proc/${pid}/ns/mnt`);
   } catch {
-    return undefined; // it ended, or is somebody else's
+    return undefined; // the process exited or belongs to another user
   }
 }

@@ -1,4 +1,4 @@
-// Images that the Docker or Podman of this machine has: what people build there runs here.
+// Imports locally built images from the host's Docker or Podman.
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Readable } from 'node:stream';
@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { OrdinalError, systemErrorCode } from '../../../core/base/errors.ts';
 import { parseImageReference } from '../../node/image/reference.ts';
 
-/** How each of them writes an image to standard output, in the form that takes it no work. */
+/** Each container engine's arguments for writing an image to stdout in its cheapest format. */
 const ENGINES: Readonly<Record<string, readonly string[]>> = {
   docker: ['save'],
   podman: ['save', '--format', 'docker-archive'],
@@ -19,19 +19,25 @@ const COMPLAINT_LENGTH_MAX = 2000;
 
 export interface SaveOptions<T> {
   readonly signal: AbortSignal;
-  /** What is here of this image, if it is: nothing is saved then. */
+  /** Looks up an already stored image by ID, in which case the export is skipped. */
   readonly find: (id: string) => Promise<T | undefined>;
-  /** Takes the archive as it comes. */
+  /** Consumes the archive as a stream. */
   readonly read: (archive: Readable, id: string | undefined) => Promise<T>;
 }
 
-/** Throws OrdinalError `ORD_IMAGE_ARCHIVE` for what is no file, and was meant as one. */
+/**
+ * Throws OrdinalError `ORD_IMAGE_ARCHIVE` if the source, which is not an existing file, looks like
+ * a file name.
+ */
 export function assertNoFileName(source: string): void {
   if (!/^\.{0,2}\/|\\|\.(tar|tgz|tar\.\w+)$/.test(source)) return;
   throw new OrdinalError('ORD_IMAGE_ARCHIVE', `the file ${source} does not exist`);
 }
 
-/** The first engine that has the image gives it. Throws OrdinalError `ORD_IMAGE_LOAD`. */
+/**
+ * Exports the image from the first container engine that has it. Throws OrdinalError
+ * `ORD_IMAGE_LOAD`.
+ */
 export async function saveFromEngine<T>(
   name: string,
   { signal, find, read }: SaveOptions<T>,
@@ -55,7 +61,7 @@ export async function saveFromEngine<T>(
   });
 }
 
-/** Undefined if the engine does not report it. */
+/** The image ID, or undefined if the container engine does not report it. */
 async function idOf(
   engine: string,
   name: string,

@@ -54,7 +54,10 @@ async function exportFiles(engine: Engine, { image, platform }: BaseImage): Prom
   }
 }
 
-/** Read from the programs themselves: an engine may hand out an image of another architecture. */
+/**
+ * Finds the `node` binaries and reads their architecture, because a container engine may return an
+ * image for another one.
+ */
 function nodePrograms(archive: Buffer): Omit<NodeLayer, 'archive'>[] {
   const programs: Omit<NodeLayer, 'archive'>[] = [];
   let node: string | undefined;

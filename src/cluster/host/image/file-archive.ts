@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { ARCHIVE_END, dataPadding, encodeEntry } from '../../../core/archive/tar-encode.ts';
 
-/** Without content it is a folder. */
+/** An entry without content is a folder. */
 export interface Entry {
   readonly name: string;
   readonly mode: number;
@@ -19,7 +19,7 @@ export function filesOf(name: string, path: string): Entry[] {
   return [{ name, mode: stats.mode & 0o100 ? 0o755 : 0o644, content: readFileSync(path) }];
 }
 
-/** With the folders that the entries are in. */
+/** Builds a tar archive of the entries and their parent folders. */
 export function archiveOf(entries: readonly Entry[]): Buffer {
   const all = new Map(entries.map((entry) => [entry.name, entry]));
   for (const { name } of all.values()) {

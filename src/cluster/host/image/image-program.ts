@@ -1,6 +1,5 @@
-// The program that pulls images for a server. It lives in the machine's network, where the server
-// is not; it is started with the first request and ends with the server, or when nothing was asked
-// for some time.
+// The helper process that pulls images for a server. Unlike the server, it runs in the host
+// network. It starts with the first request, and exits with the server or when idle.
 import type { ImageReply, ImageRequest } from '../../node/image/image-messages.ts';
 import { ImageFailure } from '../../node/image/image-service.ts';
 import { openMachineImages, type MachineImages } from '../../node/image/machine-images.ts';
@@ -8,7 +7,7 @@ import { machineUser } from './place-images.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 
 const IDLE_MS = 60_000;
-/** Nobody reads faster. */
+/** The minimum interval between progress reports. */
 const PROGRESS_MS = 200;
 
 let images: Promise<MachineImages> | undefined;

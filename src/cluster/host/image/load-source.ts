@@ -14,15 +14,15 @@ import { assertNoFileName, saveFromEngine } from './engine-image.ts';
 
 export interface Loaded {
   readonly image: StoredImage;
-  /** By which it was loaded. */
+  /** The names under which the image was loaded. */
   readonly names: readonly string[];
-  /** It was here before. */
+  /** Whether the image was already stored. */
   readonly isOld?: boolean;
 }
 
 export const canonicalName = (name: string) => formatReference(parseImageReference(name));
 
-/** Podman says `localhost/app:dev` for what people have built as `app:dev`, and ask for so. */
+/** Podman names an image `localhost/app:dev` although users build and reference it as `app:dev`. */
 function namesFor(text: string): string[] {
   const whole = canonicalName(text);
   const typed = /^localhost\/(.+)$/.exec(whole)?.[1];
@@ -49,7 +49,7 @@ export async function loadSource(
       name,
       ...(repository !== undefined && name === undefined ? { repository } : {}),
     });
-    // It may have other names from before.
+    // The image may have other names from earlier loads.
     return images.map((image) => {
       return { image, names: image.references.filter((reference) => given.has(reference)) };
     });
@@ -61,7 +61,7 @@ export async function loadSource(
     signal,
     async find(id) {
       const there = store.find(id) ?? store.find(digestOf(source, id));
-      // By an ID no pod can ask.
+      // A pod cannot reference an image by its ID.
       const typed = id.startsWith(`sha256:${source}`) ? [] : namesFor(source);
       const names = name === undefined ? typed : [...typed, name];
       const image = there && (await store.name(there.id, names));
@@ -70,7 +70,8 @@ export async function loadSource(
     async read(stream, id) {
       const loaded = await load(stream);
       const [only, ...others] = loaded;
-      // Docker may go by the digest of a list of images; it is found by that the next time.
+      // Docker's ID may be the digest of an image index. Storing it lets the next load find the
+      // image.
       const isOther = id !== undefined && only !== undefined && id !== only.image.id;
       if (isOther && others.length === 0) await store.name(only.image.id, [digestOf(source, id)]);
       return loaded;

@@ -1,4 +1,4 @@
-// Where the images of a data directory are, and how a process of the machine works with them.
+// Locates the image store of a data directory, and opens it for a process on the host.
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
@@ -19,9 +19,8 @@ import { sharedImages, shareImages } from './share-images.ts';
 import { VERSION } from '../../../core/base/version.ts';
 
 /**
- * Unless we are the machine's root, the users of the cluster namespace are the owners of the files
- * in layers; each kind of them has a store of its own. Before there is a cluster, a namespace with
- * the same users does.
+ * In rootless mode, layer files belong to the users of the cluster namespace, so each kind of ID
+ * mapping has its own store. Before a cluster exists, a namespace with the same mapping is used.
  */
 export function machineImages(
   directory: DataDirectory,
@@ -36,7 +35,7 @@ export function machineImages(
   };
 }
 
-/** The user of this process: logins and proxies are theirs. */
+/** The current user, whose registry logins and proxy settings apply. */
 export function machineUser(): MachineUser {
   return { env: process.env, home: homedir(), uid: process.getuid?.() ?? 0 };
 }
@@ -49,8 +48,8 @@ function enterUsers({ runtime }: DataDirectory, ids: SandboxAbilities['ids']): s
 }
 
 /**
- * The images for a command that the user calls, whether a server runs or not. Throws OrdinalError
- * `ORD_NO_IMAGES` where pods can't have any.
+ * Opens the image store for a CLI command, whether or not a server runs. Throws OrdinalError
+ * `ORD_NO_IMAGES` if pods cannot use images here.
  */
 export async function openImages(directory: DataDirectory): Promise<MachineImages> {
   if (process.platform !== 'linux') throw needsLinux();
@@ -63,7 +62,7 @@ export async function openImages(directory: DataDirectory): Promise<MachineImage
   return await openThere(directory);
 }
 
-/** Those that are here, also when there is no cluster; undefined where there never were any. */
+/** Opens an existing image store, even without a cluster. Returns undefined if there is none. */
 export async function openPresentImages(
   directory: DataDirectory,
 ): Promise<MachineImages | undefined> {
@@ -79,7 +78,8 @@ async function openThere(directory: DataDirectory): Promise<MachineImages> {
     const message = `pods cannot use images on this machine: ${abilities.refusal}`;
     throw new OrdinalError('ORD_NO_IMAGES', message, { action: 'see `ordinal doctor`' });
   }
-  // The server asks us only where images are: it must not load a registry client to start.
+  // Imported lazily: the server needs only the paths, and must not load a registry client at
+  // startup.
   const { openMachineImages } = await import('../../node/image/machine-images.ts');
   return await openMachineImages(machineImages(directory, abilities), machineUser());
 }

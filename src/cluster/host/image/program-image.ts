@@ -16,7 +16,7 @@ export interface ProgramImage {
   readonly tag: string;
   /** Files and folders of this machine, by their absolute paths in the image. */
   readonly files: Readonly<Record<string, string>>;
-  /** What `node` runs, in the image. */
+  /** The path of the entry script in the image. */
   readonly main: string;
   readonly version: string;
 }
@@ -27,7 +27,7 @@ export interface NodeLayer {
   readonly archive: Buffer;
   /** The absolute path of `node` in it. */
   readonly node: string;
-  /** As images name it: `amd64`, `arm64`. */
+  /** The OCI architecture name: `amd64`, `arm64`. */
   readonly architecture: string;
 }
 

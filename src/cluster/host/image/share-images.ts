@@ -17,7 +17,7 @@ import { systemErrorCode } from '../../../core/base/errors.ts';
 import { dataHome, type DataDirectory } from '../directory/data-directory.ts';
 import { isLocalDisk } from '../directory/directory-owner.ts';
 
-/** No name of a cluster's folder: those are `ordinal` and `ordinal-NAME`. */
+/** Cannot collide with a cluster's folder, which is `ordinal` or `ordinal-NAME`. */
 const FOLDER = 'ordinal.images';
 
 export function sharedImages(environment: NodeJS.ProcessEnv): string {
@@ -25,9 +25,9 @@ export function sharedImages(environment: NodeJS.ProcessEnv): string {
 }
 
 /**
- * Makes the link. Clusters of version 0.1.0 have images of their own: with `isOwner`, when no other
- * process of this cluster can be at work, these become the shared ones if there are none yet. Where
- * that can't be, they stay and are used.
+ * Creates the symlink. A cluster of version 0.1.0 has its own image store. With `isOwner`, which
+ * rules out concurrent use, that becomes the shared store if none exists. Otherwise it stays in use
+ * where it is.
  */
 export function shareImages(
   { root, images }: DataDirectory,
@@ -52,14 +52,14 @@ function stateOf(path: string): 'absent' | 'link' | 'broken' | 'empty' | 'full' 
   const entry = lstatSync(path, { throwIfNoEntry: false });
   if (!entry) return 'absent';
   if (entry.isSymbolicLink()) {
-    // A copied data directory may lead to what another user or machine has.
+    // In a copied data directory, the link may point to the store of another user or machine.
     const isBroken = basename(readlinkSync(path)) === FOLDER && !isOurFolder(path);
     return isBroken ? 'broken' : 'link';
   }
   return readdirSync(path).length === 0 ? 'empty' : 'full';
 }
 
-/** False if there is something already, or it is another disk. */
+/** Returns false if the target exists or is on another file system. */
 function moveTo(images: string, shared: string): boolean {
   if (lstatSync(shared, { throwIfNoEntry: false })) return false;
   try {
@@ -72,8 +72,8 @@ function moveTo(images: string, shared: string): boolean {
 }
 
 /**
- * Layers have files of several users, which disks of other machines often refuse; the data
- * directory's own disk is as good for them as before.
+ * Layers have files of several owners, which network file systems often refuse. The data
+ * directory's own file system is accepted, since it would hold them anyway.
  */
 function isUsable(shared: string, root: string): boolean {
   try {

@@ -1,15 +1,15 @@
-// What we add to a kubeconfig of the user, and what of it is ours: one cluster, one user and one
-// context of the same name. Works on parsed files; edit-yaml.ts does the same to their text.
+// Ordinal's entry in the user's kubeconfig: one cluster, one user and one context of the same name.
+// Works on parsed files; edit-yaml.ts does the same to their text.
 import { X509Certificate } from 'node:crypto';
 import { isLoopback } from '../../../core/api/meta/ip-address.ts';
 import { isJsonObject } from '../../../core/api/meta/object.ts';
 
 export interface ClusterEntry {
   readonly name: string;
-  /** The fields as a kubeconfig has them. */
+  /** The cluster's fields in kubeconfig format. */
   readonly cluster: Readonly<Record<string, string>>;
   readonly user: Readonly<Record<string, string>>;
-  /** Another entry, of the same cluster, that the context names as its cluster. */
+  /** A second name for the cluster entry, which the context refers to. */
   readonly alias?: string | undefined;
 }
 
@@ -39,7 +39,7 @@ function fieldsOf(
   return isJsonObject(found[field]) ? found[field] : {};
 }
 
-/** The item of a list for `entry`. A context that is there keeps what the user added to it. */
+/** Builds the list item for `entry`. An existing context keeps the fields that the user added. */
 export function itemFor(
   config: Kubeconfig,
   list: ListName,
@@ -77,7 +77,7 @@ function isOrdinal(authority: unknown): boolean {
   }
 }
 
-/** True if nothing is left in it that anybody could need. */
+/** Whether the kubeconfig has no content worth keeping. */
 export function isBlank(config: Kubeconfig): boolean {
   const { apiVersion: _, kind: _kind, preferences = {}, ...rest } = config;
   const isEmpty = (value: unknown) =>
@@ -85,7 +85,7 @@ export function isBlank(config: Kubeconfig): boolean {
   return [preferences, ...Object.values(rest)].every(isEmpty);
 }
 
-/** With the entry, which becomes current if no other context is. */
+/** Adds the entry, and makes it the current context if there is none. */
 export function withEntry(config: Kubeconfig, entry: ClusterEntry, mayBeCurrent: boolean) {
   const changed = { ...config };
   for (const [list] of LISTS) {
@@ -102,7 +102,7 @@ export function withEntry(config: Kubeconfig, entry: ClusterEntry, mayBeCurrent:
   return changed;
 }
 
-/** Without the items of `name`; it is no longer the current context. */
+/** Removes the items called `name`, and unsets the current context if it has that name. */
 export function withoutEntry(config: Kubeconfig, name: string): Kubeconfig {
   const changed = { ...config };
   for (const [list] of LISTS) {

@@ -1,6 +1,6 @@
-// Changes the text of a kubeconfig in those places only that are ours: comments, order, quotes and
-// spaces of all others stay. cluster-entry.ts says what has to come out, and every result is held
-// against that before anybody writes it.
+// Edits Ordinal's entries in the text of a kubeconfig, and preserves all other comments, order,
+// quotes and whitespace. Each edit is checked against the result of cluster-entry.ts before it is
+// written.
 import { isDeepStrictEqual } from 'node:util';
 import { parseDocument } from 'yaml';
 import { isJsonObject } from '../../../core/api/meta/object.ts';
@@ -16,7 +16,7 @@ import {
 } from './cluster-entry.ts';
 import { splice, YamlText, type Splice } from './yaml-text.ts';
 
-/** A kubeconfig as text, with what it says. */
+/** A kubeconfig's text and its parsed content. */
 export interface ParsedKubeconfig {
   readonly text: string;
   readonly config: Kubeconfig;
@@ -52,7 +52,7 @@ interface EditOptions {
   readonly path: string;
 }
 
-/** The text with the entry, in the place of one of that name. */
+/** Returns the text with the entry added, replacing any entry of the same name. */
 export function addEntry(
   parsed: ParsedKubeconfig,
   entry: ClusterEntry,
@@ -61,7 +61,8 @@ export function addEntry(
   const { config } = parsed;
   const wanted = withEntry(config, entry, mayBeCurrent);
   const isNewCurrent = wanted['current-context'] !== config['current-context'];
-  // What goes into a list at the end of the file comes before new lists.
+  // Existing lists are edited first, so that an item appended at the end of the file precedes new
+  // lists.
   const lists = LISTS.map(([list]) => list).toSorted(
     (a, b) => Number(!(a in config)) - Number(!(b in config)),
   );
@@ -98,7 +99,7 @@ function says(text: string, wanted: Kubeconfig): boolean {
   return document.errors.length === 0 && isDeepStrictEqual(document.toJS(), wanted);
 }
 
-/** Undefined for what only looks like JSON. */
+/** Returns undefined if the text is not valid JSON. */
 function asJson(text: string, value: Kubeconfig): string | undefined {
   try {
     JSON.parse(text);

@@ -1,5 +1,5 @@
-// Changes a file of the user that others change too: locked as kubectl does it, whole or not at
-// all, with its mode, owner and links as they were.
+// Atomically changes a user's file that other programs also write. Locks it as kubectl does, and
+// preserves its mode, owner and links.
 import {
   closeSync,
   fchmodSync,
@@ -22,16 +22,15 @@ import { replaceFile } from '../directory/replace-file.ts';
 import { isOfCaller } from '../directory/sudo-caller.ts';
 
 const LOOK_MS = 50;
-/** Whoever holds the lock writes a small file; two seconds later it is one that was left. */
+/** A lock holder only writes a small file, so a lock that is held for two seconds is stale. */
 const LOOKS_MAX = 40;
 
-/** What becomes of the file; undefined: it stays as it is. */
+/** The file's new content. Undefined leaves it unchanged. */
 export type Change = Buffer | 'remove' | undefined;
 
 /**
- * Calls `change` with what is in the file (undefined: there is none) while no other program changes
- * it, and puts in place what that returns. Throws OrdinalError `ORD_KUBECONFIG`, with the file as
- * it was.
+ * Calls `change` under the lock with the file's content (undefined if it is missing), and writes
+ * the result. On failure, throws OrdinalError `ORD_KUBECONFIG` and leaves the file unchanged.
  */
 export async function changeLocked(
   path: string,
@@ -55,7 +54,7 @@ export async function changeLocked(
   }
 }
 
-/** The file beside it that kubectl makes while it writes. */
+/** Creates the same lock file that kubectl creates while it writes. */
 async function takeLock(path: string): Promise<string> {
   for (let look = 0; look < LOOKS_MAX; look++) {
     try {
@@ -86,12 +85,12 @@ export function read(path: string): Buffer | undefined {
 
 function write(path: string, bytes: Buffer, old: Buffer | undefined): void {
   if (!old) return putInPlace(path, bytes, undefined);
-  closeSync(openSync(path, 'r+')); // throws for one that its owner has made read-only
+  closeSync(openSync(path, 'r+')); // throws if the file is read-only
   const target = realpathSync(path);
   try {
     putInPlace(target, bytes, statSync(target));
   } catch (error) {
-    // A file that is a mount point, of another user, or in a folder of another user.
+    // Replacing fails if the file is a mount point, or if it or its folder belongs to another user.
     if (!['EBUSY', 'EXDEV', 'EPERM', 'EACCES'].includes(systemErrorCode(error) ?? '')) throw error;
     overwrite(target, bytes, old);
   }
@@ -117,7 +116,7 @@ function putInPlace(path: string, bytes: Buffer, like: Stats | undefined): void 
   }
 }
 
-/** What `sudo` makes in the home of who called it is theirs. */
+/** A file that is created under `sudo` in the user's home must belong to that user. */
 function giveToOwnerOf(folder: string, descriptor: number): void {
   const { uid, gid } = statSync(folder);
   fchownSync(descriptor, uid, gid);
@@ -129,7 +128,7 @@ function makeAlike(descriptor: number, { uid, gid, mode }: Stats): void {
   fchmodSync(descriptor, mode & 0o7777);
 }
 
-/** If the disk is full, what was there fits into its place again. */
+/** Overwrites in place. If the disk is full, the old content still fits and is restored. */
 function overwrite(path: string, bytes: Buffer, old: Buffer): void {
   const descriptor = openSync(path, 'r+');
   const put = (content: Buffer) => {

@@ -20,10 +20,10 @@ interface PlacedContext {
   readonly isNew: boolean;
 }
 
-/** What kubectl reads when nothing else is said: the files of KUBECONFIG, or `~/.kube/config`. */
+/** The files that kubectl reads by default: the files of KUBECONFIG, or `~/.kube/config`. */
 export function userKubeconfigs(environment: NodeJS.ProcessEnv): string[] {
   const named = (environment['KUBECONFIG'] ?? '').split(delimiter).filter((path) => path !== '');
-  // What `export KUBECONFIG=…` of a ready line leaves behind is a file of ours, not of the user.
+  // Skips a cluster's own kubeconfig, which KUBECONFIG names after the ready line's `export`.
   const files = [...new Set(named.map((path) => resolve(path)))].filter(
     (path) => !isOfOrdinal(path),
   );
@@ -35,17 +35,17 @@ function isOfOrdinal(path: string): boolean {
 }
 
 /**
- * The file that a new context goes into, as kubectl has it: the first that exists, else the last.
+ * The file that a new context goes into, by kubectl's rule: the first that exists, else the last.
  */
 export function fileForNew(files: readonly string[]): string {
   return files.find((path) => read(path) !== undefined) ?? files.at(-1) ?? '';
 }
 
 export interface AddContextOptions {
-  /** As kubectl reads them: the first current context counts. */
+  /** The kubeconfig files in kubectl's order, in which the first current context wins. */
   readonly files: readonly string[];
   readonly directory: DataDirectory;
-  /** For `~/.kube`; the folder of a file that somebody names must be there. */
+  /** True for `~/.kube`. The folder of an explicitly named file must already exist. */
   readonly makesFolder: boolean;
 }
 
@@ -87,7 +87,7 @@ export async function addContext(options: AddContextOptions): Promise<AddedConte
   return { file, name, isCurrent: current === name };
 }
 
-/** Also under its second name, unless another cluster has that. */
+/** Also adds the entry under its alias, unless another cluster uses that name. */
 function addEntries(
   parsed: ParsedKubeconfig,
   entry: ClusterEntry,
@@ -117,8 +117,8 @@ export function assertMayAdd(file: string, name: string): void {
 }
 
 /**
- * Takes out again what `up` has added, and nothing else. A file that can't be changed is reported
- * to `onProblem` and left for the next time.
+ * Removes the contexts that `up` has added, and nothing else. A file that can't be changed is
+ * reported to `onProblem` and left for the next time.
  */
 export async function removeContexts(
   directory: DataDirectory,
@@ -190,7 +190,7 @@ function currentOf({ config }: ParsedKubeconfig): string {
   return isEmptyText(current) ? '' : String(current);
 }
 
-/** A file that can't be read has none, for kubectl too. */
+/** An unreadable file has no current context, as in kubectl. */
 function currentIn(path: string): string {
   try {
     return currentOf(parseKubeconfig(decode(read(path), path).text, path));
@@ -219,7 +219,7 @@ function isPlaced(value: unknown): value is PlacedContext {
   );
 }
 
-/** A file that `up` made before stays a new one. */
+/** A file that an earlier `up` created keeps its `isNew` flag. */
 function remember(directory: DataDirectory, context: PlacedContext): void {
   const known = placedContexts(directory);
   const isKnown = known.some(({ file, name }) => file === context.file && name === context.name);

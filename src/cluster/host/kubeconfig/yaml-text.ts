@@ -1,7 +1,7 @@
-// Where the parts of a kubeconfig lie in its text, and the pieces that replace them.
+// Locates the parts of a kubeconfig in its text, and computes the splices that replace them.
 import { isMap, isScalar, isSeq, parseDocument, stringify, type Pair, type YAMLSeq } from 'yaml';
 
-/** Replaces what lies from `from` to before `to`. */
+/** Replaces the text from `from` up to, but excluding, `to`. */
 export interface Splice {
   readonly from: number;
   readonly to: number;
@@ -10,7 +10,8 @@ export interface Splice {
 
 /** Carries out splices that do not overlap. */
 export function splice(text: string, splices: readonly Splice[]): string {
-  // From the end, so that positions stay right; of two at one place the later one comes last.
+  // Applies splices from the end so that offsets stay valid. Splices at one offset keep their
+  // order.
   const ordered = splices.toReversed().toSorted((a, b) => b.from - a.from);
   return ordered.reduce(
     (result, { from, to, text: piece }) => result.slice(0, from) + piece + result.slice(to),
@@ -23,7 +24,10 @@ const FOR_KUBECTL = { version: '1.1' } as const;
 
 type RootPair = Pair<unknown, unknown>;
 
-/** A text in block style; for others the splices make no sense, which the caller has to check. */
+/**
+ * YAML text in block style. Splices are invalid for other styles, so the caller must check the
+ * result.
+ */
 export class YamlText {
   readonly #text: string;
   readonly #lineEnd: string;
@@ -36,7 +40,7 @@ export class YamlText {
     this.#pairs = isMap(contents) ? (contents.items as RootPair[]) : [];
   }
 
-  /** Puts an item into a list, in the place of one of that name. */
+  /** Adds an item to a list, replacing any item of the same name. */
   setItem(list: string, item: Readonly<Record<string, unknown>>): Splice[] {
     const pair = this.#pair(list);
     if (!pair) return [this.#insert(this.#end(), `${list}:\n${itemText(item, 0)}`)];
@@ -85,7 +89,7 @@ export class YamlText {
     return { from, to: Math.max(from, isSeq(value) && !value.flow ? from : rangeOf(value)[1]) };
   }
 
-  /** The end of the last line that says something. */
+  /** The end of the last line with content. */
   #end(): number {
     const last = this.#pairs.at(-1);
     return last ? this.#lineEndAfter(Math.max(rangeOf(last.key)[1], rangeOf(last.value)[1])) : 0;
@@ -116,7 +120,7 @@ function rangeOf(node: unknown): readonly [number, number] {
 
 interface ItemPlace {
   readonly name: unknown;
-  /** Of its dash. */
+  /** The offset of the item's dash. */
   readonly from: number;
   readonly to: number;
 }
@@ -135,7 +139,7 @@ interface SeqToken {
   readonly start: readonly { readonly type: string; readonly offset: number }[];
 }
 
-/** As kubectl writes lists: the dash stands below the name of the list. */
+/** Formats a list item as kubectl does, with the dash aligned to the list's key. */
 function itemText(item: Readonly<Record<string, unknown>>, indent: number): string {
   const lines = stringify([item], { ...FOR_KUBECTL, lineWidth: 0, indentSeq: false })
     .trimEnd()

@@ -1,5 +1,5 @@
-// Nodes that an earlier server had and this one has not. If that one was killed, their pods still
-// run, and nobody looks after them.
+// Cleans up nodes that the previous server ran and this one does not. If that server was killed,
+// their pods are still running unmanaged.
 import { readdirSync } from 'node:fs';
 import { pods } from '../../../core/api/resources.ts';
 import { systemClock } from '../../../core/base/clock.ts';
@@ -11,7 +11,7 @@ import { closeAbsentNodes } from '../../embedded/nodes.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
 import { stopPods } from './stop-pods.ts';
 
-/** How many nodes there ever were at once. */
+/** The highest node count that this cluster has had. */
 export function nodesOnDisk({ runtime }: DataDirectory): number {
   const numbers = namesIn(runtime).map((name) => Number(/^ordinal-(\d+)$/.exec(name)?.[1] ?? -1));
   return Math.max(-1, ...numbers) + 1;
@@ -27,15 +27,18 @@ function namesIn(path: string): string[] {
 
 export interface AbsentNodesOptions {
   readonly directory: DataDirectory;
-  /** Those that there are. */
+  /** The nodes that this server runs. */
   readonly nodes: readonly EmbeddedNode[];
-  /** The first so many nodes, not started. */
+  /** Creates the first `count` nodes without starting them. */
   readonly nodesFor: (count: number) => Promise<EmbeddedNode[]>;
   readonly client: Client;
   readonly logger: Logger;
 }
 
-/** Ends their pods gracefully, then lets the API know that none is left. Never rejects. */
+/**
+ * Stops the pods of absent nodes gracefully, then records in the API that none is left. Never
+ * rejects.
+ */
 export async function endAbsentNodes(options: AbsentNodesOptions): Promise<void> {
   const { directory, nodes, nodesFor, client, logger } = options;
   const count = nodesOnDisk(directory);

@@ -1,5 +1,5 @@
-// Tells of pods, before they are stopped, that their node shuts down. To stop is more important:
-// what can't be written is left out.
+// Marks pods as affected by a node shutdown before they are stopped. Failed writes are skipped,
+// because stopping matters more.
 import { withShutdownMark } from '../../../core/api/core/node/node-shutdown.ts';
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
@@ -13,10 +13,10 @@ import { formatTime } from '../../../core/base/pure/time.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { Store } from '../../storage/store.ts';
 
-/** Writes one pod that has its mark. */
+/** Writes one marked pod. */
 type Write = (marked: Pod, now: string) => Promise<unknown>;
 
-/** While the API serves. */
+/** Marks the pods through the running API server. */
 export async function announceShutdown(
   items: readonly Pod[],
   { client, logger }: { client: Client; logger: Logger },
@@ -34,7 +34,7 @@ export async function announceShutdown(
   });
 }
 
-/** After a server that was killed: into its store. */
+/** Marks the pods directly in the store of a killed server. */
 export function announceStoredShutdown(
   items: readonly Pod[],
   { store, logger }: { store: Store; logger: Logger },

@@ -3,7 +3,7 @@ import type { DataDirectory } from '../directory/data-directory.ts';
 import type { AddedContext } from '../kubeconfig/user-kubeconfig.ts';
 import type { ReadyMessage } from './serve.ts';
 
-/** A process id in a container means another process here. */
+/** Where the server runs. A PID inside a container would identify another process on the host. */
 interface Whereabouts {
   readonly pid?: number;
   readonly dnsPort?: number;
@@ -15,7 +15,7 @@ export interface Announcement {
   readonly ready: Omit<ReadyMessage, 'pid' | 'dnsPort'> & Whereabouts;
   readonly directory: DataDirectory;
   readonly context: AddedContext | undefined;
-  /** Of Kubernetes. */
+  /** The Kubernetes version. */
   readonly version: string;
   readonly output: 'text' | 'json';
   /** The server ran before this command. */

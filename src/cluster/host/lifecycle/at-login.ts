@@ -1,5 +1,5 @@
-// `ordinal up --at-login`: the cluster starts when its user logs in. `down` ends that with the
-// cluster, and the next `up` brings it back; `--no-at-login` ends it for good.
+// `ordinal up --at-login`: the cluster starts when its user logs in. `down` disables this until the
+// next `up`, and `--no-at-login` disables it permanently.
 import { spawnSync } from 'node:child_process';
 import { chmodSync, existsSync, lstatSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { writeFileSync } from 'node:fs';
@@ -36,8 +36,8 @@ export function assertStartsAtLogin(): void {
 }
 
 /**
- * Does what the option says, once the server runs: it is no reason to end it. Undefined: it was
- * never given.
+ * Applies `--at-login` once the server runs. A failure does not stop the server. `isWanted` is
+ * undefined if the option was never given.
  */
 export function applyAtLogin(directory: DataDirectory, isWanted: boolean | undefined): void {
   if (isWanted === false) endAtLogin(directory);
@@ -51,12 +51,12 @@ export function applyAtLogin(directory: DataDirectory, isWanted: boolean | undef
   }
 }
 
-/** As sd_booted(3) has it: containers may have its programs only. */
+/** The test of sd_booted(3). A container may have systemd's binaries without running it. */
 const isSystemdHere = () => process.platform === 'darwin' || existsSync('/run/systemd/system');
 
 /**
- * Puts the service in place, or brings it up to date: the paths of programs may have changed. True
- * if there was none.
+ * Installs or updates the login service, since program paths may have changed. Returns true if it
+ * is new.
  */
 function startAtLogin(directory: DataDirectory): boolean {
   const service = serviceOf(directory);
@@ -64,7 +64,7 @@ function startAtLogin(directory: DataDirectory): boolean {
   if (before !== service.text) {
     mkdirSync(dirname(service.path), { recursive: true });
     writeFileSync(service.path, service.text, { mode: 0o600 });
-    chmodSync(service.path, 0o600); // proxies are named with their passwords
+    chmodSync(service.path, 0o600); // proxy URLs can contain passwords
     enable(service);
   }
   return before === '';
@@ -72,7 +72,7 @@ function startAtLogin(directory: DataDirectory): boolean {
 
 const say = (text: string) => process.stderr.write(`ordinal: ${text}\n`);
 
-/** True if it was to start at login. */
+/** Removes the login service. Returns true if there was one. */
 export function endAtLogin(directory: DataDirectory): boolean {
   const service = serviceOf(directory);
   if (!existsSync(service.path)) return false;
@@ -94,13 +94,13 @@ function serviceOf({ root }: DataDirectory): LoginService {
   });
 }
 
-/** launchd looks into the folder by itself. */
+/** Only systemd needs this, because launchd scans its folder by itself. */
 function enable(service: LoginService): void {
   if (process.platform === 'darwin') return;
   tellSystemd('daemon-reload');
   tellSystemd('enable', service.name);
-  // Without a session of the user's (as by ssh, or in a script) systemctl reaches nobody. This is
-  // all that it would have done.
+  // Without a user session (over ssh or in a script), systemctl cannot reach systemd. Creating this
+  // link is all that `enable` would have done.
   const link = linkOf(service);
   if (lstatSync(link, { throwIfNoEntry: false })) return;
   mkdirSync(dirname(link), { recursive: true });

@@ -1,4 +1,4 @@
-// The audit log as a file of JSON lines. A full file is put aside; only so many are kept.
+// Writes the audit log as JSON lines, with rotation and a limited number of old files.
 import { appendFile, readFile, rename, stat } from 'node:fs/promises';
 import { jsonText } from '../../../core/api/meta/exact-json.ts';
 import { readAuditPolicy, type AuditPolicy } from '../../apiserver/audit/audit-policy.ts';
@@ -6,7 +6,7 @@ import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
 
 export interface AuditFile {
-  /** Takes an event; it is on its way to the file when this returns. */
+  /** Queues an event for writing. */
   write(event: object): void;
   /** Resolves when all events are in the file. */
   flush(): Promise<void>;
@@ -22,7 +22,7 @@ export interface AuditFileOptions {
 const FILE_BYTES_MAX = 100 * 1024 * 1024;
 /** Old files that are kept: `FILE.1`, the newest, to `FILE.9`. */
 const OLD_FILES_MAX = 9;
-/** Events that wait while the disk is slow; what is beyond is lost, and said so. */
+/** The maximum number of queued events. Further events are dropped, and the loss is logged. */
 const WAITING_MAX = 100_000;
 
 /** Opens nothing yet; write errors are logged. */
@@ -67,7 +67,10 @@ export function createAuditFile(options: AuditFileOptions): AuditFile {
   };
 }
 
-/** Undefined for what can't be written down: bodies are as deep and long as callers like. */
+/**
+ * Returns undefined if the event cannot be serialized: clients control the depth and size of
+ * bodies.
+ */
 function lineOf(event: object): string | undefined {
   try {
     return `${jsonText(event)}\n`;
@@ -83,7 +86,7 @@ async function rotate(path: string, bytesMax: number): Promise<void> {
   );
   if (size < bytesMax) return;
   for (let index = OLD_FILES_MAX - 1; index >= 1; index--) {
-    // Missing ones are no matter.
+    // Missing files are ignored.
     await rename(`${path}.${index}`, `${path}.${index + 1}`).catch(() => {});
   }
   await rename(path, `${path}.1`);

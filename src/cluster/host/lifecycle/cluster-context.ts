@@ -27,20 +27,18 @@ function hasContextToPlace({ directory, kubeconfig, isPlain }: ContextOptions): 
   return kubeconfig === undefined ? isPlain : kubeconfig !== directory.kubeconfig;
 }
 
-/**
- * What placing a context needs takes some milliseconds to load: time that a starting server has.
- */
+/** Preloads the kubeconfig code, which takes some milliseconds, while the server starts. */
 export function preloadContexts(options: ContextOptions): void {
   if (hasContextToPlace(options)) void import('../kubeconfig/user-kubeconfig.ts');
 }
 
 /**
- * Adds the context where it belongs; undefined if it belongs nowhere. What is wrong with the user's
- * own kubeconfig is said, and no reason to fail.
+ * Adds the context to the chosen kubeconfig, or returns undefined if there is none. A problem with
+ * the user's default kubeconfig is only a warning.
  */
 export async function placeContext(options: ContextOptions): Promise<AddedContext | undefined> {
   const { directory, kubeconfig } = options;
-  // A server of version 0.1.0 may have none of its own.
+  // A server of version 0.1.0 may have no kubeconfig in its data directory.
   if (!hasContextToPlace(options) || !existsSync(directory.kubeconfig)) return undefined;
   const { addContext, userKubeconfigs } = await import('../kubeconfig/user-kubeconfig.ts');
   if (kubeconfig !== undefined) {
@@ -56,7 +54,9 @@ export async function placeContext(options: ContextOptions): Promise<AddedContex
   }
 }
 
-/** Takes the context out of all kubeconfigs that got it. What can't be changed is said. */
+/**
+ * Removes the context from all kubeconfigs that got it, and reports files that cannot be changed.
+ */
 export async function takeContextsOut(directory: DataDirectory): Promise<void> {
   if (!existsSync(directory.contextsFile)) return;
   const { removeContexts } = await import('../kubeconfig/user-kubeconfig.ts');

@@ -24,7 +24,9 @@ export function resolvePlace({ dataDir, name = DEFAULT_NAME }: PlaceOptions): Pl
   return { dataDir: place, name, isDefaultPlace: dataDir === undefined };
 }
 
-/** Of a cluster of root, which its user may see elsewhere. */
+/**
+ * For root's unreadable data directory, finds the user's own directory that represents the cluster.
+ */
 function seenPlace(dataDir: string): string | undefined {
   try {
     accessSync(dataDir, constants.R_OK | constants.X_OK);
@@ -34,7 +36,7 @@ function seenPlace(dataDir: string): string | undefined {
   }
 }
 
-/** What a command needs to mean the cluster of this folder. */
+/** The command-line options that select the cluster in this folder. */
 export function placeArguments(root: string): string[] {
   if (root === resolve(defaultDataDirectory(process.env))) return [];
   const prefix = join(dataHome(process.env), `${DEFAULT_NAME}-`);

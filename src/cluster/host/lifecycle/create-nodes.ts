@@ -57,7 +57,7 @@ export async function createNodes(
   return nodes;
 }
 
-/** Of a server that is in the cluster namespace. */
+/** The pod network link of a node. The server must run in the cluster namespace. */
 function podCableOf(plan: AddressPlan, index: number): PodCable {
   const runner = commandRunner();
   return {
@@ -105,7 +105,7 @@ async function createRuntime(
   }
 }
 
-/** Where a link leads; somebody may have removed what all clusters share. */
+/** Resolves a symlink to a shared folder, which may have been deleted. */
 function sharedPlace(path: string): readonly string[] {
   return existsSync(path) ? [realpathSync(path)] : [];
 }

@@ -38,7 +38,7 @@ export interface DownOptions {
   readonly isRestart?: boolean;
 }
 
-/** Time to end for the server itself, and for pods that it says nothing of, in milliseconds. */
+/** The shutdown timeout for the server and for pods whose deadlines it does not report. */
 const STOP_MS_MAX = 120_000;
 const POLL_MS = 20;
 
@@ -71,7 +71,7 @@ export async function down({ dataDir, wipe, now, isRestart }: DownOptions): Prom
   removeServerRecord(directory);
   endNetworkProcesses(directory.runtime);
   removeClusterNamespace(directory.runtime);
-  // Mounts go with the namespace, the devices of raw volumes do not.
+  // Mounts disappear with the namespace, but the devices of raw block volumes must be detached.
   if (IS_LINUX && process.geteuid?.() === 0)
     await detachDevices(commandRunner(), directory.volumes);
   if (!isRestart) await takeContextsOut(directory);
@@ -95,21 +95,26 @@ export async function down({ dataDir, wipe, now, isRestart }: DownOptions): Prom
   return { wasRunning: wasThere || record !== undefined, isWiped: wipe };
 }
 
-/** On standard error: scripts compare what stands on the other. */
+/** Prints to stderr, because scripts depend on stdout. */
 async function announceVolumes(directory: DataDirectory): Promise<void> {
   const { describeVolumes } = await import('./stored-volumes.ts');
   const volumes = await describeVolumes(directory);
   if (volumes !== undefined) process.stderr.write(`ordinal: deleting ${volumes}\n`);
 }
 
-/** Throws OrdinalError `ORD_DATA_DIR_FOREIGN` if there is something that could be meant. */
+/**
+ * Handles a folder that is not a data directory. With `wipe`, throws OrdinalError
+ * `ORD_DATA_DIR_FOREIGN` if it has files named like Ordinal's.
+ */
 function leaveAlone(directory: DataDirectory, wipe: boolean): Stopped {
   const names = wipe ? namesInUse(directory) : [];
   if (names.length > 0) throw foreign(directory, names, 'nothing was deleted; check --data-dir');
   return { wasRunning: false, isWiped: false };
 }
 
-/** One that stops already is there too: its pods are waited for with words. */
+/**
+ * Also finds a server that is already stopping, so that `down` can report the pods it waits for.
+ */
 async function findServer(directory: DataDirectory) {
   const found = readServerRecord(directory);
   return found?.alive ? { running: found.record } : await takeDirectory(directory);
@@ -154,20 +159,21 @@ async function stopServer(
 }
 
 /**
- * What pods and images have may be closed to its owner, or belong to ids that are theirs: not so
- * for the root of a user namespace.
+ * Deletes pod and image files as root of a user namespace, because their modes or subordinate owner
+ * IDs may lock the user out.
  */
 async function wipePodFiles({ images, nodes, runtime, volumes }: DataDirectory): Promise<void> {
   if (!IS_LINUX || process.geteuid?.() === 0) return;
   const remove = ['rm', '-rf', '--', images, nodes, runtime, volumes];
-  // With all ids of this user, or the only one; where neither is allowed, pods had none either.
+  // Tries all subordinate IDs, then the user's own ID. If neither is allowed, pods had no mapping
+  // either.
   for (const ids of [['--map-auto'], []]) {
     const runner = commandRunner(['unshare', '--user', '--map-root-user', ...ids]);
     if ((await runner.run(remove)).exitCode === 0) return;
   }
 }
 
-/** Removes what is ours in the data directory, and its mark last. */
+/** Removes Ordinal's files from the data directory, the owner file last. */
 function removeData(directory: DataDirectory): void {
   const { root, ownerFile } = directory;
   const names = readdirSync(root).filter((name) => isOurName(directory, name));
@@ -183,6 +189,6 @@ function removeIfEmpty(path: string): void {
   try {
     rmdirSync(path);
   } catch {
-    // Then it stays.
+    // The directory is kept.
   }
 }

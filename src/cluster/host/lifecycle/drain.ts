@@ -31,7 +31,7 @@ export interface DrainOptions {
   readonly now: boolean;
 }
 
-/** Call it with the data directory taken (directory-owner.ts). */
+/** The caller must own the data directory (directory-owner.ts). */
 export async function drainLeftPods(
   directory: DataDirectory,
   { record, now }: DrainOptions,
@@ -70,7 +70,7 @@ async function drain(
 ): Promise<void> {
   // A full disk may be the very reason to stop the cluster.
   surviveFullDisk(silentLogger);
-  // More than the last server had may have been left by one before.
+  // An earlier server may have left more nodes than the last one had.
   const all = Math.max(nodes, nodesOnDisk(directory));
   const left = await createNodes({ nodes: all, runtime }, directory, silentLogger);
   const known = await storedPods(directory);
@@ -79,8 +79,8 @@ async function drain(
 }
 
 /**
- * For their grace periods and hooks; they get to know why they end. A store that can't be opened is
- * no reason to leave them.
+ * Reads the pods for their grace periods and hooks, and marks them with the shutdown reason. They
+ * are stopped even if the store cannot be opened.
  */
 async function storedPods({ store: path }: DataDirectory): Promise<readonly Pod[]> {
   if (!existsSync(join(path, 'store.mdb'))) return [];

@@ -1,9 +1,9 @@
-// A disk that is full fails whatever happens to write just then, be it in a timer where nobody
-// could catch it. That must not end the server: there is room again sooner or later.
+// Keeps the server alive on a full disk, since space may be freed later. Any write can then fail,
+// even in a timer where no caller catches the error.
 import { isDiskFull } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
 
-/** From now on an uncaught error of a full disk is logged; any other ends the process as ever. */
+/** Logs uncaught disk-full errors. Any other uncaught error still ends the process. */
 export function surviveFullDisk(logger: Logger): void {
   process.on('uncaughtException', (error) => {
     if (isDiskFull(error)) {

@@ -21,7 +21,7 @@ import { tolerateUnreadOutput } from '../unread-output.ts';
 import { untilStopped } from '../../../core/base/until-stopped.ts';
 
 export async function main(host: ProgramHost): Promise<void> {
-  // What is waited for below are timers and signals, which keep no process alive by themselves.
+  // The code below waits only for timers and signals that do not keep the process alive.
   setInterval(() => {}, 2 ** 30);
   tolerateUnreadOutput();
   process.exit(await run(host));
@@ -33,7 +33,7 @@ async function run({ keepCompiledCode }: ProgramHost): Promise<number> {
     process.stderr.write('ordinal: this program can only be started by `ordinal up`\n');
     return 1;
   }
-  // Not for the programs that the server starts.
+  // Child processes must not inherit these variables.
   for (const name of [LAUNCH_ENVIRONMENT, ...Object.keys(serverEnvironment)]) {
     delete process.env[name];
   }

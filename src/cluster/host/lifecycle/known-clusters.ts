@@ -1,5 +1,5 @@
-// Clusters that have a data directory of their own, for `ordinal ls`: nothing in the home would
-// tell of them. A list of paths, one a line, beside the other clusters.
+// Lists the clusters with a custom data directory, which `ordinal ls` could not find otherwise. The
+// file has one path per line and is next to the default data directories.
 import {
   appendFileSync,
   existsSync,
@@ -12,27 +12,27 @@ import { dirname, join } from 'node:path';
 import { dataHome } from '../directory/data-directory.ts';
 import { placeArguments } from './cluster-location.ts';
 
-/** No name of a cluster's folder: those are `ordinal` and `ordinal-NAME`. */
+/** Cannot collide with a cluster's folder, which is `ordinal` or `ordinal-NAME`. */
 const placesFile = () => join(dataHome(process.env), 'ordinal.clusters');
 
-/** Of those that are still there. */
+/** The listed data directories that still exist. */
 export function knownPlaces(): string[] {
   return [...new Set(readPlaces())].filter((path) => existsSync(path));
 }
 
-/** A cluster runs here. What can't be written is no reason to fail. */
+/** Adds a data directory to the list. Write errors are ignored. */
 export function notePlace(root: string): void {
   const [flag] = placeArguments(root);
   if (flag !== '--data-dir' || root.includes('\n')) return;
   const [all, known] = [readPlaces(), knownPlaces()];
   try {
-    // Those of tests and trials come and go.
+    // Prunes deleted directories, such as those of tests.
     if (known.length < all.length) writePlaces(known);
     if (known.includes(root)) return;
     mkdirSync(dirname(placesFile()), { recursive: true, mode: 0o700 });
     appendFileSync(placesFile(), `${root}\n`, { mode: 0o600 });
   } catch {
-    // `ls` does not know of it, then.
+    // The cluster is then missing from `ls`.
   }
 }
 
@@ -42,7 +42,7 @@ export function forgetPlace(root: string): void {
   try {
     writePlaces(all.filter((path) => path !== root));
   } catch {
-    // It is not shown either: nothing is there any more.
+    // A stale entry is harmless, because `ls` skips missing directories.
   }
 }
 

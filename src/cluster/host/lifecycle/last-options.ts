@@ -10,12 +10,15 @@ import { comparedOptions } from './running-server.ts';
 import { readServerRecord, type MachinePorts } from '../directory/server-record.ts';
 
 interface LastStart extends MachinePorts {
-  /** By their names in UpOptions. */
+  /** Keyed as in UpOptions. */
   readonly options: Readonly<Record<string, unknown>>;
-  /** Where it served, so that kubeconfigs and resolvers that are in use stay right. */
+  /**
+   * The last API port, which is reused so that existing kubeconfigs and resolver settings stay
+   * valid.
+   */
   readonly port?: number | undefined;
   readonly dnsPort?: number | undefined;
-  /** Where the user who called sudo sees it; see sudo-caller.ts. */
+  /** The sudo user's directory for this cluster; see sudo-caller.ts. */
   readonly seen?: SeenPlace | undefined;
 }
 
@@ -26,11 +29,12 @@ export interface SeenPlace {
   readonly home: string;
 }
 
-/** Nothing is known of a cluster that is new. */
+/** Returns empty options for a new cluster. */
 export function readLastStart(directory: DataDirectory): LastStart {
   const known = readFile(directory.lastFile);
   if (known) return known;
-  // Earlier releases have the record only, and only of a server that was killed.
+  // Earlier releases kept options only in the server record, which remains only if the server was
+  // killed.
   const record = readServerRecord(directory)?.record;
   if (!record) return { options: {} };
   const { options = { nodes: record.nodes }, server, dnsPort } = record;
@@ -42,20 +46,23 @@ interface Asked {
   readonly given: ReadonlySet<string>;
 }
 
-/** The options of the last time, but for those that were given now. */
+/** Fills in the last start's options, except those that were given now. */
 export function likeLastTime<T extends Asked>(asked: T, directory: DataDirectory): T {
   const { options } = readLastStart(directory);
   const kept = Object.entries(onlyKept(options)).filter(([name]) => !asked.given.has(name));
   return { ...asked, ...Object.fromEntries(kept) };
 }
 
-/** Of an earlier release: before its record is replaced. Call it with the directory taken. */
+/**
+ * Saves the options from an earlier release's server record before it is replaced. The caller must
+ * own the directory.
+ */
 export function keepLastStart(directory: DataDirectory, last: LastStart): void {
   const isNews = Object.keys(last.options).length > 0 && !existsSync(directory.lastFile);
   if (isNews) writeRecord(directory.lastFile, last);
 }
 
-/** Call it when the server is ready. A full disk is no reason to end it. */
+/** Call this when the server is ready. A full disk is tolerated. */
 export function rememberStart(
   directory: DataDirectory,
   options: Asked,
@@ -84,13 +91,13 @@ export function rememberSeen(directory: DataDirectory, seen: SeenPlace | undefin
   writeRecord(directory.lastFile, { ...readLastStart(directory), seen });
 }
 
-/** Of the cluster's context. */
+/** The context name of the last start. */
 export function nameOfLast(directory: DataDirectory): string | undefined {
   const { name } = readLastStart(directory).options;
   return typeof name === 'string' ? name : undefined;
 }
 
-/** Of a server that runs already. */
+/** Updates `atLogin` for a server that is already running. */
 export function rememberAtLogin(directory: DataDirectory, atLogin: boolean): void {
   const last = readLastStart(directory);
   writeRecord(directory.lastFile, { ...last, options: { ...last.options, atLogin } });
@@ -100,13 +107,13 @@ export function rememberOptions(directory: DataDirectory, options: LastStart['op
   writeRecord(directory.lastFile, { ...readLastStart(directory), options });
 }
 
-/** For a copy: its original has the addresses, and is what starts at login. */
+/** For a copied directory, drops the ports and `atLogin`, which stay with the original. */
 export function rememberForCopy(directory: DataDirectory, { options }: LastStart): void {
   const { atLogin: _, ...others } = options;
   writeRecord(directory.lastFile, { options: others });
 }
 
-/** Those that say what the cluster is, as far as they have a value. */
+/** Selects the options that define the cluster and have a value. */
 function onlyKept(options: Readonly<Record<string, unknown>>): Record<string, unknown> {
   const known = Object.entries({
     ...comparedOptions(options),

@@ -27,13 +27,13 @@ export const LAUNCH_ENVIRONMENT = 'ORDINAL_LAUNCH';
 export interface LaunchMessage {
   readonly serve: ServeOptions;
   readonly log: LogSettings;
-  /** The file behind standard error, of a detached server. */
+  /** The file to which a detached server's stderr is redirected. */
   readonly logFile: string | undefined;
 }
 
 /** Descriptors of the inner server; 1 and 2 are the standard streams. */
 export const INHERITED = {
-  /** The shells on the way can close no descriptor above 9. */
+  /** The intermediate shells cannot close descriptors above 9. */
   registry: 0,
   api: 3,
   dnsTcp: 4,
@@ -51,7 +51,7 @@ export interface LaunchOptions {
    * State directory of the cluster namespace; undefined: no namespace, only a process of its own.
    */
   readonly namespaceDir: string | undefined;
-  /** Of that namespace, if it is created. */
+  /** The pod CIDR, used if the cluster namespace has to be created. */
   readonly podNetwork: string;
   readonly rootless: boolean;
   readonly keepsUsers: boolean;
@@ -59,7 +59,7 @@ export interface LaunchOptions {
   readonly host: string;
   readonly port: number;
   readonly dnsPort: number;
-  /** The first that is free counts; none: there is no registry. */
+  /** The first free port is used. An empty list disables the registry. */
   readonly registryPorts: readonly number[];
   /** The server outlives the launcher and logs to this file. */
   readonly detachedLog: string | undefined;
@@ -75,7 +75,9 @@ export interface LaunchedServer {
   readonly child: ChildProcess;
 }
 
-/** Resolves when the inner server is ready. Throws OrdinalError with its complaint otherwise. */
+/**
+ * Resolves when the inner server is ready. Throws OrdinalError with the server's error otherwise.
+ */
 export async function launch(options: LaunchOptions): Promise<LaunchedServer> {
   if (!IS_LINUX) return await launchPlain(options);
   const sockets = await openSockets(options);
@@ -119,7 +121,7 @@ export async function launch(options: LaunchOptions): Promise<LaunchedServer> {
   try {
     return { ready: await readyMessage(child), child };
   } finally {
-    // Until the server has written its own name, ours is in the data directory.
+    // Until the server writes its own owner record, the data directory names the launcher.
     closeSync(options.lock);
   }
 }
@@ -157,8 +159,8 @@ const serverArguments = () => [...serverFlags(), ...process.execArgv, programPat
 /** Node opens the channel of `process.send` on this descriptor. */
 const CHANNEL = 'NODE_CHANNEL_FD';
 /**
- * The dialer costs next to nothing until its first order, and goes away with the server. The
- * network process ($2, with the directory $3) stays: it keeps nothing that is ours.
+ * A shell that starts the dialer on its first request and exits with the server. The network
+ * process ($2, with the directory $3) outlives the server, so it keeps none of our descriptors.
  */
 const DIALER_SCRIPT = `dialer=$1 network=$2 dir=$3
 shift 3
@@ -184,7 +186,7 @@ function startDialer(
   channel: Socket,
   { namespaceDir, output }: { namespaceDir: string; output: number | 'inherit' },
 ): void {
-  // The directory tells those who look at processes whose dialer it is.
+  // The directory argument shows in `ps` which cluster the dialer belongs to.
   const programs = [programPath('host-dialer'), programPath('network-process')];
   const argv = [...programs, namespaceDir, process.execPath, ...process.execArgv];
   const child = spawn('sh', ['-c', DIALER_SCRIPT, 'ordinal', ...argv], {
@@ -194,7 +196,7 @@ function startDialer(
     // Node.js makes only the standard streams blocking, which the shell's `read` needs.
     stdio: [descriptorOf(channel), 'ignore', output],
   });
-  child.on('error', () => {}); // the server needs a shell too, and says so
+  child.on('error', () => {}); // the server also needs a shell, and reports the error
   child.unref();
   channel.destroy();
 }
@@ -311,7 +313,7 @@ function bindUdp(host: string, port: number): Promise<UdpSocket> {
   });
 }
 
-/** What the inner server says on its last descriptor: a ReadyMessage, or why it could not start. */
+/** The inner server's report on its last descriptor: a ReadyMessage, or why it could not start. */
 export type ServerReport =
   | { readonly ready: ReadyMessage }
   | { readonly error: { code: ErrorCode; message: string; action: string | undefined } };

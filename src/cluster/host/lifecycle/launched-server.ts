@@ -1,5 +1,5 @@
-// The launcher's side of a server's life: what signals mean while it starts and runs, and what is
-// put in order after its end.
+// The launcher's supervision of a server: signal handling during and after startup, and cleanup
+// after it exits.
 import type { ChildProcess } from 'node:child_process';
 import type { DataDirectory } from '../directory/data-directory.ts';
 import { launch, type LaunchOptions } from './launch.ts';
@@ -13,18 +13,17 @@ import { INTERRUPTED, onStopSignal } from '../../../core/base/until-stopped.ts';
 
 export interface LaunchedServer {
   readonly ready: ReadyMessage;
-  /** Stays until the server has ended; the exit code for `up`. */
+  /** Waits for the server to exit, and resolves with the exit code for `up`. */
   untilEnd(): Promise<number>;
   /** Leaves the server running on its own. */
   leave(): void;
-  /** Ends it at once; its pods keep running. */
+  /** Kills the server. Its pods keep running. */
   kill(): void;
 }
 
 /**
- * Resolves when the server is ready. Ctrl-C before that stops it as soon as it can be stopped in
- * good order, and ends this process. Throws OrdinalError if it can't start, with nothing left
- * behind.
+ * Resolves when the server is ready. Ctrl-C before that stops it as soon as it can be stopped
+ * cleanly, and ends this process. Throws OrdinalError if it can't start, with nothing left behind.
  */
 export async function launchServer(
   options: LaunchOptions,
@@ -82,7 +81,7 @@ export async function launchServer(
   }
 }
 
-/** A server in the foreground knows itself what they mean. */
+/** A foreground server handles these signals itself. */
 function passSignalsOn(child: ChildProcess): void {
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => child.kill(signal));
 }
@@ -94,7 +93,9 @@ function exitCode(child: ChildProcess): Promise<number> {
   });
 }
 
-/** After a server that may have been killed: then its pods run on, and its context stays. */
+/**
+ * Cleans up after the server exits. If it was killed, its pods keep running and its context stays.
+ */
 async function tidy(directory: DataDirectory): Promise<void> {
   removeUnusedNamespace(directory.runtime);
   if (readServerRecord(directory)) return;

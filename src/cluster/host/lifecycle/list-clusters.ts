@@ -48,7 +48,7 @@ async function clusterIn(path: string, name: string | undefined): Promise<Cluste
     if (contained) return { name: known, ...(await inContainer(contained)), dataDir };
     return { name: known, state: stateOf(found), server, nodes, dataDir };
   } catch (error) {
-    if (error instanceof OrdinalError) return undefined; // it is another user's by now
+    if (error instanceof OrdinalError) return undefined; // another user now owns the folder
     throw error;
   }
 }

@@ -1,13 +1,13 @@
-// Where a server's log lines go: the terminal, or the file of a detached server. No disk that is
-// full, and no reader that went away, may end the server.
+// Writes a server's log to the terminal or, if detached, to a file. Neither a full disk nor a
+// closed pipe may stop the server.
 import { copyFileSync, fstatSync, ftruncateSync, rmSync, writeSync } from 'node:fs';
 
-/** A full log is put aside as `server.log.1`; the two together are what logs may take. */
+/** A full log is rotated to `server.log.1`, and only these two files are kept. */
 const LOG_BYTES_MAX = 10 * 1024 * 1024;
 const STANDARD_ERROR = 2;
 
 export interface LogSinkOptions {
-  /** The file behind standard error; undefined if that is something else. */
+  /** The file to which stderr is redirected, if any. */
   readonly path: string | undefined;
   readonly bytesMax?: number;
   /** Default: standard error. */
@@ -35,18 +35,20 @@ export function createLogSink(options: LogSinkOptions): (line: string) => void {
   };
 }
 
-/** The descriptor stays, for what the runtime writes to it in its last moment: so it is a copy. */
+/**
+ * Rotates by copying and truncating, so that the descriptor stays valid for Node.js's crash output.
+ */
 function putAside(path: string, descriptor: number): void {
   const old = `${path}.1`;
   try {
     copyFileSync(path, old);
   } catch {
-    rmSync(old, { force: true }); // no room for two
+    rmSync(old, { force: true }); // no space for the copy
   }
   ftruncateSync(descriptor, 0);
 }
 
-/** Takes back what was written of a line that did not fit. */
+/** Writes a whole line, or truncates the partial line if the write fails. */
 function writeWhole(descriptor: number, text: string): number {
   const line = Buffer.from(text);
   const before = fstatSync(descriptor).size;

@@ -1,16 +1,16 @@
-// What starts a cluster when its user logs in: the text of a systemd user unit, or of a launch
-// agent on macOS. Pure; at-login.ts puts it in place.
+// The service that starts a cluster when its user logs in: the text of a systemd user unit, or of a
+// launch agent on macOS. Pure; at-login.ts installs it.
 import { join } from 'node:path';
 import { crypto } from '../../../core/base/late-builtins.ts';
 
 export interface LoginServiceOptions {
   readonly platform: NodeJS.Platform;
   readonly home: string;
-  /** As that of `process.env`. */
+  /** Usually `process.env`. */
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** Of the data directory. */
+  /** The path of the data directory. */
   readonly root: string;
-  /** By which commands mean the cluster: nothing, `--name` or `--data-dir`. */
+  /** The options that select the cluster: none, `--name` or `--data-dir`. */
   readonly place: readonly string[];
   /** Node.js and the program. */
   readonly program: readonly string[];
@@ -33,7 +33,7 @@ export function loginService(options: LoginServiceOptions): LoginService {
   const { platform, home, environment, place } = options;
   const [flag, value = ''] = place;
   const hash = crypto().createHash('sha256').update(value).digest('hex').slice(0, 8);
-  // Names of clusters have no dot.
+  // Cluster names contain no dot, so the two suffixes cannot collide.
   const suffix = flag === undefined ? '' : flag === '--name' ? `-${value}` : `.${hash}`;
   if (platform === 'darwin') {
     const name = `dev.ordinal${suffix.replace('-', '.')}`;
@@ -52,7 +52,7 @@ const passedOn = ({ environment }: LoginServiceOptions): [string, string][] =>
     value && PASSED_ON.test(name) ? [[name, value]] : [],
   );
 
-/** Only the server receives the signal: it ends its pods, or leaves them to the next one. */
+/** Only the server receives the signal: it ends its pods, or leaves them to the next server. */
 function systemdUnit(options: LoginServiceOptions): string {
   const variables = passedOn(options).map(([name, value]) => {
     return `Environment=${unitWord(`${name}=${value}`)}`;

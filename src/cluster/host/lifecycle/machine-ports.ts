@@ -11,17 +11,17 @@ import { readLastStart } from './last-options.ts';
 
 export interface PortOptions extends HttpPorts {
   readonly registryPort?: number | 'none' | undefined;
-  /** Of the machine around a container. */
+  /** For a cluster in a container, the ports that are in use on the host. */
   readonly takenPorts?: readonly number[] | undefined;
-  /** Of `--config`. */
+  /** The settings from `--config`. */
   readonly layout?: Layout | undefined;
 }
 
 const LOOPBACK = '127.0.0.1';
-/** Where kind's users have theirs, and so their manifests. */
+/** The port of kind's usual local registry, which existing manifests refer to. */
 const REGISTRY_PORT = 5001;
 
-/** In the place of 0 the port of the last time, if that is free: bookmarks and names stay right. */
+/** For port 0, tries the previous port first, so that bookmarks and image names stay valid. */
 const inTurn = (port: number, last: number | undefined) =>
   port === 0 && last ? [last, 0] : [port];
 
@@ -35,7 +35,7 @@ export function httpWishes(options: PortOptions, directory: DataDirectory): Serv
   return { asked, takenPorts };
 }
 
-/** The first that is free counts; none: there is no registry. */
+/** The ports to try for the registry, in order. An empty list disables it. */
 export function registryPorts(
   { registryPort, takenPorts = [] }: PortOptions,
   directory: DataDirectory,
@@ -46,8 +46,8 @@ export function registryPorts(
 }
 
 /**
- * A cluster in a container has the same ports there and here: this tells it which it can't have.
- * Throws OrdinalError `ORD_LISTEN` for one that was asked for.
+ * A cluster in a container uses the same port numbers as the host, so these arguments list the
+ * host's busy ports. Throws OrdinalError `ORD_LISTEN` if a requested port is busy.
  */
 export async function takenPortWords(options: PortOptions): Promise<string[]> {
   for (const name of ['http', 'https', 'registry'] as const) {
@@ -64,7 +64,9 @@ export async function takenPortWords(options: PortOptions): Promise<string[]> {
   return taken.length > 0 ? [`--taken-ports=${taken.join(',')}`] : [];
 }
 
-/** Where none is open yet: the one that the first Ingress would get now; 0 is any. */
+/**
+ * For a port that is not open yet, reports the one that the first Ingress would get. 0 means any.
+ */
 export async function httpStatus({ httpPort, httpsPort, options }: ServerRecord) {
   const mappings = (options?.['layout'] as Layout | null | undefined)?.ports;
   const next = (scheme: Scheme) =>

@@ -1,13 +1,10 @@
-// How the server's process is set up: what Node.js and the C library read only when they start.
+// Settings of the server process that Node.js and the C library read only at startup.
 import { availableParallelism } from 'node:os';
 
-/** As many as Node.js starts by itself. */
+/** Node.js's default number of V8 helper threads. */
 const HELPERS_MAX = 4;
 
-/**
- * Flags of Node.js. Its helper threads compile and collect garbage. Where cores are few, they take
- * them from the thread that serves: so one core is left to that.
- */
+/** Limits V8's compiler and GC threads, so that one core is left for the main thread. */
 export function serverFlags(cores = availableParallelism()): string[] {
   return [`--v8-pool-size=${Math.min(HELPERS_MAX, Math.max(1, cores - 1))}`];
 }
@@ -15,8 +12,8 @@ export function serverFlags(cores = availableParallelism()): string[] {
 const MIB = `${1024 * 1024}`;
 
 /**
- * The C library gives back what is free in pieces of this size. By default it learns from the start
- * of the server, which needs much for a moment, to keep all that.
+ * Fixed thresholds make malloc return free memory to the system. By default it adapts them to the
+ * brief peak at startup, and keeps that memory.
  */
 export const serverEnvironment: Readonly<Record<string, string>> = {
   MALLOC_TRIM_THRESHOLD_: MIB,

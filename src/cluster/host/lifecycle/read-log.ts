@@ -9,14 +9,14 @@ import { readServerRecord } from '../directory/server-record.ts';
 export interface LogsOptions {
   readonly dataDir: string;
   readonly follow: boolean;
-  /** Lines; undefined: all. */
+  /** The number of last lines to print. Undefined prints all. */
   readonly tail?: number;
 }
 
 const POLL_MS = 200;
 const CHUNK_BYTES = 64 * 1024;
 
-/** Resolves with the exit code; never if it follows. */
+/** Resolves with the exit code. With `follow`, it never resolves. */
 export async function logs({ dataDir, follow, tail }: LogsOptions): Promise<number> {
   const directory = dataDirectory(dataDir);
   assertNotOfRoot(directory, 'logs');
@@ -49,7 +49,7 @@ function explainTerminal(directory: DataDirectory): void {
   );
 }
 
-/** Writes all there is from `position`; resolves with the end. */
+/** Prints the file from `position`, and resolves with the end offset. */
 async function print(descriptor: number, position: number): Promise<number> {
   const chunk = Buffer.alloc(CHUNK_BYTES);
   let end = position;

@@ -1,5 +1,5 @@
-// A cluster of root as the user sees it who called sudo for it: a data directory in their home that
-// has a kubeconfig and the record of the server, and no data.
+// Represents a cluster that root runs to the user who started it with sudo: a directory in the
+// user's home with a kubeconfig and the server record, but no data.
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
@@ -12,19 +12,22 @@ import {
 import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
 import { readServerRecord } from '../directory/server-record.ts';
 
-/** What root calls it. */
+/** How root addresses the cluster. */
 export interface RootCluster {
   readonly dataDir: string;
-  /** Options that mean it. */
+  /** The command-line options that select the cluster. */
   readonly place: readonly string[];
 }
 
-/** `sudo ordinal up`, with what means the cluster. */
+/** Formats a `sudo ordinal …` command with the options that select the cluster. */
 export function asRoot({ place }: RootCluster, ...words: readonly string[]): string {
   return `sudo ${ordinalCommand(...words, ...place)}`;
 }
 
-/** Throws OrdinalError `ORD_OF_ROOT` for what only root can do. */
+/**
+ * Throws OrdinalError `ORD_OF_ROOT` if root runs the cluster, for commands that only root can run
+ * on it.
+ */
 export function assertNotOfRoot(directory: DataDirectory, ...words: readonly string[]): void {
   const { ofRoot } = readServerRecord(directory)?.record ?? {};
   if (!ofRoot) return;
@@ -33,7 +36,7 @@ export function assertNotOfRoot(directory: DataDirectory, ...words: readonly str
   });
 }
 
-/** Where the user sees root's cluster of this directory, which they can't read. */
+/** Finds the user's directory that represents root's unreadable data directory. */
 export function seenFrom(dataDir: string): string | undefined {
   const home = dataHome(process.env);
   const { root } = dataDirectory(dataDir);

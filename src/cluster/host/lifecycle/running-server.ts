@@ -1,5 +1,5 @@
-// `ordinal up` while a server of ours runs on the data directory: it is what was asked for, unless
-// options were given that it does not have.
+// Handles `ordinal up` when a server already runs. The command succeeds unless it specifies options
+// that the server does not have.
 import { isDeepStrictEqual } from 'node:util';
 import { USUAL_POD_NETWORK } from '../../../core/api/core/node/pod-network.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
@@ -7,7 +7,7 @@ import { ordinalCommand, word } from '../../../core/shell/printed-commands.ts';
 import type { ReadyMessage } from './serve.ts';
 import type { MachinePorts, ServerRecord } from '../directory/server-record.ts';
 
-/** What a running server is compared by; the others say how `up` itself behaves. */
+/** The options that are compared with a running server's. The others affect only `up` itself. */
 const COMPARED: Readonly<Record<string, string>> = {
   name: '--name',
   port: '--port',
@@ -46,19 +46,19 @@ const ANY: Readonly<Record<string, unknown>> = {
   runtime: 'auto',
 };
 
-/** What pods must not reach is never taken for granted. */
+/** Access restrictions, which are never assumed to be in effect if the record lacks them. */
 const ACCESS: ReadonlySet<string> = new Set(['hostAccess', 'linkLocalAccess', 'registryAccess']);
 
 export interface Call {
   /** All options, by their names in UpOptions. */
   readonly options: Readonly<Record<string, unknown>>;
-  /** Names of those that the user gave. */
+  /** Names of the options that the user gave. */
   readonly given: ReadonlySet<string>;
 }
 
 /**
- * What is kept in the record of the server, to be compared with later calls; null: not given, and
- * there is no default.
+ * The options to store in the server record for later comparison. Null means not given and without
+ * a default.
  */
 export function comparedOptions(options: Readonly<Record<string, unknown>>) {
   return Object.fromEntries(Object.keys(COMPARED).map((name) => [name, options[name] ?? null]));
@@ -77,7 +77,7 @@ export function differences(
   const fits = (name: string) => {
     const asked = options[name];
     if (!given.has(name) || asked === undefined || asked === ANY[name]) return true;
-    // Earlier releases did not write down all of them.
+    // Earlier releases did not record every option.
     const isKnown = name in called || name in actual;
     if (!isKnown) return !ACCESS.has(name) || asked === 'all';
     return [called[name], actual[name]].some((value) => isDeepStrictEqual(value, asked));
@@ -93,7 +93,7 @@ export function differences(
 
 const portOf = ({ server }: Pick<ServerRecord, 'server'>) => Number(new URL(server).port);
 
-/** As it would be typed. */
+/** Formats a value as it would be typed on the command line. */
 function show(name: string, value: unknown): string {
   return typeof value === 'string' ? word(value) : textOf(name, value) || '(none)';
 }
@@ -125,7 +125,7 @@ export function assertFits(record: ServerRecord, call: Call, place: readonly str
   });
 }
 
-/** What the ready line said of it. */
+/** Reconstructs the server's ready message from its record. */
 export function readyMessage(record: ServerRecord): ReadyMessage {
   const {
     server,

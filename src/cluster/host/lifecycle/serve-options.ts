@@ -15,25 +15,27 @@ import type { KubeletSettings } from '../../node/kubelet.ts';
 import type { SandboxAbilities } from '../../node/runtime/sandbox/probe-sandbox.ts';
 import type { Ownership } from '../directory/directory-owner.ts';
 
-/** How pods are run; what the launcher found is passed on to the server in the namespace. */
+/** The container runtime that the launcher chose, which it passes to the server. */
 export type RuntimeChoice =
   | { readonly name: 'none' }
   | { readonly name: 'process' }
   | { readonly name: 'sandbox'; readonly abilities: SandboxAbilities };
 
 /**
- * Everything the server needs to know, as plain data: it crosses from the launcher by environment.
+ * The server's options. They are plain data, because the launcher passes them in the environment.
  */
 export interface ServeOptions {
   readonly dataDir: string;
-  /** Of cluster, user and context in the kubeconfig. */
+  /** The name of the cluster, user and context in the kubeconfig. */
   readonly name: string;
-  /** By which the data directory is this server's. */
+  /** The server's ownership of the data directory. */
   readonly ownership: Ownership;
-  /** What `up` was called with, for the record. */
+  /** The options of `up`, to be stored in the server record. */
   readonly called: Readonly<Record<string, unknown>>;
   readonly durability: 'disk' | 'memory';
-  /** The path that is printed for the user; the server itself writes that of the data directory. */
+  /**
+   * The kubeconfig path to print. The server itself writes only the data directory's kubeconfig.
+   */
   readonly kubeconfig: string;
   readonly nodes: number;
   readonly runtime: RuntimeChoice;
@@ -57,27 +59,27 @@ export interface ServeOptions {
   readonly moreAuthorities: string | undefined;
   /** The user who called sudo to start it may ask it to stop: see stop-request.ts. */
   readonly isOfSudo: boolean;
-  /** What pods reach beside the cluster and other networks. */
+  /** Whether pods may reach the host and link-local addresses. */
   readonly access: AccessPolicy;
   /** Whether pods may connect to the local registry, and so push to it. */
   readonly registryAccess: Access;
-  /** On the machine's loopback; 0: none. */
+  /** The SOCKS port on the host's loopback interface; 0 disables it. */
   readonly socksPort: number;
   /** Ports of Ingresses and Gateways. */
   readonly http: Pick<HttpSettings, 'asked' | 'takenPorts'>;
   readonly layout: Layout | undefined;
   /** A listening socket of the machine's loopback; absent: there is no registry. */
   readonly registryFd?: number | undefined;
-  /** How the machine looks up names, for pods that are to do the same. */
+  /** The host's resolver settings, for pods that inherit them. */
   readonly machineDns: MachineDns;
 }
 
-/** The machine's network, for a server that lives in the cluster's. */
+/** Access to the host network for a server that runs in the cluster's network namespace. */
 export interface Outside {
   readonly dial: OutsideDialer;
   readonly listen: ListenerSockets['listen'];
-  /** Has the network process started there. */
+  /** Starts the network process in the host network. */
   startNetworkProcess(): void;
-  /** To a program that pulls images there. */
+  /** A channel to the process that pulls images in the host network. */
   images(): ImageChannel;
 }

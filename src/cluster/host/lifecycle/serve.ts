@@ -182,7 +182,7 @@ interface WatchedServer {
   readonly logger: Logger;
 }
 
-/** Writes what clients and pods need to find it. */
+/** Writes the files that clients and pods need to find the server. */
 function becomeReady({
   embedded,
   nodes,
@@ -214,7 +214,7 @@ function becomeReady({
   return ready;
 }
 
-/** Tells others that it runs, and stops it in good order. */
+/** Publishes the server record, and returns a handle for graceful shutdown. */
 function watchOver(watched: WatchedServer): RunningServer {
   const { embedded, nodes, network, auditLog, keeper, directory, options, logger } = watched;
   const ready = becomeReady(watched);
@@ -315,7 +315,9 @@ async function createStore(
   });
 }
 
-/** Plain processes have no file system that an image could be. */
+/**
+ * The process runtime has no images, because plain processes have no root file system of their own.
+ */
 function nodeImages(
   { runtime, images }: ServeOptions,
   tools: { directory: DataDirectory; outside: Outside; logger: Logger },
@@ -385,7 +387,7 @@ function certificateFiles(folder: string): CertificateFiles {
   };
 }
 
-/** Such small files are written faster than another thread is asked to. */
+/** Synchronous, because writing a small file is faster than handing it to the thread pool. */
 function writeFileAtomically(path: string, text: string, mode: number): void {
   const staging = `${path}.${process.pid}.new`;
   try {

@@ -7,7 +7,7 @@ import { dataDirectory, type DataDirectory } from '../directory/data-directory.t
 import { keepLastStart, readLastStart, rememberForCopy } from './last-options.ts';
 import { bringRecordsHere } from '../directory/moved-records.ts';
 
-/** Call it with the directory taken, before anything in it is believed. */
+/** Call this after acquiring the directory and before trusting any record in it. */
 export function settleDirectory(directory: DataDirectory): void {
   const last = readLastStart(directory);
   const hasOtherProcesses = forgetCopiedTraces(directory);

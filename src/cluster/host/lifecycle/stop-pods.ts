@@ -1,4 +1,4 @@
-// Ends everything that the runtimes of stopped nodes still run, and tells what it waits for.
+// Stops the containers that stopped nodes still run, and reports the pods that it waits for.
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { uidOf } from '../../../core/api/meta/object.ts';
 import { systemClock, type Timer } from '../../../core/base/clock.ts';
@@ -8,7 +8,7 @@ import { ContainerStop } from '../../node/container-stop.ts';
 import { createPodEvents } from '../../node/pod-events.ts';
 import type { ContainerRuntime, ContainerStatus, PodSandbox } from '../../node/runtime/runtime.ts';
 
-/** Time that a container has after SIGTERM when its pod does not say, in seconds. */
+/** The grace period for a pod that specifies none. */
 const GRACE_SECONDS = 30;
 
 /** Each report lists all pods, so for more than this many, reports are sent only now and then. */
@@ -19,18 +19,18 @@ const TELLING_MS = 200;
 export interface WaitingPod {
   /** With its namespace: `default/web-0`. */
   readonly name: string;
-  /** When it is killed. */
+  /** The time at which the pod will be killed. */
   readonly untilMs: number;
 }
 
 export interface StopPodsOptions {
   readonly nodes: readonly EmbeddedNode[];
-  /** What is known of the pods: their grace periods and preStop hooks count. */
+  /** The known Pod objects, for their grace periods and preStop hooks. */
   readonly pods: readonly Pod[];
   readonly logger: Logger;
-  /** Called with those that are left, at first and when some have ended. */
+  /** Called with the remaining pods, initially and as pods exit. */
   readonly onWaiting?: (pods: readonly WaitingPod[]) => void;
-  /** Kills what is left when it is aborted. */
+  /** Aborting this signal kills the remaining pods. */
   readonly hurry?: AbortSignal | undefined;
 }
 
@@ -66,7 +66,7 @@ export async function stopPods({ nodes, ...options }: StopPodsOptions): Promise<
   await Promise.all(nodes.map(({ runtime }) => removeSandboxes(runtime)));
 }
 
-/** What stands still on purpose could not end in good order. */
+/** Thaws frozen containers, which could not shut down gracefully otherwise. */
 async function startAndThaw(runtime: ContainerRuntime): Promise<void> {
   await runtime.start();
   const frozen = runtime.listContainers().filter((container) => container.frozen);
@@ -93,7 +93,7 @@ function stopsOf(
     const sandbox = sandboxes.get(status.sandboxId);
     const pod = sandbox && byUid.get(sandbox.uid);
     const graceSeconds = pod?.spec?.terminationGracePeriodSeconds ?? GRACE_SECONDS;
-    // Nobody could read events: the API is stopped already.
+    // Events are discarded, because the API server has already stopped.
     const events = createPodEvents({ event() {} });
     const tools = { runtime, clock: systemClock, logger, events, userAgent: 'kube-probe/ordinal' };
     const request = { ...requestFor(status, sandbox, pod), graceSeconds };
@@ -121,7 +121,7 @@ function requestFor(
   };
 }
 
-/** One entry a pod, with the latest end of its containers. */
+/** One entry per pod, with the latest deadline of its containers. */
 function podsOf(stops: readonly WaitingPod[]): WaitingPod[] {
   const until = new Map<string, number>();
   for (const { name, untilMs } of stops) {

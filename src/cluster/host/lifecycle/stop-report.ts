@@ -1,4 +1,5 @@
-// What a server says while it stops: whom it waits for, until when, and what else can be done.
+// Reports shutdown progress: the pods that the server waits for, their deadline, and the user's
+// options.
 import type { Logger } from '../../../core/base/logger.ts';
 import { dataDirectory } from '../directory/data-directory.ts';
 import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
@@ -7,7 +8,7 @@ import type { RunningServer } from './serve.ts';
 import type { WaitingPod } from './stop-pods.ts';
 import type { Stoppable } from '../../../core/base/until-stopped.ts';
 
-/** Pods that are named; of the others there is only the number. */
+/** The maximum number of pods listed by name. The rest are counted. */
 const NAMES_MAX = 5;
 
 /** `waits for default/web-0 to end, until 12:00:30 at most`; with the day if that is another. */
@@ -31,7 +32,7 @@ export interface StopReportOptions {
   readonly logger: Logger | undefined;
 }
 
-/** The server, with words for whoever stops it. */
+/** Wraps the server so that stopping it reports progress. */
 export function stoppable(
   server: RunningServer,
   { dataDir, logger }: StopReportOptions,

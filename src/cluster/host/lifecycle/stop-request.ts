@@ -10,7 +10,7 @@ import { createInformerFactory } from '../../../core/client/informer-factory.ts'
 
 const REQUEST = { namespace: 'kube-system', name: 'ordinal-stop' };
 
-/** Resolves when the server has been asked. */
+/** Resolves once the stop request has been written. */
 export async function askToStop(client: Client, now: boolean): Promise<void> {
   const request = {
     apiVersion: 'v1',
@@ -26,7 +26,7 @@ export async function askToStop(client: Client, now: boolean): Promise<void> {
     });
 }
 
-/** Calls `stop` for each request; one of an earlier server counts for nothing. */
+/** Calls `stop` for each request, ignoring any request left from an earlier server. */
 export async function watchStopRequests(
   client: Client,
   stop: (now: boolean) => void,

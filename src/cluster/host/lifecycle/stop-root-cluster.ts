@@ -11,11 +11,11 @@ import { assertNotOfRoot } from './root-cluster.ts';
 import { readServerRecord, type ServerRecord } from '../directory/server-record.ts';
 import { askToStop } from './stop-request.ts';
 
-/** Time to end for the server itself, beside its pods. */
+/** The shutdown timeout for the server, in addition to its pods' grace periods. */
 const STOP_MS_MAX = 120_000;
 const LOOK_MS = 50;
 
-/** False: nothing ran. */
+/** Returns false if the cluster was not running. */
 export async function stopRootCluster(
   directory: DataDirectory,
   { now, wipe }: { now: boolean; wipe: boolean },

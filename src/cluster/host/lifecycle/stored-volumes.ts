@@ -9,13 +9,13 @@ import { createDiskStore } from '../../storage/disk-store.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
 import { lockIdentities } from '../process/known-process.ts';
 
-/** More would be no help to anybody. */
+/** The maximum number of volumes listed by name. */
 const NAMES_MAX = 20;
 
 /** `3 volumes: default/data-web-0 (1Gi), …`; undefined: there are none. */
 export async function describeVolumes(directory: DataDirectory): Promise<string | undefined> {
   const volumes = await readVolumes(directory).catch(() => undefined);
-  // Where the store can't be read, or never was on disk, their files are left.
+  // Falls back to the volumes' file names if the store is unreadable or was in memory.
   const names = volumes?.map(nameWithSize) ?? diskNames(directory.volumes);
   if (names.length === 0) return undefined;
   const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : '';

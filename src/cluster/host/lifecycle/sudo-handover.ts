@@ -1,5 +1,5 @@
-// Shows a cluster of root to the user who called sudo: root's side, and a program that this starts
-// as that user, so that every file in their home is theirs.
+// Makes root's cluster available to the user who called sudo. Root starts a helper as that user, so
+// that every file in the user's home belongs to the user.
 import { spawn, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -28,22 +28,22 @@ import {
 } from '../directory/server-record.ts';
 import { sudoCaller, type SudoCaller } from '../directory/sudo-caller.ts';
 
-/** What goes to the other program. */
+/** The helper's input. */
 interface Shown {
   readonly name: string;
-  /** kubectl is to know of it. */
+  /** Whether to add a context to the user's default kubeconfig. */
   readonly isPlain: boolean;
   readonly kubeconfig: string;
   readonly record: ServerRecord;
 }
 
 export interface SeenCluster {
-  /** That the user can read. */
+  /** The path of a kubeconfig that the user can read. */
   readonly kubeconfig: string;
   readonly context?: AddedContext | undefined;
 }
 
-/** Undefined without sudo. What goes wrong is said: the cluster runs all the same. */
+/** Returns undefined without sudo. Failures are only reported, and the cluster keeps running. */
 export async function showToCaller(
   directory: DataDirectory,
   { name, isPlain }: Pick<Shown, 'name' | 'isPlain'>,
@@ -58,7 +58,7 @@ export async function showToCaller(
     ...asCaller(caller),
     stdio: ['pipe', 'pipe', 'inherit'],
   });
-  child.stdin.on('error', () => {}); // it has ended, and says why
+  child.stdin.on('error', () => {}); // the helper exited and reports its own error
   try {
     const failed = new Promise<never>((_, reject) => child.once('error', reject));
     child.stdin.end(JSON.stringify(shown));
@@ -72,11 +72,11 @@ export async function showToCaller(
   }
 }
 
-/** The cluster has ended: takes away what the user has of it, as that user. */
+/** Removes the sudo user's files for a stopped cluster, running as that user. */
 export function hideFromCaller(directory: DataDirectory): void {
   const { seen } = readLastStart(directory);
   if (!seen || process.geteuid?.() !== 0) return;
-  // By now that may be a cluster of the user's own.
+  // The directory may hold one of the user's own clusters by now.
   const { ofRoot } = readServerRecord(dataDirectory(seen.root))?.record ?? {};
   if (ofRoot?.dataDir !== directory.root) return;
   const argv = [PROGRAM, 'down', '--data-dir', seen.root];
@@ -87,7 +87,7 @@ const asCaller = ({ uid, gid, home }: SudoCaller) => {
   return { cwd: '/', uid, gid, env: { PATH: process.env['PATH'], HOME: home } };
 };
 
-/** `ordinal see-root-cluster`, as that user. */
+/** Implements `ordinal see-root-cluster`, which runs as the sudo user. */
 export async function seeRootCluster(input: string): Promise<SeenCluster> {
   const { name, isPlain, kubeconfig, record } = JSON.parse(input) as Shown;
   const directory = folderFor(name, { isPlain, record });
@@ -99,7 +99,7 @@ export async function seeRootCluster(input: string): Promise<SeenCluster> {
   return { kubeconfig: directory.kubeconfig, context };
 }
 
-/** Where commands look for a cluster of that name, unless the user has one there. */
+/** Chooses the default data directory for the name, unless the user has a cluster there. */
 function folderFor(name: string, { isPlain, record }: Pick<Shown, 'isPlain' | 'record'>) {
   const usual = dataDirectory(defaultDataDirectory(process.env, name));
   if (isPlain && isFree(usual)) return usual;

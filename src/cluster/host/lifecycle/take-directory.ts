@@ -1,5 +1,5 @@
-// What `up` and `down` find in a data directory: a server of ours that runs, or nobody. What is
-// starting or stopping there is waited for.
+// Finds the running server of a data directory for `up` and `down`, or else acquires the directory.
+// Waits for a server that is starting or stopping.
 import { sleep, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError, systemErrorCode, errorMessage } from '../../../core/base/errors.ts';
 import { crypto } from '../../../core/base/late-builtins.ts';
@@ -15,9 +15,9 @@ import { readServerRecord, type ServerRecord } from '../directory/server-record.
 export type Found = { readonly running: ServerRecord } | { readonly held: HeldDirectory };
 
 const LOOK_MS = 50;
-/** Looks for something that starts or stops: two minutes. */
+/** The number of polls for a starting or stopping server: two minutes. */
 const LOOKS_MAX = 2400;
-/** Looks without a word. */
+/** The number of polls before a waiting message is printed. */
 const QUIET_LOOKS = 40;
 
 /**
@@ -29,7 +29,7 @@ export async function takeDirectory(
   { takeOver = false }: { takeOver?: boolean } = {},
 ): Promise<Found> {
   const say = (text: string) => process.stderr.write(`ordinal: ${text}\n`);
-  // Linux makes one sooner than node:crypto is loaded.
+  // Reading a UUID from the kernel is faster than loading node:crypto.
   const id = readText('/proc/sys/kernel/random/uuid').trim() || crypto().randomUUID();
   const options = { clock: systemClock, id, takeOver, onWait: say };
   for (let look = 0; look < LOOKS_MAX; look++) {

@@ -1,5 +1,5 @@
-// `ordinal up` for the life of this process: a shell takes everything down when the end of a pipe
-// comes that only we hold, so it does not matter how we end.
+// Runs `ordinal up` for the lifetime of this process. A shell takes the cluster down when a pipe
+// that only this process holds closes, however the process exits.
 import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdtempSync, readFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
@@ -25,7 +25,7 @@ export interface TiedCluster {
   readonly connection: HttpConnection;
   readonly kubeconfig: string;
   readonly server: string;
-  /** What is put here goes with the cluster. */
+  /** A folder that is deleted with the cluster. */
   readonly folder: string;
   stop(): Promise<void>;
   /** Unties the cluster from this process, so that it keeps running. */
@@ -79,7 +79,7 @@ export async function startTiedCluster(
     await stop();
     throw complaint(said(), 'the cluster did not start');
   }
-  // A process that has nothing else to do may end: then the cluster does, too.
+  // Lets this process exit when it is idle, which also stops the cluster.
   attend(guard, 'unref');
   const ready = JSON.parse(line) as { readonly server: string; readonly kubeconfig: string };
   const connection = loadKubeconfig({ path: ready.kubeconfig });
@@ -108,13 +108,16 @@ function commandPath(): string {
   return fileURLToPath(new URL(`${root}/bin/ordinal.js`, import.meta.url));
 }
 
-/** What the user has set for a cluster of theirs is not meant for this one. */
+/** Drops the `ORDINAL_*` variables, which are meant for the user's own cluster. */
 function ownEnvironment(): NodeJS.ProcessEnv {
   const entries = Object.entries(process.env).filter(([name]) => !name.startsWith('ORDINAL_'));
   return Object.fromEntries(entries);
 }
 
-/** Whether this process lives on for it. Its pipes may end later than it does. */
+/**
+ * Sets whether the shell keeps this process alive. Its pipes are included, since they may outlive
+ * it.
+ */
 function attend(guard: ChildProcess, how: 'ref' | 'unref'): void {
   guard[how]();
   for (const stream of guard.stdio) (stream as Socket | null)?.[how]();
@@ -125,7 +128,7 @@ async function firstLine(output: Readable): Promise<string | undefined> {
   return undefined;
 }
 
-/** Log lines go to the logger. The result gives the last complaint of a command. */
+/** Forwards log lines to the logger. Returns a getter for the command's last error line. */
 function passOn(output: Readable, logger: Logger): () => string {
   let last = '';
   createInterface({ input: output }).on('line', (line) => {
@@ -142,7 +145,10 @@ type LogLine = LogFields & {
   readonly message: string;
 };
 
-/** As commands say it: `ordinal: what is wrong (what to do) [ORD_CODE]`, `error: option …`. */
+/**
+ * Parses a command's error line: `ordinal: what is wrong (what to do) [ORD_CODE]`, `error: option
+ * …`.
+ */
 function complaint(said: string, otherwise: string): OrdinalError {
   const [, message, code] = /^[a-z]+: (.*?)(?: \[(ORD_[A-Z_]+)\])?$/.exec(said) ?? [];
   return new OrdinalError((code as ErrorCode | undefined) ?? 'ORD_LAUNCH', message ?? otherwise);

@@ -11,9 +11,9 @@ export const CLUSTER_NAME = /^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$/;
 
 export interface UpOptions extends PortOptions {
   readonly dataDir: string;
-  /** Of the context. */
+  /** The name of the kubeconfig context. */
   readonly name: string;
-  /** `dataDir` is where it is if nobody says anything. */
+  /** Whether `dataDir` is the default location. */
   readonly isDefaultPlace: boolean;
   readonly port: number;
   readonly kubeconfig: string | undefined;
@@ -37,10 +37,10 @@ export interface UpOptions extends PortOptions {
   readonly registryAccess: Access;
   readonly socksPort: number;
   readonly podNetwork: string;
-  /** For registries.yaml, of `--config`; empty: it names none. */
+  /** The content of registries.yaml from `--config`. Empty if the file configures no registries. */
   readonly registries?: string;
   readonly detach: boolean;
-  /** Undefined: as the last time. */
+  /** Undefined keeps the setting of the last start. */
   readonly atLogin?: boolean;
   readonly takeOver: boolean;
   readonly output: 'text' | 'json';

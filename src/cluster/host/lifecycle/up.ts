@@ -68,9 +68,11 @@ export async function up(asked: UpOptions, logger: Logger): Promise<number> {
   return await start({ options, directory, held: found.held, logger });
 }
 
-/** The options with those of the last time, checked; and the data directory, which exists. */
+/**
+ * Merges the options with those of the last start, validates them, and creates the data directory.
+ */
 export async function prepareUp<T extends UpOptions>(asked: T) {
-  // What is private has its own modes; files of pods are as in any container.
+  // Private files get explicit modes. Pod files get the usual umask of containers.
   process.umask(0o022);
   const directory = dataDirectory(asked.dataDir);
   const options = withAbsolutePaths(likeLastTime(asked, directory));
@@ -121,9 +123,9 @@ async function reportRunning(
 interface ReportOptions {
   readonly options: UpOptions;
   readonly directory: DataDirectory;
-  /** That the server emulates. */
+  /** The Kubernetes version that the server emulates. */
   readonly version: string;
-  /** It ran before this command. */
+  /** Whether the server was already running. */
   readonly isOld: boolean;
 }
 
@@ -133,7 +135,7 @@ export async function report(
   { options, directory, version, isOld }: ReportOptions,
 ): Promise<void> {
   const where = contextOptions(options, directory);
-  // With sudo it is the user's kubectl that has to know.
+  // Under sudo, the context belongs in the calling user's kubeconfig.
   const seen = await showToCaller(directory, { name: options.name, isPlain: where.isPlain });
   const isTheirs = where.isPlain && isOfCaller(homeFolder());
   const own = isTheirs ? undefined : await placeContext(where);
@@ -268,8 +270,8 @@ function serveOptions({
 }
 
 /**
- * A server is followed by one at the same addresses, if nothing else is asked. The usual port may
- * be that of another cluster.
+ * Reuses the previous server's ports unless others are specified. Another cluster may be using the
+ * default port.
  */
 export async function choosePorts({ port, dnsPort, given }: UpOptions, directory: DataDirectory) {
   const { port: lastPort, dnsPort: lastDnsPort } = readLastStart(directory);

@@ -1,10 +1,10 @@
 // Ubuntu 23.10 and later refuse user namespaces to programs without a profile that allows them, and
-// 25.04 has one for `unshare` that allows no mounts. We ask for as little as does it: copies of two
-// programs that only this user may run, and a profile for these.
+// 25.04 has one for `unshare` that allows no mounts. We ask for the minimum: copies of two programs
+// that only this user may run, and a profile for these.
 import { userInfo } from 'node:os';
 import { ALLOWED_TOOLS } from '../../node/runtime/command-runner.ts';
 
-/** For a shell of root. */
+/** Returns a shell script for root to run. */
 export function appArmorScript(): string {
   const { gid } = userInfo();
   return `# Lets Ordinal sandbox the pods of group ${gid}. To undo it:

@@ -1,4 +1,4 @@
-// How pods run on this machine, and what `up` says where they can't be sandboxed.
+// Chooses the container runtime, and explains when pods cannot be sandboxed.
 import { realpathSync } from 'node:fs';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';

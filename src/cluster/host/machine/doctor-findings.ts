@@ -1,11 +1,11 @@
-// What is wrong with a machine, and what to type against it. A finding is a function of the facts;
-// a new one is a function more in the lists at the end.
+// Detects problems of the host, each with its remedy. A check is a function of the collected facts;
+// add a new one to the lists at the end.
 import type { MachineFacts } from './machine-facts.ts';
 import { ordinalCommand, word } from '../../../core/shell/printed-commands.ts';
 
 export interface Finding {
   readonly problem: string;
-  /** Commands, or sentences where there is none. */
+  /** Commands to run, or instructions if no command applies. */
   readonly remedies: readonly string[];
 }
 
@@ -42,14 +42,14 @@ const refusedNamespaces: Look = ({ sandbox, isRoot, isContainer, settings }) => 
   };
 };
 
-/** Less than `--privileged`, which does it too and is all that Podman needs. */
+/** Grants less than `--privileged`, which also works and is all that Podman needs. */
 const DOCKER_OPTIONS = [
   ...['SYS_ADMIN', 'NET_ADMIN', 'SYS_PTRACE'].map((name) => `--cap-add ${name}`),
   ...['seccomp', 'apparmor', 'systempaths'].map((name) => `--security-opt ${name}=unconfined`),
 ].join(' ');
 
 const refusedInContainer: Look = ({ sandbox, isContainer, isFiltered }) => {
-  // Without the programs nothing was tried: then only the filter tells.
+  // With tools missing, the probe did not run, so only the seccomp filter indicates a refusal.
   const isTried = sandbox.missingTools.length === 0 || isFiltered;
   if (sandbox.refusal === undefined || !isContainer || !isTried) return undefined;
   return {
@@ -108,7 +108,7 @@ const missingControlGroups: Look = ({ sandbox: { cgroups }, isRoot, hasUnifiedCg
   return { problem, remedies: [`systemd-run --user --scope -p Delegate=yes ${up}`] };
 };
 
-/** As many as every image needs. */
+/** Enough subordinate IDs for any image. */
 const ID_COUNT = 65_536;
 
 const singleUserId: Look = ({ sandbox, userName, ...ids }) => {
@@ -135,7 +135,10 @@ const missingNft: Look = ({ sandbox, hasNft, ...facts }) => {
   };
 };
 
-/** Of Linux itself: enough for a desktop, not for the pods of a cluster beside it. */
+/**
+ * Linux's default limit of inotify instances: enough for a desktop, but not for a cluster's pods as
+ * well.
+ */
 const USUAL_INSTANCES = 128;
 
 const fewWatches: Look = ({ watches: { instancesMax, areUsedUp }, isContainer }) => {
@@ -165,7 +168,7 @@ export function findings(facts: MachineFacts): Finding[] {
   return [refusal, missingPrograms(facts), ...others].filter(isFinding);
 }
 
-/** What most keeps pods from being sandboxed. */
+/** The main reason why pods cannot be sandboxed. */
 export function mainFinding(facts: MachineFacts): Finding | undefined {
   return facts.sandbox.refusal === undefined ? undefined : findings(facts)[0];
 }

@@ -1,5 +1,5 @@
-// Probing the sandbox takes a tenth of a start, and what a machine can do seldom changes while it
-// runs: a good answer is remembered until the next boot, or until something is installed.
+// Caches a successful sandbox probe until the next boot or software installation. Probing takes a
+// tenth of the startup time, and its result rarely changes.
 import { statSync } from 'node:fs';
 import { ALLOWED_TOOLS } from '../../node/runtime/command-runner.ts';
 import { ownIdentity, readText } from '../../node/runtime/process-identity.ts';
@@ -11,17 +11,17 @@ import { sandboxSettings } from './sandbox-settings.ts';
 import { VERSION } from '../../../core/base/version.ts';
 
 interface KnownAbilities {
-  /** All that the answer may depend on. */
+  /** The cache key: everything that the probe's result may depend on. */
   readonly circumstances: string;
   readonly abilities: SandboxAbilities;
 }
 
-/** Number of the probe: what is known changes also between releases. */
+/** The version of the probe, which can also change between releases. */
 const PROBE = 7;
 
 /** What the sandbox can do: remembered, or probed now. The data directory must exist. */
 export async function sandboxAbilities(directory: DataDirectory): Promise<SandboxAbilities> {
-  // Where containers are kept decides whether overlays work there.
+  // Overlay support depends on the file system of the data directory.
   const name = cacheName(directory.root);
   const circumstances = presentCircumstances();
   const known = readKnown(name);
@@ -40,7 +40,7 @@ function readKnown(name: string): KnownAbilities | undefined {
   try {
     return JSON.parse(readCache(name)?.toString() ?? '') as KnownAbilities;
   } catch {
-    return undefined; // none yet
+    return undefined; // not cached yet
   }
 }
 
@@ -56,7 +56,9 @@ function presentCircumstances(): string {
   });
 }
 
-/** Capabilities, and whether system calls are filtered; not how often something happened. */
+/**
+ * The process's capabilities and seccomp mode, without the changing counters of its status file.
+ */
 function rightsOfProcess(): readonly string[] {
   const lines = readText('/proc/self/status').split('\n');
   return [
@@ -66,7 +68,7 @@ function rightsOfProcess(): readonly string[] {
   ];
 }
 
-/** What was found out has turned out wrong: the next start looks again. */
+/** Discards a cached result that proved wrong, so that the next start probes again. */
 export function forgetAbilities({ root }: DataDirectory): void {
   removeCache(cacheName(root));
 }

@@ -1,4 +1,5 @@
-// What `ordinal doctor` looks at besides the probe of the sandbox: settings that explain a refusal.
+// The facts that `ordinal doctor` collects besides the probe of the sandbox: settings that explain
+// a refusal.
 import { existsSync, watch } from 'node:fs';
 import { userInfo } from 'node:os';
 import { systemErrorCode } from '../../../core/base/errors.ts';
@@ -13,35 +14,34 @@ export interface MachineFacts {
   readonly sandbox: SandboxAbilities;
   readonly isRoot: boolean;
   readonly userName: string;
-  /** Docker, Podman, Kubernetes: settings are made where the container is started. */
+  /** Whether this runs in a container, whose settings are specified where it is started. */
   readonly isContainer: boolean;
   /** Some system calls are refused to this process, as in unprivileged containers. */
   readonly isFiltered: boolean;
-  /** Kernel settings by their names for sysctl; without those that this kernel has not. */
+  /** Kernel settings by sysctl name, omitting those that this kernel lacks. */
   readonly settings: Readonly<Record<string, string>>;
-  /** What the kernel lets a user watch, all programs and pods together. */
+  /** The inotify limits, which all of a user's programs and pods share. */
   readonly watches: {
     /** fs.inotify.max_user_instances */
     readonly instancesMax: number;
-    /** Not one more program can watch files now. */
+    /** Whether no further inotify instance can be created. */
     readonly areUsedUp: boolean;
   };
-  /** By which programs are installed. */
   readonly packageManager: (typeof PACKAGE_MANAGERS)[number] | undefined;
   readonly hasUnifiedCgroups: boolean;
-  /** By which the kernel carries connections to Services. */
+  /** Whether `nft` is installed, which routes Service traffic in the kernel. */
   readonly hasNft: boolean;
   /** The missing tools among those that give a non-root user subordinate IDs. */
   readonly missingIdTools: readonly string[];
-  /** The user has a range of further ids. */
+  /** Whether the user has a range of subordinate IDs. */
   readonly hasIdRange: boolean;
   /** The first id that could start a new range. */
   readonly freeId: number;
 }
 
-/** Files of further ids: `user:first id:count` a line. */
+/** The subordinate ID files, with one `user:first id:count` per line. */
 const ID_FILES = ['/etc/subuid', '/etc/subgid'];
-/** Where distributions begin to hand them out. */
+/** The first subordinate ID that distributions allocate. */
 const FIRST_ID = 100_000;
 
 export function readMachineFacts(sandbox: SandboxAbilities): MachineFacts {

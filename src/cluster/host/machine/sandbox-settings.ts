@@ -7,7 +7,7 @@ const SETTINGS = [
   'user.max_user_namespaces',
 ];
 
-/** By their names for sysctl; without those that this kernel has not. */
+/** Returns the settings by sysctl name, omitting those that this kernel lacks. */
 export function sandboxSettings(): Readonly<Record<string, string>> {
   const settings = SETTINGS.map((name) => [name, readSetting(name)] as const);
   return Object.fromEntries(settings.filter(([, value]) => value !== ''));

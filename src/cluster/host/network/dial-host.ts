@@ -1,6 +1,6 @@
 // The server's side of host-dialer.ts: opens connections to webhooks that are not in the cluster,
-// and has the network process started, which lives in the host's network too. The channel carries
-// them as descriptors, so no byte goes through another process.
+// and has the network process started, which lives in the host's network too. The channel passes
+// sockets as descriptors, so no byte goes through another process.
 import { Server, Socket } from 'node:net';
 import { isHostName } from '../../net/dns/machine-names.ts';
 import type { ImageChannel, ImageReply } from '../../node/image/image-messages.ts';
@@ -11,7 +11,7 @@ export interface DialRequest {
   readonly id: number;
   readonly host: string;
   readonly port: number;
-  /** Listens there in the place of connecting. */
+  /** Listens on the address instead of connecting to it. */
   readonly listens?: boolean;
 }
 
@@ -25,7 +25,7 @@ export interface ImagesMessage<Content> {
   readonly images?: Content;
 }
 
-/** What a system error says; it crosses as JSON. */
+/** A system error, serialized as JSON. */
 export interface DialFailure {
   readonly message: string;
   readonly code: string | undefined;
@@ -80,7 +80,7 @@ export function createOutsideDialer({
     void startDialer().then(() => send({ id, ...request }));
     return await handle;
   };
-  // The machine does not know itself by the name that pods have for it.
+  // The host cannot resolve the name that pods use for it.
   const dial = (name: string, port: number) =>
     ask({ host: isHostName(name) ? 'localhost' : name, port }) as Promise<Socket>;
   return {
@@ -102,7 +102,7 @@ function startDialer(): Promise<void> {
   return started;
 }
 
-/** The way to the program that pulls images: the dialer starts it and passes on what is said. */
+/** The channel to the image puller. The dialer starts that process and relays its messages. */
 export function createImageChannel(): ImageChannel {
   return {
     send: (request) => void startDialer().then(() => send({ images: request })),
@@ -116,7 +116,7 @@ export function createImageChannel(): ImageChannel {
   };
 }
 
-/** Starts the network process; it says by itself when it is there. */
+/** Starts the network process, which announces its own readiness. */
 export function startNetworkProcess(): void {
   send({ start: 'network' } satisfies StartRequest);
 }

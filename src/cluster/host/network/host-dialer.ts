@@ -18,7 +18,7 @@ import { MORE_AUTHORITIES } from './more-authorities.ts';
 import { NETWORK_PROCESS_FLAG } from './network-files.ts';
 import { programPath } from '../program-path.ts';
 
-/** No webhook is waited for longer. */
+/** The longest timeout that a webhook can have. */
 const CONNECT_TIMEOUT_MS = 30_000;
 
 type Request = DialRequest | StartRequest | Required<ImagesMessage<ImageRequest>>;
@@ -29,7 +29,7 @@ process.on('message', (request: Request) => {
   else if (request.listens) listen(request);
   else dial(request);
 });
-// Also when it still has a child: that one ends with us.
+// Exits even while a child runs, because the child exits with this process.
 process.on('disconnect', () => process.exit());
 answer({});
 
@@ -55,7 +55,7 @@ function passOn(request: ImageRequest): void {
   imageProgram.send(request, () => {});
 }
 
-/** It ends with this process, and by itself when it has nothing to do. */
+/** The image puller exits with this process, or when it is idle. */
 function startImageProgram(): ChildProcess {
   const child = fork(programPath('image-program'), {
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
@@ -85,13 +85,13 @@ function dial({ id, host, port }: DialRequest): void {
     socket.off('error', failed);
     socket.setTimeout(0);
     socket.pause();
-    socket.on('error', () => {}); // the server sees it
+    socket.on('error', () => {}); // the server receives the error
     answer({ id }, socket);
   });
 }
 
 function listen({ id, host, port }: DialRequest): void {
-  // Who comes in the moment before the server has the port must ask again.
+  // A client that connects before the server takes over the socket must retry.
   const server = createServer((socket) => socket.destroy());
   server.on('error', (error) => answer({ id, failure: failureOf(error) }));
   server.listen({ host, port }, () => process.send?.({ id }, server, {}, () => server.close()));

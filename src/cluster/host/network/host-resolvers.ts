@@ -1,12 +1,12 @@
-// Whom the machine asks for names, as it is now: that changes with the network it is in.
+// The host's current DNS resolvers, which change when it joins another network.
 import type { Resolver } from '../../net/dns/forwarder.ts';
 import { machineFile, RESOLV_CONF } from './machine-files.ts';
 
 const DNS_PORT = 53;
 
 /**
- * The resolvers that are reached by IPv4. `known`: what the launcher has seen, for a server to
- * which the file is hidden, as it is behind a link into /run.
+ * Returns the IPv4 resolvers. `known` is the launcher's list, for a server that cannot read
+ * resolv.conf because it links into /run.
  */
 export function hostResolvers(known: readonly Resolver[] = []): () => readonly Resolver[] {
   const present = machineFile(RESOLV_CONF, resolversIn);

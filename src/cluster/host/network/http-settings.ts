@@ -1,4 +1,5 @@
-// What Ingresses and Gateways need of this machine: ports of its loopback, and the cluster's names.
+// The host resources that Ingresses and Gateways need: loopback ports and lookups in the cluster's
+// DNS.
 import { systemClock } from '../../../core/base/clock.ts';
 import type { HttpSettings } from '../../embedded/http-routing.ts';
 import { machineSockets } from '../../net/services/listener-sockets.ts';
@@ -11,7 +12,7 @@ export type HttpPorts = Omit<MachinePorts, 'registryPort'>;
 export interface MachineHttp {
   readonly settings: HttpSettings;
   ports(): HttpPorts;
-  /** Call it when the server is ready. `onChange`: the ports are others. */
+  /** Call this when the server is ready. `onChange` is called when the open ports change. */
   follow(dnsPort: number, onChange: () => void): void;
 }
 

@@ -2,12 +2,12 @@
 // another network.
 import { readFileSync, statSync } from 'node:fs';
 
-/** Whom the machine asks for names, and with which search domains. */
+/** The host's nameservers and search domains. */
 export const RESOLV_CONF = '/etc/resolv.conf';
-/** Longer ago than this it is looked at again. */
+/** The minimum interval between checks for a changed file. */
 const LOOK_MS = 1000;
 
-/** Gives what `parse` makes of the file as it is now; of '' where there is none. */
+/** Returns a getter for the file's current parsed content. A missing file is parsed as ''. */
 export function machineFile<T>(path: string, parse: (text: string) => T): () => T {
   let known: { version: string; value: T } | undefined;
   let lookedMs = -Infinity;

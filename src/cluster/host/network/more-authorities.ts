@@ -1,6 +1,5 @@
-// Authorities that the user trusts besides those of Node.js, which reads their file at each start:
-// that can take three times as long as all else it does then. So the server starts without, and
-// reads them when it needs them.
+// Loads the user's extra CA certificates lazily. Node.js reads them at each start, which can take
+// three times as long as the rest of its startup, so the server starts without them.
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { MoreAuthorities } from '../../apiserver/identity/trust.ts';
@@ -14,7 +13,7 @@ export function moreAuthoritiesPath(env: NodeJS.ProcessEnv): string | undefined 
   return path === '' ? undefined : resolve(path);
 }
 
-/** What can't be read is left out, as Node.js does. */
+/** An unreadable file is ignored, as Node.js does. */
 export function moreAuthorities(path: string | undefined): MoreAuthorities | undefined {
   if (path === undefined) return undefined;
   return () => {

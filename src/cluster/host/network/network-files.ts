@@ -1,15 +1,15 @@
-// Where the network process of a cluster is found: it outlives the server, and the next one needs
-// it, or has to end it.
+// The files that identify a cluster's network process. It outlives the server, and the next server
+// has to reuse or stop it.
 import { openSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isAlive, readIdentity, sendSignal } from '../../node/runtime/process-identity.ts';
 
-/** For Node.js: keeps what short connections leave behind small, at no cost that was measured. */
+/** Keeps the garbage of short connections small, at no measurable cost. */
 export const NETWORK_PROCESS_FLAG = '--max-semi-space-size=1';
 
 const SOCKET = 'network.sock';
 const IDENTITY = 'network-process.';
-/** Of one that only keeps the connections that it has. */
+/** The file prefix for a retired process, which only serves its existing connections. */
 const RETIRED = 'network-retired.';
 /** The kernel cuts longer paths of sockets off. */
 const PATH_BYTES_MAX = 100;
@@ -39,12 +39,12 @@ export function forgetNetworkProcess(runtimeDir: string): void {
   }
 }
 
-/** Ends one that should serve and is out of reach: it would keep its successor from serving. */
+/** Kills an unreachable network process, which would keep its successor from serving. */
 export function endLostProcess(runtimeDir: string): void {
   endRecorded(runtimeDir, [IDENTITY]);
 }
 
-/** Ends all of them, and removes what they left. Safe to repeat. */
+/** Kills the current and retired network processes, and removes their files. Idempotent. */
 export function endNetworkProcesses(runtimeDir: string): void {
   endRecorded(runtimeDir, [IDENTITY, RETIRED]);
   for (const name of [SOCKET, 'network.log']) rmSync(join(runtimeDir, name), { force: true });

@@ -1,6 +1,6 @@
-// The server's side of the network process: finds the one that runs, or has one started when the
-// first pod comes, tells it the names of the cluster, and starts another when it ends. While there
-// is none, the server answers the pods' questions itself.
+// The server's client of the network process. It connects to a running process or starts one for
+// the first pod, sends it the DNS records, and restarts it when it exits. Meanwhile the server
+// answers the pods' DNS queries itself.
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
@@ -41,9 +41,9 @@ export interface NetworkProcessClientOptions {
   readonly socksPort: number;
   /** `cluster.local` */
   readonly domain: string;
-  /** In the cluster namespace, where this process must be too. */
+  /** Runs commands in the cluster namespace, which this process must also be in. */
   readonly runner: CommandRunner;
-  /** Has a process started in the machine's network. */
+  /** Requests the start of a network process in the host network. */
   readonly order: () => void;
   /** Called with the machine's DNS settings whenever they have been read again. */
   readonly onMachineDns: (dns: MachineDns) => void;
@@ -52,23 +52,25 @@ export interface NetworkProcessClientOptions {
 }
 
 export interface NetworkProcessClient extends ZoneFollower, TrafficFollower {
-  /** There is a pod, or will be: it needs DNS and egress. */
+  /** Signals that a pod exists or is coming, and needs DNS and egress. */
   want(): void;
-  /** Whether the kernel carries what pods ask Services for. */
+  /** Sets whether the kernel routes the pods' Service traffic. */
   setCarrier(isKernel: boolean): void;
-  /** The networks in which pods of linked clusters are known. */
+  /** Sets the CIDRs at which pods of linked clusters are reached. */
   setLinked(networks: readonly string[]): void;
   /** No pod is left: ends the process. */
   end(): Promise<void>;
 }
 
-/** Starting it would slow down the first pods, whose first packets can wait as long. */
+/**
+ * Delays the start, which would slow down the first pods. Their first packets can wait this long.
+ */
 const ORDER_MS = 300;
-/** Between two tries to reach a process that is starting. */
+/** The interval between attempts to connect to a starting process. */
 const CONNECT_MS = 10;
-/** So long a start may take on a busy machine, before another is ordered. */
+/** How long a start may take on a busy machine before another process is requested. */
 const START_MS_MAX = 30_000;
-/** One that ends sooner than this may do so again: the next one waits a little. */
+/** A process that exits sooner may be crash-looping, so its restart is delayed. */
 const STEADY_MS = 10_000;
 const AGAIN_MS = 1000;
 
@@ -89,7 +91,7 @@ class Link implements NetworkProcessClient {
   #linked: readonly string[] | undefined;
   #isWanted = false;
   #isEnding = false;
-  /** Made once; a process finds it there. */
+  /** The egress namespace, which is created once and reused by each network process. */
   #namespace: Promise<void> | undefined;
   #process: Socket | undefined;
   #orderedMs: number | undefined;
@@ -151,7 +153,7 @@ class Link implements NetworkProcessClient {
 
   #begin(): void {
     if (!this.#content || !this.#traffic || this.#process) return;
-    // One may run although no pod is left, and its names are old.
+    // A network process with stale DNS records may be running although no pod is left.
     if (existsSync(this.#path)) this.#connect();
     else if (this.#isWanted) {
       this.#timer = this.#options.clock.schedule(ORDER_MS, () => this.#connect());
@@ -162,7 +164,7 @@ class Link implements NetworkProcessClient {
     if (this.#process) writeLine(this.#process, message);
   }
 
-  /** To the process, which may still have to be started. */
+  /** Connects to the network process, starting it if necessary. */
   #connect(): void {
     if (this.#isEnding || this.#process) return;
     const socket = connect({ path: this.#path });
@@ -194,7 +196,7 @@ class Link implements NetworkProcessClient {
   async #greet(socket: Socket, build: string): Promise<void> {
     const { policy, domain, runner, isCurrent, socksPort } = this.#options;
     if (!isCurrent(build)) {
-      // Connections that are open stay with it.
+      // The retired process keeps its open connections.
       await leadOut(runner, { packets: true, names: false });
       return writeLine(socket, { kind: 'retire' });
     }
@@ -206,7 +208,7 @@ class Link implements NetworkProcessClient {
     if (this.#linked) this.setLinked(this.#linked);
   }
 
-  /** While the process starts, as both take their time. */
+  /** Creates the egress namespace while the process starts, because both are slow. */
   #makeNamespace(): Promise<void> {
     const { runner, plan, logger } = this.#options;
     this.#namespace ??= createEgressNamespace(runner, plan)
@@ -230,7 +232,7 @@ class Link implements NetworkProcessClient {
     onMachineDns(dns);
   }
 
-  /** It served, and has ended. */
+  /** Handles the exit of a process that was serving. */
   #lost(): void {
     if (this.#isEnding) return;
     const { clock, logger } = this.#options;
@@ -241,7 +243,7 @@ class Link implements NetworkProcessClient {
     });
   }
 
-  /** There is none, or none yet, or it could not serve. */
+  /** Handles a process that does not exist, is still starting, or failed to serve. */
   #missing(): void {
     const { clock, order } = this.#options;
     if (this.#isEnding) return;
@@ -257,7 +259,7 @@ class Link implements NetworkProcessClient {
     this.#timer = clock.schedule(CONNECT_MS, () => this.#connect());
   }
 
-  /** The server answers questions until there is another. */
+  /** Routes DNS queries to the server until a new network process runs. */
   async #fallBack(): Promise<void> {
     await leadOut(this.#options.runner, { packets: false, names: false });
   }

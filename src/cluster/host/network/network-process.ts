@@ -1,5 +1,5 @@
 // The program that carries the egress of a cluster and answers its DNS. It lives in the machine's
-// network, outlives the server that started it, and serves the next one.
+// network, outlives the server that started it, and serves the next server.
 import { rmSync, watchFile } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
 import { errorMessage } from '../../../core/base/errors.ts';
@@ -16,11 +16,11 @@ import {
 import { machineDns, openNetworkService, type NetworkService } from './network-service.ts';
 import { programMark } from '../program-path.ts';
 
-/** Whether the cluster is still there is looked at so often. */
+/** The interval between checks that the cluster still exists. */
 const LOOK_MS = 10_000;
-/** New pods search the domains of the network that the machine is in. */
+/** Polls resolv.conf, so that new pods get the host's current search domains. */
 const RESOLV_CONF_LOOK_MS = 2000;
-/** A server that ordered us comes at once. */
+/** How long to wait for the server that started this process, which normally connects at once. */
 const FIRST_ORDER_MS = 30_000;
 
 const BUILD = programMark('network-process');
@@ -28,7 +28,7 @@ const [runtimeDir = ''] = process.argv.slice(2);
 const path = controlPath(runtimeDir);
 let service: Promise<NetworkService> | undefined;
 let isRetired = false;
-/** Who ordered last. */
+/** The server connection that last sent a configuration. */
 let orderer: Socket | undefined;
 
 recordNetworkProcess(runtimeDir);
@@ -42,7 +42,7 @@ control.listen(path);
 setTimeout(() => {
   if (!service) end();
 }, FIRST_ORDER_MS).unref();
-// Another cluster may be in the directory by now: an older copy that was put back.
+// The holder is read once, because the directory may later be replaced by an older copy.
 const holder = clusterNamespaceHolder(runtimeDir);
 setInterval(() => {
   if (!isAlive(holder)) end();
@@ -84,7 +84,7 @@ async function retire(server: Socket): Promise<void> {
   const ended = (await service)?.retire();
   control.close();
   rmSync(path, { force: true });
-  server.end(); // now another may start
+  server.end(); // a successor may start now
   await ended;
   end();
 }

@@ -1,5 +1,5 @@
-// How `ordinal run` tells the server that somebody needs the network of pods before there is one:
-// by a file in a folder that the server watches, which costs nothing while nobody comes.
+// Lets `ordinal run` request the pod network before any pod exists. It writes a file into a folder
+// that the server watches, which costs nothing while idle.
 import { existsSync, mkdirSync, rmSync, watch, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage } from '../../../core/base/errors.ts';
@@ -7,7 +7,7 @@ import type { Logger } from '../../../core/base/logger.ts';
 
 const FOLDER = 'wanted';
 
-/** Calls `want` for every wish. */
+/** Calls `want` for every request. */
 export function watchNetworkRequests(runtimeDir: string, logger: Logger, want: () => void): void {
   const folder = join(runtimeDir, FOLDER);
   try {
@@ -15,7 +15,7 @@ export function watchNetworkRequests(runtimeDir: string, logger: Logger, want: (
     const watcher = watch(folder, { persistent: false }, want);
     watcher.on('error', () => {});
   } catch (error) {
-    // The machine has no watches left: the network comes with the first pod.
+    // No inotify watches are left, so the network starts with the first pod.
     logger.info('`ordinal run` may start before the network is ready', {
       error: errorMessage(error),
     });

@@ -1,4 +1,4 @@
-// What the network process does: it joins egress, the cluster's DNS and the machine's.
+// The core of the network process, which combines egress, the cluster's DNS and the host's DNS.
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { connect, type Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
@@ -38,27 +38,27 @@ import { leadOut, EGRESS_NAMESPACE, WIRE } from '../../node/runtime/sandbox/egre
 import { machineFile, RESOLV_CONF } from './machine-files.ts';
 
 export interface NetworkService extends Pick<Services, 'redirect' | 'setCarrier'> {
-  /** Serves by new orders; resolves when pods are served so. */
+  /** Applies a new configuration, and resolves once it is in effect. */
   serve(orders: Orders): Promise<MachineDns>;
-  /** Replaces the names that belong to `owner`. */
+  /** Replaces the DNS records that belong to `owner`. */
   rename(owner: string, records: readonly DnsRecord[]): void;
-  /** The networks in which pods of linked clusters are known. */
+  /** Sets the CIDRs at which pods of linked clusters are reached. */
   setLinked(networks: readonly string[]): void;
-  /** Leaves the sockets to another; resolves when the last connection has ended. */
+  /** Leaves the sockets to a successor; resolves when the last connection has ended. */
   retire(): Promise<void>;
 }
 
-/** As the owner of a port of the machine. */
+/** The owner name under which the SOCKS port is reported. */
 const SOCKS = 'SOCKS';
-/** The cluster's, for a program in it. */
+/** The cluster's network namespace, as a program inside it refers to it. */
 const OWN_NAMESPACE = '/proc/self/ns/net';
 const DNS_PORT = 53;
 const HTTPS_PORT = 443;
 const HOSTS = '/etc/hosts';
-/** As the resolver library has it for a machine that names none. */
+/** The resolver library's default when no nameserver is configured. */
 const LOCAL_RESOLVER = '127.0.0.1';
 
-/** How the machine looks up names now. */
+/** The host's current search domains and resolver options. */
 export function machineDns(): MachineDns {
   const { searches, options } = hostDns(RESOLV_CONF);
   return { searches, options };
@@ -96,7 +96,7 @@ export async function openNetworkService(
     wireSocket,
     ownAddresses: machineAddresses,
     listen: (port) => sockets.listen(port),
-    // At once, so that nothing is read the ordinary way.
+    // Wraps the socket immediately, before Node.js reads from it as an ordinary stream.
     lead: async ({ address, port }) =>
       acceptForRelay(await dialers.dial(OWN_NAMESPACE, port, address)),
     links,
@@ -105,7 +105,7 @@ export async function openNetworkService(
     report,
     takes: (pod) => takesQuestions(pod, resolving),
   });
-  // The second because nearly every pod that leaves asks for it, and the first time takes long.
+  // HTTPS is opened in advance, because most egress uses it and the first listen is slow.
   await Promise.all([egress.listen(DNS_PORT), egress.listen(HTTPS_PORT)]);
   const socks = createSocksDialer({
     zone: () => zone,
@@ -168,7 +168,7 @@ function zoneOf({ domain, names }: Orders): Zone {
   return zone;
 }
 
-/** Connections to the address of the cluster's DNS end here. */
+/** Serves a TCP connection if it is addressed to the cluster's DNS. */
 function takesQuestions(pod: Socket, resolving: ResolveOptions): boolean {
   if (pod.localAddress !== DNS_SERVICE_ADDRESS || pod.localPort !== DNS_PORT) return false;
   answerConnection(pod, resolving);
@@ -198,7 +198,7 @@ function machineResolver(domain: string): Forwarder {
   return withHostsFile(forwarder, hosts);
 }
 
-/** Bound with the first question; that a machine has no IPv6 matters only to who asks by it. */
+/** The socket binds on the first query, so a host without IPv6 fails only for IPv6 resolvers. */
 function datagrams(type: 'udp4' | 'udp6'): UdpSocket {
   return createSocket(type).on('error', () => {});
 }

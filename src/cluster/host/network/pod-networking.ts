@@ -25,13 +25,13 @@ import type { Outside, ServeOptions } from '../lifecycle/serve-options.ts';
 
 export interface PodNetworking extends Pick<EmbeddedOptions, 'traffic' | 'policies'> {
   readonly dns: Pick<EmbeddedOptions['dns'], 'hostAddress' | 'follower' | 'machine'>;
-  /** For the carrier of links. */
+  /** The pod network as the tunnels of cluster links use it. */
   readonly pods: CarriedPods;
-  /** No pod is left. */
+  /** Called when no pod is left. */
   end(): Promise<void>;
 }
 
-/** In the cluster namespace, with which it ends, as the rules do. */
+/** This file is in the cluster namespace and disappears with it, as the policy rules do. */
 const POLICY_MARKER = '/run/ordinal/policies';
 
 export function createPodNetworking(
@@ -93,7 +93,8 @@ export function createPodNetworking(
         replace: (owner, records) => link.replace(owner, records),
         want,
       },
-      // The machine's resolvers may be out of reach for a pod, and may change: it asks us.
+      // Pods use the cluster's DNS, because the host's resolvers may be unreachable for them or may
+      // change.
       machine: () => ({ ...machine.settings(), nameservers: [DNS_SERVICE_ADDRESS] }),
     },
     pods: { network: plan.podNetwork, setLinked: (networks) => link.setLinked(networks) },
@@ -108,13 +109,16 @@ function machineDnsOf({ machineDns }: ServeOptions) {
     onTold: (dns: typeof told) => void (told = dns),
     settings() {
       const { nameservers, searches, options } = present();
-      // The file may be hidden to us, as it is behind a link into /run.
+      // resolv.conf is not visible here if it links into /run.
       return nameservers.length > 0 ? { searches, options } : told;
     },
   };
 }
 
-/** Policies count on the kernel for Services too: pods see the network process as their node. */
+/**
+ * NetworkPolicies require kernel routing of Services, because traffic through the network process
+ * appears to come from the node.
+ */
 function createKernelParts(
   tools: Omit<KernelTrafficOptions, 'onCarrier'> & { readonly podNetwork: string },
   link: { setCarrier(isKernel: boolean): void },

@@ -1,11 +1,11 @@
-// `--port 0` takes any free port; after a restart the one of before, if it is still to be had, so
-// that kubeconfigs and resolvers that are in use stay right.
+// Chooses ports. `--port 0` takes any free port but prefers the previous one, so that existing
+// kubeconfigs and resolver settings stay valid.
 import { createSocket } from 'node:dgram';
 import { createServer, type AddressInfo } from 'node:net';
 
 /**
- * The first of `wanted` that is free, or its last, which has to do. In the place of 0 it is `last`,
- * if that is free.
+ * Returns the first free port of `wanted`, or else its last port. For 0, `last` is preferred if it
+ * is free.
  */
 export async function preferredPort(
   wanted: readonly number[],
@@ -18,7 +18,7 @@ export async function preferredPort(
   return ports.at(-1) ?? 0;
 }
 
-/** For those who must name a number: in the place of 0 one that is free on the loopback now. */
+/** Replaces 0 with a currently free loopback port, for callers that need a fixed number. */
 export function certainPort(port: number): Promise<number> {
   if (port !== 0) return Promise.resolve(port);
   const server = createServer();

@@ -26,9 +26,9 @@ export interface RunOptions {
 const EGRESS_TRIES = 60;
 
 /**
- * $1 has files to be seen in place of the machine's, which say how names are looked up; $2 and $3
- * are who calls, if the cluster has user ids of its own. $4 is how often to look for the egress,
- * which may still be in the making. Then the program.
+ * $1 holds resolver files that hide the host's. $2 and $3 are the caller's user and group, if the
+ * cluster has a user namespace. $4 is how often to poll for the egress route, which may not exist
+ * yet. The program follows.
  */
 const SCRIPT = `set -e
 dir=$1 user=$2 group=$3 tries=$4
@@ -67,7 +67,9 @@ export async function run({ dataDir, namespace, argv }: RunOptions): Promise<nev
   return await endAs(spawn(command, args, { stdio: 'inherit' }), files);
 }
 
-/** Pods that are plain processes are in the machine's network already: only names are missing. */
+/**
+ * Pods that are plain processes are in the machine's network already: only DNS names are missing.
+ */
 async function runBesideProcesses({
   runtime,
   namespace,
@@ -125,7 +127,7 @@ function writeFiles(namespace: string): string {
   const search = [...clusterDomains(namespace), ...hostDns().searches].join(' ');
   const files = {
     'resolv.conf': `search ${search}\nnameserver ${DNS_SERVICE_ADDRESS}\noptions ndots:5\n`,
-    // What the machine's file has is known to the cluster's DNS.
+    // The cluster's DNS already serves the entries of the host's /etc/hosts.
     hosts: `127.0.0.1 localhost\n::1 localhost\n127.0.1.1 ${hostname()}\n`,
     'nsswitch.conf': `${otherNameSources()}\nhosts: files dns\n`,
   };
@@ -134,7 +136,7 @@ function writeFiles(namespace: string): string {
   return dir;
 }
 
-/** Of users, groups and the like. */
+/** The host's nsswitch.conf without its `hosts` line: the sources of users, groups and so on. */
 function otherNameSources(): string {
   try {
     return readFileSync('/etc/nsswitch.conf', 'utf8').replace(/^\s*hosts:.*$/gm, '');

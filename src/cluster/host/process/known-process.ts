@@ -1,5 +1,6 @@
-// Servers and commands that have a data directory, on any system: who they are, whether they live,
-// what they use. Linux says it in /proc; elsewhere each says it itself (witness.ts).
+// Identifies the processes that own a data directory, and checks whether they run and which
+// directories they use. Linux has /proc for this; elsewhere each process answers queries
+// (witness.ts).
 import { hostname } from 'node:os';
 import { systemErrorCode } from '../../../core/base/errors.ts';
 import {
@@ -22,7 +23,7 @@ import {
 export const IS_LINUX = process.platform === 'linux';
 
 export interface KnownProcess extends ProcessIdentity {
-  /** Where there is no /proc; `bootId` then names the machine, and `startTicks` is 0. */
+  /** Set on systems without /proc; `bootId` then names the machine, and `startTicks` is 0. */
   readonly witness?: WitnessAddress;
 }
 
@@ -31,7 +32,7 @@ export function thisProcess(): KnownProcess {
   return { bootId: machineName(), pid: process.pid, startTicks: 0, witness: ownWitness() };
 }
 
-/** What `bootId` is for the processes of here. */
+/** The `bootId` of processes on this machine. */
 export function machineName(): string {
   return IS_LINUX ? ownIdentity().bootId : `${process.platform} ${hostname()}`;
 }
@@ -47,7 +48,10 @@ export function declareUse(directory: string): void {
   if (id !== undefined) testifyUse(id);
 }
 
-/** False for a copy of the directory that it uses; undefined when that can't be determined. */
+/**
+ * Whether the process uses this very directory rather than a copy. Undefined if that cannot be
+ * determined.
+ */
 export function usesDirectory(known: KnownProcess, directory: string): boolean | undefined {
   if (!known.witness) return hasOpenFiles(known.pid, directory);
   const said = ask(known.pid, known.witness);
@@ -60,7 +64,7 @@ export function signalProcess(known: KnownProcess, signal: StopSignal | 'SIGKILL
   else sendSignal(known.pid, signal);
 }
 
-/** For the lock of a store; on Linux it reads /proc itself. */
+/** Process identities for the store's lock. On Linux, the lock reads /proc itself. */
 export const lockIdentities: Identities | undefined = IS_LINUX
   ? undefined
   : {

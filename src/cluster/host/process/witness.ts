@@ -1,30 +1,34 @@
-// Where there is no /proc, a process answers for itself: on a port of the loopback, to whoever has
-// its token. A thread of its own does it, so that a busy process answers too, and asks others, so
-// that callers can wait for the answer as they would for a file.
+// A liveness check for systems without /proc: a process answers on a loopback port to clients that
+// have its token. A worker thread answers, so a busy process still responds. The thread also sends
+// queries, so callers can wait for them synchronously.
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { crypto, workerThreads } from '../../../core/base/late-builtins.ts';
 
-/** Where a process answers. The token is a secret of those who may read its data directory. */
+/**
+ * The liveness endpoint of a process. Only users who can read its data directory know the token.
+ */
 export interface WitnessAddress {
   readonly port: number;
   readonly token: string;
 }
 
 export type Testimony =
-  /** With the directories that it uses, by their file ids. */
+  /** The process is alive. `places` has the file IDs of the directories that it uses. */
   | { readonly state: 'there'; readonly places: readonly string[] }
-  /** Somebody has its port and says nothing: it is suspended, for all we know. */
+  /** The port is open but does not respond, so the process is presumably suspended. */
   | { readonly state: 'silent' }
   | { readonly state: 'gone' };
 
-/** What a process can be asked for; Windows has no signals but the one that kills. */
+/** The signals that can be sent through the endpoint, since Windows can only kill a process. */
 export type StopSignal = 'SIGTERM' | 'SIGUSR2';
 
 const ANSWER_MS = 10_000;
-/** For a thread that does not start, and a client that asks nothing. */
+/** The timeout for the thread's startup and for idle clients. */
 const THREAD_MS = 60_000;
 
-/** A question is `TOKEN SIGNAL\n`, with or without a signal; the answer is the places, as JSON. */
+/**
+ * A request is `TOKEN SIGNAL\n`, where the signal is optional. The response is `places` as JSON.
+ */
 const THREAD = `
 const { connect, createServer } = require('node:net');
 const { parentPort, workerData: { token, orders, done } } = require('node:worker_threads');
@@ -75,7 +79,7 @@ type Order =
 let thread: { readonly token: string; call(order: Order): unknown } | undefined;
 let address: WitnessAddress | undefined;
 
-/** This process answers there from now on. Throws OrdinalError `ORD_LISTEN`. */
+/** Starts this process's liveness endpoint if necessary. Throws OrdinalError `ORD_LISTEN`. */
 export function ownWitness(): WitnessAddress {
   if (address) return address;
   thread ??= startThread();
@@ -84,12 +88,12 @@ export function ownWitness(): WitnessAddress {
   return (address = { port, token: thread.token });
 }
 
-/** From now on, this place is reported to every process that asks. */
+/** Adds a directory's file ID to this process's responses. */
 export function testifyUse(place: string): void {
   (thread ??= startThread()).call({ use: place });
 }
 
-/** With a signal, the process that is there takes it as one of the system. */
+/** Queries a process, which handles `signal` as if the operating system had delivered it. */
 export function askWitness({ port, token }: WitnessAddress, signal?: StopSignal): Testimony {
   if (!Number.isInteger(port) || port < 1 || port > 65_535) return { state: 'gone' };
   return (thread ??= startThread()).call({ ask: { port, token, signal } }) as Testimony;

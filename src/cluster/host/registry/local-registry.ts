@@ -1,5 +1,5 @@
-// The registry of a cluster: answers at the socket that the launcher has opened, and says where
-// it is in the ConfigMap that Tilt and Skaffold read (KEP-1755).
+// The registry of a cluster: serves the socket that the launcher has opened, and publishes its
+// address in the ConfigMap that Tilt and Skaffold read (KEP-1755).
 import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -13,7 +13,7 @@ export interface LocalRegistry {
   stop(): void;
 }
 
-/** Its code is loaded with the first request. */
+/** The registry's code is loaded with the first request. */
 export async function startRegistry(fd: number, directory: DataDirectory): Promise<LocalRegistry> {
   let api: Promise<RequestListener> | undefined;
   const load = async () => {
@@ -21,12 +21,12 @@ export async function startRegistry(fd: number, directory: DataDirectory): Promi
     const { PushedImages } = await import('./pushed-images.ts');
     return createRegistryApi(new PushedImages(directory));
   };
-  // A layer takes as long as it takes.
+  // No timeout, because uploading a layer can take arbitrarily long.
   const server = createServer({ requestTimeout: 0 }, (request, response) => {
     void (api ??= load()).then((answer) => answer(request, response));
   });
   await once(server.listen({ fd }), 'listening');
-  server.on('error', () => {}); // no descriptor was left: the client asks again
+  server.on('error', () => {}); // out of file descriptors; the client retries
   return {
     port: (server.address() as AddressInfo).port,
     stop: () => server.close().closeAllConnections(),
@@ -35,10 +35,10 @@ export async function startRegistry(fd: number, directory: DataDirectory): Promi
 
 const NAME = { namespace: 'kube-public', name: 'local-registry-hosting' };
 const KEY = 'localRegistryHosting.v1';
-/** Has what we have written: another text is the user's, and stays. */
+/** Records the text that Ordinal wrote. Any other text is the user's and is kept. */
 const ANNOUNCED = 'ordinal.dev/announced';
 
-/** Undefined: there is none. */
+/** `port` is undefined if the registry is disabled. */
 export async function announceRegistry(client: Client, port: number | undefined): Promise<void> {
   const api = client.resource(configMaps);
   const known = await api.get(NAME).catch(ignoring(isNotFound));

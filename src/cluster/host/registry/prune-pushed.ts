@@ -1,18 +1,18 @@
-// Frees the disk of pushed images that nobody can ask for by a tag, or that no pod uses.
+// Deletes pushed images that are untagged or that no pod uses.
 import { partsOf, type PushedImages } from './pushed-images.ts';
 
 export interface PruneOptions {
   /** Images that pods use, by `name:tag` or `name@digest` without the registry. */
   readonly used: ReadonlySet<string>;
-  /** Also those that have a tag. */
+  /** Also deletes unused images that have a tag. */
   readonly all: boolean;
   readonly nowMs: number;
 }
 
-/** What is younger may be of a push that is under way. */
+/** Newer files may belong to a push in progress. */
 const PUSH_MS = 3_600_000;
 
-/** Resolves with the bytes. */
+/** Resolves with the number of bytes freed. */
 export async function prunePushed(
   images: PushedImages,
   { used, all, nowMs }: PruneOptions,

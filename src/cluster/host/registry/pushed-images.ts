@@ -1,6 +1,6 @@
-// What has been pushed to the registry, as files. All clusters of a user share them, so each
-// change is one rename. There are `blobs/DIGEST`, `uploads/ID`, and in `repositories/NAME`
-// `manifests/DIGEST` and `tags/TAG`.
+// Stores the registry's images as files. All clusters of a user share them, so each change is one
+// rename. There are `blobs/DIGEST`, `uploads/ID`, and in `repositories/NAME` `manifests/DIGEST` and
+// `tags/TAG`.
 import { createHash, randomUUID } from 'node:crypto';
 import { createReadStream, createWriteStream } from 'node:fs';
 import {
@@ -28,7 +28,7 @@ export interface Manifest {
   readonly content: Buffer;
 }
 
-/** Undefined for what is not there. */
+/** Resolves with undefined if the file does not exist. */
 function unlessMissing<T>(work: Promise<T>): Promise<T | undefined> {
   return work.catch((error: unknown) => {
     if (systemErrorCode(error) === 'ENOENT') return undefined;
@@ -44,7 +44,7 @@ export const digestOf = (content: Buffer, algorithm = 'sha256'): string =>
 export const isDigest = (text: string): boolean =>
   /^sha(256:[0-9a-f]{64}|512:[0-9a-f]{128})$/.test(text);
 
-/** The digests that a manifest or an index needs here. Throws for what is neither. */
+/** The digests that a manifest or index requires in this registry. Throws for other content. */
 export function partsOf(content: Buffer): string[] {
   type Part = { readonly digest: string; readonly urls?: unknown };
   const all = JSON.parse(content.toString()) as {
@@ -60,8 +60,8 @@ export function partsOf(content: Buffer): string[] {
 
 /** Names, tags, digests and ids must have been checked: they are parts of paths. */
 /**
- * The largest layer that hosted registries take, and what the cluster's store needs to keep
- * working.
+ * The largest layer that hosted registries accept, and the free space reserved for the cluster's
+ * store.
  */
 const LIMITS = { blobBytes: 10 * 2 ** 30, reserveBytes: 2 ** 30 };
 
@@ -82,7 +82,10 @@ export class PushedImages {
     return join(this.#root, 'blobs', digest);
   }
 
-  /** Who asks may be about to push an image that has it: it counts as new from now on. */
+  /**
+   * Also touches the blob to protect it from pruning, since the client may be pushing an image that
+   * uses it.
+   */
   async blobSize(digest: string): Promise<number | undefined> {
     const now = new Date();
     await utimes(this.blobPath(digest), now, now).catch(() => {});
@@ -130,7 +133,7 @@ export class PushedImages {
     }
   }
 
-  /** False: it has another digest, and is thrown away. */
+  /** Returns false and discards the upload if its digest does not match. */
   async finishUpload(id: string, digest: string): Promise<boolean> {
     const [algorithm = '', hex] = digest.split(':');
     const hash = createHash(algorithm);
@@ -159,7 +162,7 @@ export class PushedImages {
     return digest && mediaType && content ? { digest, mediaType, content } : undefined;
   }
 
-  /** A tag, or a manifest with its tags. */
+  /** Removes a tag, or a manifest with its tags. */
   async remove(name: string, reference: string): Promise<void> {
     for (const tag of await this.tags(name)) {
       if ((await this.manifest(name, tag))?.digest === reference) await this.remove(name, tag);
@@ -180,7 +183,10 @@ export class PushedImages {
     return folders.map((folder) => folder.replaceAll('+', '/')).toSorted();
   }
 
-  /** Removes blobs that are not `kept` and uploads, if nobody has touched them since; the bytes. */
+  /**
+   * Removes uploads and blobs that are not in `kept`, unless touched since `sinceMs`. Returns the
+   * bytes freed.
+   */
   async sweep(kept: ReadonlySet<string>, sinceMs: number): Promise<number> {
     let freed = 0;
     for (const folder of ['blobs', 'uploads']) {

@@ -1,4 +1,4 @@
-// The distribution API of OCI, as far as clients push and pull by it.
+// The part of the OCI distribution API that clients need to push and pull.
 import { createReadStream } from 'node:fs';
 import type { IncomingMessage, OutgoingHttpHeaders, RequestListener } from 'node:http';
 import { pipeline } from 'node:stream/promises';
@@ -28,7 +28,7 @@ const WORD = '[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*';
 const NAME = new RegExp(`^(?=.{1,255}$)${WORD}(?:/${WORD})*$`);
 const TAG = /^\w[\w.-]{0,127}$/;
 const PATH = /^\/v2\/(.+)\/(blobs\/uploads|blobs|manifests|tags)\/([^/]*)$/;
-/** What the specification asks registries to take. */
+/** The manifest size that the specification asks registries to accept. */
 const MANIFEST_BYTES_MAX = 4 * 1024 * 1024;
 const DIGEST = 'docker-content-digest';
 
@@ -83,7 +83,9 @@ async function answer(images: PushedImages, request: IncomingMessage): Promise<R
   return await handler({ images, request, query, name, reference: last.replace(/%3a/i, ':') });
 }
 
-/** Any page can have its own name lead here, and what is pushed will run. */
+/**
+ * Detects browser requests. With DNS rebinding, any web page could push an image that then runs.
+ */
 function isOfWebPage({ headers: { origin, host = '' } }: IncomingMessage): boolean {
   const name = host.replace(/:\d+$/, '').toLowerCase();
   const isOurs = /^([\d.]+|\[::1\]|(.+\.)?localhost)$/.test(name) || isHostName(name);
@@ -124,7 +126,7 @@ const beginUpload: Handler = async (call) => {
   return await (query.has('digest') ? finishUpload(begun) : progress(202, begun));
 };
 
-/** For an upload that is there, with a chunk that fits to its end. */
+/** Requires that the upload exists and that the chunk starts at its current end. */
 const ofUpload =
   (handler: Handler): Handler =>
   async (call) => {
@@ -144,7 +146,7 @@ const finishUpload: Handler = async ({ images, request, query, name, reference: 
   return failure(400, 'DIGEST_INVALID', `the uploaded data does not match the digest ${digest}`);
 };
 
-/** For a manifest that is there. */
+/** Requires that the manifest exists. */
 const ofManifest =
   (handler: (call: Call, found: Reply) => Promise<Reply>): Handler =>
   async (call) => {
@@ -185,7 +187,7 @@ const putManifest: Handler = async ({ images, request, name, reference }) => {
   return created(name, 'manifests', digest);
 };
 
-/** Undefined: there was more. */
+/** Returns undefined if the body exceeds `bytesMax`. */
 async function readUpTo(request: IncomingMessage, bytesMax: number): Promise<Buffer | undefined> {
   const chunks: Buffer[] = [];
   let size = 0;

@@ -11,7 +11,7 @@ import { provideDirectory, whenEmpty } from '../../node/volume/volume-directory.
 import { removeCopy, type CopyVolumes } from '../../node/volume/volume-copies.ts';
 import { diskFile } from '../../node/volume/volume-disks.ts';
 
-/** Undefined where nobody can make its writers stand still. */
+/** Snapshots are unavailable where a volume's writers cannot be frozen. */
 export interface SnapshotBackendOptions {
   /** Where the volumes of the local class are. */
   readonly directory: string;
@@ -38,7 +38,7 @@ export function createSnapshotBackend({
       }));
       const made = await Promise.all(copies.map(({ to }) => madeAtMs(to)));
       const [first] = made;
-      // A server that was killed has taken them, and could not say so.
+      // A killed server took these snapshots but could not report them.
       if (first !== undefined && !made.includes(undefined))
         return { takenAtMs: first, frozenMs: 0 };
       for (const { volume } of sources) await provideVolume(volume);

@@ -20,7 +20,10 @@ import { provideVolume, snapshotPath } from './snapshot-backend.ts';
 
 /** Host paths are removed below here only, as Kubernetes does. */
 const HOST_PATH_ROOT = '/tmp';
-/** Tables for more would take long to make; ext4 on ext4 ends at 16 TiB. */
+/**
+ * The metadata of a larger file system would be slow to create. An image file on ext4 is limited to
+ * 16 TiB.
+ */
 const DISK_BYTES_MAX = 4 * 2 ** 40;
 
 export interface VolumeBackendOptions {
@@ -28,9 +31,9 @@ export interface VolumeBackendOptions {
   readonly directory: string;
   /** Undefined: sizes are not enforced. */
   readonly disks?: VolumeDisks | undefined;
-  /** Undefined: no volume is made from another. */
+  /** Undefined if volumes cannot be created from a data source. */
   readonly copy?: CopyVolumes | undefined;
-  /** What to tell without disks; undefined: nothing. */
+  /** An optional notice to report when sizes are not enforced. */
   readonly sizeNote?: string | undefined;
 }
 
@@ -54,7 +57,7 @@ export function createVolumeBackend(options: VolumeBackendOptions): VolumeBacken
       try {
         return await growDisk(volume, bytesOf(storage), disks);
       } catch (error) {
-        // The machine's own file system has a limit for files.
+        // The host's file system limits the size of a file.
         if (!(error instanceof Error && 'code' in error && error.code === 'EFBIG')) throw error;
         throw new GrowthRefusedError(
           `the file system of this machine does not support files of ${storage}`,
@@ -83,7 +86,9 @@ async function growDisk(
   return true;
 }
 
-/** Nobody holds a directory to its size, but more than the machine has is a slip of the pen. */
+/**
+ * A directory's size is not enforced, but a request beyond the host's capacity is probably a typo.
+ */
 async function directoryBytesMax(directory: string): Promise<number> {
   const { blocks, bsize } = await statfs(directory);
   return Math.max(DISK_BYTES_MAX, blocks * bsize);
@@ -109,7 +114,7 @@ async function createRaw(
 const NO_BLOCK_VOLUMES =
   'raw block volumes need root and loop devices, which this server does not have (see `ordinal doctor`)';
 
-/** The new volume is made of what its origin is made of. */
+/** The new volume has the same form as its source: a disk image or a directory. */
 async function createFrom(
   origin: VolumeOrigin,
   made: { volume: PersistentVolume; bytes: number; options: VolumeBackendOptions },
@@ -121,7 +126,7 @@ async function createFrom(
   const from =
     'volume' in origin ? localPath(origin.volume) : snapshotPath(directory, origin.snapshotHandle);
   const to = localPath(volume);
-  // Who only reads needs no copy of a snapshot, which nobody changes.
+  // A read-only volume needs no copy of a snapshot, which is immutable.
   const isOnlyRead = volume.spec?.accessModes?.every((mode) => mode === 'ReadOnlyMany') === true;
   if ('snapshotHandle' in origin && isOnlyRead && !isBlock(volume) && disks) {
     const fsType = (await exists(diskFile(from))) && (await disks.share(from, to, bytes));
@@ -142,7 +147,7 @@ const TOO_LARGE = 'The size of volumes larger than 4 TiB is not enforced.';
 const bytesOf = (storage = '0') => quantityToNumber(parseQuantity(storage));
 const localPath = ({ spec }: PersistentVolume) => spec?.local?.path ?? '';
 
-/** Where disks can't be mounted, none is. */
+/** Without `disks` no image is mounted, so deleting the file is enough. */
 async function removeDisk(path: string, disks: VolumeDisks | undefined): Promise<void> {
   if (disks) await disks.remove(path);
   else await rm(diskFile(path), { force: true });

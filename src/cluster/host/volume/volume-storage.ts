@@ -1,4 +1,4 @@
-// What volumes are on this machine, and who copies them: for its nodes and its controllers.
+// Chooses how volumes are stored and copied on this host, for the nodes and the controllers.
 import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
@@ -38,12 +38,12 @@ export function volumeStorage(
   } satisfies Partial<EmbeddedOptions>;
 }
 
-/** The user who is root in the cluster's namespace only is not. */
+/** Whether this is the host's root, rather than root of a user namespace only. */
 function isRoot(runtime: ServeOptions['runtime']): boolean {
   return runtime.name === 'sandbox' ? !runtime.abilities.rootless : process.geteuid?.() === 0;
 }
 
-/** Never rejects: pods that need the volume say what is wrong. */
+/** Never rejects: the pods that need the volume report the problem. */
 function unpacker(logger: Logger): (path: string) => Promise<boolean> {
   return async (path) => {
     try {

@@ -1,4 +1,4 @@
-// Turns a question into an answer: pure, no sockets. RFC 1035, RFC 2308 (negative answers), RFC
+// Builds the response to a DNS query: pure, no sockets. RFC 1035, RFC 2308 (negative answers), RFC
 // 6891 (EDNS).
 import { decode, type Answer, type DecodedPacket, type Packet } from 'dns-packet';
 import { extendsHostName } from './machine-names.ts';
@@ -17,14 +17,14 @@ export type ResponseCode = keyof typeof RCODE;
 /** Largest UDP answer without EDNS, and the largest we send with it (avoids fragments). */
 const UDP_BYTES_DEFAULT = 512;
 const UDP_BYTES_MAX = 1232;
-/** The length of a message has two bytes there. */
+/** Over TCP, the message length is a two-byte field. */
 const TCP_BYTES_MAX = 65_535;
 
 export interface Query {
   readonly packet: DecodedPacket;
   readonly name: string;
   readonly type: string;
-  /** Largest answer that the asker takes over UDP. */
+  /** The largest response that the client accepts over UDP. */
   readonly udpBytesMax: number;
 }
 
@@ -33,7 +33,7 @@ export function answerBytesMax({ udpBytesMax }: Query, transport?: 'udp' | 'tcp'
   return transport === 'tcp' ? TCP_BYTES_MAX : udpBytesMax;
 }
 
-/** Undefined for what is no query that deserves an answer (not DNS, a response). */
+/** Returns undefined if the message is not a DNS query. */
 export function readQuery(message: Buffer): Query | undefined {
   let packet: DecodedPacket;
   try {
@@ -66,7 +66,7 @@ export function answerFrom(zone: Zone, query: Query): Packet | undefined {
     const code = found.result === 'no-name' ? 'NXDOMAIN' : 'NOERROR';
     return response(query, code, { authorities: [startOfAuthority(zone.authorityOf(query.name))] });
   }
-  // The asker's spelling is kept: some compare it (draft-vixie-dnsext-dns0x20).
+  // Preserves the query's letter case, which some clients compare (draft-vixie-dnsext-dns0x20).
   const asked = query.packet.questions?.[0]?.name ?? query.name;
   if (query.type === 'SRV') return response(query, 'NOERROR', serviceAnswers(asked, found.records));
   const answers = found.records.flatMap((record) => toAnswer({ ...record, name: asked }) ?? []);
@@ -74,8 +74,8 @@ export function answerFrom(zone: Zone, query: Query): Packet | undefined {
 }
 
 /**
- * A name of ours with a search domain of the machine behind it, which pods try before the name
- * itself. A company's wildcard would answer it.
+ * Whether this is a cluster name with a host search domain appended, which pods try before the name
+ * itself. If forwarded, a corporate wildcard record would answer it.
  */
 function isExtended(zone: Zone, name: string): boolean {
   const zones = [zone.name, CLUSTERSET_ZONE];
@@ -92,7 +92,7 @@ export function emptyResponse(query: Query): Packet {
   return response(query, 'NOERROR', {});
 }
 
-/** With the addresses of the targets, so that the asker need not ask again. */
+/** Includes the targets' addresses, which saves the client another query. */
 function serviceAnswers(name: string, records: readonly DnsRecord[]): Partial<Packet> {
   const served = records.flatMap((record) =>
     'serves' in record && record.serves ? [{ ...record, ...record.serves }] : [],

@@ -1,4 +1,4 @@
-// One question by TCP, for answers that are too long for a datagram (RFC 7766).
+// Sends one DNS query over TCP, for answers that are too long for a datagram (RFC 7766).
 import type { Duplex } from 'node:stream';
 import type { Clock } from '../../../core/base/clock.ts';
 import { readMessages, withLength } from './tcp-messages.ts';

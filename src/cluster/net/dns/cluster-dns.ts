@@ -8,10 +8,10 @@ import { createDnsServer, type DnsServer, type DnsServerOptions } from './server
 import { feedZone } from './zone-feeder.ts';
 import { Zone } from './zone.ts';
 
-/** All records of a zone by their owner, for who starts to follow it. */
+/** All records of a zone by owner, as the initial state for a follower. */
 export type ZoneContent = readonly (readonly [owner: string, records: readonly DnsRecord[]])[];
 
-/** Another server with the same names. */
+/** Another DNS server that mirrors the zone. */
 export interface ZoneFollower {
   /** From now on every change goes to `replace()`. Called when all names are known. */
   follow(content: () => ZoneContent): void;
@@ -23,14 +23,16 @@ export interface ClusterDnsOptions extends Omit<DnsServerOptions, 'zone'> {
   readonly informers: InformerFactory;
   /** `cluster.local`. */
   readonly domain: string;
-  /** What pods know as the machine. */
+  /** The address at which pods reach the host. */
   readonly hostAddress: string;
   /** The API has ServiceImports. */
   readonly hasImports?: boolean;
   readonly follower?: ZoneFollower | undefined;
 }
 
-/** Owner of the records that are always there; those of Services have a slash. */
+/**
+ * The owner key of the static records. It cannot collide with a Service's key, which has a slash.
+ */
 const HOST = 'host';
 
 /** Follows the informers from now on. Resolve `filled` once they have synced. */

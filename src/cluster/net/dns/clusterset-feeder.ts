@@ -32,7 +32,7 @@ export function feedClusterSet(zone: Zone, informers: InformerFactory): () => vo
     if (!service) return [];
     const imported = slices.lister.byIndex(BY_IMPORT, key);
     const records = importRecords(service, imported);
-    // Without an export of its own, another cluster has no say in the names of a Service.
+    // Other clusters affect a Service's local names only if this cluster exports the Service too.
     const isShared =
       exports.lister.get(place) && locals.lister.get(place)?.spec?.clusterIP === 'None';
     if (!isShared) return records;

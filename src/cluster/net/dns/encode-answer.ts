@@ -1,20 +1,20 @@
-// An answer as bytes, as small as it gets: names that were there before are pointers to them (RFC
-// 1035 4.1.4). Some resolvers ask by UDP only, and see nothing but what fits into 512 bytes.
+// Encodes a DNS response with name compression (RFC 1035 4.1.4). Size matters, because some
+// resolvers use only UDP and see only 512 bytes.
 import { encode, type Answer, type Packet } from 'dns-packet';
 
 const HEADER_BYTES = 12;
 const TRUNCATED_BYTE = 2;
 const TRUNCATED = 2;
 const POINTER = 0xc000;
-/** Pointers reach no further. */
+/** The largest offset that a compression pointer can hold. */
 const POINTER_MAX = 0x3fff;
 
-/** The offsets of names in the message, by their bytes: also every part that ends a name. */
+/** The offset of each name and name suffix in the message, keyed by its bytes. */
 type Places = Map<string, number>;
 
 /**
- * At most `bytesMax`: what does not fit is cut, and that is marked unless it was only additional,
- * so that the asker may come back over TCP.
+ * Truncates to `bytesMax`. Sets the TC flag so that the client can retry over TCP, unless only
+ * additional records were dropped.
  */
 export function encodeAnswer(packet: Packet, bytesMax: number): Buffer {
   const { answers = [], authorities = [], additionals = [] } = packet;
@@ -42,7 +42,7 @@ export function encodeAnswer(packet: Packet, bytesMax: number): Buffer {
 const recordBytes = (record: Answer) =>
   encode({ type: 'response', answers: [record] }).subarray(HEADER_BYTES);
 
-/** `bytes` begin with a name, and are to stand at `at`. */
+/** `bytes` begins with a name and will be written at offset `at`. */
 function compress(bytes: Buffer, places: Places, at: number): Buffer {
   const end = endOfName(bytes);
   for (let start = 0; start < end - 1; start += (bytes[start] ?? 0) + 1) {

@@ -1,5 +1,5 @@
-// Asks the machine's resolvers about names that are not ours, as its own programs do (resolver(5)):
-// one after the other, by TCP who was asked by TCP. Nothing is kept: they have caches themselves.
+// Forwards queries for external names to the host's resolvers, trying each in turn (resolver(5)).
+// TCP queries are forwarded over TCP. Nothing is cached, because the resolvers have caches.
 import type { Socket as UdpSocket } from 'node:dgram';
 import type { Duplex } from 'node:stream';
 import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
@@ -8,9 +8,9 @@ import { askByTcp } from './ask-by-tcp.ts';
 
 /** The next resolver is asked after this; programs in pods wait 5 s themselves. */
 const TRY_MS = 1500;
-/** One that was silent is asked after the others for so long, so that it costs time only once. */
+/** How long an unresponsive resolver is tried last, so that it delays only one query. */
 const SILENT_MS = 30_000;
-/** Each resolver is asked so often before SERVFAIL. */
+/** The number of attempts per resolver before SERVFAIL. */
 const ROUNDS = 2;
 /** Queries waiting at once; more are refused at once instead of piling up. */
 const PENDING_MAX = 1000;
@@ -28,11 +28,11 @@ export interface Resolver {
 export interface ForwarderOptions {
   /** Not connected; opened in the machine's network namespace, closed by stop(). */
   readonly socket: UdpSocket;
-  /** The same for resolvers that have addresses of IPv6. */
+  /** The socket for IPv6 resolvers. */
   readonly socket6?: UdpSocket | undefined;
-  /** Those of the machine as it is now. */
+  /** The host's current resolvers. */
   resolvers(): readonly Resolver[];
-  /** Connects in the machine's network; absent: all is asked by UDP. */
+  /** Opens a TCP connection in the host network. Without it, all queries use UDP. */
   readonly connect?: ((resolver: Resolver) => Promise<Duplex>) | undefined;
   readonly clock: Clock;
   readonly random: Random;
@@ -41,7 +41,7 @@ export interface ForwarderOptions {
 export interface Forwarder {
   /** The raw answer with the query's own id, or undefined when nobody answered. */
   forward(query: Buffer, transport?: Transport): Promise<Buffer | undefined>;
-  /** When a resolver had an answer last. */
+  /** The time of the last answer from any resolver. */
   readonly answeredMs: number;
   stop(): void;
 }
@@ -53,7 +53,7 @@ interface Pending {
   readonly settle: (answer: Buffer | undefined) => void;
   tries: number;
   timer?: Timer;
-  /** What a resolver said that had no answer. */
+  /** The error response of a resolver that had no answer. */
   refusal?: Buffer;
 }
 
@@ -64,7 +64,7 @@ export function createForwarder(options: ForwarderOptions): Forwarder {
 class ResolverClient implements Forwarder {
   readonly #options: ForwarderOptions;
   readonly #pending = new Map<number, Pending>();
-  /** Until when resolvers are taken for dead. */
+  /** The time until which each unresponsive resolver counts as down. */
   readonly #silent = new Map<string, number>();
   answeredMs = -Infinity;
 
@@ -141,7 +141,7 @@ class ResolverClient implements Forwarder {
     this.#silent.delete(nameOf(from));
     if (isRefusal(message)) {
       entry.refusal ??= Buffer.from(message);
-      // Once each is enough: it has nothing else to say.
+      // A resolver that refused would refuse again, so each is asked only once.
       if (entry.tries >= entry.resolvers.length) this.#finish(id, entry.refusal);
       else this.#attempt(id);
       return;
@@ -164,7 +164,7 @@ function isRefusal(message: Buffer): boolean {
   return NO_ANSWER.includes((message[3] ?? 0) & RCODE_MASK);
 }
 
-/** An address of a link has its interface behind it, which answers may not name the same way. */
+/** Strips the interface suffix of a link-local address, which responses may spell differently. */
 function nameOf({ address, port }: Resolver): string {
   return `${address.replace(/%.*$/, '')} ${port}`;
 }

@@ -1,8 +1,8 @@
-// DNS has one port for TCP and UDP, but the system hands out a free one for either alone.
+// Finds a port that is free for both TCP and UDP. The system allocates ports for each separately.
 import type { Socket as UdpSocket } from 'node:dgram';
 import type { AddressInfo, Server } from 'node:net';
 
-/** Even where half of all ports of UDP are taken, so many hardly ever fail. */
+/** Enough attempts even if half of all UDP ports are in use. */
 const TRIES_MAX = 20;
 
 export interface Openers {

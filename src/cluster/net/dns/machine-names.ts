@@ -1,9 +1,9 @@
-// Names that lead to the machine itself, and those that only its own hosts(5) file knows: programs
-// in pods find by name what programs of the machine find.
+// DNS records for the host itself and for its hosts(5) file, so that pods resolve the same names as
+// programs on the host.
 import { isLoopback } from '../../../core/api/meta/ip-address.ts';
 import { addressRecord, type DnsRecord } from './plan/record.ts';
 
-/** Ours, and what other tools call the same, so that what was written for them works. */
+/** Ordinal's name for the host, and other tools' names for compatibility with their manifests. */
 const HOST_NAMES = [
   'host.ordinal.internal',
   'host.docker.internal',
@@ -11,24 +11,24 @@ const HOST_NAMES = [
   'host.minikube.internal',
 ];
 
-/** True for a name by which pods, and nobody else, know the machine. */
+/** Whether this is one of the host's names that only pods can resolve. */
 export function isHostName(name: string): boolean {
   return HOST_NAMES.includes(name.toLowerCase());
 }
 
-/** True for such a name with a search domain behind it. */
+/** Whether this is one of `HOST_NAMES` with a search domain appended. */
 export function extendsHostName(name: string): boolean {
   return HOST_NAMES.some((known) => name.startsWith(`${known}.`));
 }
 
-/** `hostAddress` is what pods know as the machine. */
+/** `hostAddress` is the address at which pods reach the host. */
 export function hostRecords(hostAddress: string): DnsRecord[] {
   return HOST_NAMES.map((name) => addressRecord(name, hostAddress));
 }
 
 /**
- * Records of a hosts file. What is at a loopback address there is on the machine, so that pods find
- * it at `hostAddress`. Names of `domain` are ours, and `localhost` is the pod itself.
+ * Converts a hosts file to records, mapping loopback addresses to `hostAddress`. Skips names in the
+ * cluster's `domain`, and `localhost`, which is the pod itself.
  */
 export function hostsRecords(
   text: string,
@@ -47,7 +47,7 @@ export function hostsRecords(
   return [...records.values()];
 }
 
-/** Beside `localhost` itself the usual names of groups, such as `ip6-allnodes`. */
+/** Matches cluster names, `localhost` and the usual multicast names, such as `ip6-allnodes`. */
 function isOwn(name: string, domain: string): boolean {
   return (
     name === domain ||

@@ -1,5 +1,5 @@
-// The names of the machine for pods: its hosts file first, then its resolvers, as the machine
-// itself looks them up (nsswitch.conf(5): files, dns).
+// Resolves external names for pods: the machine's hosts file first, then its resolvers, as the
+// machine itself looks them up (nsswitch.conf(5): files, dns).
 import { answerBytesMax, answerFrom, readQuery } from './answer.ts';
 import { encodeAnswer } from './encode-answer.ts';
 import type { Forwarder } from './forwarder.ts';

@@ -1,6 +1,5 @@
-// Answers one query: from the cluster's names, else by asking on. An alias of ours that leads
-// elsewhere (a Service of type ExternalName) is followed, as resolvers of pods don't do it
-// themselves.
+// Answers one query from the cluster's zone, or forwards it. Follows the CNAME of an ExternalName
+// Service, because the pods' stub resolvers do not.
 import { decode, encode, type Answer, type Packet } from 'dns-packet';
 import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import {
@@ -24,11 +23,11 @@ export interface ResolveOptions {
   readonly clock: Clock;
 }
 
-/** Aliases of aliases; more are a circle. */
+/** A longer CNAME chain is treated as a loop. */
 const ALIASES_MAX = 8;
 /**
- * Some resolvers leave questions for IPv6 unanswered, and answer others. Pods have no IPv6, but
- * programs wait for both answers.
+ * Some resolvers leave AAAA queries unanswered, and answer others. Pods have no IPv6, but programs
+ * wait for both answers.
  */
 const IPV6_PATIENCE_MS = 1000;
 const FLAG_RECURSION_DESIRED = 1 << 8;
@@ -39,7 +38,7 @@ export interface Question {
   readonly transport: Transport;
 }
 
-/** The bytes of the answer, whatever happens. */
+/** Always resolves with an encoded response, even after an error. */
 export async function answerTo(
   options: ResolveOptions,
   query: Query,
@@ -52,11 +51,11 @@ export async function answerTo(
     if (Buffer.isBuffer(answer)) return answer;
     return encodeAnswer(answer, answerBytesMax(query, question.transport));
   } catch {
-    return encode(errorResponse(query, 'SERVFAIL')); // what a resolver said makes no sense
+    return encode(errorResponse(query, 'SERVFAIL')); // an upstream response was malformed
   }
 }
 
-/** A packet of ours, or the bytes that a resolver of the machine gave. */
+/** Returns a locally built packet, or the raw response of a host resolver. */
 async function resolve(
   options: ResolveOptions,
   query: Query,
@@ -72,8 +71,8 @@ async function resolve(
 }
 
 /**
- * Gives up on an answer when the resolvers answer other questions. The one for IPv4 may have been
- * answered just before this one came, or only by the next resolver.
+ * Stops waiting for an AAAA response if the resolvers are answering other queries. The A query may
+ * have been answered just before this one arrived, or only by the next resolver.
  */
 async function unlessIgnored(
   { clock, forwarder }: ResolveOptions,

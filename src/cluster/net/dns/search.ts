@@ -1,4 +1,4 @@
-// Names as a pod of the namespace `default` would find them, for those who ask from outside.
+// Resolves names for clients outside the cluster, as a pod in the namespace `default` would.
 import type { DnsRecord } from './plan/record.ts';
 import type { Zone } from './zone.ts';
 
@@ -6,8 +6,8 @@ const NAMESPACE = 'default';
 const ALIASES_MAX = 8;
 
 /**
- * The addresses of a name of the cluster, long or short; else the name to be looked up elsewhere,
- * which is another one where a Service is an alias.
+ * Returns the addresses of a full or short cluster name. Otherwise returns the name to resolve
+ * externally, which for an ExternalName Service is its target.
  */
 export function findInZone(zone: Zone, asked: string): string | readonly string[] {
   let name = asked.toLowerCase().replace(/\.$/, '');

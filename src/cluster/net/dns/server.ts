@@ -27,7 +27,7 @@ export interface DnsServer extends Runnable {
   readonly ports: readonly number[];
 }
 
-/** In the place of a port: there is no other to try. */
+/** The port placeholder for inherited sockets, where no other port can be tried. */
 const INHERITED = -1;
 const TCP_IDLE_MS = 10_000;
 const TCP_CONNECTIONS_MAX = 256;
@@ -105,16 +105,16 @@ async function bindUdp(options: DnsServerOptions, listener: DnsListener): Promis
   );
 }
 
-/** Answers what comes to a socket that is bound, or will be. */
+/** Answers the queries that arrive on a UDP socket, which need not be bound yet. */
 export function answerDatagrams(socket: UdpSocket, options: ResolveOptions): void {
   socket.on('message', (message, remote) => {
     const query = readQuery(message);
     if (!query) return;
     void answerTo(options, query, { message, transport: 'udp' }).then((answer) => {
       try {
-        socket.send(answer, remote.port, remote.address, () => {}); // the asker may be gone
+        socket.send(answer, remote.port, remote.address, () => {}); // the client may be gone
       } catch {
-        // So may we: the socket was closed meanwhile.
+        // The socket was closed meanwhile.
       }
     });
   });
@@ -130,7 +130,7 @@ function createTcpServer(options: DnsServerOptions, connections: Set<Socket>): S
   return server;
 }
 
-/** Answers what is asked over a connection, until it is silent. */
+/** Answers queries on a TCP connection until it is idle. */
 export function answerConnection(connection: Socket, options: ResolveOptions): void {
   connection.setTimeout(TCP_IDLE_MS, () => connection.destroy());
   connection.on('error', () => connection.destroy());

@@ -1,4 +1,4 @@
-// The records of the cluster by name, kept up one owner at a time: a Service, or a slice of its
+// The records of the cluster by name, updated one owner at a time: a Service, or a slice of its
 // endpoints.
 import { parseIp } from '../../../core/api/meta/ip-address.ts';
 import { addressRecord, CLUSTERSET_ZONE, type DnsRecord } from './plan/record.ts';
@@ -31,7 +31,10 @@ export class Zone {
     ]);
   }
 
-  /** Replaces all records of an owner. What stays is not touched: it may be one of thousands. */
+  /**
+   * Replaces all records of an owner. Unchanged records are skipped, because there may be
+   * thousands.
+   */
   replace(owner: string, records: readonly DnsRecord[]): void {
     const [before, after] = [byText(this.#byOwner.get(owner) ?? []), byText(records)];
     const gone = [...before].filter(([text]) => !after.has(text));
@@ -55,7 +58,7 @@ export class Zone {
     return isIn(name, this.name) || isIn(name, CLUSTERSET_ZONE) || this.#byName.has(name);
   }
 
-  /** The zone that speaks for a name of ours. */
+  /** The zone that is authoritative for a cluster name. */
   authorityOf(name: string): string {
     return isIn(name, CLUSTERSET_ZONE) ? CLUSTERSET_ZONE : this.name;
   }
@@ -115,7 +118,7 @@ function distinct(records: readonly DnsRecord[]): DnsRecord[] {
   return [...new Map(records.map((record) => [keyOf(record), record])).values()];
 }
 
-/** Each record once. */
+/** Deduplicates records. */
 function byText(records: readonly DnsRecord[]): Map<string, DnsRecord> {
   return new Map(records.map((record) => [JSON.stringify(record), record]));
 }

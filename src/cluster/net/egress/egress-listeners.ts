@@ -1,5 +1,5 @@
-// The ports at which the kernel accepts connections of pods for the outside: one listener a port,
-// whatever the address. They are opened when the first such connection has been made.
+// The listeners that accept the pods' outbound connections: one per destination port, for all
+// addresses. Each is opened with the first connection to its port.
 import type { Server, Socket } from 'node:net';
 
 export interface ListenersOptions {
@@ -21,16 +21,16 @@ export function createListeners({ open, accept }: ListenersOptions): Listeners {
   const opened = new Map<number, Promise<Server>>();
   const start = async (port: number): Promise<Server> => {
     const server = await open(port);
-    // It came from another process, which can't tell us these.
+    // These options are lost when a server is passed between processes.
     Object.assign(server, { allowHalfOpen: true, pauseOnConnect: true });
     server.on('connection', accept);
-    server.on('error', () => {}); // no descriptor was left: the pod asks again
+    server.on('error', () => {}); // out of file descriptors; the pod retries
     return server;
   };
   return {
     async listen(port) {
       const known = opened.get(port) ?? start(port);
-      opened.delete(port); // to the end of the line
+      opened.delete(port); // marks it as most recently used
       opened.set(port, known);
       const [oldest] = opened.keys();
       if (oldest !== undefined && opened.size > LISTENERS_MAX) {

@@ -34,7 +34,7 @@ export interface EgressOptions extends Pick<
   readonly hostAddress: string;
   readonly clusterNetworks: readonly string[];
   readonly wire: WireAddresses;
-  /** Bound where the wire ends. */
+  /** The bound UDP socket at this end of the VXLAN tunnel. */
   readonly wireSocket: UdpSocket;
   /** Addresses of the machine's interfaces now. */
   readonly ownAddresses: () => string[];
@@ -42,30 +42,35 @@ export interface EgressOptions extends Pick<
   readonly listen: (port: number) => Promise<Server>;
   /** Connects in the cluster; throws Node's error. */
   readonly lead: (target: Destination) => Promise<Socket>;
-  /** The way to the pods of linked clusters. */
+  /** Connections to the pods of linked clusters. */
   readonly links: {
     readonly isLinked: (address: string) => boolean;
-    /** As whom programs of the machine ask. */
+    /** The source address for traffic from programs on the host. */
     readonly nodeAddress: string;
     readonly dialLinkListener: () => Promise<Socket>;
   };
-  /** Takes a connection to an address of ours; returns whether it was one. */
+  /**
+   * Handles a connection to an address that this process serves. Returns false for other addresses.
+   */
   readonly takes: (pod: Socket) => boolean;
 }
 
 export interface Egress {
   readonly services: Pick<Services, 'serve' | 'redirect' | 'connect' | 'setCarrier'>;
-  /** Accepts connections to `port` beforehand, which else begins with the first. */
+  /** Listens on `port` in advance, instead of on the first connection. */
   readonly listen: (port: number) => Promise<void>;
-  /** Holds for open connections too. */
+  /** Sets the access policy, which also applies to open connections. */
   allow(policy: AccessPolicy): void;
-  /** What is open now. */
+  /** The number of open flows. */
   readonly size: { readonly tcp: number; readonly udp: number };
-  /** Takes nothing new, and resolves when the last connection has ended. */
+  /** Stops accepting connections, and resolves when the last connection has ended. */
   retire(): Promise<void>;
 }
 
-/** Interfaces come and go seldom, and asking for them costs more than a connection. */
+/**
+ * How long interface addresses are cached. They rarely change, and listing them costs more than a
+ * connection.
+ */
 const ADDRESSES_MS = 1000;
 
 export function openEgress(options: EgressOptions): Egress {
@@ -132,7 +137,8 @@ async function connectOutside(
   policy: () => AccessPolicy,
 ): Promise<Socket> {
   const socket = await dialFirst(addresses, port);
-  // An address that was the machine's for less than a moment, or is by a route only.
+  // Catches host addresses that the cached list lacks: new ones, and those that are local only by a
+  // route.
   const isOwn = socket.remoteAddress === socket.localAddress;
   if (policy().host === 'all' || !isOwn) return socket;
   socket.destroy();

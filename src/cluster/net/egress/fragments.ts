@@ -1,27 +1,29 @@
-// Puts datagrams together that came in several packets (RFC 791, 3.2), as the kernel does for its
-// own. Pods send one that is larger than 1,472 bytes so.
+// Reassembles IP fragments (RFC 791, 3.2). Pods fragment datagrams larger than 1,472 bytes.
 
 const HEADER_BYTES = 20;
 const MORE = 0x2000;
 const OFFSET_MASK = 0x1fff;
 /**
- * Of all pods together; the oldest gives way, so what never becomes whole costs nothing for long.
+ * The limit of incomplete datagrams for all pods together. The oldest is evicted, so none lingers.
  */
 const UNFINISHED_MAX = 64;
 const DATAGRAM_BYTES_MAX = 65_535;
 
 interface Unfinished {
-  /** By where they start; a part that comes twice counts once. */
+  /** The fragments by offset, so that a duplicate counts once. */
   readonly parts: Map<number, Buffer>;
   header: Buffer | undefined;
-  /** Known with the last part. */
+  /** The total size, which is known once the final fragment has arrived. */
   bytes: number | undefined;
 }
 
 export class Fragments {
   readonly #unfinished = new Map<string, Unfinished>();
 
-  /** Whole packets pass; of the others the last part to arrive gives the whole. */
+  /**
+   * Returns an unfragmented packet as it is, and a reassembled one once all its fragments have
+   * arrived.
+   */
   add(packet: Buffer): Buffer | undefined {
     if (packet.length < HEADER_BYTES) return undefined;
     const flags = packet.readUInt16BE(6);
@@ -31,7 +33,7 @@ export class Fragments {
     const start = (flags & OFFSET_MASK) * 8;
     const isOdd = headerBytes < HEADER_BYTES || length <= headerBytes || length > packet.length;
     if (isOdd || start + length > DATAGRAM_BYTES_MAX) return undefined;
-    // Sender, receiver, number of the packet and protocol.
+    // Source, destination, IP identification and protocol.
     const key = packet.toString('latin1', 12, 20) + packet.toString('latin1', 4, 6) + packet[9];
     const known = this.#of(key);
     known.parts.set(start, packet.subarray(headerBytes, length));

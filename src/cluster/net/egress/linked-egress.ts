@@ -14,23 +14,23 @@ export interface LinkedEgressOptions {
 }
 
 interface Datagrams {
-  /** Undefined: it could not be opened. */
+  /** Resolves with undefined if the connection failed. */
   readonly upstream: Promise<Socket | undefined>;
   lastMs: number;
-  /** Of datagrams that are not written yet. */
+  /** The size of the queued datagrams. */
   waitingBytes: number;
 }
 
 const IDLE_MS = 180_000;
 const SWEEP_MS = 60_000;
-/** The one that was silent longest gives way. */
+/** Beyond this limit, the longest idle flow is evicted. */
 const FLOWS_MAX = 1024;
 /** More are dropped, as in a full queue. */
 const WAITING_BYTES_MAX = 256 * 1024;
 
 export class LinkedEgress {
   readonly #options: LinkedEgressOptions;
-  /** The longest silent first. */
+  /** Ordered from least to most recently used. */
   readonly #flows = new Map<string, Datagrams>();
   #sweep: Timer | undefined;
 
@@ -54,7 +54,7 @@ export class LinkedEgress {
     const key = `${source} ${sourcePort} ${destination} ${destinationPort}`;
     const flow = this.#flows.get(key) ?? this.#open(key, packet);
     flow.lastMs = steadyMs(this.#options.clock);
-    this.#flows.delete(key); // to the end of the line
+    this.#flows.delete(key); // marks it as most recently used
     this.#flows.set(key, flow);
     if (flow.waitingBytes > WAITING_BYTES_MAX) return;
     const message = withLength(datagramOf(packet));

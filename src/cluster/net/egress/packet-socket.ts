@@ -1,21 +1,21 @@
-// Whole packets of pods, in and out, by way of a UDP socket: its other end is a vxlan device of the
-// kernel, to which the first packets of connections and all datagrams are led (RFC 7348).
+// Exchanges raw IP packets with pods over a UDP socket. Its peer is a kernel VXLAN device (RFC
+// 7348), to which TCP SYNs and all datagrams are routed.
 import type { Socket } from 'node:dgram';
 import { Fragments } from './fragments.ts';
 import { readPacket, type Packet } from './packet.ts';
 
 export interface WireAddresses {
-  /** Where the device's side listens. */
+  /** The address on which the VXLAN device listens. */
   readonly address: string;
   readonly port: number;
-  /** Number of the virtual network. */
+  /** The VXLAN network identifier. */
   readonly network: number;
   /** Hardware address of the device. */
   readonly mac: string;
 }
 
 export interface Wire {
-  /** Gives the kernel a packet in parts, as if it came from outside. */
+  /** Injects one packet, given as several buffers, as if it came from outside. */
   send(...packet: readonly Buffer[]): void;
   close(): void;
 }
@@ -39,7 +39,7 @@ export function openWire(
   header[0] = HAS_NETWORK;
   header.writeUIntBE(network, 4, 3);
   Buffer.from(mac.replaceAll(':', ''), 'hex').copy(header, VXLAN_BYTES);
-  header[VXLAN_BYTES + 6] = 0x02; // the sender: any address of our own making
+  header[VXLAN_BYTES + 6] = 0x02; // the source MAC: any locally administered address
   header.writeUInt16BE(IPV4, HEADER_BYTES - 2);
 
   socket.setRecvBufferSize(BUFFER_BYTES);

@@ -1,5 +1,5 @@
-// Reads and writes the few kinds of IPv4 packets that egress deals with: TCP's first, UDP, and
-// the refusals of both. RFC 791, 768, 9293, 792. What comes in is a stranger's and may be anything.
+// Parses and builds the IPv4 packets that egress needs: TCP SYN and RST, UDP, and ICMP errors (RFC
+// 791, 768, 9293, 792). Input is untrusted.
 
 export interface Packet {
   readonly protocol: 'tcp' | 'udp';
@@ -7,7 +7,7 @@ export interface Packet {
   readonly sourcePort: number;
   readonly destination: string;
   readonly destinationPort: number;
-  /** The whole IP packet, as long as it says it is. */
+  /** The IP packet, trimmed to the length in its header. */
   readonly bytes: Buffer;
   /** Where in `bytes` the header of TCP or UDP starts. */
   readonly offset: number;
@@ -30,7 +30,7 @@ const RST = 0x04;
 const ACK = 0x10;
 const FRAGMENT_MASK = 0x3fff;
 
-/** Undefined for what is not a whole packet of TCP or UDP. */
+/** Returns undefined unless the bytes are a complete TCP or UDP packet. */
 export function readPacket(bytes: Buffer): Packet | undefined {
   if (bytes.length < IP_HEADER_BYTES || bytes[0] === undefined || bytes[0] >> 4 !== 4) return;
   const offset = (bytes[0] & 15) * 4;
@@ -52,7 +52,7 @@ export function readPacket(bytes: Buffer): Packet | undefined {
   };
 }
 
-/** Does it ask for a new connection? */
+/** Whether the packet is a SYN that opens a connection. */
 export function isFirst({ protocol, bytes, offset }: Packet): boolean {
   return protocol === 'tcp' && ((bytes[offset + 13] ?? 0) & (SYN | ACK | RST)) === SYN;
 }
@@ -62,13 +62,16 @@ export function datagramOf({ bytes, offset }: Packet): Buffer {
   return bytes.subarray(offset + UDP_HEADER_BYTES, end);
 }
 
-/** In place: the sender left the sum to a network card that there is none of. */
+/** Computes the checksum in place. The sender offloaded it to a network card, and there is none. */
 export function finishChecksum({ bytes, offset }: Packet): void {
   bytes.writeUInt16BE(0, offset + 16);
   bytes.writeUInt16BE(transportChecksum(bytes, offset), offset + 16);
 }
 
-/** The header in front of `data`; without a sum, as UDP allows: it passes no cable. */
+/**
+ * Builds the IP and UDP headers. The optional UDP checksum is omitted, because the packet stays on
+ * this host.
+ */
 export function udpHeader(ends: Ends, dataBytes: number): Buffer {
   const header = ipHeader(ends, 'udp', UDP_HEADER_BYTES + dataBytes);
   header.writeUInt16BE(ends.sourcePort, IP_HEADER_BYTES);
@@ -77,7 +80,7 @@ export function udpHeader(ends: Ends, dataBytes: number): Buffer {
   return header.subarray(0, IP_HEADER_BYTES + UDP_HEADER_BYTES);
 }
 
-/** "Connection refused", to who sent the first packet of a connection. */
+/** Builds the RST that answers a SYN with "Connection refused". */
 export function refusal(packet: Packet): Buffer {
   const answer = ipHeader(reversed(packet), 'tcp', TCP_HEADER_BYTES);
   answer.writeUInt16BE(packet.destinationPort, IP_HEADER_BYTES);
@@ -122,7 +125,7 @@ function reversed(packet: Packet): Ends {
   };
 }
 
-/** A packet with its first header and zeros for the rest; for UDP without room for the data. */
+/** Allocates a zeroed packet with its IP header. For UDP it has no space for the payload. */
 function ipHeader(ends: Ends, protocol: keyof typeof PROTOCOL, payloadBytes: number): Buffer {
   const room = protocol === 'udp' ? UDP_HEADER_BYTES : payloadBytes;
   const packet = Buffer.alloc(IP_HEADER_BYTES + room);

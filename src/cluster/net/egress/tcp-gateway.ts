@@ -1,6 +1,5 @@
-// TCP out of the cluster. The first packet of each connection comes here: we connect outside, and
-// only then let the kernel accept the pod's, so that "refused" and "no route" are what the pod sees
-// too. From then on we only pass bytes on.
+// TCP egress. Each SYN is held until the outbound connection is established, and only then
+// accepted, so that the pod sees "refused" and "no route" too. After that, bytes are only relayed.
 import type { Socket } from 'node:net';
 import type { Clock, Timer } from '../../../core/base/clock.ts';
 import { systemErrorCode } from '../../../core/base/errors.ts';
@@ -12,7 +11,7 @@ import type { Wire } from './packet-socket.ts';
 export interface TcpGatewayOptions {
   readonly wire: Pick<Wire, 'send'>;
   readonly clock: Clock;
-  /** `client` is the address of the pod that asks. */
+  /** `client` is the source pod's address. */
   readonly decide: (destination: Destination, client: string) => Decision;
   /** Connects in the machine's network, to the first address that accepts; throws Node's error. */
   readonly connect: (addresses: readonly string[], port: number) => Promise<Socket>;
@@ -23,28 +22,28 @@ export interface TcpGatewayOptions {
 }
 
 export interface TcpGateway {
-  /** The first packet of a connection, or the same again. */
+  /** Handles a SYN or its retransmission. */
   onFirst(packet: Packet): void;
   /** A connection of a pod that the kernel has accepted. */
   accept(pod: Socket): void;
-  /** Breaks what is not allowed any more. */
+  /** Closes the connections that the policy no longer allows. */
   review(): void;
-  /** Number of connections, those to be included. */
+  /** The number of connections, including pending ones. */
   readonly size: number;
-  /** Forgets those that are being made; resolves when the last of the others has ended. */
+  /** Drops pending connections, and resolves when the last established one has closed. */
   retire(): Promise<void>;
 }
 
-/** Connections that are being made for one pod; for more it has to ask again. */
+/** The limit of pending connections per pod. Further SYNs must be retransmitted. */
 const OPENING_MAX = 1024;
-/** A pod that asked and was let in follows at once, or has given up. */
+/** A pod that does not complete its handshake within this time has given up. */
 const ACCEPT_MS = 10_000;
 
 type Way = Exclude<Decision, { kind: 'refuse' }>;
 
 interface Opening {
   readonly pod: string;
-  /** Connected, and offered to the pod. */
+  /** The established outbound socket, which waits for the pod's handshake. */
   outside?: Socket;
   timer?: Timer;
 }
@@ -72,7 +71,7 @@ class Connections implements TcpGateway {
     const key = `${source} ${sourcePort} ${address} ${port}`;
     const known = this.#opening.get(key);
     if (known) {
-      // What we gave back was lost on the way.
+      // A retransmission means that the reinjected SYN was lost.
       if (known.outside) this.#letIn(packet);
       return;
     }
@@ -138,9 +137,10 @@ class Connections implements TcpGateway {
     const outside = await (decision.kind === 'lead'
       ? lead(decision.target, packet.source)
       : connect(decision.addresses, port));
-    outside.on('error', () => {}); // the pod hears of it when it is there
+    outside.on('error', () => {}); // the pod sees the error once it is connected
     try {
-      await listen(port); // only now: who tries all ports of a machine needs no listener for each
+      // only after connecting, so that a port scan opens no listener for each port
+      await listen(port);
     } catch (error) {
       outside.destroy();
       throw error;

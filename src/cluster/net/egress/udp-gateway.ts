@@ -1,5 +1,5 @@
-// UDP out of the cluster: a socket in the machine's network for each socket of a pod that talks to
-// the outside. It answers to all to whom the pod has spoken, and to nobody else.
+// UDP egress, with one host socket for each pod socket. Replies are accepted only from peers that
+// the pod has sent to.
 import type { Socket } from 'node:dgram';
 import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import { systemErrorCode } from '../../../core/base/errors.ts';
@@ -17,25 +17,25 @@ export interface UdpGatewayOptions {
 
 export interface UdpGateway {
   onDatagram(packet: Packet): void;
-  /** Closes what is not allowed any more. */
+  /** Closes the flows that the policy no longer allows. */
   review(): void;
   /** Number of pods' sockets that are served. */
   readonly size: number;
   stop(): void;
 }
 
-/** As the kernel's own translation has it: longer for those who were answered. */
+/** Idle timeouts. As in the kernel's NAT, flows that got a reply last longer. */
 const IDLE_MS = 60_000;
 const IDLE_ANSWERED_MS = 180_000;
 const SWEEP_MS = 15_000;
-/** The one that was silent longest gives way. */
+/** Beyond this limit, the longest idle flow is evicted. */
 const FLOWS_MAX = 4096;
 const PEERS_MAX = 1024;
 
 interface Flow {
   readonly socket: Socket;
   readonly pod: { readonly address: string; readonly port: number };
-  /** `address port` outside → by which address the pod knows it. */
+  /** Maps a peer's real `address port` to the address that the pod uses for it. */
   readonly peers: Map<string, string>;
   lastMs: number;
   answered: boolean;
@@ -47,7 +47,7 @@ export function createUdpGateway(options: UdpGatewayOptions): UdpGateway {
 
 class Flows implements UdpGateway {
   readonly #options: UdpGatewayOptions;
-  /** By the pod's address and port, the longest silent first. */
+  /** Keyed by the pod's address and port, from least to most recently used. */
   readonly #flows = new Map<string, Flow>();
   #sweep: Timer | undefined;
 
@@ -94,7 +94,7 @@ class Flows implements UdpGateway {
     const key = `${source} ${sourcePort}`;
     const flow = this.#flows.get(key) ?? this.#open({ address: source, port: sourcePort });
     flow.lastMs = steadyMs(this.#options.clock);
-    this.#flows.delete(key); // to the end of the line
+    this.#flows.delete(key); // marks it as most recently used
     this.#flows.set(key, flow);
     return flow;
   }

@@ -1,4 +1,5 @@
-// Our IngressClass is the default one while no other is. Marked `false`, it never is.
+// Keeps Ordinal's IngressClass the default while no other class is, unless it is annotated with
+// `false`.
 import type { IngressClass } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import {

@@ -1,5 +1,5 @@
-// The ports of the machine that are open for Ingresses and Gateways. One that nobody has asked for
-// by its number is opened with the first of them, and given up when a pod wants it.
+// Manages the host ports of Ingresses and Gateways. A port that the user did not specify is opened
+// with the first such object, and released when a pod needs it.
 import { errorMessage, OrdinalError, systemErrorCode } from '../../../core/base/errors.ts';
 import type { Entrance } from './plan/change-request.ts';
 import { LOOPBACK, type PortPlan } from './plan/plan-ports.ts';
@@ -10,13 +10,13 @@ export type Ports = Entrance['ports'];
 
 export interface HttpListener {
   readonly port: number;
-  /** For all requests from now on. */
+  /** Sets the routes for all subsequent requests. */
   serve(content: Pick<Entrance, 'site' | 'ports'>): void;
   /** Requests in progress continue. */
   close(): void;
 }
 
-/** Who carries the requests. */
+/** The proxy that serves the requests. */
 export interface HttpProxy {
   /** Port 0 is any. Throws Node's error. */
   open(at: Omit<PortPlan, 'site'>): Promise<HttpListener>;
@@ -24,7 +24,10 @@ export interface HttpProxy {
   stop(): void;
 }
 
-/** Of each scheme the ports that the user has asked for: the first that is free, or none at all. */
+/**
+ * The ports that the user specified for each scheme. The first free one is used, without a
+ * fallback.
+ */
 export type AskedPorts = Readonly<Partial<Record<Scheme, readonly number[] | undefined>>>;
 
 export interface PortListenersOptions {
@@ -37,7 +40,7 @@ export class HttpListeners {
   readonly #mappings: readonly PortMapping[];
   readonly #front: HttpProxy;
   readonly #asked: AskedPorts;
-  /** Says who wants a port, if anybody does. */
+  /** Names the object that has reserved a port, if any. */
   readonly #claimOn: (port: number) => string | undefined;
   readonly #shared = new Map<Scheme, HttpListener>();
   readonly #own = new Map<string, HttpListener>();
@@ -71,7 +74,7 @@ export class HttpListeners {
     }
   }
 
-  /** Once they are open they stay, so that their numbers do. */
+  /** Opens the shared ports when needed. They then stay open, so that their numbers are stable. */
   async settleShared(isNeeded: boolean): Promise<void> {
     for (const scheme of SCHEMES) {
       const listener = this.#shared.get(scheme);
@@ -88,10 +91,10 @@ export class HttpListeners {
     for (const [scheme, listener] of this.#shared) listener.serve({ site: siteOf(scheme), ports });
   }
 
-  /** Those at the own addresses of Gateways. False: some are to be tried again. */
+  /** Opens the ports at each Gateway's own address. Returns false if some must be retried. */
   async serveOwn(plans: readonly PortPlan[]): Promise<boolean> {
     const keyOf = ({ address, port, scheme }: PortPlan) => `${scheme} ${address}:${port}`;
-    // Of two Gateways that ask for one address the older has it.
+    // If two Gateways request the same address, the older one wins.
     const free = plans.filter(({ port }) => !this.#claimOn(port)).toReversed();
     const wanted = new Map(free.map((plan) => [keyOf(plan), plan]));
     for (const [key, listener] of this.#own) {
@@ -112,7 +115,7 @@ export class HttpListeners {
     return this.#closed.size === 0;
   }
 
-  /** Of a port at a Gateway's own address; undefined: it is open. */
+  /** Why a port at a Gateway's own address is closed, or undefined if it is open. */
   whyClosed(address: string, port: number): string | undefined {
     const claim = this.#claimOn(port);
     return claim ? `is reserved for ${claim}` : this.#closed.get(`${address}:${port}`);

@@ -28,7 +28,7 @@ import { StatusWriter, type Served } from './status-writer.ts';
 import { WorkShare } from './work-share.ts';
 
 export interface HttpRoutingOptions extends PortListenersOptions {
-  /** Not to be had on the machine around a container. */
+  /** For a cluster in a container, the ports that are in use on the host. */
   readonly takenPorts: readonly number[];
   readonly arePodsPlain: boolean;
   readonly servesIngresses: boolean;
@@ -37,11 +37,11 @@ export interface HttpRoutingOptions extends PortListenersOptions {
   readonly onPorts: (ports: Ports) => void;
 }
 
-/** Two keys, so that no request waits for a status to be written. */
+/** Separate queue keys, so that no request waits for a status to be written. */
 const [PLAN, STATUS] = ['plan', 'status'];
-/** Between tries at a port that another program has. */
+/** The retry interval for a port that another program uses. */
 const AGAIN_MS = 15_000;
-/** A list of the same process takes milliseconds. */
+/** How long to wait for an informer to sync. An in-process list takes milliseconds. */
 const DEFINITION_MS = 2000;
 
 /** Needs the regex engine. `start()` throws OrdinalError for a port that was asked for. */
@@ -102,7 +102,7 @@ export function createHttpRouting(
   };
 }
 
-/** A definition may have been deleted: the other kinds must not wait for its objects for ever. */
+/** Waits with a timeout, so that a deleted CRD does not block the other kinds forever. */
 function syncedOrGone(informer: Watch['informer'], clock: Clock): Promise<void> {
   return new Promise((resolve) => {
     const timer = clock.schedule(DEFINITION_MS, resolve);

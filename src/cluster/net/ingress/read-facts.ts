@@ -1,5 +1,5 @@
-// What the plans of routes look at, from informers; only a change of what they have looked at wakes
-// them, for most Services and Secrets are nothing to them.
+// Reads the route planners' input from informers. Only changes to objects that were read trigger a
+// new plan, because most Services and Secrets are irrelevant.
 import { serviceKeyOf } from '../../../core/api/discovery/slices-of-service.ts';
 import type { ReferenceGrant } from '../../../core/api/gateway/gateway-resources.ts';
 import type { Pod, Secret, Service } from '../../../core/api/generated/types.ts';
@@ -21,16 +21,16 @@ import { mappedPort, type PortMapping } from '../services/plan/map-ports.ts';
 
 export interface FactReader {
   readonly watches: readonly Watch[];
-  /** For a new plan. */
+  /** Starts reading for a new plan. */
   read(grants: (namespace: string) => readonly ReferenceGrant[]): Facts;
-  /** Who counts on this port of the machine. */
+  /** Names the object that needs this host port, if any. */
   readonly claimOn: (port: number) => string | undefined;
 }
 
 const BY_SERVICE = 'traffic-service';
 const BY_PORT = 'machine-port';
 
-/** The watches wake `key`. */
+/** The watches enqueue `key`. */
 export function createFactReader(
   informers: InformerFactory,
   {

@@ -1,4 +1,4 @@
-// Writes to Ingresses, Gateways and routes what has become of them: their status, and events.
+// Writes the status and events of Ingresses, Gateways and routes.
 import {
   gatewayClasses,
   gateways,
@@ -41,9 +41,12 @@ const SERVING = 'Serving';
 export class StatusWriter {
   readonly #client: Client;
   readonly #recorder: EventRecorder;
-  /** By uid: what events have said and still holds. */
+  /** The event messages that were already emitted and still apply, by UID. */
   #told = new Map<string, readonly string[]>();
-  /** By uid, of Ingresses: ours is taken back when another class takes one over. */
+  /**
+   * The status written to each Ingress, by UID, so that it can be cleared if the Ingress changes
+   * class.
+   */
   #written = new Map<string, Ingress['status']>();
 
   constructor(client: Client, recorder: EventRecorder) {
@@ -51,7 +54,7 @@ export class StatusWriter {
     this.#recorder = recorder;
   }
 
-  /** Throws what the first write failed with, when all have been tried. */
+  /** Attempts all writes, then throws the first error. */
   async write(served: Served, opened: Opened): Promise<void> {
     const [toldBefore, writtenBefore] = [this.#told, this.#written];
     [this.#told, this.#written] = [new Map(), new Map()];
@@ -125,7 +128,7 @@ export class StatusWriter {
     try {
       await this.#client.resource(resource).updateStatus({ ...object, status });
     } catch (error) {
-      // The change that came in between brings a new plan.
+      // The concurrent change triggers a new plan.
       if (!isConflict(error) && !isNotFound(error)) throw error;
     }
   }

@@ -2,7 +2,7 @@
 // one would cost N passes over up to N objects.
 import { steadyMs, type Clock } from '../../../core/base/clock.ts';
 
-/** A pass is followed by a pause that is so many times as long. */
+/** The length of the pause after a pass, as a multiple of the pass's duration. */
 const PAUSE_FACTOR = 19;
 /** A change takes effect within this time, however many objects there are. */
 const PAUSE_MS_MAX = 1000;

@@ -16,7 +16,7 @@ import type { PolicyPlan } from './plan/plan-policies.ts';
 import type { PolicyEnforcer } from './policy-feeder.ts';
 
 export interface KernelPoliciesOptions {
-  /** In the cluster namespace. */
+  /** Runs commands in the cluster namespace. */
   readonly runner: CommandRunner;
   readonly podNetwork: string;
   /** A file that exists while the kernel may have rules: the next server need not ask `nft`. */
@@ -34,13 +34,13 @@ const NETWORK = {
 };
 const FAILURE = { code: 'ORD_NFT', what: 'the kernel rejected the NetworkPolicy rules' } as const;
 const RETRY_MS = 5000;
-/** `nft` repeats the rule that it minds, with all its addresses. */
+/** Truncates errors, because `nft` quotes the rejected rule with all its addresses. */
 const REASON_LENGTH_MAX = 200;
 
 export class KernelPolicies implements PolicyEnforcer {
   readonly #options: KernelPoliciesOptions;
   #plan: () => PolicyPlan | undefined = () => undefined;
-  /** What the kernel has; undefined: rules of an earlier server. */
+  /** The rules currently in the kernel. Undefined if they are from an earlier server. */
   #written: string | undefined;
   #failure: string | undefined;
   #retry: Timer | undefined;
@@ -61,7 +61,7 @@ export class KernelPolicies implements PolicyEnforcer {
     this.#listener = listener;
   }
 
-  /** Without a plan: the last one again, as `refusal` has changed. */
+  /** Without an argument, reapplies the last plan, for use after `refusal` has changed. */
   enforce(plan = this.#plan): Promise<void> {
     this.#plan = plan;
     if (this.#isQueued) return this.#last;
@@ -69,7 +69,7 @@ export class KernelPolicies implements PolicyEnforcer {
     return (this.#last = this.#last.then(() => this.#takeTurn()));
   }
 
-  /** After a failure the rules before hold, and keep closed the pods that they don't know. */
+  /** After a failure, the previous rules stay in effect and block pods that they do not list. */
   async #takeTurn(): Promise<void> {
     const { clock, logger } = this.#options;
     this.#isQueued = false;
@@ -81,7 +81,7 @@ export class KernelPolicies implements PolicyEnforcer {
       const [line = ''] = errorMessage(error).split('\n');
       if (this.#failure === undefined)
         logger.error('NetworkPolicies are not enforced', { error: line });
-      // The first reason stays: each try has other line numbers.
+      // Keeps the first error, because each retry reports different line numbers.
       this.#failure ??= line.slice(0, REASON_LENGTH_MAX);
       this.#retry = clock.schedule(RETRY_MS, () => void this.enforce());
     }
@@ -104,7 +104,7 @@ export class KernelPolicies implements PolicyEnforcer {
       await nft(BRIDGE_RULES.open).catch(() => {});
       rmSync(marker, { force: true });
     } else if (before === undefined || before === NO_POLICY_RULES) {
-      // Apart from the others: not every kernel has rules for bridges.
+      // Applied separately, because not every kernel supports bridge rules.
       await nft(BRIDGE_RULES.closed).catch((error: unknown) => {
         logger.warn('pods can bypass NetworkPolicies through the bridge', {
           error: errorMessage(error),

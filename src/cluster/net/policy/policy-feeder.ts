@@ -20,23 +20,23 @@ import {
 import { policyMembers } from './plan/policy-members.ts';
 
 export interface PolicyEnforcer {
-  /** Why it can't, as far as that is known now. */
+  /** The currently known reason why policies cannot be enforced, if any. */
   obstacle(): string | undefined;
   /**
-   * Resolves when the plan holds, or has failed to: `obstacle()` tells. Calls that come while rules
-   * are written go together. Absent: it never can.
+   * Resolves when the plan is applied or has failed; see `obstacle()`. Calls during a write are
+   * batched. Absent if enforcement is impossible.
    */
   enforce?(plan: () => PolicyPlan | undefined): Promise<void>;
-  /** Calls back when `obstacle()` may say something else. */
+  /** Calls the listener when `obstacle()` may have changed. */
   onObstacle?(listener: () => void): void;
 }
 
 export interface PolicyFeeder extends Runnable {
-  /** A node has given the pod an address; its containers wait for what is returned. */
+  /** Called when a pod gets its address. Its containers wait for the returned promise. */
   readonly guardPod: (pod: Pod, address: string) => Promise<void> | undefined;
 }
 
-/** Make it before the informers start. */
+/** Call this before the informers start. */
 export function createPolicyFeeder(
   context: ControllerContext,
   { enforcer, dnsAddress }: { enforcer: PolicyEnforcer; dnsAddress: string },
@@ -87,7 +87,7 @@ export function createPolicyFeeder(
       return hasPolicies ? enforced : undefined;
     },
     async start() {
-      // A plan of a part of the cluster would open what the last server has closed.
+      // A plan from partially synced caches would allow traffic that the previous server blocked.
       await Promise.all(
         [policyInformer, podInformer, namespaceInformer].map((one) => one.synced()),
       );
@@ -109,7 +109,7 @@ function hasMoved(previous: Pod, pod: Pod): boolean {
   );
 }
 
-/** Each policy has the enforcer's obstacle as an annotation, as long as there is one. */
+/** Annotates each policy with the reason why it is not enforced, for as long as that applies. */
 function createNotes(context: ControllerContext, enforcer: PolicyEnforcer): Runnable {
   const { client, informers, clock, logger } = context;
   const informer = informers.informer(networkPolicies);

@@ -1,5 +1,5 @@
-// Datagrams to pods, from whoever asks at an address that is none of theirs: they go out under an
-// address and a number of ours, by which the answers find back.
+// Proxies UDP from Service and host addresses to pods. Each flow gets its own source port, which
+// routes the replies back.
 import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import type { Target } from './plan/traffic.ts';
 import { datagramOf, udpHeader, type Packet } from '../egress/packet.ts';
@@ -7,12 +7,12 @@ import { isSame } from './service-table.ts';
 import type { Wire } from '../egress/packet-socket.ts';
 
 export interface Asked {
-  /** Who asks, and where. */
+  /** Identifies the client and the address that it sent to. */
   readonly key: string;
   readonly data: Buffer;
-  /** Who may be asked now. */
+  /** The current endpoints. */
   readonly targets: readonly Target[];
-  /** One of them; called for the first datagram, and when the one chosen has gone. */
+  /** Picks an endpoint for the first datagram, and again if that endpoint is removed. */
   readonly choose: () => Target | undefined;
   readonly answer: (data: Buffer) => void;
 }
@@ -20,7 +20,7 @@ export interface Asked {
 export interface ClusterDatagramsOptions {
   readonly wire: Pick<Wire, 'send'>;
   readonly clock: Clock;
-  /** What pods see as the sender. */
+  /** The source address that pods see. */
   readonly address: string;
 }
 
@@ -48,7 +48,7 @@ export class ClusterDatagrams {
     this.#options = options;
   }
 
-  /** False: nobody is there. */
+  /** Returns false if there is no endpoint. */
   send(asked: Asked): boolean {
     const flow = this.#flowOf(asked);
     if (!flow) return false;
@@ -61,7 +61,7 @@ export class ClusterDatagrams {
     return true;
   }
 
-  /** Passes an answer on; false: it is none. */
+  /** Forwards a reply to its client. Returns false if the packet is not a reply. */
   takes(packet: Packet): boolean {
     const flow = this.#byPort.get(packet.destinationPort);
     const from = { address: packet.source, port: packet.sourcePort };

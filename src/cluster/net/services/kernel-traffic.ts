@@ -9,24 +9,27 @@ import { nftRules, type NftRules } from './plan/nft-rules.ts';
 import type { Traffic } from './plan/traffic.ts';
 
 export interface KernelTraffic {
-  /** Soon nothing but this is carried. Changes that come while rules are written go together. */
+  /** Schedules the replacement of all rules. Changes during a write are batched. */
   carry(traffic: () => readonly Traffic[]): void;
-  /** Resolves when all that was asked for holds. */
+  /** Resolves when all requested changes are applied. */
   settled(): Promise<void>;
 }
 
 export interface KernelTrafficOptions {
-  /** In the cluster namespace. */
+  /** Runs commands in the cluster namespace. */
   readonly runner: CommandRunner;
-  /** For files of ours. */
+  /** A directory for working files. */
   readonly dir: string;
   readonly logger: Logger;
-  /** Called once it is known whether the kernel does it. */
+  /** Called once it is known whether the kernel can route Service traffic. */
   readonly onCarrier: (isKernel: boolean) => void;
 }
 
 const TABLE = 'ip ordinal';
-/** Also for programs of the nodes that ask at loopback; pods are kept from there by the rules. */
+/**
+ * Lets programs on the nodes reach Services through loopback addresses. The rules keep pods off
+ * loopback.
+ */
 const LEAD_FROM_LOOPBACK = `echo 1 >/proc/sys/net/ipv4/conf/${BRIDGE_NAME}/route_localnet`;
 const FAILURE = { code: 'ORD_NFT', what: 'nft could not apply the Service rules' } as const;
 
@@ -35,7 +38,7 @@ export function createKernelTraffic(options: KernelTrafficOptions): KernelTraffi
   let wanted: (() => readonly Traffic[]) | undefined;
   let working: Promise<void> | undefined;
   let isRefused = false;
-  /** Those of an earlier server are asked for: its sets remember the clients. */
+  /** An earlier server's sets are read from the kernel, because they hold session affinity. */
   let known: Pick<NftRules, 'sets' | 'marks'> | undefined;
   const write = async (traffic: readonly Traffic[]) => {
     const isFirst = known === undefined;
@@ -56,7 +59,7 @@ export function createKernelTraffic(options: KernelTrafficOptions): KernelTraffi
       });
     });
   };
-  /** What finds no rule goes to the network process, which carries it instead. */
+  /** Traffic that matches no rule goes to the network process, which proxies it instead. */
   const giveUp = async (error: unknown) => {
     isRefused = true;
     logger.info('Service traffic falls back to a userspace proxy', { reason: errorMessage(error) });

@@ -10,7 +10,7 @@ export interface ListenerSockets {
 }
 
 export interface Datagram {
-  /** Who asks, and where. */
+  /** Identifies the client and the address that it sent to. */
   readonly key: string;
   readonly client: string;
   readonly data: Buffer;
@@ -30,7 +30,9 @@ export const machineSockets: ListenerSockets = {
     }),
 };
 
-/** Returns how to close the port; throws Node's error. What it accepts is not read from yet. */
+/**
+ * Returns a function that closes the port; throws Node's error. Accepted connections are paused.
+ */
 export async function serveConnections(
   sockets: ListenerSockets,
   at: Destination,
@@ -40,11 +42,11 @@ export async function serveConnections(
   // These cannot be set beforehand on a socket from another process.
   Object.assign(server, { allowHalfOpen: true, pauseOnConnect: true });
   server.on('connection', onConnection);
-  server.on('error', () => {}); // no descriptor was left: the client asks again
+  server.on('error', () => {}); // out of file descriptors; the client retries
   return () => void server.close();
 }
 
-/** The same for UDP. */
+/** Like `serveConnections`, for UDP. */
 export async function serveDatagrams(
   sockets: ListenerSockets,
   at: Destination,

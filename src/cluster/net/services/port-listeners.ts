@@ -14,23 +14,23 @@ import type { Destination } from '../egress/plan/access.ts';
 
 export interface PortListenersOptions {
   readonly clock: Clock;
-  /** Where they are opened. */
+  /** Opens sockets in the network where the ports belong. */
   readonly sockets: ListenerSockets;
-  /** Which of a port's addresses are there. */
+  /** Selects a port's frontends in that network. */
   readonly addressesOf: (port: PortTraffic) => readonly Destination[];
-  /** The connection is not read from yet. */
+  /** The connection is passed paused. */
   readonly onConnection: (port: PortTraffic, client: Socket) => void;
   readonly onDatagram: (port: PortTraffic, datagram: Datagram) => void;
-  /** Called when all ports of an owner have been tried; why some are closed, if any. */
+  /** Called after all of an owner's ports were tried, with the reasons for any failures. */
   readonly report: (owner: string, problems: readonly string[]) => void;
 }
 
 interface Listener {
   readonly owner: string;
-  /** Changes while it is open. */
+  /** Updated while the listener is open. */
   port: PortTraffic;
   close(): void;
-  /** Why it is closed, once that is known. */
+  /** Resolves with the reason if the port could not be opened. */
   problem: Promise<string | undefined>;
 }
 
@@ -75,7 +75,7 @@ export class PortListeners {
   ): Promise<string | undefined> {
     const known = this.#open.get(key);
     if (known && known.owner !== owner) {
-      // Pods on several nodes may have the same port of theirs; the machine has it once.
+      // Pods on different nodes may share a `hostPort`, but the host can open it only once.
       const arePods = [known.owner, owner].every((one) => one.startsWith('Pod '));
       return arePods ? undefined : `${at.address}:${at.port} is already used by ${known.owner}`;
     }

@@ -32,7 +32,7 @@ export function createPortReporter(context: ControllerContext): PortReporter {
     if (!service) return void told.delete(`${SERVICE}${key}`);
     const address = balancerAddress(service);
     if (address === undefined || problems === undefined) return;
-    // Pods can't go this way: for them it is their own loopback.
+    // `ipMode` is Proxy because, inside a pod, this address is the pod's own loopback.
     const ingress = problems.length === 0 ? [{ ip: address, ipMode: 'Proxy' }] : undefined;
     const known = service.status?.loadBalancer?.ingress;
     if (jsonEqual(known, ingress)) return;

@@ -15,7 +15,7 @@ export const PLAIN_POLICIES: PolicyEnforcer = {
 
 export function createProcessNodePorts(): TrafficFollower {
   let report: PortReport = () => {};
-  /** Of each owner: ports that are not opened here. */
+  /** The problems of ports that are not opened here, by owner. */
   const refused = new Map<string, readonly string[]>();
   const services = createServiceProxy({
     clock: systemClock,

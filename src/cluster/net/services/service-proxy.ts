@@ -1,6 +1,6 @@
-// Carries connections to Services where the kernel does not: those that come in on the machine's
-// loopback, and those of pods where the machine has no `nft`. The kernel takes what is asked for at
-// a node's own address for the node's, so ports are opened there, too.
+// A userspace Service proxy for connections from the host's loopback interface, and for pods if
+// `nft` is missing. It also listens on node addresses, because the kernel delivers their traffic
+// locally.
 import type { Socket } from 'node:net';
 import type { Clock } from '../../../core/base/clock.ts';
 import type { Random } from '../../../core/base/random.ts';
@@ -19,27 +19,27 @@ export interface ServiceProxyOptions extends Pick<PortListenersOptions, 'report'
   readonly clock: Clock;
   readonly random: Random;
   readonly wire: Pick<Wire, 'send'>;
-  /** What pods see as the sender of datagrams. */
+  /** The source address that pods see on datagrams. */
   readonly address: string;
   /** Connects in the cluster; throws Node's error. */
   readonly connect: (target: Destination) => Promise<Socket>;
-  /** Of the network of the nodes. */
+  /** Opens sockets in the nodes' network namespace. */
   readonly nodeSockets: ListenerSockets;
-  /** Is it an address that nodes have themselves? */
+  /** Whether the address belongs to a node. */
   readonly isOfNode: (address: string) => boolean;
 }
 
 export interface Services {
-  /** Nothing but this is carried from now on; connections that are open stay. */
+  /** Replaces all routes. Open connections are kept. */
   serve(content: TrafficContent): void;
   redirect(owner: string, traffic: Traffic): void;
   /** Sets whether the kernel carries the pods' traffic. By default it does. */
   setCarrier(isKernel: boolean): void;
-  /** Where a connection of a pod goes; undefined: it is for no Service. */
+  /** Routes a pod's connection. Returns undefined if the destination is not a Service. */
   decide(destination: Destination, client: string): Decision | undefined;
-  /** For a program of the machine, to a Service or a pod; throws Node's error. */
+  /** Connects a host program to a Service or pod; throws Node's error. */
   connect(destination: Destination): Promise<Socket>;
-  /** Carries a datagram of a pod; false: it is for no Service. */
+  /** Forwards a pod's datagram. Returns false if the destination is not a Service. */
   takes(packet: Packet): boolean;
   /** Number of connections from the machine. */
   readonly size: number;
@@ -56,7 +56,7 @@ class Carrier implements Services {
   readonly #table: ServiceTable;
   readonly #datagrams: ClusterDatagrams;
   readonly #listeners: PortListeners;
-  /** At addresses of nodes; undefined while the kernel leads from there. */
+  /** The listeners on node addresses. Undefined while the kernel routes that traffic. */
   #nodeListeners: PortListeners | undefined;
   readonly #traffic = new Map<string, Traffic>();
   readonly #open = new Set<Socket>();
@@ -112,7 +112,7 @@ class Carrier implements Services {
       clock,
       sockets,
       addressesOf: ({ inside }) => inside.filter(({ address }) => isOfNode(address)),
-      // Where a program of a node has the port itself, it answers.
+      // If a program on the node already has the port, that program serves it.
       report: () => {},
     });
     for (const [owner, traffic] of this.#traffic) this.#nodeListeners.replace(owner, traffic);

@@ -1,12 +1,11 @@
-// Which Service is meant by an address and port, and who gets a connection: the choice that the
-// kernel makes where it carries them itself.
+// Looks up a Service by address and port, and picks an endpoint as the kernel rules would.
 import { inNetwork } from '../../../core/api/meta/ip-address.ts';
 import { steadyMs, type Clock } from '../../../core/base/clock.ts';
 import type { Random } from '../../../core/base/random.ts';
 import type { PortTraffic, Target, Traffic } from './plan/traffic.ts';
 import type { Destination } from '../egress/plan/access.ts';
 
-/** Clients that are remembered; the one that was silent longest gives way. */
+/** The limit of session affinity entries. The longest idle client is evicted. */
 const CLIENTS_MAX = 10_000;
 
 interface Remembered {
@@ -39,7 +38,7 @@ export class ServiceTable {
     }
   }
 
-  /** What is asked for at an address of the cluster. */
+  /** Finds the Service port at a cluster address. */
   find(protocol: PortTraffic['protocol'], frontend: Destination): PortTraffic | undefined {
     return this.#byFrontend.get(frontendKey(protocol, frontend));
   }
@@ -49,7 +48,7 @@ export class ServiceTable {
     return [...this.#byOwner.values()].some(({ virtual }) => virtual.includes(address));
   }
 
-  /** Undefined: nobody is there for this client. */
+  /** Returns undefined if there is no endpoint for this client. */
   choose(port: PortTraffic, client: string): Target | undefined {
     const { near, affinitySeconds } = port;
     const own = near?.find(({ from }) => inNetwork(client, from));
@@ -61,7 +60,7 @@ export class ServiceTable {
     const isKnown = known !== undefined && known.untilMs > nowMs;
     const same = isKnown ? targets.find((target) => isSame(target, known.target)) : undefined;
     const target = same ?? this.#anyOf(targets);
-    this.#clients.delete(key); // to the end of the line
+    this.#clients.delete(key); // marks it as most recently used
     if (target) this.#clients.set(key, { target, untilMs: nowMs + affinitySeconds * 1000 });
     const [oldest] = this.#clients.keys();
     if (oldest !== undefined && this.#clients.size > CLIENTS_MAX) this.#clients.delete(oldest);

@@ -1,4 +1,4 @@
-// Connections to Services, from the API to those who carry them, and what they say back.
+// Feeds Services from the API to the data plane, and reports the state of their ports back.
 import type { Runnable } from '../../../core/base/runnable.ts';
 import type { ControllerContext } from '../../../core/client/controller-context.ts';
 import { createPortReporter } from './port-reporter.ts';

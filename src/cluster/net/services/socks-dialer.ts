@@ -9,14 +9,14 @@ import { createSocksServer } from './socks-server.ts';
 
 export interface SocksDialerOptions {
   readonly zone: () => Zone;
-  /** Of the cluster, or of one that it is linked to. */
+  /** Whether the address belongs to this cluster or to a linked one. */
   readonly isInside: (address: string) => boolean;
   readonly services: Pick<Services, 'connect'>;
   readonly onError: (error: Error) => void;
 }
 
 export interface SocksDialer {
-  /** 0: nowhere. Connections that are open stay. */
+  /** Port 0 stops listening. Open connections are kept. */
   listen(port: number): void;
 }
 

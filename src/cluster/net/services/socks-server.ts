@@ -19,7 +19,7 @@ const NAME = 3;
 const ANSWER = { done: 0, failed: 1, network: 3, host: 4, refused: 5, command: 7, address: 8 };
 const GREETING_BYTES = 2;
 const REQUEST_BYTES = 4;
-/** A client that says nothing useful for so long is sent away. */
+/** The timeout for a client's handshake. */
 const PATIENCE_MS = 10_000;
 
 export function createSocksServer({ port, connect, onError }: SocksOptions): Server {
@@ -35,7 +35,7 @@ async function serve(client: Socket, connect: SocksOptions['connect']): Promise<
   const [version, methods = 0] = await read(client, GREETING_BYTES);
   if (version !== VERSION) return void client.destroy();
   await read(client, methods);
-  client.write(Buffer.from([VERSION, 0])); // nobody has to say who they are
+  client.write(Buffer.from([VERSION, 0])); // no authentication
   const [, command, , kind] = await read(client, REQUEST_BYTES);
   const host = await readHost(client, kind);
   const port = (await read(client, 2)).readUInt16BE(0);
@@ -58,7 +58,7 @@ async function readHost(client: Socket, kind: number | undefined): Promise<strin
   return (await read(client, length)).toString('latin1');
 }
 
-/** With an address that says nothing: it would be one of the cluster. */
+/** Replies with a zero bound address, because the real one is internal to the cluster. */
 function answer(client: Socket, code: number): void {
   client.write(Buffer.from([VERSION, code, 0, IPV4, 0, 0, 0, 0, 0, 0]));
   if (code !== ANSWER.done) client.end();
@@ -71,7 +71,7 @@ function failureOf(error: unknown): number {
   return code === 'EHOSTUNREACH' || code === 'ENOTFOUND' ? ANSWER.host : ANSWER.failed;
 }
 
-/** Exactly so many bytes; what follows stays for the next reader. */
+/** Reads exactly `bytes` bytes, and leaves the rest in the socket. */
 async function read(socket: Socket, bytes: number): Promise<Buffer> {
   if (bytes === 0) return Buffer.alloc(0);
   for (;;) {

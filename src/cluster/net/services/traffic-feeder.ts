@@ -19,7 +19,9 @@ export type TrafficContent = readonly (readonly [owner: string, traffic: Traffic
 export type PortReport = (owner: string, problems: readonly string[]) => void;
 
 export interface TrafficFollower {
-  /** Called once, when all is known; from then on every change goes to `redirect()`. */
+  /**
+   * Called once, with the complete initial state; from then on every change goes to `redirect()`.
+   */
   followTraffic(content: () => TrafficContent, report: PortReport): void;
   redirect(owner: string, traffic: Traffic): void;
 }
@@ -86,7 +88,7 @@ function feedServices(
     const traffic = service ? planService(service, slices, surroundings) : NO_TRAFFIC;
     replace(`Service ${key}`, traffic);
   };
-  /** Nodes say how they are every few seconds, and hardly ever where. */
+  /** Nodes update their status every few seconds, but their addresses rarely change. */
   const onNode = () => {
     const current = nodeInformer.lister.list().flatMap(placeOf).toSorted(byName);
     if (jsonEqual(current, places)) return;
@@ -116,7 +118,7 @@ function feedServices(
   };
 }
 
-/** A node's address is the first of its network, which has 256. */
+/** A node has the first address of its /24. */
 function placeOf(node: Node): NodePlace[] {
   const { address } = node.status?.addresses?.find(({ type }) => type === 'InternalIP') ?? {};
   if (address === undefined || !/^\d+(\.\d+){3}$/.test(address)) return [];

@@ -1,8 +1,8 @@
-// Connects in the network that this process lives in: the machine's.
+// Opens connections in this process's network namespace, which is the host's.
 import type { Socket } from 'node:net';
 import { connectForRelay } from './relay.ts';
 
-/** To the first address that accepts. Throws what the first failed with, as Node has it. */
+/** Connects to the first address that accepts. If all fail, throws Node's error for the first. */
 export async function dialFirst(addresses: readonly string[], port: number): Promise<Socket> {
   let failure: unknown;
   for (const host of addresses) {
@@ -15,7 +15,7 @@ export async function dialFirst(addresses: readonly string[], port: number): Pro
   throw failure;
 }
 
-/** Reads nothing yet, so that what the other side says first is not lost. */
+/** Leaves the socket paused, so that the peer's first bytes are not lost. */
 function dial(host: string, port: number): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const socket = connectForRelay({ host, port });

@@ -7,19 +7,22 @@ import { systemErrorCode } from '../../../core/base/errors.ts';
 /** A connection, or the datagrams between two sockets. */
 export interface Flow {
   readonly protocol: 'tcp' | 'udp';
-  /** The address of who asks, in its own cluster. */
+  /** The client's address in its own cluster. */
   readonly source: string;
   readonly address: string;
   readonly port: number;
 }
 
-/** Where the server takes flows from the network process: loopback of the cluster's network. */
+/**
+ * The loopback address in the cluster namespace where the server accepts flows from the network
+ * process.
+ */
 export const LINK_LISTENER = { address: '127.242.0.1', port: 24_790 } as const;
 
 /** Protocol, two addresses, port. */
 const REQUEST_BYTES = 11;
 const [TCP, UDP] = [6, 17];
-/** By the byte of the answer; what is not among them is the last. */
+/** Error codes, indexed by the response byte. Any other error maps to the last entry. */
 const CODES = [undefined, 'ECONNREFUSED', 'ETIMEDOUT', 'ENETUNREACH', 'EHOSTUNREACH'];
 
 export const failure = (code: string, message: string): Error =>
@@ -37,7 +40,7 @@ export async function askForFlow(stream: Duplex, flow: Flow): Promise<void> {
   throw failure(CODES[answer] ?? 'EHOSTUNREACH', `${flow.address}:${flow.port} is unreachable`);
 }
 
-/** The other side of that: `open` gives what the stream is then joined to, or throws. */
+/** The server side of `askForFlow`. `open` returns the stream to relay to, or throws. */
 export async function answerFlow(
   stream: Duplex,
   open: (flow: Flow) => Promise<Duplex>,
@@ -59,7 +62,7 @@ export async function answerFlow(
   }
 }
 
-/** What follows them stays in the stream. Undefined: it ended before. */
+/** Reads exactly `count` bytes and leaves the rest. Returns undefined if the stream ends first. */
 function readBytes(stream: Duplex, count: number): Promise<Buffer | undefined> {
   return new Promise((resolve) => {
     const done = (bytes?: Buffer) => {
@@ -76,7 +79,7 @@ function readBytes(stream: Duplex, count: number): Promise<Buffer | undefined> {
   });
 }
 
-/** What one says the other hears; an end is passed on as an end, and a break as a break. */
+/** Pipes two streams into each other, propagating both clean ends and aborts. */
 export function join(one: Duplex, other: Duplex): void {
   follow(one, other);
   follow(other, one);
@@ -85,7 +88,7 @@ export function join(one: Duplex, other: Duplex): void {
 function follow(from: Duplex, to: Duplex): void {
   from.on('error', () => abort(to));
   if (from.destroyed) return abort(to);
-  // A stream of HTTP/2 that is cut off still ends in good order.
+  // A reset HTTP/2 stream still emits a normal 'end'.
   const isCut = () => Boolean((from as { rstCode?: number }).rstCode);
   from.pipe(to, { end: false });
   from.once('end', () => (isCut() ? abort(to) : to.end()));
@@ -96,7 +99,7 @@ function follow(from: Duplex, to: Duplex): void {
 
 const breakers = new WeakMap<Duplex, () => void>();
 
-/** Says how a stream is broken off, where that is not by destroying it. */
+/** Registers how to abort a stream that must not simply be destroyed. */
 export function breakBy(stream: Duplex, breakOff: () => void): void {
   let isBroken = false;
   breakers.set(stream, () => {

@@ -8,7 +8,10 @@ import { breakBy } from './flow.ts';
 
 const BREAK = '/break';
 const MEBIBYTE = 2 ** 20;
-/** Enough to fill a fast line of some milliseconds; a reader that stalls holds no more. */
+/**
+ * Saturates a fast link with a few milliseconds of latency, and bounds the buffer of a stalled
+ * reader.
+ */
 const STREAM_WINDOW_BYTES = MEBIBYTE;
 const SESSION_WINDOW_BYTES = 16 * MEBIBYTE;
 const OPTIONS = {
@@ -17,7 +20,7 @@ const OPTIONS = {
   peerMaxConcurrentStreams: 10_000,
 };
 const PING_MS = 2000;
-/** After so many periods without an answer, the other side counts as gone. */
+/** The number of unanswered ping intervals after which the peer counts as gone. */
 const SILENT_PINGS_MAX = 6;
 
 export interface SessionOptions {
@@ -84,7 +87,10 @@ function setUp(session: Http2Session, wire: Duplex, { pingClock }: SessionOption
   });
 }
 
-/** Periods are counted, not time: a machine that has slept gives the other side its chance. */
+/**
+ * Counts intervals instead of elapsed time, so that the peer can still respond after this machine
+ * slept.
+ */
 function keepAlive(session: Http2Session, clock: Clock): void {
   let silent = 0;
   const look = () => {

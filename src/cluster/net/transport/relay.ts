@@ -1,20 +1,19 @@
-// Joins two connections to one: what one side says the other hears, an end or a break included.
-// Bytes are read into buffers that are used again and again, which halves the work of Node's own
-// way.
+// Relays data, ends and resets between two sockets. Read buffers are reused, which halves the cost
+// compared with Node's streams.
 import { connect, Socket, type TcpNetConnectOpts } from 'node:net';
 
-/** After so long without a word both sides are asked whether they still live. */
+/** The idle time after which TCP keep-alive probes both peers. */
 const SILENCE_MS = 60_000;
 const BUFFER_BYTES = 64 * 1024;
-/** More are given back to the system. */
+/** The maximum number of pooled buffers. */
 const SPARE_MAX = 64;
 
 const spare: Buffer[] = [];
 
-/** What a socket reads, on its way to another. */
+/** One direction of a relay. */
 class Flow {
   to: Socket | undefined;
-  /** Where the system writes next. */
+  /** The buffer for the next read. */
   #next: Buffer | undefined;
 
   readonly onread = {
@@ -25,7 +24,7 @@ class Flow {
     callback: (bytes: number, read: Uint8Array): boolean => {
       const buffer = read as Buffer;
       const { to } = this;
-      if (!to?.writable) return true; // nobody listens any more, as 'close' will say
+      if (!to?.writable) return true; // the destination is closed, and 'close' follows
       return to.write(buffer.subarray(0, bytes), () => giveBack(buffer));
     },
   };
@@ -51,8 +50,8 @@ export function connectForRelay(options: TcpNetConnectOpts): Socket {
 }
 
 /**
- * The same for a connection that a server has accepted, and not read from. Node lets only itself
- * say this of one; where it hides the handle the socket stays as it is, and works all the same.
+ * Prepares an accepted, unread socket for relaying. Node has no public `onread` for accepted
+ * sockets, so this uses the private handle. Without a handle, the socket works unchanged.
  */
 export function acceptForRelay(accepted: Socket): Socket {
   const owner = accepted as unknown as { _handle: object | null };
@@ -84,7 +83,7 @@ function follow(from: Socket, to: Socket, onClosed: () => void): void {
   from.on('error', () => to.resetAndDestroy());
   from.once('close', () => {
     flow?.end();
-    // In good order it has ended both ways by now.
+    // After a clean close, both directions have already ended.
     if (!from.readableEnded) to.destroy();
     onClosed();
   });

@@ -24,7 +24,7 @@ export function importRecords(
   const name = nameIn(CLUSTERSET_ZONE, service);
   const { type, ips = [], ports = [] } = service.spec ?? {};
   if (type === 'Headless') return slices.flatMap((slice) => headlessRecords(slice, name));
-  // The address has its PTR as that of a Service of this cluster.
+  // No PTR record: the address already has one through a Service of this cluster.
   return ips.flatMap((address) => servedRecords(name, { address, target: name, ports }));
 }
 
@@ -46,8 +46,8 @@ function headlessRecords(slice: EndpointSlice, name: string): DnsRecord[] {
 }
 
 /**
- * For a headless Service that this cluster exports too: the names in its own zone of the members
- * that are only elsewhere. `own` are the slices of that Service, `imported` those of the import.
+ * For a headless Service that this cluster exports too: local-zone records for the members that run
+ * only in other clusters. `own` are the slices of that Service, `imported` those of the import.
  */
 export function absentMemberRecords(
   service: ServiceImport,
@@ -56,7 +56,8 @@ export function absentMemberRecords(
 ): DnsRecord[] {
   const endpointsOf = (slices: readonly EndpointSlice[]) =>
     slices.flatMap(({ endpoints }) => endpoints ?? []);
-  // One that is starting here has no name yet, and must not have that of a namesake meanwhile.
+  // A pod that is starting here has no record yet, and its name must not resolve to a remote pod
+  // meanwhile.
   const here = new Set(
     endpointsOf(own)
       .filter((endpoint) => isReady(endpoint) || endpoint.conditions?.terminating !== true)

@@ -16,7 +16,7 @@ export type DnsRecord =
   | { readonly name: string; readonly type: 'CNAME' | 'PTR'; readonly target: string }
   | { readonly name: string; readonly type: 'TXT'; readonly text: string };
 
-/** Of the Services that clusters share; KEP-1645 allows no other. */
+/** The zone of the Services that clusters share; KEP-1645 allows no other. */
 export const CLUSTERSET_ZONE = 'clusterset.local';
 
 /** The name under which an address is looked up backwards (RFC 1035 3.5, RFC 3596 2.5). */

@@ -13,7 +13,7 @@ function serviceName(service: Service, zone: string): string {
 const isAlias = ({ spec }: Service) => spec?.type === 'ExternalName';
 const isHeadless = ({ spec }: Service) => spec?.clusterIP === 'None';
 
-/** Those that a Service has whatever its endpoints; a headless one has none. */
+/** The records that do not depend on endpoints. A headless Service has none. */
 export function serviceRecords(service: Service, zone: string): DnsRecord[] {
   const name = serviceName(service, zone);
   if (isAlias(service)) {
@@ -23,7 +23,9 @@ export function serviceRecords(service: Service, zone: string): DnsRecord[] {
   return isHeadless(service) ? [] : clusterRecords(service, name);
 }
 
-/** Those of the endpoints in a slice of `service`. A headless Service stands for all of them. */
+/**
+ * The records of the endpoints in a slice. The name of a headless Service resolves to all of them.
+ */
 export function sliceRecords(service: Service, slice: EndpointSlice, zone: string): DnsRecord[] {
   if (isAlias(service)) return [];
   const name = serviceName(service, zone);
@@ -37,7 +39,7 @@ export function sliceRecords(service: Service, slice: EndpointSlice, zone: strin
         { name: reverseName(address), type: 'PTR', target },
       ];
     }),
-  ); // SS-908: no name before it is ready, unless its Service says so
+  ); // SS-908: unready endpoints have no record, unless the Service publishes them
 }
 
 function clusterRecords(service: Service, name: string): DnsRecord[] {
@@ -50,7 +52,7 @@ function clusterRecords(service: Service, name: string): DnsRecord[] {
     ]);
 }
 
-/** A namespace has its names also without a Service or a pod. */
+/** The names of a namespace exist even if it has no Service or pod. */
 export function namespaceRecords(namespace: string, zone: string): DnsRecord[] {
   return ['svc', 'pod'].map((kind) => ({ name: `${namespace}.${kind}.${zone}`, type: 'none' }));
 }

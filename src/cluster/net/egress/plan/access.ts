@@ -1,10 +1,10 @@
-// Where a connection of a pod goes when its destination is not in the cluster: a pure decision from
-// what the options allow and what the machine looks like. TCP and UDP alike.
+// Decides where a pod's TCP or UDP traffic to an external destination goes. A pure function of the
+// access options and the host's addresses.
 import { isIpv4Loopback, inNetwork, isDottedIpv4 } from '../../../../core/api/meta/ip-address.ts';
 
 export type Access = 'all' | 'none';
 
-/** What the user allows; may change while connections are open. */
+/** The access options, which may change while connections are open. */
 export interface AccessPolicy {
   /** `--host-access`: the machine itself, by whichever of its addresses. */
   readonly host: Access;
@@ -16,9 +16,12 @@ export interface AccessPolicy {
 
 export interface AccessSnapshot {
   readonly policy: AccessPolicy;
-  /** What pods know as the machine; nothing else has it. */
+  /** The virtual address at which pods reach the host. */
   readonly hostAddress: string;
-  /** `10.244.0.0/16` …: whoever is there is reached without us, or is not there. */
+  /**
+   * The cluster's CIDRs, such as `10.244.0.0/16`. Existing addresses in them are reached without
+   * egress.
+   */
   readonly clusterNetworks: readonly string[];
   /** Addresses of the machine's interfaces, of both families. */
   readonly ownAddresses: ReadonlySet<string>;
@@ -32,21 +35,21 @@ export interface Destination {
 export type AccessDecision =
   /** Connect to the first of these that accepts. */
   | { readonly kind: 'connect'; readonly addresses: readonly string[] }
-  /** `closed` by an option, or `nowhere`: nothing can be there. */
+  /** `closed`: an option forbids the destination. `nowhere`: the address is not routable. */
   | { readonly kind: 'refuse'; readonly because: 'closed' | 'nowhere' };
 
 export type Decision =
   | AccessDecision
-  /** To a pod, for a Service. */
+  /** Forward to an endpoint of a Service. */
   | { readonly kind: 'lead'; readonly target: Destination }
-  /** No pod is there for the Service. */
+  /** The Service has no endpoint. */
   | { readonly kind: 'refuse'; readonly because: 'nobody' };
 
-/** This network, loopback, groups of receivers, reserved numbers and broadcasts. */
+/** "This network", loopback, multicast, and reserved and broadcast addresses. */
 const NOWHERE = ['0.0.0.0/8', '127.0.0.0/8', '224.0.0.0/4', '240.0.0.0/4'];
-/** What is link-local, and what Alibaba Cloud and Azure have in its place. */
+/** The link-local range, and the metadata addresses that Alibaba Cloud and Azure use outside it. */
 const LINK_LOCAL = ['169.254.0.0/16', '100.100.100.200/32', '168.63.129.16/32'];
-/** Azure answers names at the same address, which pods may ask. */
+/** Azure also serves DNS at this address, which pods may query. */
 const AZURE = '168.63.129.16';
 const DNS_PORT = 53;
 const LOOPBACK = ['127.0.0.1', '::1'];
@@ -60,7 +63,7 @@ export function decideAccess(
   if (address === hostAddress) {
     if (policy.host === 'none' || port === policy.closedPort)
       return { kind: 'refuse', because: 'closed' };
-    // A program may listen on one address only; on loopback is where most do.
+    // A host program may listen on only one address, most often loopback.
     const others = [...ownAddresses].filter((own) => isDottedIpv4(own) && !isIpv4Loopback(own));
     return { kind: 'connect', addresses: [...LOOPBACK, ...others] };
   }

@@ -1,9 +1,9 @@
-// What the filters of a rule make of a request: other headers, another path, a redirect.
+// Applies a rule's filters to a request: header changes, path rewrites and redirects.
 import type { HeaderModifier, UrlChange } from '../../../../core/api/gateway/gateway-resources.ts';
 import { servesHost, withoutLastSlash, type RequestFacts } from './match-request.ts';
 import { USUAL_PORT, type Changes, type Rule, type Scheme, type Site } from './routes.ts';
 
-/** By their names in lower case. */
+/** Keyed by lower-case header name. */
 export type Headers = Map<string, string | string[]>;
 
 export function modifyHeaders(headers: Headers, modifiers: readonly HeaderModifier[]): void {
@@ -27,12 +27,12 @@ export function changedPath(change: UrlChange | undefined, { match }: Rule, path
   return absolute.replaceAll(/[^!-~]+/g, (text) => encodeURI(text.toWellFormed()));
 }
 
-/** Where a request has come in. */
+/** The listener on which a request arrived. */
 export interface Entrance {
   readonly site: Site;
   readonly scheme: Scheme;
   readonly port: number;
-  /** The ports that stand for 80 and 443 on this machine. */
+  /** The ports that replace 80 and 443 on this machine. */
   readonly ports: Readonly<Partial<Record<Scheme, number>>>;
 }
 
@@ -45,7 +45,8 @@ export function redirectLocation(
   const host = redirect.hostname ?? request.host;
   const { listenerPort = entrance.port } = rule;
   const named = redirect.port ?? (redirect.scheme ? USUAL_PORT[scheme] : listenerPort);
-  // Who has come by another port than the Gateway names can't come back by the named one.
+  // A client that arrived on a remapped port could not follow a redirect to the Gateway's declared
+  // port.
   const isOurs =
     host === request.host ||
     entrance.site.rules.some((other) => other.hostname !== '' && servesHost(other, host));

@@ -1,4 +1,4 @@
-// What the plans of Ingresses and Gateways look at.
+// The cluster state that the Ingress and Gateway planners read.
 import type { ReferenceGrant } from '../../../../core/api/gateway/gateway-resources.ts';
 import type { EndpointSlice, Service } from '../../../../core/api/generated/types.ts';
 import { keyOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
@@ -23,7 +23,7 @@ export interface Problem {
   readonly message: string;
 }
 
-/** Who was first keeps what two want. */
+/** Sorts by age, because the older object wins a conflict. */
 export function oldestFirst<T extends KubernetesObject>(objects: readonly T[]): T[] {
   const rank = (object: T) => `${object.metadata.creationTimestamp} ${keyOf(object)}`;
   return objects.toSorted((one, other) => (rank(one) < rank(other) ? -1 : 1));

@@ -1,9 +1,9 @@
-// Who answers for a port of a Service: requests go straight to its pods.
+// Finds the endpoints of a Service port. Requests go straight to the pods.
 import { answering, backendsOf } from '../../../../core/api/discovery/slices-of-service.ts';
 import type { Facts, Name, Problem } from './facts.ts';
 import type { Upstream } from './routes.ts';
 
-/** By `appProtocol`, and by the words of ingress-nginx' annotation. */
+/** Keyed by the values of `appProtocol` and of ingress-nginx's annotation. */
 const PROTOCOLS = new Map<string, Upstream['protocol']>([
   ['kubernetes.io/h2c', 'h2c'],
   ['h2c', 'h2c'],
@@ -16,7 +16,7 @@ const PROTOCOLS = new Map<string, Upstream['protocol']>([
 
 export interface ServicePortName extends Name {
   readonly port: number | string;
-  /** Says more than the Service does. */
+  /** Overrides the Service's `appProtocol`. */
   readonly protocol?: string | undefined;
 }
 

@@ -1,9 +1,9 @@
-// Whether an object may refer to one of another namespace: ReferenceGrants say so.
+// Checks cross-namespace references against ReferenceGrants.
 import { GATEWAY_GROUP } from '../../../../core/api/gateway/gateway-resources.ts';
 import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { Facts, Name, Problem } from './facts.ts';
 
-/** `to` is of the core group. Undefined: it may. */
+/** `to` is in the core group. Returns undefined if the reference is permitted. */
 export function whyNotPermitted(
   from: KubernetesObject,
   to: Name & { readonly kind: string },

@@ -1,12 +1,12 @@
-// Names of hosts, of which `''` is any and `*.example.com` all below that.
+// Matches hostnames. `''` matches any host, and `*.example.com` matches all its subdomains.
 
-/** `host` may have a star itself. */
+/** `host` may itself be a wildcard. */
 export function coversHost(pattern: string, host: string): boolean {
   if (pattern === '' || pattern === host) return true;
   return pattern.startsWith('*.') && host.endsWith(pattern.slice(1));
 }
 
-/** What both cover; undefined: nothing. */
+/** The intersection of two patterns, or undefined if they are disjoint. */
 export function commonHost(one: string, other: string): string | undefined {
   if (coversHost(one, other)) return other;
   return coversHost(other, one) ? one : undefined;

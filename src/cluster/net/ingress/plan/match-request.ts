@@ -1,5 +1,5 @@
-// Which rule takes a request: the order of precedence of the Gateway API, which has that of
-// Ingresses in it.
+// Selects the rule for a request by the Gateway API's precedence, which also covers that of
+// Ingresses.
 import { compilePattern } from '../../../../core/api/meta/pattern.ts';
 import { bySpecificHost, coversHost } from './hostnames.ts';
 import type { Backend, Match, Rule, Site, ValueCheck } from './routes.ts';
@@ -14,7 +14,7 @@ export interface RequestFacts {
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
 }
 
-/** Of rules that are alike that of the earlier site wins. */
+/** Among rules of equal precedence, the earlier site's rule wins. */
 export function mergeSites(sites: readonly Site[]): Site {
   return {
     rules: sites.flatMap(({ rules }) => rules).toSorted(byPrecedence),
@@ -72,7 +72,9 @@ export const isWholeMatch = (pattern: string, text: string): boolean =>
 
 export const withoutLastSlash = (path: string): string => path.replace(/\/$/, '');
 
-/** `turn` counts requests: those in a row are spread evenly, whatever the weights add up to. */
+/**
+ * `turn` counts requests: consecutive requests are spread evenly, whatever the weights add up to.
+ */
 export function chooseBackend(backends: readonly Backend[], turn: number): Backend | undefined {
   const GOLDEN_RATIO = 0.618_033_988_749_895;
   let left = ((turn * GOLDEN_RATIO) % 1) * backends.reduce((sum, { weight }) => sum + weight, 0);

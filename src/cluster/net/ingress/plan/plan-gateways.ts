@@ -22,16 +22,16 @@ export interface ServedListener extends ListenerPlan {
 
 export interface GatewayPlan {
   readonly gateway: Gateway;
-  /** Its own, on the machine's loopback. */
+  /** The Gateway's own loopback address on the host. */
   readonly address: string;
-  /** Why nothing of it is served. */
+  /** Why the Gateway is not served. */
   readonly refusal: Problem | undefined;
   readonly listeners: readonly ServedListener[];
 }
 
 export interface AttachedRoute {
   readonly route: Route;
-  /** Those that are ours. */
+  /** The route's parents that this controller manages. */
   readonly parents: readonly {
     readonly reference: ParentReference;
     readonly refusal: Problem | undefined;
@@ -86,13 +86,16 @@ function whyRefused({ spec }: Gateway): Problem | undefined {
   return unfit && { reason: 'UnsupportedAddress', message };
 }
 
-/** Of 127.128.0.0/10, which is neither of LoadBalancers nor of pods; it needs no book-keeping. */
+/**
+ * Derives an address from the UID, so no allocation is stored. 127.128.0.0/10 is not used by
+ * LoadBalancers or pods.
+ */
 function addressOf(gateway: Gateway): string {
   const hash = fnv32(uidOf(gateway));
   return `127.${128 + (hash % 64)}.${(hash >>> 8) % 256}.${1 + ((hash >>> 16) % 254)}`;
 }
 
-/** Adds its rules to the listeners that take it; why none does, if so. */
+/** Adds the route's rules to the listeners that accept it. Returns the reason if none does. */
 function attach(
   { gateway, listeners }: GatewayPlan,
   { route, plan, reference }: { route: Route; plan: RoutePlan; reference: ParentReference },

@@ -11,10 +11,10 @@ import { NO_CHANGES, type HostCertificate, type Match, type Rule, type Site } fr
 
 export interface IngressPlan {
   readonly ingress: Ingress;
-  /** The same with and without TLS. */
+  /** The routes, which are the same for HTTP and HTTPS. */
   readonly site: Site;
   readonly problems: readonly Problem[];
-  /** Those of them that concern TLS. */
+  /** The problems that concern TLS. */
   readonly tlsProblems: readonly Problem[];
 }
 

@@ -15,7 +15,7 @@ import type { Scheme } from './routes.ts';
 
 export interface ListenerPlan {
   readonly listener: Listener;
-  /** Undefined: it is not served. */
+  /** Undefined if the listener is not served. */
   readonly scheme: Scheme | undefined;
   readonly kinds: readonly string[];
   readonly keyPairs: readonly KeyPair[];
@@ -116,6 +116,6 @@ export function allowsRoute(
   try {
     return matchesSelector(selector, facts.namespaceLabels(namespaceOf(route)));
   } catch {
-    return false; // no definition checks its operators
+    return false; // the CRD does not validate selector operators
   }
 }

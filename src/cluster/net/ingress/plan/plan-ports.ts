@@ -15,7 +15,9 @@ export interface PortPlan {
   readonly site: Site;
 }
 
-/** What all have in common at 127.0.0.1: there only hosts and paths tell them apart. */
+/**
+ * Merges all routes for the shared port on 127.0.0.1, where only hosts and paths distinguish them.
+ */
 export function sharedSite(
   scheme: Scheme,
   { ingresses, gateways }: { ingresses: readonly IngressPlan[]; gateways: readonly GatewayPlan[] },
@@ -24,7 +26,10 @@ export function sharedSite(
   return mergeSites([...ingresses, ...listeners].map(({ site }) => site));
 }
 
-/** At its own address: the ports that it names, and those that stand for 80 and 443 here. */
+/**
+ * The ports at a Gateway's own address: its declared ports, and this host's replacements for 80 and
+ * 443.
+ */
 export function gatewayPorts(
   { address, listeners }: GatewayPlan,
   shared: Readonly<Partial<Record<Scheme, number>>>,
@@ -53,8 +58,8 @@ export function gatewayPorts(
 }
 
 /**
- * Ports of the machine that a pod counts on, such as that of another Ingress controller. Plain
- * processes listen on the machine at all of theirs.
+ * The host ports that a pod needs, such as those of another Ingress controller. With the process
+ * runtime, every container port is a host port.
  */
 export function portsOfPod(pod: Pod, isPlain: boolean): number[] {
   if (pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed') return [];

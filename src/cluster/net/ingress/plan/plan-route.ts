@@ -17,9 +17,9 @@ import { NO_CHANGES, type Backend, type Changes, type Match, type Rule } from '.
 
 export interface RoutePlan {
   readonly rules: readonly Omit<Rule, 'hostname'>[];
-  /** The first backend that leads nowhere. */
+  /** The problem of the first unresolvable backend. */
   readonly unresolved: Problem | undefined;
-  /** Of rules that can't be followed. */
+  /** The problems of rules that cannot be applied. */
   readonly invalid: readonly Problem[];
   readonly isAllInvalid: boolean;
 }
@@ -57,7 +57,7 @@ export function planRoute(route: Route, facts: Facts): RoutePlan {
     }
     const message = `spec.rules[${index}]: ${fault}`;
     invalid.push({ reason: 'UnsupportedValue', message });
-    // A filter may be what guards a path: its requests must not fall through to another rule.
+    // A filter may protect a path: its requests must not fall through to another rule.
     const refused = [{ weight: 1, changes: NO_CHANGES, to: { status: 500, message } }];
     return matches
       .filter((_match, at) => broken[at] === undefined)
@@ -152,7 +152,7 @@ function changesOf(filters: readonly RouteFilter[] = []): Changes {
 
 const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
 
-/** A backend is asked once, so the shorter of the two is all that counts; 0 is none. */
+/** Requests are not retried, so only the shorter timeout matters. 0 disables a timeout. */
 function timeoutOf({ timeouts }: RouteRule): number | undefined {
   const spans = [timeouts?.request, timeouts?.backendRequest].map((text = '') =>
     [...text.matchAll(/(\d+)(ms|s|m|h)/g)].reduce(

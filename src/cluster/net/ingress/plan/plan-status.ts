@@ -19,9 +19,9 @@ import type { IngressPlan } from './plan-ingress.ts';
 import { SCHEMES, type Scheme } from './routes.ts';
 
 export interface Opened {
-  /** At 127.0.0.1. */
+  /** The shared ports on 127.0.0.1. */
   readonly ports: Readonly<Partial<Record<Scheme, number>>>;
-  /** Undefined: it is open. */
+  /** Returns undefined if the port is open. */
   whyClosed(address: string, port: number): string | undefined;
   readonly now: string;
 }
@@ -33,7 +33,7 @@ const verdict = (type: string, problem: Problem | undefined, message = ''): Verd
     ? { type, status: 'False', reason: problem.reason, message: problem.message }
     : { type, status: 'True', reason: type, message };
 
-/** For conditions that are only there while they hold. */
+/** Builds a condition that is present only while it is true. */
 const trouble = (type: string, problem: Problem | undefined): Verdict[] =>
   problem ? [{ ...verdict(type, problem), status: 'True' }] : [];
 
@@ -73,7 +73,7 @@ export function servedAt(hosts: readonly string[], ports: Opened['ports']): stri
   return urls.length > URLS_MAX ? `${urls.slice(0, URLS_MAX).join(', ')}, …` : urls.join(', ');
 }
 
-/** An event is a line. */
+/** Keeps the event message to one line. */
 const URLS_MAX = 6;
 
 export function classStatus(object: GatewayClass, now: string): GatewayClass['status'] {
@@ -141,7 +141,7 @@ function listenerStatus(plan: GatewayPlan, served: ServedListener, opened: Opene
   };
 }
 
-/** What other controllers say of their Gateways stays, and stays where it is. */
+/** Preserves the entries of other controllers, and their positions. */
 export function parentStatuses(
   { route: object, parents }: AttachedRoute,
   now: string,

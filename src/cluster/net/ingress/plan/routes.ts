@@ -1,4 +1,4 @@
-// Where requests of HTTP go, as plain data: Ingresses and the Gateway API come to the same rules.
+// The HTTP routing table, into which both Ingresses and Gateway API routes are translated.
 import type {
   HeaderModifier,
   Redirect,
@@ -11,10 +11,10 @@ import type { Target } from '../../services/plan/traffic.ts';
 export type Scheme = 'http' | 'https';
 export const SCHEMES: readonly Scheme[] = ['http', 'https'];
 export const USUAL_PORT: Readonly<Record<Scheme, number>> = { http: 80, https: 443 };
-/** Where the usual ones are not to be had. */
+/** The fallbacks for when ports 80 and 443 are unavailable. */
 const SPARE_PORT: Readonly<Record<Scheme, number>> = { http: 8080, https: 8443 };
 
-/** In the order of choice; not those that lead to other ports of the nodes. */
+/** The ports to try, in order, except those that are mapped to other node ports. */
 export function usualPorts(scheme: Scheme, mappings: readonly PortMapping[] = []): number[] {
   const others = mappings.filter(({ nodePort }) => nodePort !== USUAL_PORT[scheme]);
   const ports = [
@@ -49,16 +49,16 @@ export interface Changes {
 
 export const NO_CHANGES: Changes = { request: [], response: [] };
 
-/** Who answers for a port of a Service. */
+/** The endpoints of a Service port. */
 export interface Upstream {
   /** `default/web:80`. */
   readonly name: string;
   readonly protocol: 'http' | 'h2c' | 'https' | 'h2';
-  /** The address of an ExternalName is a name. */
+  /** For an ExternalName Service, the address is a DNS name. */
   readonly targets: readonly Target[];
 }
 
-/** Why nobody can be asked, and the status that says so. */
+/** Why no backend is available, with the HTTP status to return. */
 export interface Refusal {
   readonly status: number;
   readonly message: string;
@@ -75,18 +75,18 @@ export interface Rule {
   readonly source: string;
   /** `''`: any; `*.example.com`. */
   readonly hostname: string;
-  /** The star of an Ingress stands for one label, that of a route for any number. */
+  /** An Ingress wildcard matches one DNS label, while a route's wildcard matches any number. */
   readonly isOneLabel?: boolean;
-  /** Hosts that other listeners of its Gateway have. */
+  /** Excluded hosts, which belong to other listeners of the same Gateway. */
   readonly unless?: readonly string[];
-  /** That its Gateway names; the machine may have it at another one. */
+  /** The port that the Gateway declares. The host may serve it on another port. */
   readonly listenerPort?: number;
   readonly match: Match;
-  /** For what no other rule of its host takes. */
+  /** Matches only requests that no other rule for the host matches. */
   readonly isFallback?: boolean;
   readonly changes: Changes;
   readonly backends: readonly Backend[];
-  /** Until the whole answer is there. */
+  /** The timeout for the complete response. */
   readonly timeoutMs?: number | undefined;
 }
 
@@ -94,9 +94,9 @@ export interface HostCertificate extends KeyPair {
   readonly hostname: string;
 }
 
-/** What is served at one port. */
+/** The rules and certificates of one port. */
 export interface Site {
-  /** The first that fits counts. */
+  /** The first matching rule wins. */
   readonly rules: readonly Rule[];
   readonly certificates: readonly HostCertificate[];
 }

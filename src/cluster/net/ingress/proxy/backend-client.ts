@@ -1,4 +1,4 @@
-// Asks a pod, by HTTP/1.1 or HTTP/2, with Node's own clients.
+// Sends requests to pods over HTTP/1.1 or HTTP/2, with Node's own clients.
 import { once } from 'node:events';
 import { Agent, request, type ClientRequest, type IncomingHttpHeaders } from 'node:http';
 import { connect as connectHttp2, constants, type ClientHttp2Session } from 'node:http2';
@@ -18,10 +18,10 @@ export interface Question {
   readonly authority: string;
   readonly headers: Headers;
   readonly body: Readable | undefined;
-  /** The protocol that the client wants in the place of HTTP. */
+  /** The protocol in the client's Upgrade header. */
   readonly upgrade: string | undefined;
   readonly signal: AbortSignal;
-  /** The answer has begun, and will not be whole. */
+  /** Called if the response is cut off after it has started. */
   readonly onBroken: () => void;
 }
 
@@ -33,18 +33,21 @@ export interface Answer {
   readonly tunnel?: { readonly socket: Socket; readonly head: Buffer };
 }
 
-/** There was no connection: another pod may be asked. */
+/** The connection failed before the request was sent, so another pod may be tried. */
 export class NotAsked extends Error {
   override name = 'NotAsked';
 }
 
 /** Request line and headers, in bytes: cookies of single sign-on are long. */
 export const HEADER_BYTES_MAX = 64 * 1024;
-/** A pod whose node is cut off does not even refuse. */
+/** A connection to a pod on a partitioned node hangs instead of being refused. */
 const CONNECT_MS = 5000;
-/** Connections that nobody uses must not keep a pod from ending. */
+/** Idle connections must not delay a pod's shutdown. */
 const IDLE_MS = 4000;
-/** Only these go by kept connections: they may be sent again when one turns out to be closed. */
+/**
+ * Only these methods use keep-alive connections, because they can be resent if the connection was
+ * closed.
+ */
 const HARMLESS = new Set(['GET', 'HEAD', 'OPTIONS']);
 
 type Protocol = Upstream['protocol'];
@@ -55,12 +58,12 @@ export class BackendClient {
   readonly #single = this.#agent(false);
   readonly #sessions = new Map<string, Promise<ClientHttp2Session>>();
 
-  /** `resolve` gives the address that the cluster has for a name. */
+  /** `resolve` looks up a name in the cluster's DNS. */
   constructor(resolve: (name: string) => Promise<string>) {
     this.#resolve = resolve;
   }
 
-  /** Resolves with the head of the answer. Throws NotAsked, or Node's error. */
+  /** Resolves with the response headers. Throws NotAsked, or Node's error. */
   async ask(target: Target, protocol: Protocol, question: Question): Promise<Answer> {
     if (protocol === 'h2c' || protocol === 'h2') {
       return await askOnSession(await this.#session(target, protocol), question);
@@ -123,7 +126,7 @@ export class BackendClient {
     return made;
   }
 
-  /** Pods have certificates that no CA of ours knows: as ingress-nginx, we do not check. */
+  /** Like ingress-nginx, does not verify the pods' certificates, whose CAs are unknown. */
   async #connect({ address, port }: Target, protocol: Protocol): Promise<Socket> {
     let socket: Socket | undefined;
     try {
@@ -166,7 +169,7 @@ function answerTo(sent: ClientRequest, { body, signal, onBroken }: Question): Pr
     signal.addEventListener('abort', abort, { once: true });
     sent.on('error', reject).once('close', () => {
       signal.removeEventListener('abort', abort);
-      // A pod may answer before it has read all: the client must get rid of the rest.
+      // A pod may respond before reading the whole body, so the rest is drained from the client.
       if (sent.socket) body?.unpipe(sent).resume();
       reject(new Error('the connection has ended'));
     });
@@ -182,7 +185,7 @@ function answerTo(sent: ClientRequest, { body, signal, onBroken }: Question): Pr
     sent.once('upgrade', ({ headers }, socket, head) =>
       resolve({ status: 101, headers, tunnel: { socket, head } }),
     );
-    // Not before there is a connection: the body can be read only once.
+    // Waits for a connection, because the body can be read only once.
     if (body) sent.once('socket', () => (sendHeadersNow(sent), body.pipe(sent)));
     else sent.end();
   });
@@ -200,10 +203,11 @@ function askOnSession(session: ClientHttp2Session, question: Question): Promise<
   return new Promise((resolve, reject) => {
     stream.on('error', reject).once('close', () => reject(new Error('the stream has ended')));
     stream.once('response', (all, flags, raw: string[] = []) => {
-      // Node ends a stream that was cut as it ends a whole one.
+      // Node emits 'end' for a reset stream as well as for a complete one.
       const check = () => void (stream.rstCode && onBroken());
       stream.once('error', onBroken).prependOnceListener('end', check).once('close', check);
-      // gRPC tells a failure by headers that end the stream, and wants them so.
+      // gRPC reports a failure with headers that end the stream, and they must be forwarded that
+      // way.
       const isEnd = (flags & constants.NGHTTP2_FLAG_END_STREAM) !== 0;
       if (isEnd) stream.resume();
       const content = isEnd ? undefined : { body: stream, trailers: () => trailers };

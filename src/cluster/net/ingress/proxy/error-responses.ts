@@ -34,7 +34,7 @@ function say(exchange: Exchange, status: number, { type, text }: { type: string;
   exchange.body?.resume();
 }
 
-/** So many fit a page. */
+/** The maximum number of entries on the error page. */
 const LISTED_MAX = 200;
 
 export function answerUnknown(exchange: Exchange, request: RequestFacts, entrance: Entrance): void {

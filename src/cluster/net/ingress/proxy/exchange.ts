@@ -1,4 +1,4 @@
-// One request of a client with its answer, the same for HTTP/1.1, its upgrades and HTTP/2.
+// A client's request and its response, with one interface for HTTP/1.1, upgrades and HTTP/2.
 import { ServerResponse, type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
 import { constants, type ServerHttp2Stream } from 'node:http2';
 import type { Socket } from 'node:net';
@@ -6,7 +6,7 @@ import type { Readable, Writable } from 'node:stream';
 import type { Headers } from '../plan/change-request.ts';
 import { sendHeadersNow, withLengthLast } from './node-headers.ts';
 
-/** What an answer has besides its status and headers. */
+/** The body and trailers of a response. */
 export interface Content {
   readonly body: Readable;
   /** Known when the body has ended. */
@@ -16,20 +16,20 @@ export interface Content {
 export interface Exchange {
   readonly method: string;
   readonly url: string;
-  /** The host as the client has it, with its port. */
+  /** The host and port that the client requested. */
   readonly authority: string;
   readonly headers: IncomingHttpHeaders;
   readonly client: string;
-  /** Undefined: it has none. */
+  /** Undefined if the request has no body. */
   readonly body: Readable | undefined;
   /** Present when the client asks for another protocol, such as WebSocket. */
   readonly tunnel?: { readonly socket: Socket; readonly head: Buffer };
-  /** Aborted when the answer is out, or the client has gone. */
+  /** Aborted when the response is sent or the client disconnects. */
   readonly ended: AbortSignal;
   isAnswered(): boolean;
-  /** Throws for headers that HTTP does not carry. */
+  /** Throws for invalid headers. */
   answer(status: number, headers: Headers, content?: Content | string): void;
-  /** The client sees that its answer is not whole. */
+  /** Aborts the response, so that the client sees that it is incomplete. */
   breakOff(): void;
 }
 
@@ -39,7 +39,9 @@ function closing(stream: Writable): AbortSignal {
   return controller.signal;
 }
 
-/** Made once: the default is an error, whose stack costs more than the request. */
+/**
+ * A shared abort reason. The default is an Error, whose stack trace costs more than the request.
+ */
 const ENDED = Symbol('ended');
 
 export function plainExchange(request: IncomingMessage, response: ServerResponse): Exchange {
@@ -58,7 +60,7 @@ export function plainExchange(request: IncomingMessage, response: ServerResponse
     answer(status, own, content) {
       response.writeHead(status, withLengthLast(own));
       if (typeof content !== 'object') return void response.end(content);
-      // Who waits for events must know at once that they will come.
+      // Clients of a streamed response, such as server-sent events, need the headers immediately.
       if (!own.has('content-length')) sendHeadersNow(response);
       content.body.pipe(response, { end: false });
       content.body.once('end', () => {
@@ -96,7 +98,7 @@ export function streamExchange(stream: ServerHttp2Stream, all: IncomingHttpHeade
       const isStream = typeof content === 'object';
       const options = { endStream: content === undefined, waitForTrailers: isStream };
       stream.respond({ ...Object.fromEntries(own), ':status': status }, options);
-      // Node has ended the answer to HEAD, and those of a status without content.
+      // Node has already ended responses to HEAD and those whose status allows no body.
       if (stream.writableEnded) return void (isStream && content.body.resume());
       if (!isStream) return void stream.end(content);
       stream.once('wantTrailers', () => {

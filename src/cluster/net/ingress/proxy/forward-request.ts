@@ -18,7 +18,7 @@ import { answerUnknown, isGrpc, refuse } from './error-responses.ts';
 export interface Carrier {
   readonly client: BackendClient;
   readonly clock: Clock;
-  /** How often it has been asked for this name. */
+  /** A request counter for each name, used for load balancing. */
   turn(name: string): number;
 }
 
@@ -27,13 +27,13 @@ interface Routed {
   readonly entrance: Entrance;
   readonly request: RequestFacts;
   readonly rule: Rule;
-  /** Of the rule, then of its backend. */
+  /** The filters of the rule, followed by those of its backend. */
   readonly changes: readonly Changes[];
 }
 
 /** Pods that are tried when one refuses the connection. */
 const TRIES_MAX = 3;
-/** More proxies than these are a circle: an ExternalName may lead back here. */
+/** More hops than this indicate a loop, such as an ExternalName that points back here. */
 const HOPS_MAX = 20;
 
 /** Never throws. */
@@ -87,7 +87,7 @@ async function route(exchange: Exchange, entrance: Entrance, carrier: Carrier): 
 function factsOf({ method, url, authority, headers }: Exchange): RequestFacts | undefined {
   const [, given, search = ''] = /^(?:https?:\/\/[^/]*)?(\/[^?]*)(\?.*)?$/s.exec(url) ?? [];
   if (given === undefined) return undefined;
-  // `/public/../admin` is what the pod will make of it, and must find that rule.
+  // The pod will normalize `/public/../admin`, so the rule must be matched on the normalized path.
   const hasDots = /\/(\.|%2e){1,2}(\/|$)/i.test(given);
   const path = hasDots ? new URL(`http://host${given}`).pathname : given;
   const host = authority.toLowerCase().replace(/\.?(:\d*)?$/, '');
@@ -165,7 +165,7 @@ async function askInTurn(
   carrier: Carrier & { readonly exchange: Exchange },
 ): Promise<Answer> {
   const isTls = said === 'https' || said === 'h2';
-  // gRPC is only by HTTP/2, and upgrades only by HTTP/1.1, whatever the Service says.
+  // gRPC requires HTTP/2 and upgrades require HTTP/1.1, whatever the Service specifies.
   const isHttp2 = !question.upgrade && (said.startsWith('h2') || isGrpc(carrier.exchange));
   const protocol = isHttp2 ? (isTls ? 'h2' : 'h2c') : isTls ? 'https' : 'http';
   const first = carrier.turn(name) % targets.length;

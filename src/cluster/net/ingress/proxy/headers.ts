@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Entrance, Headers } from '../plan/change-request.ts';
 import type { Exchange } from './exchange.ts';
 
-/** Of one connection. Node has answered `expect` itself. */
+/** Hop-by-hop headers. Node has answered `expect` itself. */
 const OF_CONNECTION = new Set([
   'connection',
   'expect',
@@ -26,7 +26,7 @@ export function endToEnd(all: IncomingHttpHeaders): Headers {
   return headers;
 }
 
-/** Without `host`, which HTTP/2 has by another name. */
+/** Omits `host`, which HTTP/2 calls `:authority`. */
 export function forwardedHeaders(exchange: Exchange, { scheme, port }: Entrance): Headers {
   const { headers: own, authority, client } = exchange;
   const headers = endToEnd(own);

@@ -15,18 +15,18 @@ import { TlsTermination, type TlsTerminationOptions } from './tls-termination.ts
 
 export interface HttpProxyOptions extends Pick<TlsTerminationOptions, 'issue'> {
   readonly listen: ListenerSockets['listen'];
-  /** The address that the cluster has for a name. */
+  /** Looks up a name in the cluster's DNS. */
   readonly resolve: (name: string) => Promise<string>;
   readonly clock: Clock;
 }
 
-/** For a client that says nothing; browsers open connections in advance. */
+/** The timeout for a client that sends nothing. Browsers open connections in advance. */
 const SILENCE_MS = 60_000;
-/** Longer than clients keep theirs, so that they are the ones to close. */
+/** Longer than clients' keep-alive timeouts, so that the client closes first. */
 const KEEP_ALIVE_MS = 120_000;
 /** The most rules and Services that have a counter. Beyond that, all counters are reset. */
 const TURNS_MAX = 10_000;
-/** How HTTP/2 begins where no TLS has agreed on it. */
+/** The start of the HTTP/2 connection preface, which identifies cleartext HTTP/2. */
 const PREFACE = 'PRI ';
 
 export function createHttpProxy({ listen, issue, resolve, clock }: HttpProxyOptions): HttpProxy {
@@ -50,7 +50,7 @@ export function createHttpProxy({ listen, issue, resolve, clock }: HttpProxyOpti
       site: () => entrance.site,
       onSecure: (socket) => speak(socket, socket.alpnProtocol === 'h2'),
     });
-    server.on('error', () => {}); // no descriptor was left: the client asks again
+    server.on('error', () => {}); // out of file descriptors; the client retries
     server.on('connection', (socket: Socket) => {
       sockets.add(socket.setNoDelay());
       socket.on('error', () => {}).once('close', () => sockets.delete(socket));
@@ -103,7 +103,7 @@ function createSpeaker(onExchange: (exchange: Exchange) => void) {
     maxHeaderSize: HEADER_BYTES_MAX,
     keepAliveTimeout: KEEP_ALIVE_MS,
     headersTimeout: SILENCE_MS,
-    // An upload takes as long as it takes.
+    // No timeout, because an upload can take arbitrarily long.
     requestTimeout: 0,
     connectionsCheckingInterval: SILENCE_MS / 6,
   });

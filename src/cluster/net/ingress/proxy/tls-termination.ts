@@ -1,6 +1,6 @@
 // Terminates TLS, with the certificate of a Secret or else one of the cluster's CA. Each
-// certificate has a server of its own: one of Node.js 20 that changes certificates by name keeps
-// offering its first one too, where their kinds of keys differ.
+// certificate has a server of its own, because in Node.js 20 a server that switches certificates by
+// SNI keeps offering its first one if their key types differ.
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { createSecureContext, createServer, TLSSocket, type Server } from 'node:tls';
@@ -16,7 +16,7 @@ export interface TlsTerminationOptions {
   readonly onSecure: (socket: TLSSocket) => void;
 }
 
-/** Clients choose the names, so there is no end to them. */
+/** Limits the cache, because clients can request any number of names. */
 const KEPT_MAX = 1000;
 const HOSTNAME = /^[\w-]+(\.[\w-]+)*$/;
 /** The first byte of every TLS connection. */
@@ -46,7 +46,8 @@ export class TlsTermination {
       setImmediate(() => listener.destroy());
       if (!socket.destroyed) this.#serverFor(name).emit('connection', socket);
     };
-    // A server without certificates reads the greeting: it asks for one by name, or else refuses.
+    // A TLS socket without certificates parses the ClientHello: it either calls back with the SNI
+    // name or fails.
     const wire = new Duplex({ read() {}, write: () => decide() });
     const listener = new TLSSocket(wire, {
       isServer: true,
@@ -65,7 +66,8 @@ export class TlsTermination {
       try {
         return this.#kept(`${certificate}${key}`, () => ({ certificate, key }));
       } catch {
-        // OpenSSL refuses more than the status has reported, such as a short key.
+        // OpenSSL rejects some certificates that the status accepts, such as those with a short
+        // key.
       }
     }
     return this.#kept(host, () => this.#options.issue([host]));

@@ -1,18 +1,18 @@
-// Sets of IPv4 addresses as ranges of numbers: nothing that a user has written is left in them.
+// Sets of IPv4 addresses as numeric ranges, so that no user-supplied text reaches the rules.
 import type { IPBlock } from '../../../../core/api/generated/types.ts';
 import { canonicalIp, ipv4Number } from '../../../../core/api/meta/ip-address.ts';
 
-/** Both ends belong to it. */
+/** An inclusive range. */
 export type Range = readonly [first: number, last: number];
 
 export const EVERY_ADDRESS: Range = [0, 2 ** 32 - 1];
 
-/** Undefined for what is no address of IPv4. */
+/** Returns undefined unless the text is an IPv4 address. */
 export function addressNumber(text: string): number | undefined {
   return ipv4Number(canonicalIp(text));
 }
 
-/** Nothing for a block of IPv6. */
+/** Returns no ranges for an IPv6 block. */
 export function blockRanges({ cidr, except = [] }: IPBlock): Range[] {
   return except.flatMap(cidrRanges).reduce(without, cidrRanges(cidr));
 }
@@ -36,7 +36,7 @@ function without(ranges: readonly Range[], [from, to]: Range): Range[] {
     .filter(([first, last]) => first <= last);
 }
 
-/** In order, and none touches another: the kernel takes no ranges that overlap. */
+/** Sorts and merges ranges, because the kernel rejects overlapping ones. */
 export function merged(ranges: readonly Range[]): Range[] {
   const result: [number, number][] = [];
   for (const [first, last] of ranges.toSorted(([one], [other]) => one - other)) {

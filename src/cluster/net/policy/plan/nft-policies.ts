@@ -1,16 +1,16 @@
-// The plan of the policies as rules of the kernel (nftables). A text replaces all rules of ours
-// in one transaction. They come after those of Services, and so see the pod that has been chosen.
+// Renders the policy plan as an nftables script that replaces all our rules in one transaction. The
+// rules run after Service DNAT, so they see the chosen pod.
 import { prefixOf } from '../../../../core/api/core/node/pod-network.ts';
 import { ipv4Text } from '../../../../core/api/meta/ip-address.ts';
 import type { Range } from './address-ranges.ts';
 import type { Passage, PolicyPlan } from './plan-policies.ts';
 
 export interface PolicyNetwork {
-  /** The device by which all packets of pods come. */
+  /** The interface on which all pod traffic arrives. */
   readonly bridge: string;
   readonly pods: string;
   readonly services: string;
-  /** Addresses among those of Services at which a process of ours answers. */
+  /** The Service addresses that Ordinal's own processes serve. */
   readonly served: readonly string[];
 }
 
@@ -23,8 +23,8 @@ const removal = (table: string) => `add table ${table}\ndelete table ${table}\n`
 export const NO_POLICY_RULES = removal(TABLE);
 
 /**
- * Pods talk by way of the gateway, where the rules are. This closes the short cut over the bridge,
- * which link-local addresses of IPv6 would take, as pods of earlier releases have them.
+ * Pod traffic is routed through the gateway, where the rules apply. This blocks direct forwarding
+ * over the bridge, which the IPv6 link-local addresses of earlier releases' pods would use.
  */
 export const BRIDGE_RULES = {
   closed: `add table ${BRIDGE_TABLE}
@@ -37,7 +37,7 @@ add chain ${BRIDGE_TABLE} forward { type filter hook forward priority 0; policy 
 export function nftPolicies(plan: PolicyPlan, network: PolicyNetwork): string {
   const { egress, ingress } = plan;
   const own = plan.own.map((pair) => pair.map(ipv4Text).join(' . '));
-  // Pods with `hostNetwork` have such an address, and no policy isolates them.
+  // Matches node addresses, which `hostNetwork` pods use. No policy isolates those pods.
   const isOfNode = `& 255.255.0.255 == ${prefixOf(network.pods)}0.1`;
   const first = [
     `iifname != "${network.bridge}" accept`,
@@ -60,7 +60,8 @@ export function nftPolicies(plan: PolicyPlan, network: PolicyNetwork): string {
       ...first,
       `ip daddr ${isOfNode} accept`,
       `ip daddr ${network.pods} jump ingress`,
-      // A Service whose rules are still to come: the network process would carry it, as the node.
+      // Drops traffic to a Service that has no rules yet. The network process would proxy it from
+      // the node's address.
       `ip daddr ${network.services} ip daddr != ${oneOf(network.served)} drop`,
     ],
   };
@@ -89,10 +90,10 @@ function pass({ from, to, at }: Passage): string {
   return `${ends} ${ports} return`;
 }
 
-/** Small machines have no file with their names. */
+/** Minimal systems have no /etc/protocols to resolve the names. */
 const PROTOCOL_NUMBERS = { TCP: 6, UDP: 17, SCTP: 132 };
 
-/** A set of one would cost the kernel more than the rest of its rule. */
+/** Avoids single-element sets, which cost the kernel more than the rest of the rule. */
 function setOf(ranges: readonly Range[], text: (number: number) => string): string {
   const texts = ranges.map(([first, last]) =>
     first === last ? text(first) : `${text(first)}-${text(last)}`,

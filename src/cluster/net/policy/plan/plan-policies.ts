@@ -1,4 +1,4 @@
-// NetworkPolicies as addresses and ports: who may begin a connection to whom.
+// Resolves NetworkPolicies to the source addresses, destinations and ports of allowed connections.
 import type {
   NetworkPolicy,
   NetworkPolicyPort,
@@ -24,23 +24,23 @@ export interface Member extends Party {
 
 export interface PolicySnapshot {
   readonly policies: readonly NetworkPolicy[];
-  /** One for an address. */
+  /** One pod per address. */
   readonly members: readonly Member[];
-  /** Can be named as a peer, and is never isolated. */
+  /** The cluster's DNS, which policies can select as a peer but never isolate. */
   readonly dns: Party;
 }
 
 export interface Passage {
   readonly from: readonly Range[];
   readonly to: readonly Range[];
-  /** Absent: by all protocols. */
+  /** Absent if all protocols and ports are allowed. */
   readonly at?: { readonly protocol: Protocol; readonly ports: readonly Range[] };
 }
 
 export interface DirectionPlan {
-  /** Pods that no policy isolates. Said this way round, a pod that is not known yet is closed. */
+  /** Pods that no policy isolates. As an allowlist, it blocks pods that are not known yet. */
   readonly open: readonly Range[];
-  /** For all others. */
+  /** The allowed traffic of isolated pods. */
   readonly passages: readonly Passage[];
 }
 
@@ -108,7 +108,7 @@ function joined(passages: readonly Passage[], direction: Direction): Passage[] {
   return [...alike.values()];
 }
 
-/** Addresses, and those who are known at them. */
+/** One side of a rule: address ranges and the known pods in them. */
 interface End {
   readonly ranges: readonly Range[];
   readonly parties: readonly Party[];
@@ -135,7 +135,7 @@ function passagesOf({ ports }: PolicyRule, { ranges: from }: End, servers: End):
   });
 }
 
-/** A name may stand for another number in each pod. */
+/** A named port may have a different number in each pod. */
 function namedPorts(named: readonly NetworkPolicyPort[], servers: readonly Party[]) {
   const byNumber = new Map<number, Party[]>();
   for (const port of named) {

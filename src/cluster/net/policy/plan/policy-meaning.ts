@@ -1,5 +1,5 @@
-// What a NetworkPolicy means, for who enforces it and who explains it. Policies add up: a pod that
-// one of them isolates in a direction is open there to what any of them allows, and nothing else.
+// NetworkPolicy semantics, shared by enforcement and explanations. Policies are additive: a pod
+// that is isolated in a direction accepts exactly the traffic that at least one of them allows.
 import { lastingPorts } from '../../../../core/api/core/pod/lasting-ports.ts';
 import type {
   LabelSelector,
@@ -12,7 +12,7 @@ import { matches, selectorFromObject } from '../../../../core/api/meta/labels.ts
 import { namespaceOf } from '../../../../core/api/meta/object.ts';
 import { addressNumber, blockRanges, isInRanges, type Range } from './address-ranges.ts';
 
-/** On a policy that our cluster can't enforce, with the reason. */
+/** Set on a policy that the cluster cannot enforce. Its value is the reason. */
 export const NOT_ENFORCED_ANNOTATION = 'ordinal.dev/not-enforced';
 
 export type Direction = 'Ingress' | 'Egress';
@@ -20,10 +20,10 @@ export type Direction = 'Ingress' | 'Egress';
 /** One end of a connection. */
 export interface Party {
   readonly address: string;
-  /** Absent: it is known by its address only. */
+  /** Absent if only the address is known. */
   readonly pod?: Pod | undefined;
   readonly namespaceLabels?: Readonly<Record<string, string>> | undefined;
-  /** Of the node that the pod is on. */
+  /** The address of the pod's node. */
   readonly nodeAddress?: string | undefined;
 }
 
@@ -32,20 +32,23 @@ export interface Connection {
   readonly to: Party;
   /** `TCP`, `UDP` or `SCTP`. */
   readonly protocol: string;
-  /** Of the pod, not of a Service before it. */
+  /** The pod's port, not the Service's. */
   readonly port: number;
 }
 
-/** An empty list stands for all. */
+/** An empty list matches everything. */
 export interface PolicyRule {
   readonly peers: readonly NetworkPolicyPeer[];
   readonly ports: readonly NetworkPolicyPort[];
 }
 
-/** What the policies of one end say. */
+/** The verdict of the policies at one end of a connection. */
 export interface Verdict {
   readonly isAllowed: boolean;
-  /** Those that allow it, or else all that isolate the pod; none: no policy has a say. */
+  /**
+   * The policies that allow the connection, or else all that isolate the pod. Empty if none
+   * applies.
+   */
   readonly policies: readonly NetworkPolicy[];
 }
 
@@ -81,7 +84,7 @@ export function isPeer(policy: NetworkPolicy, { peers }: PolicyRule, party: Part
 
 const EVERY_PORT: Range = [0, 65_535];
 
-/** A name is that of a port of `server`, the pod that is connected to, which may not have it. */
+/** A named port is looked up in `server`, the destination pod, which may not have it. */
 export function portRanges(
   { protocol = 'TCP', port, endPort }: NetworkPolicyPort,
   server: Pod | undefined,
@@ -103,12 +106,12 @@ export function coversPort(
   return ports.length === 0 || ports.some(covers);
 }
 
-/** No policy comes between a pod and these: itself, and its node. */
+/** The addresses that no policy blocks for a pod: its own and its node's. */
 export function ownAddresses({ address, nodeAddress }: Party): string[] {
   return nodeAddress === undefined ? [address] : [address, nodeAddress];
 }
 
-/** A connection gets through if the `Egress` of its client and the `Ingress` of its server do. */
+/** A connection succeeds if both the client's `Egress` and the server's `Ingress` allow it. */
 export function judge(
   policies: readonly NetworkPolicy[],
   direction: Direction,
@@ -128,7 +131,7 @@ export function judge(
   return { isAllowed: isolating.length === 0, policies: isolating };
 }
 
-/** The cluster's DNS is no pod here, but policies name it as the pods that it is elsewhere. */
+/** Represents the built-in DNS as a pod, because policies select the DNS pods of other clusters. */
 export function dnsParty(address: string, namespaceLabels: Party['namespaceLabels']): Party {
   const ports = [
     { name: 'dns', protocol: 'UDP', containerPort: 53 },

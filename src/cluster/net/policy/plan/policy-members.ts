@@ -6,8 +6,8 @@ import type { Member } from './plan-policies.ts';
 import { hasOwnNetwork, type Party } from './policy-meaning.ts';
 
 /**
- * `given`: by address, the pod that a node has last given it to; a status reports that only later,
- * and keeps reporting it when the address is another pod's.
+ * `given` maps each address to the pod that it was last assigned to. Pod status reports an address
+ * late, and keeps it after reassignment.
  */
 export function policyMembers(
   pods: readonly Pod[],
@@ -28,12 +28,12 @@ export function policyMembers(
       address,
       pod,
       namespaceLabels: labelsOf(namespaceOf(pod)),
-      // A node's address is the first of its network, which has 256.
+      // A node has the first address of its /24.
       nodeAddress: address.replace(/\d+$/, '1'),
     }));
 }
 
-/** One that has not ended comes first, then the younger. */
+/** Prefers a pod that has not terminated, then the newer pod. */
 function rank({ metadata, status }: Pod): string {
   const hasEnded = status?.phase === 'Succeeded' || status?.phase === 'Failed';
   return `${hasEnded ? 0 : 1} ${metadata.creationTimestamp}`;

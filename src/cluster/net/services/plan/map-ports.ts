@@ -1,4 +1,4 @@
-// Ports of the nodes that the machine has under another number, as kind's `extraPortMappings`.
+// Maps node ports to different host ports, like kind's `extraPortMappings`.
 import type { PortTraffic, Target, Traffic } from './traffic.ts';
 
 export interface PortMapping {
@@ -11,7 +11,7 @@ export interface PortMapping {
 
 const LOOPBACK = '127.0.0.1';
 
-/** A port is only where it is mapped to: its own number may be for root, or taken. */
+/** A mapped port opens only at its target, because its own number may be privileged or in use. */
 export function mapPorts(traffic: Traffic, mappings: readonly PortMapping[]): Traffic {
   if (mappings.length === 0) return traffic;
   const ports = traffic.ports.map((port) => ({
@@ -27,7 +27,7 @@ export function mapPorts(traffic: Traffic, mappings: readonly PortMapping[]): Tr
   return { ...traffic, ports };
 }
 
-/** Where the machine has a port of TCP, if it is mapped. */
+/** The host port to which a TCP port is mapped, if any. */
 export const mappedPort = (
   port: number,
   mappings: readonly PortMapping[] = [],

@@ -1,12 +1,12 @@
-// The traffic of a cluster as rules of the kernel (nftables). Each text replaces all rules of our
-// table at once, and only new connections ask them, so those that stand are left alone. Rules are a
-// plain list without chains of their own: the first comparison ends nearly all of them.
+// Renders Service routing as an nftables script that replaces our whole table atomically.
+// Established connections are unaffected. The rules are a flat list without per-Service chains,
+// because nearly all fail on their first comparison.
 import { fnv32 } from '../../../../core/api/meta/fnv.ts';
 import { everyTarget, type PortTraffic, type Target, type Traffic } from './traffic.ts';
 
 const TABLE = 'ip ordinal';
 
-/** Remembers whom a client was given; its name says all that it depends on. */
+/** An nftables set for session affinity. Its name encodes all of its parameters. */
 interface AffinitySet {
   readonly name: string;
   readonly seconds: number;
@@ -17,7 +17,7 @@ export interface NftRules {
   readonly text: string;
   /** Names of the sets that it uses, which keep their elements. */
   readonly sets: ReadonlySet<string>;
-  /** Of connections by UDP; each stands for a port of a Service and a target. */
+  /** The marks of UDP flows. Each identifies a Service port and an endpoint. */
   readonly marks: ReadonlySet<number>;
 }
 
@@ -57,7 +57,7 @@ export function nftRules(all: readonly Traffic[], known: ReadonlySet<string>): N
   };
 }
 
-/** Connections of pods pass the first hook of a pair, those of the server the other. */
+/** Hooks come in pairs: pod traffic passes the first, and the server's own traffic the second. */
 const CHAINS = [
   ...['services', 'refused'].map((name) => `add chain ${TABLE} ${name}`),
   `add chain ${TABLE} prerouting { type nat hook prerouting priority -100; }`,
@@ -70,9 +70,9 @@ const CHAINS = [
   ...['forward', 'sent'].flatMap((chain) => rules(chain, ['jump refused'])),
 ];
 
-/** Nobody could answer a program that asks from loopback. */
+/** Masquerades loopback sources, to which a pod could not reply. */
 const LOOPBACK_SOURCES = 'ip saddr 127.0.0.0/8 oifname != "lo" masquerade';
-/** What leads from there to pods (`route_localnet`) would let them in as well. */
+/** `route_localnet` would otherwise let pods reach the node's loopback addresses. */
 const LOOPBACK_GUARD = 'ip daddr 127.0.0.0/8 iifname != "lo" ct state new drop';
 
 function rules(chain: string, texts: readonly string[]): string[] {
@@ -101,7 +101,7 @@ function isAsked({ protocol }: PortTraffic, { address, port }: Target): string {
   return `ip daddr ${address} ${protocol} dport ${port}`;
 }
 
-/** For clients that were here before. */
+/** The session affinity rules for returning clients. */
 function returningRules(port: PortTraffic, asked: string, targets: readonly Target[]): string[] {
   return targets.flatMap((target) => {
     const set = affinitySet(port, target);
@@ -109,7 +109,9 @@ function returningRules(port: PortTraffic, asked: string, targets: readonly Targ
   });
 }
 
-/** Each with the same chance: the first of three by one third, the next of the rest by half … */
+/**
+ * Picks endpoints uniformly: the first of three with probability 1/3, the next with 1/2, and so on.
+ */
 function choosingRules(port: PortTraffic, asked: string, targets: readonly Target[]): string[] {
   return targets.map((target, index) => {
     const left = targets.length - index;
@@ -126,7 +128,7 @@ function given(port: PortTraffic, target: Target): string {
   return `${remembered}${marked}dnat to ${target.address}:${target.port}`;
 }
 
-/** TCP notices by itself that nobody answers any more. */
+/** Only UDP flows are marked, because TCP detects a removed endpoint by itself. */
 function markOf({ name, protocol }: PortTraffic, { address, port }: Target): number | undefined {
   return protocol === 'udp' ? fnv32(`${name} ${address} ${port}`) : undefined;
 }
@@ -143,7 +145,7 @@ function affinitySet(
   return { name: `clients-${name}/${address}/${port}/${seconds}`, seconds };
 }
 
-/** The kernel sends only one other refusal a second. */
+/** Rejects TCP with a reset, because the kernel limits ICMP rejections to one per second. */
 function refusals(virtual: readonly string[]): string[] {
   const asked = `ip daddr ${oneOf(virtual)}`;
   return [`${asked} meta l4proto tcp reject with tcp reset`, `${asked} reject`];
@@ -164,7 +166,7 @@ function closedRules(port: PortTraffic): string[] {
   return port.inside.map((frontend) => `${isAsked(port, frontend)} reject`);
 }
 
-/** A pod that is given itself would not take a packet from its own address. */
+/** Hairpin rules: a pod that is routed to itself would drop a packet from its own address. */
 function ownRules(ports: readonly PortTraffic[]): string[] {
   const addresses = new Set(
     ports.flatMap((port) => everyTarget(port).map(({ address }) => address)),

@@ -1,4 +1,4 @@
-// The traffic of one pod that asks for ports of its node (`hostPort`): they are the machine's too.
+// Plans the traffic for a pod's `hostPort`s, which are opened on the host as well as on the node.
 import { lastingPorts } from '../../../../core/api/core/pod/lasting-ports.ts';
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isIpv4Loopback } from '../../../../core/api/meta/ip-address.ts';
@@ -15,7 +15,7 @@ export function planHostPorts(pod: Pod): Traffic {
     const { hostPort = 0, containerPort, protocol = 'TCP', hostIP: wanted = '' } = port;
     if (hostPort === 0 || protocol === 'SCTP') return [];
     const isAnywhere = EVERYWHERE.includes(wanted);
-    // A pod in its node's network is there already.
+    // A `hostNetwork` pod already listens on the node's address.
     const isThere = pod.spec?.hostNetwork === true;
     const isOfNode = hostIP !== '' && (isAnywhere || wanted === hostIP);
     const ofNode = isOfNode ? [{ address: hostIP, port: hostPort }] : [];

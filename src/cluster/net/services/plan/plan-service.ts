@@ -1,5 +1,5 @@
-// The traffic of one Service. `externalTrafficPolicy` counts for pods that ask another node than
-// their own, as upstream has it; the machine itself is led to all endpoints whatever it says.
+// Plans the traffic of one Service. As upstream, `externalTrafficPolicy` applies to pods that
+// connect to another node. Traffic from the host always reaches all endpoints.
 import {
   answering,
   backendsOf,
@@ -14,7 +14,7 @@ import { NO_TRAFFIC, type PortTraffic, type Target, type Traffic } from './traff
 export interface NodePlace {
   readonly name: string;
   readonly address: string;
-  /** Where the pods of the node are: `10.244.1.0/24`. */
+  /** The node's pod CIDR: `10.244.1.0/24`. */
   readonly network: string;
 }
 
@@ -24,11 +24,11 @@ export interface Surroundings {
   readonly served: ReadonlySet<string>;
 }
 
-/** Another proxy carries the Service. */
+/** Marks a Service that another proxy implements. */
 const PROXY_NAME_LABEL = 'service.kubernetes.io/service-proxy-name';
 const LOOPBACK = '127.0.0.1';
 const ANYWHERE = '0.0.0.0/0';
-/** What upstream takes where a Service says nothing. */
+/** Upstream's default session affinity timeout. */
 const AFFINITY_SECONDS = 10_800;
 
 /** `slices` are those that carry the Service's name. */
@@ -69,8 +69,8 @@ export function planService(
 }
 
 /**
- * The address of a LoadBalancer on the machine's loopback: the cluster's own, with another first
- * number. So it needs no book-keeping, and stays the same.
+ * A LoadBalancer's loopback address on the host is its cluster IP with the first octet replaced. It
+ * is therefore stable and needs no allocation.
  */
 export function balancerAddress({ spec }: Service): string | undefined {
   const { type, clusterIP = '' } = spec ?? {};
@@ -88,7 +88,7 @@ function commonOf(service: Service, { name, port }: ServicePort) {
   };
 }
 
-/** Where it is asked for besides the Service's own address and nodes. */
+/** The frontends of a port other than the cluster IP and the node addresses. */
 function externalFrontends(
   service: Service,
   { port, nodePort = 0 }: ServicePort,
@@ -102,9 +102,7 @@ function externalFrontends(
   return { inside: [...atPort(external, port), ...outside], outside };
 }
 
-/**
- * Its node port: one frontend for all nodes, or one for each node that leads only to its own pods.
- */
+/** The node port's frontends: one for all nodes, or one per node that routes only to local pods. */
 function nodeFrontends(
   { spec }: Service,
   { nodePort = 0 }: ServicePort,
@@ -116,7 +114,7 @@ function nodeFrontends(
   const all = answering(backends).map(at);
   return nearTargets(backends, nodes).map(({ from, targets }, index) => ({
     inside: frontends.slice(index, index + 1),
-    // Who asks the node it is on comes from nowhere else.
+    // A pod's traffic to its own node does not count as external.
     near: [
       { from, targets: all },
       { from: ANYWHERE, targets },
@@ -124,7 +122,7 @@ function nodeFrontends(
   }));
 }
 
-/** Each node's own, of which those that end answer only when there are no others. */
+/** The local endpoints of each node. Terminating ones are used only if there are no others. */
 function nearTargets(backends: readonly Backend[], nodes: readonly NodePlace[]) {
   return nodes.map(({ name, network }) => {
     const own = backends.filter(({ endpoint }) => endpoint.nodeName === name);

@@ -7,12 +7,12 @@ const LOOPBACK = '127.0.0.1';
 
 export interface ProcessTraffic {
   readonly traffic: Traffic;
-  /** Why the others are closed. */
+  /** Why the remaining ports cannot be forwarded. */
   readonly problems: readonly string[];
 }
 
 export function processTraffic(owner: string, { ports }: Traffic): ProcessTraffic {
-  // A port that a pod wants of its node is opened by its own program.
+  // A pod's process opens its `hostPort` itself.
   if (!owner.startsWith('Service ')) return { traffic: NO_TRAFFIC, problems: [] };
   const problems: string[] = [];
   const carried = ports.flatMap((port) => {

@@ -6,16 +6,16 @@ export interface Target {
   readonly port: number;
 }
 
-/** What is asked for at some addresses, by one protocol. */
+/** The frontends and endpoints of one port and protocol. */
 export interface PortTraffic {
-  /** `default/web/http`: clients are remembered by it, at whatever address they ask. */
+  /** The session affinity key, such as `default/web/http`, which all frontends share. */
   readonly name: string;
   readonly protocol: 'tcp' | 'udp';
-  /** Where it is asked for in the cluster; at addresses of loopback by programs of its nodes. */
+  /** The frontends inside the cluster. Loopback addresses serve programs on the nodes. */
   readonly inside: readonly Target[];
-  /** Where it is asked for on the machine: addresses of its loopback. */
+  /** The frontends on the host's loopback interface. */
   readonly outside: readonly Target[];
-  /** Each of them may be chosen; with none the connection is refused. */
+  /** The endpoints. If there are none, connections are refused. */
   readonly targets: readonly Target[];
   /**
    * Only targets on the client's node may be chosen. They are listed by the clients' network, and
@@ -27,16 +27,16 @@ export interface PortTraffic {
   readonly affinitySeconds?: number;
 }
 
-/** All that is due to one object, a Service or a pod. */
+/** The traffic plan of one Service or pod. */
 export interface Traffic {
-  /** Addresses that nobody has: what is not carried is refused there. */
+  /** Virtual IPs, at which traffic that matches no port is refused. */
   readonly virtual: readonly string[];
   readonly ports: readonly PortTraffic[];
 }
 
 export const NO_TRAFFIC: Traffic = { virtual: [], ports: [] };
 
-/** Whoever may be chosen by somebody, each once. */
+/** All endpoints that any client may be routed to, without duplicates. */
 export function everyTarget({ targets, near = [] }: PortTraffic): Target[] {
   const all = [...targets, ...near.flatMap((own) => own.targets)];
   return [...new Map(all.map((target) => [`${target.address} ${target.port}`, target])).values()];
