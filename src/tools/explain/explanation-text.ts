@@ -1,9 +1,9 @@
-// Explanations for a terminal: a line for each member that is well, a few for each that waits.
+// Formats explanations for a terminal: one line for a healthy member, and a few for a waiting one.
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import { parseTime } from '../../core/base/pure/time.ts';
 import type { Explanation, MemberReport, Reason } from './written.ts';
 
-/** The resources that were not read are named once for all. */
+/** Unreadable resources are listed once for all explanations. */
 export function explanationText(explanations: readonly Explanation[], nowMs: number): string {
   const parts = explanations.map((explanation) => textOf(explanation, nowMs));
   const unread = new Set(explanations.flatMap((explanation) => explanation.unread));
@@ -49,7 +49,7 @@ function reasonLines(reason: Reason, nowMs: number, indent: string): string[] {
   const { message, opens, opensAt, waitsFor, lastLines = [] } = reason;
   const leftMs = (parseTime(opensAt) ?? 0) - nowMs;
   const when = leftMs >= 1000 ? `; continues in ${durationText(leftMs)}` : '';
-  // Who is waited for is in the message, and has lines of its own.
+  // The awaited object is named in the message, and its remedies are printed in its own section.
   const steps = waitsFor === undefined ? opens : [];
   const lines = steps.flatMap(({ how, commands }) => [
     `→ ${how}`,

@@ -1,5 +1,5 @@
-// The objects of some resources, kept in sync with a cluster: each change is reported, also those
-// that were missed while the cluster was unreachable.
+// Watches several resources and reports each change, including changes that were missed while the
+// cluster was unreachable.
 import { keyOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { isForbidden, isHidden } from '../../core/api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
@@ -13,9 +13,9 @@ interface FollowOptions {
   readonly client: Client;
   readonly clock: Clock;
   readonly random: Random;
-  /** Undefined: all. */
+  /** Undefined for all namespaces. */
   readonly namespace: string | undefined;
-  /** Not for what is there at first. The lists have the change already. */
+  /** Called for each change after the initial list, once the cached lists include it. */
   readonly changed: (
     before: KubernetesObject | undefined,
     after: KubernetesObject | undefined,
@@ -25,7 +25,7 @@ interface FollowOptions {
 export class FollowedObjects {
   readonly #options: FollowOptions;
   readonly #objects = new Map<ResourceDefinition, Map<string, KubernetesObject>>();
-  /** Made when they are asked for, and kept until the next change. */
+  /** Built on demand, and cached until the next change. */
   readonly #lists = new Map<ResourceDefinition, KubernetesObject[]>();
   #reflectors: Reflector<KubernetesObject>[] = [];
   readonly #listed = new Map<ResourceDefinition, () => void>();
@@ -35,8 +35,8 @@ export class FollowedObjects {
   }
 
   /**
-   * Resolves when all is known, with those that the reader may not see. Throws StatusError if the
-   * first is one of them, and what the transport throws.
+   * Resolves after the initial sync with the names of forbidden resources. Throws StatusError if
+   * the first resource is forbidden, and passes on transport errors.
    */
   async start(resources: readonly ResourceDefinition[]): Promise<string[]> {
     const unread: string[] = [];
@@ -61,7 +61,7 @@ export class FollowedObjects {
     return unread.toSorted();
   }
 
-  /** At once: by themselves watches come back after up to a minute. */
+  /** Restarts the watches immediately. Their own back-off can take up to a minute. */
   async reconnect(): Promise<void> {
     await this.stop();
     this.#reflectors = [...this.#listed.keys()].map((resource) => this.#reflect(resource));
@@ -72,7 +72,7 @@ export class FollowedObjects {
     await Promise.all(this.#reflectors.splice(0).map((reflector) => reflector.stop()));
   }
 
-  /** Undefined: it is not followed. */
+  /** Returns undefined if the resource is not watched. */
   list<T extends KubernetesObject>(resource: ResourceDefinition<T>): readonly T[] | undefined {
     const objects = this.#objects.get(resource);
     if (objects && !this.#lists.has(resource)) this.#lists.set(resource, [...objects.values()]);

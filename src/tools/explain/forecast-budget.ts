@@ -1,4 +1,4 @@
-// What a new or changed PodDisruptionBudget means beside those that its pods have already.
+// Forecasts how a new or changed PodDisruptionBudget interacts with existing PDBs on the same pods.
 import type { PodDisruptionBudget } from '../../core/api/generated/types.ts';
 import { controllerOf, nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
 import { ignoring, isHidden } from '../../core/api/meta/status-error.ts';
@@ -9,7 +9,7 @@ import { listAll } from '../../core/client/list-all.ts';
 import { selects } from '../../core/workload/plan/budgets.ts';
 import { notesOnBudgets, notesOnOverlap } from './plan/explain-budgets.ts';
 
-/** What the reader may not see, or the cluster does not serve, gets no note. */
+/** Resources that are forbidden or not served produce no note. */
 export async function notesOnNewBudget(
   client: Client,
   wanted: PodDisruptionBudget,

@@ -1,4 +1,4 @@
-// What would happen if manifests were applied: nothing is changed for it.
+// Forecasts the effect of applying manifests, without changing the cluster.
 import { DEFAULT_VERSION } from '../../core/api/emulated-version.ts';
 import type { Deployment, Pod } from '../../core/api/generated/types.ts';
 import {
@@ -31,25 +31,27 @@ import { writeForecast, writeStep, type WriteStep } from './written.ts';
 export interface Forecast extends Partial<SetForecast<string>> {
   /** `StatefulSet/web`. */
   readonly object: string;
-  /** Absent for objects of the cluster. */
+  /** Absent for cluster-scoped objects. */
   readonly namespace?: string;
   readonly change: 'none' | 'create' | 'update' | 'refused';
   readonly fields: readonly FieldChange[];
   /** Why the API server or the OrdinalSet controller would reject it. */
   readonly refusal?: string;
-  /** Why the server could not be asked; defaults are ours then. */
+  /** Why the server-side dry run was not possible. Ordinal's own defaulting is used instead. */
   readonly untried?: string;
 }
 
 export interface ForecastOptions {
   readonly clock: Clock;
-  /** Of manifests that name none. */
+  /** The namespace for manifests that specify none. */
   readonly namespace: string;
-  /** Makes text of what is to be done. Absent: for the current context of kubectl. */
+  /** Formats a suggested step. By default, commands target kubectl's current context. */
   readonly writeStep?: WriteStep;
   /** The earlier manifest of an object, for a tool that keeps it elsewhere than kubectl does. */
   readonly appliedOf?: (manifest: KubernetesObject) => KubernetesObject | undefined;
-  /** What the operator of a custom object makes of it; undefined: that is not known. */
+  /**
+   * Predicts how a custom resource's operator would react. Returns undefined if that is unknown.
+   */
   readonly foresee?: (
     wanted: KubernetesObject,
     live: KubernetesObject | undefined,
@@ -57,14 +59,14 @@ export interface ForecastOptions {
 }
 
 export interface Foreseen {
-  /** As they will be in the end: each is forecast after the object. */
+  /** The final state of the operator's sets. Each gets a forecast after the custom resource. */
   readonly sets: readonly KubernetesObject[];
   readonly notes: readonly string[];
   /** Why the operator would do nothing. */
   readonly refusal?: string;
 }
 
-/** In the order of the manifests. Throws StatusError for what can't be read. */
+/** Returns forecasts in manifest order. Throws StatusError if an object cannot be read. */
 export async function forecast(
   client: Client,
   manifests: readonly KubernetesObject[],
@@ -114,7 +116,7 @@ const SET_KINDS = [
 interface Target {
   readonly client: Client;
   readonly kind: ServedKind;
-  /** Absent for objects of the cluster. */
+  /** Absent for cluster-scoped objects. */
   readonly namespace?: string;
   readonly clock: Clock;
   readonly write: WriteStep;
@@ -146,7 +148,7 @@ async function forecastOne(
     ...(refusal === undefined ? {} : { refusal }),
     ...(untried === undefined ? {} : { untried }),
   };
-  // Only what the server has taken has its defaults.
+  // Only an object that the server has accepted has its defaults.
   const isTaken = (refusal ?? untried) === undefined && known.change !== 'none';
   const foreseen = isTaken ? foresee?.(wanted, live) : undefined;
   if (foreseen) return { ...known, ...foreseen, ...(foreseen.refusal && { change: 'refused' }) };
@@ -165,7 +167,7 @@ async function forecastOne(
     const notes = await notesOnRollout(kindOfSet.read(live), { client, clock, write });
     return notes.length > 0 ? { ...known, notes } : known;
   }
-  // There is no way around it, and it may not even have the form of a set.
+  // A rejected OrdinalSet has no workaround, and may even be malformed.
   if (refusal !== undefined && kindOfSet !== STATEFUL_SETS) return known;
   const wantedSet = kindOfSet.read(wanted);
   const faults = refusal === undefined ? kindOfSet.faultsOf(wantedSet) : [];
@@ -179,7 +181,7 @@ async function forecastOne(
   const foretold = forecastSet({ live: live && kindOfSet.read(live), wanted: wantedSet }, facts);
   if (refusal === undefined) return { ...known, ...writeForecast(foretold, write) };
   if (foretold.immutable.length === 0) return known;
-  // The way around deletes the set, so it must be certain that the new one is accepted.
+  // The workaround deletes the set, so it must be certain that the new one is accepted.
   const obstacle = await tryCreate(placed, { client, path });
   if (obstacle === undefined) return { ...known, ...writeForecast(foretold, write) };
   const note = `do not delete the set, because the new one would be rejected too: ${obstacle}`;

@@ -1,5 +1,5 @@
-// Makes happenings of the changes of a cluster's objects: changes and the order in sets at once,
-// other waiting when it has lasted.
+// Turns object changes into reported events. Changes and ordering waits within a set are reported
+// immediately, and other waits once they persist.
 import type { Pod } from '../../core/api/generated/types.ts';
 import {
   controllerOf,
@@ -23,7 +23,7 @@ import { withSetDefaults } from './read-for-kind.ts';
 import { readLog } from './read-logs.ts';
 import { explainAll } from './why.ts';
 
-/** By their names in the facts. */
+/** The watched resources, keyed by their fields in `Facts`. */
 const FOLLOWED = {
   pods: core.pods,
   claims: core.persistentVolumeClaims,
@@ -44,15 +44,17 @@ const FOLLOWED = {
   autoscalers: others.horizontalPodAutoscalers,
 } as const;
 
-/** With more pods than this the order in sets is looked at with the rest, not at each change. */
+/** Above this pod count, ordering waits are evaluated periodically instead of on each change. */
 const PODS_AT_ONCE_MAX = 500;
 /** The most logs that are read at a time. Further crashes are reported without their last lines. */
 const LOGS_MAX = 10;
-/** Kinds are learnt of one after the other: what is wrong for one look only was never so. */
+/**
+ * Watches of different kinds lag each other, so a problem is reported only after this many polls.
+ */
 const LOOKS_TO_TELL = 2;
-/** What comes back sooner has not been over. */
+/** A problem that returns within this many polls counts as the same problem. */
 const LOOKS_TO_FORGET = 3;
-/** Nodes are asked how full volumes are at every so many looks. */
+/** The number of polls between measurements of volume usage. */
 const LOOKS_TO_MEASURE = 15;
 
 interface NarratorOptions {
@@ -73,7 +75,7 @@ export class Narrator {
   #isStarted = false;
   #looks = 0;
   #fills: Facts['fills'];
-  /** By the uid of the set. */
+  /** The reported ordering waits, by the UID of the set. */
   readonly #turns = new Map<string, ReadonlyMap<string, Happening>>();
   readonly #waits = new Map<string, { seen: number; lastLook: number }>();
 
@@ -84,7 +86,7 @@ export class Narrator {
     this.#objects = new FollowedObjects({ client, clock, random, namespace, changed });
   }
 
-  /** Resolves with the resources that the reader may not see. */
+  /** Resolves with the resources that the user may not read. */
   async start(): Promise<string[]> {
     const unread = await this.#objects.start([
       ...Object.values(FOLLOWED),
@@ -92,7 +94,7 @@ export class Narrator {
       ordinalSets,
     ]);
     this.#isStarted = true;
-    // Most clusters have none, and then no right to them either.
+    // Most clusters have no OrdinalSets, and so grant no permission for them.
     return unread.filter((name) => name !== ordinalSets.resource);
   }
 
@@ -109,7 +111,7 @@ export class Narrator {
     if (happenings.length > 0) this.#sayLater(Promise.resolve(happenings));
   }
 
-  /** Tells what has begun to wait since the last looks. */
+  /** Reports the waits that have begun since the previous polls. */
   look(): void {
     const facts = this.#facts();
     if (this.#looks++ % LOOKS_TO_MEASURE === 0) {
@@ -117,7 +119,7 @@ export class Narrator {
     }
     this.#reportTurns(facts.sets ?? []);
     for (const [key, happening] of explainAll(facts).flatMap((one) => [...describeWaits(one)])) {
-      // At the first look all kinds are known equally well.
+      // At the first poll, all caches are equally fresh.
       const unseen = { seen: this.#looks === 1 ? LOOKS_TO_TELL - 1 : 0, lastLook: 0 };
       const { seen, lastLook } = this.#waits.get(key) ?? unseen;
       const counts = seen >= LOOKS_TO_TELL || lastLook === this.#looks - 1;
@@ -151,7 +153,7 @@ export class Narrator {
     const logs = newCrashes(before, pod).map(async ({ name: container, state }) => {
       const read = (previous: boolean) =>
         readLog(this.#options.client, { pod, container, previous });
-      // It may have been started again since the node said this.
+      // The container may have restarted since the kubelet reported this status.
       const text = (await read(state?.terminated === undefined)) || (await read(true));
       return [logKey(pod, container), text] as const;
     });
@@ -191,7 +193,9 @@ export class Narrator {
     return [...(this.#objects.list(core.statefulSets) ?? []), ...ordinal];
   }
 
-  /** Enough to tell whose an object is; it costs little, however many pods there are. */
+  /**
+   * The minimal facts for finding an object's owner. Their cost does not grow with the pod count.
+   */
   #ownerFacts(): Facts {
     const { clock, server } = this.#options;
     const jobs = this.#objects.list(others.jobs);

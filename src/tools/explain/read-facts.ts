@@ -28,16 +28,16 @@ import { readCrashLogs } from './read-logs.ts';
 
 export interface ReadContext {
   readonly client: Client;
-  /** Undefined: all. */
+  /** Undefined for all namespaces. */
   readonly namespace: string | undefined;
   readonly nowMs: number;
-  /** All about nodes and volumes, though no pod waits for them yet. */
+  /** Reads all nodes and volumes, even if no pod is pending yet. */
   readonly forPodsToCome?: boolean;
   /** The pods that are asked about: their logs are read first. */
   readonly isWanted?: (pod: Pod) => boolean;
 }
 
-/** Facts, and the resources that the reader may not see. Throws StatusError if pods are such. */
+/** Returns the facts and the forbidden resources. Throws StatusError if pods are forbidden. */
 export async function readFacts(
   context: ReadContext,
 ): Promise<{ facts: Facts; unread: readonly string[] }> {
@@ -83,7 +83,7 @@ export async function readFacts(
   return { facts, unread };
 }
 
-/** The result, or undefined and a note when it is forbidden. */
+/** If the read is forbidden, adds the resource to `unread` and returns undefined. */
 export async function unlessForbidden<T>(
   unread: string[],
   { resource }: Pick<ResourceDefinition, 'resource'>,
@@ -101,7 +101,7 @@ export async function unlessForbidden<T>(
 /** More nodes than this are read as a list. */
 const SINGLE_READS_MAX = 10;
 
-/** Those that the pods are on: a cluster may have thousands. */
+/** Reads only the pods' nodes, because a cluster may have thousands. */
 async function readNodes(
   client: Client,
   { unread, pods: placed }: { unread: string[]; pods: readonly Pod[] },
@@ -124,7 +124,7 @@ async function readNodes(
   });
 }
 
-/** The newest minor version whose decisions differ here. */
+/** The newest Kubernetes minor version that changed the controller's decisions. */
 const NEWEST_MINOR = 37;
 
 export interface ServerFacts extends Pick<Facts, 'options'> {
@@ -132,7 +132,7 @@ export interface ServerFacts extends Pick<Facts, 'options'> {
   readonly isOrdinal?: boolean;
 }
 
-/** How the controller of this cluster decides, by its version, and whether it is ours. */
+/** Derives the controller's options from the server version, and detects an Ordinal cluster. */
 export async function readServer(client: Client, unread: string[] = []): Promise<ServerFacts> {
   const version = await unlessForbidden(unread, { resource: 'version' }, () =>
     client.transport.request({ method: 'GET', path: '/version' }),
@@ -148,7 +148,7 @@ export async function readServer(client: Client, unread: string[] = []): Promise
   };
 }
 
-/** The part of facts about all namespaces that one of them sees. */
+/** Narrows cluster-wide facts to one namespace. */
 export function factsOf(namespace: string, facts: Facts): Facts {
   const own = <T extends KubernetesObject>(list: readonly T[] | undefined) =>
     list?.filter((object) => namespaceOf(object) === namespace);
@@ -172,7 +172,6 @@ export function factsOf(namespace: string, facts: Facts): Facts {
   };
 }
 
-/** By name. */
 export function findNamed<T extends KubernetesObject>(
   list: readonly T[] | undefined,
   name: string,

@@ -1,4 +1,4 @@
-// How full volumes are, as the nodes tell that have them mounted.
+// Reads volume usage from the kubelets that have the volumes mounted.
 import { claimNames } from '../../core/api/core/volume/claims-of-pod.ts';
 import type { Pod } from '../../core/api/generated/types.ts';
 import type { Client } from '../../core/client/client.ts';
@@ -10,14 +10,14 @@ import {
 import { isRunningReady } from '../../core/workload/plan/pod-state.ts';
 import type { VolumeFill } from './plan/facts.ts';
 
-/** A summary has all pods of its node in it. */
+/** Limits the requests, because each stats summary covers all pods of its node. */
 const NODES_MAX = 10;
 /** A node that is lost does not answer. */
 const TIMEOUT_MS = 2000;
 
 /**
- * By `namespace/claim`; first of pods that are not ready. Few may ask nodes (nodes/proxy): what
- * can't be read is missing.
+ * Returns usage by `namespace/claim`, reading unready pods first. Few users have the permission
+ * (nodes/proxy), so unreadable volumes are omitted.
  */
 export async function readFills(
   client: Client,

@@ -1,4 +1,4 @@
-// Reads what it takes to explain objects of one kind, or of all.
+// Reads the facts needed to explain one kind, or all kinds.
 import { DEFAULT_VERSION } from '../../core/api/emulated-version.ts';
 import type { Pod } from '../../core/api/generated/types.ts';
 import { nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
@@ -29,9 +29,9 @@ import { readUnfitSecrets } from './read-secrets.ts';
 export interface Question {
   readonly client: Client;
   readonly nowMs: number;
-  /** Undefined: all. */
+  /** Undefined for all namespaces. */
   readonly namespace: string | undefined;
-  /** Undefined: all that a namespace has. */
+  /** Undefined for all namespaced kinds. */
   readonly kind: ExplainedKind | undefined;
   readonly name: string | undefined;
 }
@@ -49,7 +49,7 @@ export async function readForKind(question: Question): Promise<Read> {
   if (kind === 'CustomResourceDefinition') return readForDefinitions(question);
   const unread: string[] = [];
   const selection = namespace === undefined ? {} : { namespace };
-  /** `needers`: the other kinds whose explanations look at it. */
+  /** `needers` are the other kinds whose explanations need this resource. */
   const read = async <T extends KubernetesObject>(
     resource: ResourceDefinition<T>,
     ...needers: ExplainedKind[]
@@ -103,7 +103,7 @@ const WITH_CLAIMS: readonly (ExplainedKind | undefined)[] = [
   'PersistentVolumeClaim',
 ];
 
-/** They only add notes, and few may list them, so a refusal is not reported. */
+/** Released volumes only add notes, and few users may list them, so a refusal is not reported. */
 async function readReleased({ client, kind }: Question, { claims, volumes }: Facts) {
   if (!claims?.length || !WITH_CLAIMS.includes(kind)) return undefined;
   const all = volumes ?? (await listOf(client, persistentVolumes, {}).catch(ignoring(isHidden)));
@@ -113,7 +113,7 @@ async function readReleased({ client, kind }: Question, { claims, volumes }: Fac
   );
 }
 
-/** They tell whether a full volume can be expanded. Without them, that is assumed. */
+/** StorageClasses show whether a full volume can be expanded. Without them, that is assumed. */
 async function readClasses(client: Client, fills: NonNullable<Facts['fills']>) {
   if (![...fills.values()].some(isFull)) return undefined;
   return await listOf(client, storageClasses, {}).catch(ignoring(isHidden));
@@ -132,7 +132,7 @@ async function listOf<T extends KubernetesObject>(
   return (await listAll(client.resource(resource), selection)).items;
 }
 
-/** A cluster may have a group switched off. */
+/** A cluster may have an API group disabled. */
 async function unlessUnserved<T>(list: Promise<T[]>): Promise<T[]> {
   try {
     return await list;
@@ -142,13 +142,13 @@ async function unlessUnserved<T>(list: Promise<T[]>): Promise<T[]> {
   }
 }
 
-/** As its controller sees an OrdinalSet. */
+/** Applies the defaults that the OrdinalSet controller applies. */
 export const withSetDefaults = withDefaults({
   featureGates: new Map(),
   emulatedVersion: DEFAULT_VERSION,
 });
 
-/** Most clusters have no OrdinalSets, and then no right to them either. */
+/** Most clusters have no OrdinalSets, and so grant no permission for them. */
 async function listOrdinalSets(client: Client, selection: ListSelection): Promise<AnySet[]> {
   try {
     return (await listOf(client, ordinalSets, selection)).map(withSetDefaults);
@@ -171,7 +171,7 @@ async function readForNodes(question: Question): Promise<Read> {
   const { client, nowMs, name } = question;
   const unread: string[] = [];
   const onIt = name === undefined ? {} : { fieldSelector: `spec.nodeName=${name}` };
-  // First: a name that no node has may be no field selector either.
+  // The node is read first, because an unknown name may be invalid in a field selector.
   const nodeList = await oneOrAll(question, nodes);
   const [server, podList = [], budgets] = await Promise.all([
     readServer(client, unread),
@@ -181,7 +181,7 @@ async function readForNodes(question: Question): Promise<Read> {
   return { facts: { nowMs, ...server, nodes: nodeList, pods: podList, budgets }, unread };
 }
 
-/** Of one definition its conversion webhook is looked at, too. */
+/** For a single CRD, also reads the backends of its conversion webhook. */
 async function readForDefinitions(question: Question): Promise<Read> {
   const { client, nowMs, name } = question;
   const definitions = await oneOrAll(question, others.customResourceDefinitions);

@@ -13,13 +13,13 @@ const LOGS_MAX = 20;
 /** A node that is lost does not answer. */
 const TIMEOUT_MS = 5000;
 const LINES = 20;
-/** These are read in addition, because stack traces are removed. */
+/** Extra lines to read, because stack traces are removed. */
 const TRACE_LINES = 200;
 
 interface Crash {
   readonly pod: Pod;
   readonly container: string;
-  /** It has started again, or will. */
+  /** Reads the previous run's log, for a container that has restarted or is about to. */
   readonly previous: boolean;
 }
 
@@ -57,12 +57,12 @@ function crashesOf(pod: Pod): Crash[] {
 function isCrashed({ state, lastState, restartCount }: ContainerStatus): boolean {
   if (state?.running)
     return restartCount >= LOOP.restartsMin && lastState?.terminated !== undefined;
-  // One that waits for its next start should not have ended, whatever its exit code.
+  // A container that waits to restart was not meant to exit, whatever its exit code.
   if (state?.waiting) return lastState?.terminated !== undefined;
   return (state?.terminated?.exitCode ?? 0) !== 0;
 }
 
-/** Without the passwords that the log or the pod names. Empty where it can't be read. */
+/** Masks the passwords found in the log or the pod. Returns '' if the log cannot be read. */
 export async function readLog(
   client: Client,
   { pod, container, previous }: Crash,

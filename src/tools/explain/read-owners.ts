@@ -1,4 +1,4 @@
-// Reads the objects that control sets: those of operators.
+// Reads the operators' custom resources that control sets.
 import { define } from '../../core/api/define-resource.ts';
 import {
   controllerOf,
@@ -10,7 +10,7 @@ import { ignoring, isHidden } from '../../core/api/meta/status-error.ts';
 import type { Client } from '../../core/client/client.ts';
 import { KindFinder } from '../../core/client/kind-finder.ts';
 
-/** Each once, as far as the reader may see them. */
+/** Reads each owner once, and skips those that the user may not read. */
 export async function readOwners(
   client: Client,
   sets: readonly KubernetesObject[],

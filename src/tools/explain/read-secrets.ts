@@ -1,4 +1,4 @@
-// Looks at the Secrets that Ingresses name for TLS. Only what is wrong with them is kept.
+// Checks the TLS Secrets of Ingresses. Only their problems are kept, not their data.
 import type { Ingress } from '../../core/api/generated/types.ts';
 import { namespaceOf, splitKey } from '../../core/api/meta/object.ts';
 import { isNotFound } from '../../core/api/meta/status-error.ts';

@@ -26,11 +26,11 @@ import { DecodeError, plainMessage } from '../../core/api/meta/decode-context.ts
 import { decodeObject } from '../../core/api/meta/decode.ts';
 
 export interface Attempt {
-  /** Undefined: it is not there yet. */
+  /** Undefined if the object does not exist yet. */
   readonly live: KubernetesObject | undefined;
-  /** With the defaults of the server, or with ours where that refuses the change. */
+  /** The object with the server's defaults, or with Ordinal's if the server rejects the change. */
   readonly wanted: KubernetesObject;
-  /** What the server says against it. */
+  /** The server's reason for rejecting the change. */
   readonly refusal: string | undefined;
   /** Why the server could not be asked. */
   readonly untried: string | undefined;
@@ -38,7 +38,7 @@ export interface Attempt {
 
 interface Target {
   readonly client: Client;
-  /** Of its collection; undefined for a kind that the server does not have. */
+  /** The API path of the object's collection. */
   readonly path: string;
   readonly nowMs: number;
   /** The manifest that was applied before. Default: the one that kubectl has recorded. */
@@ -51,7 +51,7 @@ const DRY_RUN = {
   fieldManager: 'kubectl-client-side-apply',
 };
 
-/** Throws StatusError for all that is no answer to the change itself. */
+/** Throws StatusError for errors that are not a verdict on the change itself. */
 export async function tryApply(manifest: KubernetesObject, target: Target): Promise<Attempt> {
   const { client, path } = target;
   const { transport } = client;
@@ -132,13 +132,16 @@ export async function tryCreate(
   }
 }
 
-/** Of validation, of admission, and of bodies that can't be read. */
+/** Rejections by validation, by admission and for malformed bodies. */
 const REFUSALS = [isInvalid, isForbidden, (error: unknown) => hasCode(error, 400)];
 
 const hasCode = (error: unknown, code: number) =>
   error instanceof StatusError && error.status.code === code;
 
-/** When the server has said nothing about the change, our own rules answer. */
+/**
+ * Recognizes errors that give no verdict on the change, in which case Ordinal's own validation is
+ * used.
+ */
 function reasonNotToTry(error: unknown): string | undefined {
   const message = errorMessage(error);
   if (isNotFound(error)) return 'its namespace does not exist yet';

@@ -1,4 +1,4 @@
-// Waits in a test until an object is as it should be, and says why when it is not.
+// Waits in a test until an object meets a condition, and explains a timeout.
 import { isControlledBy, keyOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import type { Condition } from '../../core/api/generated/types.ts';
 import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
@@ -15,9 +15,9 @@ import { explanationText } from './explanation-text.ts';
 export interface Awaited<T extends KubernetesObject> {
   readonly resource: ResourceDefinition<T>;
   readonly name: string;
-  /** Default: `default`, where there are namespaces. */
+  /** Defaults to `default` for namespaced resources. */
   readonly namespace?: string;
-  /** Asked again whenever it may have changed; undefined: there is no such object. */
+  /** Called whenever the object may have changed, with undefined if it does not exist. */
   readonly until: (object: T | undefined) => boolean;
   /** Default: 30 s. */
   readonly timeoutMs?: number;
@@ -27,7 +27,10 @@ const POLL_MS = 50;
 const TIMEOUT_MS = 30_000;
 const EVENTS_MAX = 5;
 
-/** The object, once it is so. Throws OrdinalError `ORD_TIMEOUT`, which says how it is instead. */
+/**
+ * Resolves with the object once `until` holds. Throws OrdinalError `ORD_TIMEOUT`, which describes
+ * the actual state.
+ */
 export async function waitForObject<T extends KubernetesObject>(
   client: Client,
   { resource, name, until, timeoutMs = TIMEOUT_MS, ...rest }: Awaited<T>,
@@ -69,7 +72,7 @@ async function describe(
   return lines.length > 0 ? lines.join('\n  ') : 'no condition or event explains why';
 }
 
-/** What an operator's object waits for is mostly what its sets wait for. */
+/** A custom resource usually waits for the sets that it owns. */
 async function describeOwnedSets(client: Client, owner: KubernetesObject): Promise<string[]> {
   const { namespace = '' } = owner.metadata;
   const texts: string[] = [];

@@ -1,4 +1,4 @@
-// Tells what happens in a cluster while it happens.
+// Reports the events of a cluster live.
 import { StatusError } from '../../core/api/meta/status-error.ts';
 import { sleep, steadyMs, type Clock } from '../../core/base/clock.ts';
 import { errorMessage } from '../../core/base/errors.ts';
@@ -12,19 +12,19 @@ import { readServer } from './read-facts.ts';
 export interface WatchOptions {
   readonly clock: Clock;
   readonly random: Random;
-  /** Absent: all. */
+  /** Absent for all namespaces. */
   readonly namespace?: string;
-  /** Ends it. */
+  /** Stops the watch. */
   readonly signal: AbortSignal;
-  /** From now on nothing is missed. `unread`: resources that the reader may not see. */
+  /** Called once the watches are established. `unread` lists the forbidden resources. */
   readonly begun?: (unread: readonly string[]) => void;
-  /** In the order in which it is learnt. */
+  /** Called for each event, in the order of observation. */
   readonly tell: (happening: Happening, atMs: number) => void;
 }
 
-/** Between two looks at what waits, and at whether the cluster answers. */
+/** The interval between checks of waits and of the cluster's reachability. */
 const PERIOD_MS = 1000;
-/** Of the time, looking takes at most this share: a look at ten thousand pods takes a while. */
+/** The maximum share of time spent on these checks, which are slow with ten thousand pods. */
 const SHARE = 0.1;
 const ANSWER_MS = 10_000;
 
@@ -58,7 +58,7 @@ export async function watch(client: Client, options: WatchOptions): Promise<void
   }
 }
 
-/** Why the cluster does not answer; undefined: it does. */
+/** Why the cluster is unreachable, or undefined if it responds. */
 async function faultOf(client: Client, signal: AbortSignal): Promise<string | undefined> {
   try {
     const request = { method: 'GET', path: '/version' } as const;

@@ -1,4 +1,4 @@
-// Reads what it takes to say whether one pod may connect to a Service, a pod or an address.
+// Reads the objects needed to decide whether one pod may connect to a Service, a pod or an address.
 import {
   answering,
   backendsOf,
@@ -27,9 +27,9 @@ import { unlessForbidden } from './read-facts.ts';
 
 export interface Destination {
   readonly kind: 'Service' | 'Pod' | 'Address';
-  /** Or the address. */
+  /** The object's name, or the IP address. */
   readonly name: string;
-  /** A Service's may be given by name, and left out where it has only one. */
+  /** A Service port may be given by name, and omitted if the Service has only one. */
   readonly port: number | string | undefined;
   /** Default: that of the Service's port, else TCP. */
   readonly protocol: string | undefined;
@@ -40,10 +40,10 @@ export interface ConnectionQuestion {
   readonly to: Destination & { readonly namespace: string };
 }
 
-/** Where clusters usually have it; only an `ipBlock` can tell the difference. */
+/** The usual cluster DNS address. The exact value matters only to an `ipBlock`. */
 const USUAL_DNS_ADDRESS = '10.96.0.10';
 
-/** Throws StatusError for what is not there or may not be read, OrdinalError for a wrong port. */
+/** Throws StatusError for a missing or forbidden object, OrdinalError for a wrong port. */
 export async function whyConnection(
   client: Client,
   question: ConnectionQuestion,
@@ -81,7 +81,7 @@ export async function whyConnection(
   return { ...report, notes: [...report.notes, ...cuts, ...(unread.length > 0 ? [unknown] : [])] };
 }
 
-/** What `ordinal break` stops, whatever policies allow. */
+/** The partitions from `ordinal break` that block the connection regardless of policies. */
 async function cutsBetween(client: Client, from: Pod, { servers }: Found): Promise<string[]> {
   const own = from.spec?.nodeName;
   const others = servers.map(({ pod }) => pod?.spec?.nodeName).filter((name) => name !== own);
@@ -141,7 +141,7 @@ async function readService(client: Client, to: ConnectionQuestion['to']): Promis
     listAll(client.resource(pods), { namespace }),
   ]);
   const backends = backendsOf(slices.items, port.name ?? '');
-  // Pods may be unready because of a policy: then those that would answer are reported.
+  // A policy may be why no pod is ready, so unready backends are checked in that case.
   const asked = answering(backends).length > 0 ? answering(backends) : backends;
   const byName = new Map(near.items.map((pod) => [nameOf(pod), pod]));
   const servers = asked.map(({ address, port: number, endpoint: { targetRef } }) => ({

@@ -1,4 +1,4 @@
-// What objects wait for: reads a cluster and explains it.
+// Reads a cluster and explains what its objects wait for.
 import { isControlledBy, namespaceOf } from '../../core/api/meta/object.ts';
 import { notFound } from '../../core/api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
@@ -28,15 +28,18 @@ import { writeExplanation, writeStep, type Explanation, type WriteStep } from '.
 
 export interface WhyOptions {
   readonly clock: Clock;
-  /** Absent: all. */
+  /** Absent for all namespaces. */
   readonly namespace?: string;
-  /** Without an object: besides the sets all else that is not well, the worst first. */
+  /** Without `object`, also explains unhealthy objects other than sets, worst first. */
   readonly withOthers?: boolean;
-  /** Makes text of what is to be done. Absent: for the current context of kubectl. */
+  /** Formats a suggested step. By default, commands target kubectl's current context. */
   readonly writeStep?: WriteStep;
-  /** Absent: all sets. Without a name: all of the kind. With one it needs a namespace. */
+  /**
+   * Defaults to all sets. Without a name, selects all objects of the kind. A name requires a
+   * namespace.
+   */
   readonly object?: { readonly kind: ExplainedKind; readonly name?: string };
-  /** Instead of `object`: of a custom kind, each with the sets that it controls. */
+  /** Instead of `object`, selects custom resources, each with the sets that it controls. */
   readonly custom?: { readonly resource: ResourceDefinition; readonly name?: string };
 }
 
@@ -87,12 +90,12 @@ function explainAsked({ object, withOthers }: WhyOptions, facts: Facts): Explain
   return withOthers ? explainAll(facts) : explainKinds(['StatefulSet', 'OrdinalSet'], facts);
 }
 
-/** All sets, and all else that is not well, the worst first; of any number of namespaces. */
+/** Explains all sets and all other unhealthy objects across namespaces, worst first. */
 export function explainAll(facts: Facts): Explained[] {
   const kinds = Object.keys(EXPLAINED_KINDS) as ExplainedKind[];
   const namespaced = kinds.filter((kind) => EXPLAINED_KINDS[kind].namespaced);
   const names = new Set(namespaced.flatMap((kind) => objectsOfKind(kind, facts)).map(namespaceOf));
-  // Webhooks are looked at only when their definition is asked for.
+  // Conversion webhooks are checked only when their CRD is requested explicitly.
   const ofCluster = explainKinds(['Node', 'CustomResourceDefinition'], {
     ...facts,
     services: undefined,
@@ -111,7 +114,8 @@ function explainKinds(kinds: readonly ExplainedKind[], facts: Facts): Explained[
       const namespace = namespaceOf(object);
       const own = byNamespace.get(namespace) ?? factsOf(namespace, facts);
       byNamespace.set(namespace, own);
-      // A member is explained with its set; of all pods that would be the set again and again.
+      // Pods are explained without their set here, which would otherwise be repeated for each
+      // member.
       return explainObject(object, object.kind === 'Pod' ? { ...own, sets: [] } : own) ?? [];
     });
 }

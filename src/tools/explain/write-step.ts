@@ -1,4 +1,4 @@
-// The commands of explanations as they have to be typed here, for the cluster that was asked for.
+// Formats suggested commands for this installation and the selected cluster.
 import { MANIFEST, type Command } from './plan/command.ts';
 import type { WriteStep } from './written.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';

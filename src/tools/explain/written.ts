@@ -1,4 +1,4 @@
-// Explanations as people and programs outside get them: with commands to paste into a shell.
+// The public form of explanations, in which commands are shell text.
 import { shellWord } from '../../core/base/pure/shell-words.ts';
 import type { Command } from './plan/command.ts';
 import type { SetForecast } from './plan/forecast-set.ts';

@@ -11,7 +11,7 @@ import { provideDirectory, whenEmpty } from '../../node/volume/volume-directory.
 import { removeCopy, type CopyVolumes } from '../../node/volume/volume-copies.ts';
 import { diskFile } from '../../node/volume/volume-disks.ts';
 
-/** Snapshots are unavailable where a volume's writers cannot be frozen. */
+/** `copy` is undefined where a volume's writers cannot be frozen. */
 export interface SnapshotBackendOptions {
   /** Where the volumes of the local class are. */
   readonly directory: string;

@@ -1,25 +1,25 @@
-// The commands that explanations give. They stay program and arguments until somebody prints them:
-// only then it is known for which cluster, and how our own program is called there.
+// The commands that explanations suggest. They stay structured until they are printed, because only
+// then are the cluster and the way to invoke `ordinal` known.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 
 export interface Command {
   readonly program: 'kubectl' | 'ordinal';
-  /** As the program gets them, without quotes. */
+  /** The arguments, without shell quoting. */
   readonly args: readonly string[];
-  /** Once for each of these; the arguments say `$i` for it. */
+  /** Repeats the command for each ordinal in this range, which the arguments refer to as `$i`. */
   readonly ordinals?: { readonly first: number; readonly last: number };
-  /** With `ordinals`: what runs after it each time, before the next one's turn. */
+  /** With `ordinals`: further commands to run in each iteration. */
   readonly followedBy?: readonly Command[];
 }
 
-/** Of words that need no object: `kubectlWords('get', 'nodes')`. */
+/** A kubectl command without a target object: `kubectlWords('get', 'nodes')`. */
 export function kubectlWords(...args: readonly string[]): Command {
   return { program: 'kubectl', args };
 }
 
 /**
- * A name from somebody's spec, as an argument of its own. No object has a name that starts with a
- * dash, and kubectl would take it for an option.
+ * Makes a name from a spec safe as an argument. No object has a name that starts with a dash, and
+ * kubectl would take it for an option.
  */
 export const nameWord = (name: string): string => (name.startsWith('-') ? 'NAME' : name);
 
@@ -28,7 +28,10 @@ export function kubectl(verb: string, object: KubernetesObject, ...rest: string[
   return kubectlWords(verb, ...wordsFor(object), ...rest);
 }
 
-/** `statefulset/web -n shop`, the form that all commands take; no namespace for the cluster's. */
+/**
+ * `statefulset/web -n shop`, the form that all commands take. Cluster-scoped objects get no
+ * namespace.
+ */
 export function wordsFor(object: KubernetesObject): string[] {
   const namespace = namespaceOf(object);
   const target = `${object.kind.toLowerCase()}/${nameOf(object)}`;
@@ -48,12 +51,12 @@ export function whyCommand(object: KubernetesObject): Command {
   return { program: 'ordinal', args: ['why', ...wordsFor(object)] };
 }
 
-/** Takes all finalizers off. */
+/** A command that removes all finalizers. */
 export function unfinalizeCommand(object: KubernetesObject): Command {
   return patchCommand(object, { metadata: { finalizers: null } });
 }
 
-/** Stands for the user's file. */
+/** A placeholder for the user's manifest file. */
 export const MANIFEST = 'MANIFEST';
 
 /** Most manifests name no namespace, and kubectl would then use that of the context. */

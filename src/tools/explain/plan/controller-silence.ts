@@ -1,14 +1,14 @@
-// Tells a controller that needs a moment from one that does not run.
+// Distinguishes a controller that is briefly behind from one that is not running.
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { formatTime, parseTime } from '../../../core/base/pure/time.ts';
 import type { Snapshot } from '../../../statefulset/controller/plan/snapshot.ts';
 import { kubectlWords } from './command.ts';
 import { makeReason, type Reason } from './reason.ts';
 
-/** A controller takes a moment, not longer. */
+/** How long a running controller may take to react. */
 export const PATIENCE_MS = 15_000;
 
-/** Set when the controller should have done something for longer than it takes. */
+/** Returns a reason if the controller's reaction is overdue. */
 export function explainSilence(snapshot: Snapshot): Reason | undefined {
   const changedMs = lastChangeMs(snapshot);
   if (snapshot.nowMs - changedMs <= PATIENCE_MS) return undefined;
@@ -28,7 +28,7 @@ export function isObserved({ metadata, status }: AnySet): boolean {
   return (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0);
 }
 
-/** When something last happened that the controller answers to. */
+/** The time of the last change that the controller should react to. */
 function lastChangeMs({ set, pods }: Snapshot): number {
   const { creationTimestamp, managedFields = [] } = set.metadata;
   const ofPods = pods.flatMap(({ metadata, status }) => [

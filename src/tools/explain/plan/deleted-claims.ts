@@ -1,4 +1,4 @@
-// What is left of a PVC that was deleted: first a running pod holds it, and then its volume may be
+// Explains a deleted PVC: a running pod first keeps it terminating, and then its volume may be
 // retained.
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
@@ -6,7 +6,7 @@ import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { parsePodName } from '../../../statefulset/controller/plan/identity.ts';
 import type { Facts } from './facts.ts';
 
-/** For those of the PVCs that are deleted as soon as the change stops `pods`. */
+/** Warns about terminating PVCs, which disappear as soon as the change stops `pods`. */
 export function warningsOfRelease(
   claims: readonly PersistentVolumeClaim[],
   pods: string,

@@ -1,4 +1,4 @@
-// What has happened between two states of one object.
+// Describes the change between two versions of an object.
 import type * as types from '../../../core/api/generated/types.ts';
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import {
@@ -23,8 +23,8 @@ interface Change extends Pick<Happening, 'reason' | 'lastLines'> {
 }
 
 /**
- * `before` is undefined for an object that is new, `after` for one that is gone. Facts add to it,
- * where they have them: the logs of crashes, events of probes, the sets that claims belong to.
+ * `before` is undefined for an object that is new, `after` for one that is gone. `facts` adds
+ * details where available: the logs of crashes, events of probes, the sets that claims belong to.
  */
 export function describeChange<T extends KubernetesObject>(
   before: T | undefined,
@@ -123,7 +123,7 @@ const statusNamed = (pod: types.Pod | undefined, name: string) =>
 const lastEndOf = (status: types.ContainerStatus | undefined) =>
   status?.state?.terminated ?? status?.lastState?.terminated;
 
-/** The containers that have ended since, and should not have: their logs are worth reading. */
+/** The containers that have exited unexpectedly since `before`, whose logs are worth reading. */
 export function newCrashes(before: types.Pod | undefined, pod: types.Pod): types.ContainerStatus[] {
   if (isTerminating(pod)) return [];
   const isToStay = (status: types.ContainerStatus) =>
@@ -171,7 +171,7 @@ function tellWorkload(before: Workload | undefined, workload: Workload): Change[
   ];
 }
 
-/** How many pods it has, when those are all as it wants them. */
+/** The workload's pod count if its rollout is complete, otherwise undefined. */
 function doneWith({ metadata, spec, status = {} }: Workload): number | undefined {
   const wanted = status.desiredNumberScheduled ?? spec?.replicas ?? 1;
   const counts = [

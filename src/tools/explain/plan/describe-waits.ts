@@ -16,7 +16,7 @@ import type { Facts } from './facts.ts';
 import { subjectOf, type Happening } from './happening.ts';
 import type { Explained, Reason } from './reason.ts';
 
-/** Of the gates that make the order: which end of a range is next, and what is awaited. */
+/** For each ordering gate: which end of an ordinal range is next, and the wording of the wait. */
 const TURNS: Partial<Record<GateName, { next: 'first' | 'last'; what: string; until: string }>> = {
   EarlierSlot: { next: 'first', what: 'will not be created', until: 'is ready' },
   SlotsFirst: { next: 'last', what: 'will not be removed', until: 'is ready' },
@@ -26,7 +26,10 @@ const TURNS: Partial<Record<GateName, { next: 'first' | 'last'; what: string; un
   RecreateOldPods: { next: 'first', what: 'will not be created', until: 'is gone' },
 };
 
-/** Who is next in a set, and for whom it waits. It needs only the set's pods and revisions. */
+/**
+ * Describes which member is next and which member it waits for. Needs only the set's pods and
+ * revisions.
+ */
 export function describeTurns(set: AnySet, facts: Facts): Map<string, Happening> {
   const told = new Map<string, Happening>();
   const isInvalid = faultsOf(set).length > 0;
@@ -53,7 +56,7 @@ export function describeTurns(set: AnySet, facts: Facts): Map<string, Happening>
   return told;
 }
 
-/** Reported when they happen (describe-change.ts), or the usual course of things. */
+/** Reasons to skip, because describe-change.ts reports them or they are normal progress. */
 const UNTOLD = new Set(
   (
     'ContainerCrashes ContainerRestarts PodEnded PodEvicted JobFailed Cordoned PodStops JobRuns ' +
@@ -62,11 +65,11 @@ const UNTOLD = new Set(
 );
 
 function isWorthTelling({ reason, waitsFor, byItself }: Reason): boolean {
-  // A probe that has not failed yet is a program that starts.
+  // If the probe has not failed yet, the container is only starting.
   return !UNTOLD.has(reason) && waitsFor === undefined && !(reason === 'ProbeFails' && byItself);
 }
 
-/** All else that the object and its members wait for. */
+/** Describes the remaining waits of the object and its members. */
 export function describeWaits({
   object,
   namespace,
@@ -79,7 +82,7 @@ export function describeWaits({
     for (const wait of part.waits.filter(isWorthTelling)) {
       const { reason, message, byItself, about } = wait;
       if (reason === 'NodeLost' && object.startsWith('Node/')) continue;
-      // Numbers in it count on, and of several pods any may stand for the others.
+      // The key omits the message's changing counters and its pod name, which is only an example.
       const cause = about === undefined ? message : message.slice(message.indexOf(': ') + 2);
       const gist = cause.split(/[:,]/, 1)[0]?.replace(/\b[0-9]+\b/g, '');
       told.set(`${namespace} ${part.object} ${reason} ${byItself} ${gist}`, {

@@ -56,7 +56,10 @@ function leaderOf(
   return { leader, lostLeader: isLost ? { ...leader, forMs: nowMs - lostMs } : undefined };
 }
 
-/** As far as the API tells: the controller measures it by its own clock. */
+/**
+ * How long each pod has been terminating, estimated from the API. The controller uses its own
+ * clock.
+ */
 function endingForMs({ pods, nowMs }: Facts): ReadonlyMap<string, number> {
   return new Map(
     pods.flatMap((pod) => {
@@ -75,7 +78,7 @@ function groupOf(set: AnySet, { sets = [] }: Facts): AnySet[] {
   return sets.filter((other) => groupKeyOf(other) === key && nameOf(other) !== nameOf(set));
 }
 
-/** Its pods, and those without owner that it is about to adopt. */
+/** The set's pods, and the orphans that it is about to adopt. */
 export function membersOf(set: AnySet, pods: readonly Pod[]): Pod[] {
   const selector = parsedSelector(set.spec?.selector);
   return pods.filter((pod) => {
@@ -111,7 +114,7 @@ function isRevisionOf(set: AnySet, revision: ControllerRevision): boolean {
   return selector !== undefined && belongsTo(set, selector, revision);
 }
 
-/** What the controller has decided for the set as it is. */
+/** The update revision that the controller chose, if it has observed the current spec. */
 function observedRevision(
   set: AnySet,
   revisions: readonly ControllerRevision[],

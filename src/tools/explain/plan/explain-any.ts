@@ -1,4 +1,4 @@
-// Explains any object of a kind that is known here, and all that is wrong in a namespace.
+// Explains an object of any supported kind, or all problems in a namespace.
 import type { Job, Pod } from '../../../core/api/generated/types.ts';
 import {
   controllerOf,
@@ -90,13 +90,13 @@ export function objectsOfKind(kind: ExplainedKind, facts: Facts): readonly Kuber
   return ROWS[kind].objects(facts) ?? [];
 }
 
-/** `facts` are those of the object's namespace. Undefined: nothing is known of its kind. */
+/** `facts` must cover the object's namespace. Returns undefined for an unsupported kind. */
 export function explainObject(object: KubernetesObject, facts: Facts): Explained | undefined {
   if (!Object.hasOwn(ROWS, object.kind)) return undefined;
   return ROWS[object.kind as ExplainedKind].explain(object, facts);
 }
 
-/** All sets of a namespace, and whatever else is not well there; each cause once. */
+/** Explains all sets and all other unhealthy objects of a namespace, reporting each cause once. */
 export function explainNamespace(facts: Facts): Explained[] {
   const all = (kind: ExplainedKind, isOwn = (_object: KubernetesObject) => true) =>
     objectsOfKind(kind, facts)
@@ -138,7 +138,7 @@ export const isUnwell = ({ severity }: Explained): boolean => severity !== 'well
 
 const KIND_ORDER = Object.keys(EXPLAINED_KINDS);
 
-/** Those that are equally bad by kind, and otherwise as they are given. */
+/** Sorts by severity, then by kind, and otherwise keeps the given order. */
 export function worstFirst<T extends Pick<Explained, 'object' | 'severity'>>(
   all: readonly T[],
 ): T[] {

@@ -5,7 +5,7 @@ import { breakagesOf, BROKEN_TEXT } from '../../../core/api/ordinal/breakage.ts'
 import type { Facts } from './facts.ts';
 import { makeReason, type Reason } from './reason.ts';
 
-/** `what` says whose it is: `its node ordinal-1`. */
+/** `what` names the affected object in the message: `its node ordinal-1`. */
 export function explainBreakage(object: KubernetesObject, what: string): Reason[] {
   const type = object.kind === 'PersistentVolumeClaim' ? 'pvc' : object.kind.toLowerCase();
   const place = namespaceOf(object) === '' ? [] : ['-n', namespaceOf(object)];
@@ -19,7 +19,7 @@ export function explainBreakage(object: KubernetesObject, what: string): Reason[
   );
 }
 
-/** Of a pod and its node; of one that has none yet, all nodes that it may miss. */
+/** Explains faults on a pod and its node. For an unscheduled pod, all nodes are checked. */
 export function explainBrokenPlace(pod: Pod, { nodes = [] }: Facts): Reason[] {
   const own = pod.spec?.nodeName ?? '';
   const ofNodes = nodes

@@ -21,7 +21,7 @@ function overlapOn(pod: Pod, budgets: readonly PodDisruptionBudget[]): PodDisrup
 const overlapText = (budgets: readonly PodDisruptionBudget[], pod: string) =>
   `the PodDisruptionBudgets ${budgets.map(nameOf).join(' and ')} select ${pod}, and the API server evicts no pod that has more than one`;
 
-/** For a pod on a cordoned node. */
+/** Explains why overlapping PDBs block the eviction of a pod on a cordoned node. */
 export function explainOverlap(
   pod: Pod,
   budgets: readonly PodDisruptionBudget[] = [],
@@ -43,7 +43,7 @@ export function explainOverlap(
   });
 }
 
-/** For `why` and `plan` of a set. */
+/** Notes on a set's PDBs, for `why` and `plan`. */
 export function notesOnBudgets(members: Pick<Snapshot, 'set' | 'pods' | 'budgets'>): string[] {
   const budgets = members.budgets?.filter((budget) => !isOfMove(budget)) ?? [];
   const report = reportOnBudgets({ ...members, budgets });

@@ -1,4 +1,4 @@
-// Why a claim has no volume, or does not go.
+// Explains why a PVC is unbound or stuck in deletion.
 import type {
   PersistentVolumeClaim,
   PersistentVolumeClaimCondition,
@@ -27,7 +27,7 @@ import { isUp } from '../../../core/workload/plan/working-pods.ts';
 
 const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
 
-/** What the claim itself waits for; nothing when it is bound, or waits for its pod only. */
+/** Returns undefined if the PVC is bound and healthy, or only waits for its pod. */
 export function explainClaim(claim: PersistentVolumeClaim, facts: Facts): Reason | undefined {
   if (isTerminating(claim)) return explainDeletion(claim, facts);
   const phase = claim.status?.phase;
@@ -83,7 +83,7 @@ function explainUnbound(claim: PersistentVolumeClaim, facts: Facts): Reason | un
   });
 }
 
-/** A class that waits for a consumer binds when the pod has a node; so does one without volumes. */
+/** Explains a PVC that no volume matches and whose class has no provisioner. */
 function explainByHand(claim: PersistentVolumeClaim, className: string): Reason {
   return makeReason('NoVolume', {
     message:
@@ -149,7 +149,7 @@ function recreationOf(claim: PersistentVolumeClaim, { pods }: Facts): Command[] 
   const isOfTemplate = user !== undefined && nameOf(claim).endsWith(`-${nameOf(user)}`);
   const { kind = '', name } = (isOfTemplate ? controllerOf(user) : undefined) ?? {};
   const [deletion, apply] = [kubectl('delete', claim), applyCommand(claim)];
-  // It replaces the PVC itself (OS-412), so a deletion could hit the new one.
+  // An OrdinalSet replaces the PVC itself (OS-412), so a deletion could hit the new one.
   if (kind === 'OrdinalSet') return [apply];
   if (kind !== 'StatefulSet') return [deletion, apply];
   const set = { apiVersion: 'apps/v1', kind, metadata: { ...claim.metadata, name } };
@@ -176,7 +176,9 @@ function explainDeletion(claim: PersistentVolumeClaim, { pods }: Facts): Reason 
   });
 }
 
-/** The last moment to keep the data: with the pod goes the claim, and with that the volume. */
+/**
+ * The last chance to keep the data: when the pod ends, the PVC is deleted, and its volume with it.
+ */
 function explainUse(claim: PersistentVolumeClaim, users: readonly Pod[]): Reason {
   const name = claim.spec?.volumeName ?? '';
   const volume = { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name } };
@@ -203,7 +205,7 @@ function explainUse(claim: PersistentVolumeClaim, users: readonly Pod[]): Reason
   return { ...reason, opens: [...reason.opens, finish] };
 }
 
-/** A bound claim whose volume is to grow. */
+/** Explains the pending expansion of a bound PVC. */
 function explainGrowth(claim: PersistentVolumeClaim, facts: Facts): Reason | undefined {
   const wanted = claim.spec?.resources?.requests?.['storage'];
   const condition = claim.status?.conditions?.find(({ type }) =>

@@ -1,4 +1,4 @@
-// Which NetworkPolicies let the connection of one pod through, or stop it.
+// Finds the NetworkPolicies that allow or block a pod's connection.
 import type { NetworkPolicy } from '../../../core/api/generated/types.ts';
 import { keyOf, nameOf } from '../../../core/api/meta/object.ts';
 import {
@@ -13,18 +13,21 @@ import { listed } from './reason.ts';
 
 export interface ConnectionFacts {
   readonly from: Party;
-  /** One, or those that a Service chooses among. */
+  /** A single destination, or the endpoints of a Service. */
   readonly servers: readonly { readonly party: Party; readonly port: number }[];
   readonly protocol: string;
-  /** Of the namespaces of both ends. */
+  /** The policies in the source and destination namespaces. */
   readonly policies: readonly NetworkPolicy[];
-  /** Where the client looks the server up, if that has a name. */
+  /** The DNS server that the client queries, if the destination is a name. */
   readonly dns?: Party | undefined;
 }
 
 interface EndReport {
   readonly isAllowed: boolean;
-  /** `namespace/name` of those that allow it, or else of all that isolate the pod. */
+  /**
+   * `namespace/name` of the policies that allow the connection, or else of all that isolate the
+   * pod.
+   */
   readonly policies: readonly string[];
   readonly message: string;
 }
@@ -41,7 +44,7 @@ interface ServerReport {
 export interface ConnectionReport {
   /** `partly`: it depends on the pod that the Service chooses. */
   readonly verdict: 'allowed' | 'stopped' | 'partly' | 'nobody';
-  /** False: the verdict is what would be. */
+  /** If false, the cluster does not enforce policies and the verdict is hypothetical. */
   readonly isEnforced: boolean;
   readonly servers: readonly ServerReport[];
   readonly notes: readonly string[];

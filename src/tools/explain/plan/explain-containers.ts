@@ -23,13 +23,13 @@ export function explainContainers(pod: Pod, facts: Facts): Reason[] {
   return reasons.length > 0 ? reasons : [explainConditions(pod, facts)];
 }
 
-/** Init containers that stay: the others start when they have started, not when they have ended. */
+/** Native sidecars: later containers wait for them to start rather than to exit. */
 function sidecarsOf({ spec }: Pod): ReadonlySet<string> {
   const staying = spec?.initContainers?.filter(({ restartPolicy }) => restartPolicy === 'Always');
   return new Set(staying?.map(({ name }) => name));
 }
 
-/** Any that runs counts as started: those that have to end are done with exit code 0 only. */
+/** A sidecar is done once it has started. Any other init container must exit with code 0. */
 function isInitDone(
   { name, state, started }: ContainerStatus,
   sidecars: ReadonlySet<string>,
@@ -104,7 +104,7 @@ function explainImage(pod: Pod, { name, image, state }: ContainerStatus, facts: 
   const wanted = pod.spec?.containers.find((container) => container.name === name)?.image ?? image;
   const isTold = ({ message = '', reason }: { message?: string | undefined; reason?: unknown }) =>
     reason === 'Failed' && message.includes(wanted);
-  // The back-off says less than the failure before it.
+  // The back-off message is less informative than the preceding failure.
   const said = state?.waiting?.message ?? '';
   const told = /^Back-off pulling image "[^"]*"$/.test(said) || said === '';
   const cause = told ? newestEvent(facts, pod, isTold)?.message : said;
@@ -119,7 +119,7 @@ function explainImage(pod: Pod, { name, image, state }: ContainerStatus, facts: 
   });
 }
 
-/** Volumes, network and image come before the container. */
+/** Explains a container that waits for its volumes, network or image. */
 function explainPreparation(pod: Pod, { name }: ContainerStatus, facts: Facts): Reason {
   const warning = newestWarning(facts, pod, PREPARATION_FAULTS);
   if (warning) {
@@ -178,14 +178,14 @@ function explainProbe(pod: Pod, { name, state, started }: ContainerStatus, facts
     opens:
       `${port ? `${port.remedy}, or ` : ''}check why the ` +
       'probe fails, and whether it is correct; see the logs:',
-    // Without a failure so far it may only need some time.
+    // If the probe has not failed yet, the container may only need time.
     byItself: said === undefined,
     commands: [logsCommand(pod, name)],
     ofTemplate: true,
   });
 }
 
-/** All containers are ready, the pod is not; or nothing is known of any container yet. */
+/** Explains an unready pod whose containers are all ready, or have no status yet. */
 function explainConditions(pod: Pod, facts: Facts): Reason {
   const conditions = pod.status?.conditions;
   const gate = pod.spec?.readinessGates?.find(

@@ -1,4 +1,4 @@
-// Why a container ended: what its node wrote down, and what the program itself said last.
+// Explains why a container exited, from its status and the end of its log.
 import type {
   ContainerStateTerminated,
   ContainerStatus,
@@ -16,7 +16,7 @@ import { makeReason, type Reason } from './reason.ts';
 /** The most that a kubelet keeps of a probe's output. Only a line of a log can be longer. */
 const MESSAGE_MAX = 10_240;
 
-/** What a kubelet says where the program never ran. */
+/** The kubelet's termination reasons for a process that never started. */
 const NEVER_RAN = ['StartError', 'ContainerCannotRun'];
 
 export function explainCrash(pod: Pod, status: ContainerStatus, facts: Facts): Reason {
@@ -84,7 +84,7 @@ export function howItEnded(pod: Pod, status: ContainerStatus, facts: Facts): str
   return `exited with code ${exitCode ?? '?'}${said && `: ${shortened(said)}`}`;
 }
 
-/** The cause mostly stands a few lines above the end. */
+/** The cause is usually a few lines above the end of the log. */
 const LAST_LINES = 8;
 
 /**
@@ -108,10 +108,11 @@ function cut(line: string): string {
   return `${line.slice(0, MESSAGE_MAX / 2)} … ${line.slice(-MESSAGE_MAX / 2)}`;
 }
 
-/** What programs say whose fault lies outside of them, and what helps. */
+/** Log patterns that point to a cause outside the program, each with its remedy. */
 const OUTSIDE: readonly [RegExp, (suspects: () => string[]) => string][] = [
   [
-    // Few say what they wanted to open; pods may have a million files, but few watchers of files.
+    // Errors rarely name the exhausted limit. Pods may open a million files but few inotify
+    // instances.
     /inotify|too many open files|EMFILE|file watchers reached/i,
     () =>
       'the inotify limits of its node are too low: run `sudo sysctl ' +
@@ -187,7 +188,7 @@ function nextStart({ state, lastState }: ContainerStatus): string | undefined {
   return delay && finishedMs ? formatTime(finishedMs + (goDurationMs(delay) ?? 0)) : undefined;
 }
 
-/** Without what is said twice or for machines. */
+/** Strips the redundant prefixes and RPC details from an error message. */
 export function shortened(message: string): string {
   const cause = message
     .replace(/^Back-off pulling image "[^"]*": /, '')
@@ -210,7 +211,7 @@ function failedContainer({ status }: Pod): ContainerStatus | undefined {
   );
 }
 
-/** The container of an ended pod that has failed. */
+/** Describes how the failed container of a terminated pod exited. */
 export function explainEndOf(pod: Pod, facts: Facts): string | undefined {
   const failed = failedContainer(pod);
   return failed && `container ${failed.name} ${howItEnded(pod, failed, facts)}`;

@@ -1,4 +1,5 @@
-// Why a pod that its set is about to make is not there: the API server refuses it, or nobody asks.
+// Explains why a set's next pod does not exist: the API server rejects it, or the controller does
+// not create it.
 import { nameLengthFault, SET_NAME_LENGTH_MAX } from '../../../core/api/apps/set-name-length.ts';
 import type {
   OwnerReference,
@@ -62,7 +63,7 @@ export function explainCreation(snapshot: Snapshot, creation: Creation, facts: F
   return (isObserved(set) ? explainSilence(snapshot) : undefined) ?? aboutToCome(set);
 }
 
-/** Deleting the pod would not help, and harm the other: it would make it again. */
+/** Deleting the pod would only disrupt its other owner, which would recreate it. */
 function explainRival(set: AnySet, { kind, name }: OwnerReference): Reason {
   return makeReason('NameTaken', {
     message: `the pod with this name belongs to ${kind.toLowerCase()}/${name}`,
@@ -82,7 +83,7 @@ function explainQuota({ pod, claims }: Creation, facts: Facts): Reason | undefin
     for (const [object, evaluator] of objects) {
       const charge = { evaluator, object, old: undefined, nowMs };
       const result = chargeQuota(quota, charge);
-      // What a pod must say may still come from a LimitRange.
+      // Missing requests or limits are ignored, because a LimitRange may supply them.
       if (!('refusal' in result) || !result.refusal.startsWith('exceeded')) continue;
       const typed = { apiVersion: 'v1', kind: 'ResourceQuota', metadata: quota.metadata };
       return makeReason('QuotaExceeded', {
@@ -97,7 +98,7 @@ function explainQuota({ pod, claims }: Creation, facts: Facts): Reason | undefin
   return undefined;
 }
 
-/** What the API server has answered to the controller of a workload that wanted to make a pod. */
+/** Explains the API server's rejection of a pod that a workload's controller tried to create. */
 export function explainRefusal(
   set: KubernetesObject,
   message: string,

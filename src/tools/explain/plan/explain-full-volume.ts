@@ -1,4 +1,4 @@
-// Volumes without room, by the names of their claims.
+// Explains full volumes, which are identified by their PVCs.
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
@@ -13,7 +13,10 @@ import { makeReason, type Reason } from './reason.ts';
 import { canGrow } from './workarounds.ts';
 
 const MIB = 2 ** 20;
-/** A file system refuses before its last block is used; of a large one, a share is still much. */
+/**
+ * Writes fail before the last block is used. The byte limit exists because 2% of a large volume is
+ * still plenty.
+ */
 const FULL = { share: 0.02, bytes: 16 * MIB, inodes: 16 };
 
 const bytesOf = (quantity: string) => quantityToNumber(parseQuantity(quantity));
@@ -29,7 +32,7 @@ const lacksInodes = (fill: VolumeFill | undefined) =>
 
 export const isFull = (fill: VolumeFill | undefined) => lacksBytes(fill) || lacksInodes(fill);
 
-/** `what`: `its volume`. */
+/** `what` names the volume in the message, such as `its volume`. */
 export function explainFullClaim(
   claim: PersistentVolumeClaim,
   what: string,
@@ -83,7 +86,7 @@ export function explainFullClaims(pod: Pod, facts: Facts): Reason[] {
     .flatMap((claim) => explainFullClaim(claim, `the volume of its PVC ${nameOf(claim)}`, facts));
 }
 
-/** Of a program that `said` it has no room: the claims that are full, or whose paths it names. */
+/** For an out-of-space message `said`: the PVCs that are full, or whose mount paths it names. */
 export function suspectedClaims(pod: Pod, said: string, { fills }: Facts): string[] {
   const all = claimNames(pod);
   const full = all.filter((name) => isFull(fills?.get(`${namespaceOf(pod)}/${name}`)));

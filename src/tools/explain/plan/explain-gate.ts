@@ -22,7 +22,7 @@ import { tellLeaving, tellOwedLeave } from './explain-leaving.ts';
 import { counted, makeReason, type Reason } from './reason.ts';
 import { paceOf, restartsInTurn } from './restarts.ts';
 
-/** The pod's own state, which explain-pod.ts looks into, and its claims. */
+/** Gates about a pod's own state and PVCs, which explain-pod.ts explains. */
 const OWN: readonly GateName[] = [
   'PodTerminal',
   'PodTerminating',
@@ -32,7 +32,7 @@ const OWN: readonly GateName[] = [
   'VolumeGrows',
 ];
 
-/** True for gates that a pod keeps closed for itself alone. */
+/** Whether the gate blocks only the pod that causes it. */
 export const isOfOne = (gate: GateName) => OF_ONE.has(gate);
 
 const OF_ONE: ReadonlySet<GateName> = new Set([
@@ -52,7 +52,7 @@ const OF_ONE: ReadonlySet<GateName> = new Set([
   'QuorumOfAll',
 ]);
 
-/** Nothing for gates that are explained elsewhere. */
+/** Returns undefined for gates that are explained elsewhere. */
 export function explainGate(snapshot: Snapshot, wait: Wait): Reason | undefined {
   const { gate, waitsFor, object, sinceMs, opensAtMs } = wait;
   if (OWN.includes(gate) || object === setObject(snapshot)) return undefined;
@@ -240,7 +240,7 @@ function tellHook({ set, pods }: Snapshot, gate: GateName, name: string): Explan
   }
 }
 
-/** What else only members of an OrdinalSet wait for. */
+/** Explains the remaining gates that only OrdinalSets have. */
 function tellOrdinal(
   { set, pods }: Snapshot,
   gate: GateName,

@@ -48,7 +48,7 @@ function fateOfData(set: AnySet, pod: Pod): string {
     : `, and its data in ${listed(claims)} is kept`;
 }
 
-/** OS-336: the way out of a leave that cannot succeed. */
+/** OS-336: the advice for skipping a `leave` hook that cannot succeed. */
 function givingUp(set: AnySet, ordinal: number, remedy: string) {
   return {
     opens: `${remedy}. If it can never leave, remove it from the application's cluster yourself, and then give up the hook, which keeps its PVCs:`,
@@ -146,7 +146,7 @@ export function notesOnLeaving(snapshot: Snapshot, waits: readonly Wait[]): stri
   return [...ofPods, ...ofLost];
 }
 
-/** Where a forecast ends because a hook fails. */
+/** The steps to suggest when a forecast stops at a failing `leave` hook. */
 export function stuckAtLeaving({ set, pods }: Snapshot, waits: readonly Wait[]): Step[] {
   const objects = new Set(waits.filter(isOfLeaving).map(({ object }) => object));
   return pods

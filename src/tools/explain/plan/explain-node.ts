@@ -1,4 +1,5 @@
-// What a node does to its pods: a silent one keeps them, a cordoned one is to lose them.
+// Explains the effects of a node on its pods: an unreachable node blocks their replacement, and a
+// cordoned node awaits their eviction.
 import type { Node, Pod, PodDisruptionBudget } from '../../../core/api/generated/types.ts';
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { matches, selectorFromObject } from '../../../core/api/meta/labels.ts';
@@ -16,7 +17,7 @@ function nodeOf(pod: Pod, { nodes = [] }: Facts): Node | undefined {
   return nodes.find((node) => nameOf(node) === pod.spec?.nodeName);
 }
 
-/** Set when nobody can say whether the pod still runs. */
+/** Returns a reason if the node is gone or unreachable, so that the pod may still be running. */
 export function explainLostNode(pod: Pod, facts: Facts): Reason | undefined {
   const name = pod.spec?.nodeName ?? '';
   if (name === '' || !facts.nodes) return undefined;
@@ -55,10 +56,10 @@ export function explainLostNode(pod: Pod, facts: Facts): Reason | undefined {
   });
 }
 
-/** Tells the controllers that nothing runs there any more. */
+/** The taint that tells controllers that nothing runs on the node any more. */
 export const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service=nodeshutdown:NoExecute';
 
-/** A member of a set has a name and volumes that no two may have at once. */
+/** Explains why no replacement starts: two pods must never share a member's name and volumes. */
 function noSecond(pod: Pod): string {
   const isMember = ['StatefulSet', 'OrdinalSet'].includes(controllerOf(pod)?.kind ?? '');
   const name = nameOf(pod);
@@ -66,14 +67,14 @@ function noSecond(pod: Pod): string {
   return `no second ${name} is started while this one may still be running there`;
 }
 
-/** The same where the node is broken on purpose: nobody needs to take it for dead. */
+/** Like `explainLostNode`, for an injected fault, where the node need not be declared dead. */
 export function explainSilentNode(pod: Pod, facts: Facts): Reason | undefined {
   const lost = explainLostNode(pod, facts);
   if (lost?.reason !== 'NodeLost') return undefined;
   return { ...lost, opens: [{ how: 'wait for the node to return', commands: [] }], byItself: true };
 }
 
-/** A drain waits here: the node is cordoned, and a budget keeps the pod. */
+/** Explains a blocked drain: the node is cordoned, and a PDB prevents the pod's eviction. */
 export function explainEviction(pod: Pod, facts: Facts): Reason | undefined {
   if (nodeOf(pod, facts)?.spec?.unschedulable !== true) return undefined;
   const overlap = explainOverlap(pod, facts.budgets);
@@ -85,7 +86,7 @@ export function explainEviction(pod: Pod, facts: Facts): Reason | undefined {
   );
   if (!budget) return undefined;
   const isOfSet = controllerOf(budget)?.kind === 'OrdinalSet';
-  // The hand-over that it waits for is explained with the set.
+  // The leader's PDB waits for a hand-over, which is explained with the set.
   if (isOfSet && budget.spec?.selector?.matchLabels?.[POD_NAME_LABEL] !== undefined)
     return undefined;
   const { currentHealthy = 0, desiredHealthy = 0 } = budget.status ?? {};

@@ -1,4 +1,4 @@
-// Why one pod or one claim waits, with those of its set that it waits for.
+// Explains one pod or PVC, together with the members of its set that it waits for.
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
@@ -12,13 +12,15 @@ import { explainSet } from './explain-set.ts';
 import type { Facts } from './facts.ts';
 import { explained, type Explained, type MemberReport } from './reason.ts';
 
-/** A pod of no set, alone. */
+/** Explains a pod that belongs to no set. */
 export function explainLonePod(pod: Pod, facts: Facts): Explained {
   const summary = stateOf(pod);
   return explained(pod, { summary, waits: explainPod(pod, facts), works: summary === 'ready' });
 }
 
-/** The member of the name, also one that is missing, and whom it waits for, directly or not. */
+/**
+ * Explains the named member, even without a pod, and the members that it waits for transitively.
+ */
 export function explainMemberOf(set: AnySet, podName: string, facts: Facts): Explained {
   const whole = explainSet(set, facts);
   const chain: MemberReport[] = [];
@@ -41,7 +43,7 @@ export function explainClaimObject(claim: PersistentVolumeClaim, facts: Facts): 
   const phase = claim.status?.phase ?? 'Pending';
   const isBound = phase === 'Bound';
   const users = facts.pods.filter((pod) => claimNames(pod).includes(nameOf(claim)));
-  // A claim that waits for its consumer waits for what that waits for.
+  // A PVC that waits for its first consumer inherits the reasons of that pod.
   const ofUsers = own || isBound ? [] : users.flatMap((pod) => explainPod(pod, facts));
   const nobody = 'not bound; its StorageClass binds it when the first pod uses it';
   return explained(claim, {

@@ -7,7 +7,7 @@ import type { Facts } from './facts.ts';
 import { workloadKeyOf, workloadKeysOf } from './owned-pods.ts';
 import type { Explained } from './reason.ts';
 
-/** One of each owner: the others mostly have the same reason. */
+/** Explains one pod per owner, because the others usually have the same reason. */
 export function explainOthers(facts: Facts): Explained[] {
   const known = workloadKeysOf(facts);
   const groups = new Map<string, Pod[]>();
@@ -16,7 +16,7 @@ export function explainOthers(facts: Facts): Explained[] {
     groups.set(owner, [...(groups.get(owner) ?? []), pod]);
   }
   return [...groups.values()].flatMap((group) => {
-    // A Job whose next pod did it has nothing to tell.
+    // A Job's failed pods need no explanation once another of its pods has succeeded.
     const isDone = group.some(({ status }) => status?.phase === 'Succeeded');
     const living = group.filter((pod) => !isTerminal(pod));
     const candidates = living.length > 0 ? living : isDone ? [] : group;

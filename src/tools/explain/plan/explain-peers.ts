@@ -13,7 +13,10 @@ import type { MemberReport, Reason, Step } from './reason.ts';
 /** Most init containers that wait for nothing have finished by then. */
 const INIT_MS = 10_000;
 
-/** A reason if the members are seen to use those names. They may also be in a file: then a note. */
+/**
+ * Returns a reason if the members visibly use those DNS names. Otherwise returns a note, because
+ * the names may be in a file.
+ */
 export function explainPeers(
   { set, pods }: Snapshot,
   members: readonly MemberReport[],

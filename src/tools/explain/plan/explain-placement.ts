@@ -1,4 +1,4 @@
-// Why a pod has no node: asked of the scheduler's own rules, node by node.
+// Explains why a pod is unscheduled, by running the scheduler's filters on each node.
 import type { Node, Pod } from '../../../core/api/generated/types.ts';
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { keyOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
@@ -165,7 +165,7 @@ function explainRefusal(
   });
 }
 
-/** The scheduler's picture; undefined where a part of it that matters was not read. */
+/** The scheduler's view of the cluster, or undefined if a required resource was not read. */
 function viewOf(pod: Pod, facts: Facts, given?: ClusterState): ClusterView | undefined {
   const { nodes, allPods, claims = [], volumes, storageClasses } = facts;
   const isOurs = (pod.spec?.schedulerName ?? SCHEDULER_NAME) === SCHEDULER_NAME;
@@ -177,7 +177,8 @@ function viewOf(pod: Pod, facts: Facts, given?: ClusterState): ClusterView | und
   return {
     nodes: state.nodes(),
     avoiding: state.avoiding(),
-    // Selectors of namespaces are rare; without labels they match none but their own.
+    // Namespace selectors are rare, so labels are not read and only the pod's own namespace can
+    // match.
     namespaceLabels: (name) =>
       name === namespaceOf(pod) ? { 'kubernetes.io/metadata.name': name } : undefined,
     volumes: {
@@ -192,7 +193,7 @@ function viewOf(pod: Pod, facts: Facts, given?: ClusterState): ClusterView | und
   };
 }
 
-/** By facts: many pods may wait for a node. */
+/** Cached per `Facts`, because many pods may be pending. */
 const states = new WeakMap<Facts, ClusterState>();
 
 function stateOf(facts: Facts, nodes: readonly Node[], pods: readonly Pod[]): ClusterState {
@@ -208,13 +209,13 @@ function buildState(nodes: readonly Node[], pods: readonly Pod[]): ClusterState 
   return state;
 }
 
-/** Places pods that are yet to come, each beside those before it. */
+/** Simulates the scheduling of future pods, taking earlier placements into account. */
 export interface Placement {
   /** Why no node fits; undefined too when that can't be known. */
   place(pod: Pod): Reason | undefined;
   /**
-   * Why the node of a running pod has no room for what it asks for now; `isForGood`: it would not
-   * have it without any other pod.
+   * Why a running pod's node cannot fit its new requests. `isForGood` means that even the empty
+   * node could not.
    */
   resize(pod: Pod): { readonly reason: Reason; readonly isForGood: boolean } | undefined;
   remove(pod: Pod): void;
@@ -229,7 +230,7 @@ export function createPlacement(facts: Facts): Placement {
     const isOpen = ({ name }: NodeFacts) => nodeName === undefined || name === nodeName;
     const view = { ...whole, nodes: whole.nodes.filter(isOpen) };
     const own = podFacts(pod);
-    // Claims that are made with the pod get their volumes where it goes.
+    // PVCs that are created with the pod get their volumes wherever it is scheduled.
     const decision = chooseNode({ ...own, claims: own.claims.filter(isThere) }, view);
     if (!decision.node) {
       return decision.unfit.length > 0 ? explainRefusal(own, decision.unfit, undefined) : undefined;

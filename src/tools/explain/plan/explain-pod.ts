@@ -44,9 +44,9 @@ export function stateSince(pod: Pod): string | undefined {
   return ready?.lastTransitionTime ?? creationTimestamp;
 }
 
-/** Empty for a pod that is ready, may go when it likes, and keeps its data. */
+/** Returns no reasons for a pod that is ready, can be evicted, and is not about to lose data. */
 export function explainPod(pod: Pod, facts: Facts): Reason[] {
-  // It is not meant to start. Its restore is explained instead.
+  // A restore's blocker pod is not meant to start. The restore is explained instead.
   if (isBlocker(pod) && pod.spec?.nodeName) return [];
   if (isTerminal(pod) && !isTerminating(pod)) return [explainEnd(pod, facts)];
   const broken = explainBrokenPlace(pod, facts);
@@ -65,7 +65,7 @@ export function explainPod(pod: Pod, facts: Facts): Reason[] {
   return [faults, explainEviction(pod, facts) ?? [], own].flat();
 }
 
-/** After the last container a node still has to clean up and to say so. */
+/** The time a kubelet needs to clean up and report after the last container has exited. */
 const CLEANUP_MS = 15_000;
 
 function shutdownNote({ spec }: Pod): string {
@@ -134,7 +134,7 @@ function explainEnd(pod: Pod, facts: Facts): Reason {
   });
 }
 
-/** The pod that takes over its work. */
+/** The advice on how a terminated pod gets replaced. */
 function successorOf(pod: Pod, isFailed: boolean) {
   const owner = controllerOf(pod);
   const commands = isFailed ? [kubectl('logs', pod)] : [];

@@ -1,4 +1,4 @@
-// What NetworkPolicies do to connections to a Service, whoever makes them.
+// Explains how NetworkPolicies affect connections to a Service from any client.
 import type {
   NetworkPolicy,
   NetworkPolicyPeer,
@@ -36,7 +36,7 @@ export function whyNotEnforced(policies: readonly NetworkPolicy[]): string | und
   return reason && `this cluster does not enforce NetworkPolicies: ${reason}`;
 }
 
-/** `pods`: those behind the Service. */
+/** `pods` are the Service's backends. */
 export function explainPolicies(
   service: Service,
   pods: readonly Pod[],
@@ -85,7 +85,10 @@ function selecting(pod: Pod, direction: Direction, policies: readonly NetworkPol
   return policies.filter((policy) => isolates(policy, direction, pod));
 }
 
-/** Who may reach any of the pods at the port; `peers` is undefined when everybody may. */
+/**
+ * The peers that may reach any of the pods on this port. `peers` is undefined if access is
+ * unrestricted.
+ */
 function admitted(
   port: ServicePort,
   pods: readonly Pod[],
@@ -111,14 +114,17 @@ function coversTarget(rule: PolicyRule, port: ServicePort, pod: Pod): boolean {
   return coversPort(rule, target, pod);
 }
 
-/** Of other namespaces and of addresses nothing is known: somebody may be there. */
+/**
+ * Whether the peer certainly matches no client. Other namespaces and IP blocks are unknown, so they
+ * may.
+ */
 function isNobody(peer: NetworkPolicyPeer, pods: readonly Pod[]): boolean {
   if (peer.namespaceSelector || !peer.podSelector) return false;
   const selector = selectorFromObject(peer.podSelector);
   return !pods.some((pod) => matches(selector, pod.metadata.labels));
 }
 
-/** Other pods of the namespace that may surely not connect to those behind the Service. */
+/** The other pods in the namespace whose egress policies certainly block the Service's backends. */
 function heldClients(port: ServicePort, behind: readonly Pod[], facts: Facts): Pod[] {
   const servers = new Set(behind);
   const closed = new Set(

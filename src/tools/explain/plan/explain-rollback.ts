@@ -87,7 +87,7 @@ function forwardStep(pod: Pod, { revision }: ControllerRevision, snapshot: Snaps
   const deletion = needsDeletion(pod, snapshot) ? [kubectl('delete', pod)] : [];
   const how = 'go forward to that version again, which keeps the data';
   const [release, owner] = [helmReleaseOf(set), controllerOf(set)];
-  // Helm or an operator would take a direct change back.
+  // Helm or an operator would revert a direct change.
   const source = release
     ? `the Helm release ${release}`
     : owner && `${owner.kind.toLowerCase()}/${owner.name}`;

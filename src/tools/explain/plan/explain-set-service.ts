@@ -1,5 +1,5 @@
-// The Service that gives the members of a set their names: a misspelt one is noticed by nobody but
-// the members that look for each other.
+// Checks a set's governing Service. A misspelled `serviceName` goes unnoticed until members look
+// each other up.
 import type { Service } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
@@ -57,7 +57,7 @@ function correctionOf(set: AnySet, serviceName: string, { pods }: Facts): Step {
   const change = isFixed
     ? [kubectl('delete', set, '--cascade=orphan'), applyCommand(set)]
     : [patchCommand(set, { spec: { serviceName } })];
-  // A StatefulSet would wait for them to become ready, which they may not without their names.
+  // A StatefulSet would wait for these pods to become ready, which may require their DNS names.
   const unready = isFixed ? membersOf(set, pods).filter((pod) => !isUp(pod)) : [];
   const how = isFixed
     ? 'correct serviceName in the manifest. That field is immutable, so recreate the set without its pods'

@@ -71,7 +71,7 @@ function explainMembers(set: AnySet, facts: Facts): ExplainedSet {
     const pod = pods.get(ordinal);
     const own = pod ? explainMember(pod, snapshot, facts) : (creations.get(ordinal) ?? []);
     const overriding = outdated.get(ordinal);
-    // A pod that keeps itself waiting waits for nobody else.
+    // A pod that blocks its own replacement is not reported as waiting for others.
     const others = own.some(isStuck) ? [] : (gates.get(ordinal) ?? []);
     const state = stateOf(pod);
     const since = pod && state !== 'ready' ? stateSince(pod) : undefined;
@@ -131,7 +131,7 @@ function claimFaults(set: AnySet, { sets = [] }: Facts): string[] {
   );
 }
 
-/** Its pods stay as they are, and nothing else is done for it (OS-101). */
+/** The controller leaves an invalid set and its pods untouched (OS-101). */
 function explainInvalid(set: AnySet, faults: readonly string[], facts: Facts) {
   const reports = membersOf(set, facts.pods).map((pod): MemberReport => {
     const ordinal = ordinalOf(pod);
@@ -156,7 +156,7 @@ function explainInvalid(set: AnySet, faults: readonly string[], facts: Facts) {
   };
 }
 
-/** Those that there are and those that there should be, ascending. */
+/** The existing and the desired ordinals, ascending. */
 function ordinalsOf(set: AnySet, others: readonly number[]): number[] {
   const { count, ordinalAt } = desiredOrdinals(set);
   const wanted = Array.from({ length: count }, (_, index) => ordinalAt(index));
@@ -203,7 +203,7 @@ function rangeOf({ object, ordinals }: Wait): { first: number; last: number } {
   return { first: ordinal, last: ordinal };
 }
 
-/** Missing pods that wait for nobody: by ordinal why they are not there. */
+/** The reasons, by ordinal, why pods that no gate blocks are still missing. */
 function creationsOf(snapshot: Snapshot, { stages }: Plan, facts: Facts): Map<number, Reason[]> {
   const found = new Map<number, Reason[]>();
   for (const { ordinal, actions } of stages.flatMap(({ tasks }) => tasks)) {

@@ -1,4 +1,4 @@
-// What a set as a whole waits for.
+// Explains the waits of a set as a whole, as opposed to those of its members.
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import type { AnySet, AnySetCondition } from '../../../core/api/ordinal/any-set.ts';
 import { unknownOverrideFields } from '../../../core/api/ordinal/overrides.ts';
@@ -17,7 +17,7 @@ export function explainWhole(snapshot: Snapshot, { refusal, stages }: Plan): Rea
   const { deletionTimestamp, finalizers = [] } = set.metadata;
   const [finalizer = ''] = finalizers;
   if (deletionTimestamp !== undefined) {
-    // Those of Kubernetes wait for the pods.
+    // Kubernetes' own finalizers only wait for the pods.
     const isOurs = ['foregroundDeletion', 'orphan'].includes(finalizer);
     return [
       makeReason('SetTerminating', {
@@ -74,7 +74,10 @@ function explainFailedSync(set: AnySet, { message, lastTransitionTime }: AnySetC
   });
 }
 
-/** OS-305: nothing more happens, though the members have another template than the spec. */
+/**
+ * OS-305: after an automatic rollback the set stays idle, although its members differ from its
+ * template.
+ */
 function explainUndone(set: AnySet, { lastTransitionTime, message = '' }: AnySetCondition): Reason {
   const cause = /hooks\.verify.*/s.exec(message)?.[0];
   const what = cause ? `was rolled back (${cause})` : 'made no progress and was rolled back';

@@ -1,4 +1,4 @@
-// What is known of a cluster when something is explained: objects, as a reader got them.
+// The input of explanations: the cluster's objects as they were read.
 import type {
   ControllerRevision,
   CronJob,
@@ -29,9 +29,9 @@ import type { EngineOptions } from '../../../statefulset/controller/plan/snapsho
 /** A list that is undefined was not read: it may be forbidden, or nothing asked for it. */
 export interface Facts {
   readonly nowMs: number;
-  /** How the StatefulSet controller there decides. */
+  /** The options of the cluster's StatefulSet controller. */
   readonly options: EngineOptions;
-  /** Of the namespace, as all up to the autoscalers. */
+  /** This list and the following ones, up to the autoscalers, cover only the namespace. */
   readonly pods: readonly Pod[];
   readonly claims?: readonly PersistentVolumeClaim[] | undefined;
   readonly sets?: readonly AnySet[] | undefined;
@@ -46,9 +46,9 @@ export interface Facts {
   readonly ingresses?: readonly Ingress[] | undefined;
   readonly networkPolicies?: readonly NetworkPolicy[] | undefined;
   readonly autoscalers?: readonly HorizontalPodAutoscaler[] | undefined;
-  /** All if a pod waits for one or there are DaemonSets, else at least those that pods are on. */
+  /** All nodes if a pod is unscheduled or DaemonSets exist. Otherwise at least the pods' nodes. */
   readonly nodes?: readonly Node[] | undefined;
-  /** Pods of all namespaces, for what is free on the nodes. */
+  /** Pods of all namespaces, for computing the nodes' free resources. */
   readonly allPods?: readonly Pod[] | undefined;
   readonly volumes?: readonly PersistentVolume[] | undefined;
   /** The retained volumes whose PVCs were deleted. */
@@ -56,19 +56,19 @@ export interface Facts {
   readonly storageClasses?: readonly StorageClass[] | undefined;
   readonly services?: readonly Service[] | undefined;
   readonly ingressClasses?: readonly IngressClass[] | undefined;
-  /** Secrets that Ingresses name for TLS and that are of no use, by `namespace/name`. */
+  /** The unusable TLS Secrets of Ingresses, by `namespace/name`. */
   readonly unfitSecrets?: ReadonlyMap<string, UnfitSecret> | undefined;
   readonly definitions?: readonly CustomResourceDefinition[] | undefined;
   /** How full the volumes of claims are, by `namespace/claim`. */
   readonly fills?: ReadonlyMap<string, VolumeFill> | undefined;
-  /** The end of what containers said that have crashed, by `logKey`. */
+  /** The log tails of crashed containers, by `logKey`. */
   readonly logs?: ReadonlyMap<string, string> | undefined;
 }
 
 export interface VolumeFill extends FileSystem {
   readonly capacityBytes: number;
   readonly availableBytes: number;
-  /** Absent for a file system that has no fixed number of them. */
+  /** Absent for a file system that has no fixed number of inodes. */
   readonly inodes?: number;
   readonly inodesFree?: number;
 }

@@ -1,4 +1,4 @@
-// What is known of a probe that fails: what its node said, and whether it asks at the wrong port.
+// Describes a failing probe: the kubelet's message, and whether the probe uses the wrong port.
 import type { Container, ContainerStatus, Pod, Probe } from '../../../core/api/generated/types.ts';
 import { parseTime } from '../../../core/base/pure/time.ts';
 import { eventTime, newestEvent, type Facts } from './facts.ts';
@@ -46,7 +46,7 @@ function fitsProbe(probe: Probe, runSeconds: number): boolean {
 /** Exit codes of a program that was terminated or killed. */
 const STOPPED = new Set([0, 137, 143]);
 
-/** The probe for which the node has stopped the container. */
+/** The probe whose failure made the kubelet kill the container. */
 export function deadlyProbe(
   pod: Pod,
   { name, state, lastState }: ContainerStatus,
@@ -75,13 +75,13 @@ interface OtherPort {
   readonly remedy: string;
 }
 
-/** Set when the container names ports, and the probe asks at none of them. */
+/** Returns a result if the container declares ports and the probe uses none of them. */
 export function otherPort(
   pod: Pod,
   name: string,
   { probe, said }: { probe: ProbeName; said: string },
 ): OtherPort | undefined {
-  // A program that has answered, however badly, listens there.
+  // Any response, even an error, shows that the port is right.
   if (/statuscode|NOT_SERVING/i.test(said)) return undefined;
   const container = containerOf(pod, name);
   const { httpGet, tcpSocket, grpc } = container?.[`${probe}Probe`] ?? {};
@@ -102,7 +102,7 @@ export function portText(port: NonNullable<Container['ports']>[number]): string 
   return `${containerPort}${protocol === 'TCP' ? '' : `/${protocol}`}${name ? ` (${name})` : ''}`;
 }
 
-/** The wrong port first. */
+/** Puts a port mismatch before the probe's output. */
 export function probeCause(said: string, port: OtherPort | undefined): string {
   if (!port) return said;
   return said === '' ? port.text : `${port.text}; ${said}`;

@@ -1,4 +1,5 @@
-// What a manifest would do to a set: which fields and pods, in which order, at what price.
+// Forecasts a manifest's effect on a set: the changed fields, the affected pods in order, and the
+// cost in time and availability.
 import { shareOf } from '../../../core/api/meta/share.ts';
 import { nameLengthFault, SET_NAME_LENGTH_MAX } from '../../../core/api/apps/set-name-length.ts';
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
@@ -44,24 +45,27 @@ import { desiredOrdinals } from '../../../statefulset/controller/plan/ordinals.t
 /** What would become of the pods. */
 export interface Rollout<C = Command> {
   readonly steps: readonly ForecastStep[];
-  /** Members that are available at the worst moment, of those that the set shall have. */
+  /** The lowest number of desired members that are available at any moment. */
   readonly leastAvailable: number;
   readonly replicas: number;
   readonly takesMs: number;
-  /** False: no pod was ever ready, or none was seen to stop and the longest time is taken. */
+  /**
+   * `start` is false if no pod was ever ready. `stop` is false if no stop was observed, so the full
+   * grace period is assumed.
+   */
   readonly isMeasured: { readonly start: boolean; readonly stop: boolean };
   readonly newClaims: readonly string[];
-  /** Those that get more room: of an OrdinalSet. */
+  /** The PVCs that an OrdinalSet expands. */
   readonly grownClaims: readonly string[];
   /** Pods that the set restarts in addition, if their file systems cannot grow while mounted. */
   readonly mayRestart: readonly string[];
   /** Claims that get another class, with their data. */
   readonly migratedClaims: readonly string[];
-  /** True when commands of the set run in pods before they end; their time is not counted. */
+  /** Whether hooks run before pods are deleted. Their duration is not counted. */
   readonly runsHooks: boolean;
-  /** False when it stops at a pod that does not get ready. */
+  /** False if the rollout stops at a pod that does not become ready. */
   readonly reachesEnd: boolean;
-  /** Pods that it doesn't reach, as somebody has to help. */
+  /** The steps for pods that the rollout cannot reach without intervention. */
   readonly stuck: readonly Step<C>[];
 }
 
@@ -69,14 +73,14 @@ export interface SetForecast<C = Command> {
   readonly fields: readonly FieldChange[];
   /** Those of `fields` that the API server refuses to change. */
   readonly immutable: readonly string[];
-  /** What the change takes besides an apply, or instead of it. */
+  /** The steps that the change needs in addition to an apply, or instead of it. */
   // Programs read this key in the output of `ordinal plan`.
   readonly wayAround: readonly Step<C>[];
   readonly rollout: Rollout<C>;
   readonly notes: readonly string[];
 }
 
-/** `live`: the set as it is, if it is there; `wanted`: as it would be, with all defaults. */
+/** `live` is the existing set, if any. `wanted` is the set after the apply, with all defaults. */
 export function forecastSet(
   { live, wanted }: { live: AnySet | undefined; wanted: AnySet },
   facts: Facts,
@@ -92,7 +96,7 @@ export function forecastSet(
   const known = isCreated ? withOrphans(live, facts, losesPods(immutable)) : facts;
   const steps =
     live && immutable.length > 0 ? workaroundFor(live, { changes: immutable, facts }) : [];
-  // Pods that go with their set have shown how long they take, too.
+  // Pods that are deleted with their set still provide timings.
   const snapshot = snapshotOf(next, known);
   const rollout = unforeseen(next) ?? rolloutOf(snapshot, members, known);
   const lacking = podsLackingVolumes({ set: next, pods: membersOf(next, known.pods) });
@@ -159,7 +163,7 @@ function unforeseen(set: AnySet): Rollout | undefined {
   };
 }
 
-/** The controller has to look at it once more, as it does after a change of the spec. */
+/** Increments the generation, so that the planner treats the spec as changed. */
 function withGeneration(wanted: AnySet, live: AnySet): AnySet {
   const generation = (live.metadata.generation ?? 0) + 1;
   const { uid } = live.metadata;
@@ -176,7 +180,7 @@ function bornAgain({ status: _status, ...set }: AnySet): AnySet {
   return { ...set, metadata: { ...set.metadata, uid: 'new', generation: 1 } };
 }
 
-/** What a set leaves when it is deleted with `--cascade=orphan`, or with its pods. */
+/** The facts after the set was deleted, either with `--cascade=orphan` or with its pods. */
 function withOrphans(live: AnySet | undefined, facts: Facts, withoutPods: boolean): Facts {
   const isOwned = (object: { metadata: AnySet['metadata'] }) =>
     object.metadata.ownerReferences?.some(({ uid }) => uid === live?.metadata.uid) === true;
@@ -242,7 +246,7 @@ function rolloutOf(snapshot: Snapshot, known: readonly Pod[], facts: Facts): Rol
   };
 }
 
-/** OS-410: they are restarted as in an update. */
+/** OS-410: restarts for volume expansion follow the pace of an update. */
 function leastDuringRestarts(set: AnySet, restarts: number): number {
   const { count } = desiredOrdinals(set);
   const most = set.spec?.updateStrategy?.rollingUpdate?.maxUnavailable ?? 1;
@@ -309,7 +313,7 @@ function storageClassNote({ field }: FieldChange, { kind }: AnySet): string | un
   );
 }
 
-/** What users are surprised by. */
+/** Notes on consequences that often surprise users. */
 function notesOn({ live, wanted, fields, facts }: Change): string[] {
   const ofTemplate = fields.filter(({ field }) => field.startsWith('spec.template'));
   const isMetadata = ({ field }: FieldChange) => field.startsWith('spec.template.metadata');

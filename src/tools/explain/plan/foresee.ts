@@ -41,13 +41,13 @@ import type { Reason } from './reason.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { desiredOrdinals } from '../../../statefulset/controller/plan/ordinals.ts';
 
-/** One pod that comes, goes, or does both. */
+/** The creation, restart, resize or deletion of one pod. */
 export interface ForecastStep {
   readonly pod: string;
   readonly does: 'start' | 'restart' | 'resize' | 'end';
   /** Counted from now. */
   readonly atMs: number;
-  /** Until it is ready again; of one that ends until it is gone. Absent: longer than is known. */
+  /** The time until the pod is ready, or until it is gone if it is removed. Absent if unknown. */
   readonly takesMs?: number;
 }
 
@@ -56,21 +56,21 @@ export interface Foresight {
   /** The fewest members that are available at once, from now on. */
   readonly leastAvailable: number;
   readonly takesMs: number;
-  /** Claims that are made. */
+  /** The PVCs that are created. */
   readonly newClaims: readonly string[];
-  /** Claims that get more room. */
+  /** The PVCs that are expanded. */
   readonly grownClaims: readonly string[];
   /** Claims that get another class, with their data. */
   readonly migratedClaims: readonly string[];
-  /** True when commands of the set run in pods before they end: who knows how long. */
+  /** Whether hooks, whose duration is unknown, run before pods are deleted. */
   readonly runsHooks: boolean;
-  /** Pods for which no node will do, with the reason. */
+  /** Unschedulable pods, with the reason. */
   readonly unplaced: ReadonlyMap<string, Reason>;
-  /** What it ends with, when it doesn't reach the end. */
+  /** The remaining waits if the rollout does not complete. */
   readonly waits: readonly Wait[];
 }
 
-/** A pod comes to an end or to readiness at a time. */
+/** The time at which a pod becomes ready or disappears. */
 interface Change {
   readonly atMs: number;
   readonly becomes: 'ready' | 'gone';
@@ -88,7 +88,7 @@ export interface Surroundings {
   /** Names of pods that will not get ready as they are. */
   readonly broken: ReadonlySet<string>;
   readonly placement: Placement;
-  /** What the class of a claim says. */
+  /** Whether the PVC's StorageClass allows expansion. */
   readonly canGrow: (claim: PersistentVolumeClaim) => boolean;
 }
 
@@ -155,15 +155,16 @@ class World {
       claim: (name) => (this.#claims.has(name) ? this.#claims.get(name) : claim(name)),
       nowMs: this.#nowMs,
       budget: this.#budget(),
-      // Their counts are those of the present.
+      // The PDBs' status is dropped, because it describes the real cluster rather than the
+      // simulation.
       budgets: this.#start.budgets?.map((budget) => ({ ...budget, status: undefined })),
-      // An election ends by itself.
+      // Leader elections are assumed to finish by themselves.
       leader: undefined,
       lostLeader: undefined,
     };
   }
 
-  /** The set's own, as the server keeps it. */
+  /** The set's own PDB, with the status that the cluster would compute. */
   #budget(): PodDisruptionBudget {
     return {
       apiVersion: 'policy/v1',
@@ -180,7 +181,7 @@ class World {
     };
   }
 
-  /** Notes when a pod changes by itself, if it does. */
+  /** Schedules the pod's next spontaneous state change, if it has one. */
   expect(pod: Pod): void {
     const name = nameOf(pod);
     if (isTerminating(pod)) {
@@ -191,9 +192,9 @@ class World {
     }
   }
 
-  /** True when something has changed by it. */
+  /** Applies a plan to the simulation, and returns whether anything changed. */
   carryOut({ stages, status, minAvailable, extra = 0 }: Plan): boolean {
-    // The set's budget is written first, and may let a pod go that had to wait.
+    // The set's PDB is written first, and may unblock a pod's eviction.
     let hasActed = minAvailable !== this.#minAvailable;
     this.#minAvailable = minAvailable;
     let updateDeletions = 0;
@@ -246,7 +247,10 @@ class World {
     };
   }
 
-  /** As `replacementSteps` tells the user: when the pods below it are ready. */
+  /**
+   * Simulates the manual deletion that `replacementSteps` advises, once all lower ordinals are
+   * ready.
+   */
   #deleteByHand(pod: Pod): boolean {
     const below = this.#list().filter((one) => ordinalOf(one) < ordinalOf(pod) && isUp(one));
     const isDue = below.length >= desiredOrdinals(this.#set).indexOf(ordinalOf(pod));
@@ -290,7 +294,7 @@ class World {
     this.#podList = undefined;
   }
 
-  /** The same list until a pod changes: the planner knows it again. */
+  /** Keeps the array's identity until a pod changes, so that the planner's caches apply. */
   #list(): readonly Pod[] {
     this.#podList ??= [...this.#pods.values()];
     return this.#podList;
@@ -312,7 +316,7 @@ class World {
     return growing.length > 0;
   }
 
-  /** Nobody knows how long it takes to copy the data: no time is counted. */
+  /** The copy's duration is unknown, so no time is counted. */
   #migrate({ claim, step }: ClaimMigration): boolean {
     const next = nextName(nameOf(claim));
     if (step === 'reserve' || step === 'check') {
@@ -336,13 +340,15 @@ class World {
     return true;
   }
 
-  /** At once: a running pod gets them within moments, if its node has room. */
+  /**
+   * Takes no simulated time, because an in-place resize is nearly instant if the node has capacity.
+   */
   #resize(pod: Pod, revision: string): boolean {
     const name = nameOf(pod);
     const refusal = this.#placement.resize(pod);
     if (refusal) {
       const { reason, isForGood } = refusal;
-      // What its node can never give is tried by a restart.
+      // An infeasible resize falls back to a restart.
       if (!isForGood) this.#unplaced.set(name, reason);
       const pending = { ...PENDING, reason: isForGood ? 'Infeasible' : 'Deferred' };
       const conditions = [...(pod.status?.conditions ?? []), pending];
@@ -399,7 +405,7 @@ class World {
     if (step && this.#timings.startMs !== undefined) step.takesMs = takesMs;
   }
 
-  /** As the garbage collector does it. */
+  /** Deletes the PVCs that the pod owns, as the garbage collector would. */
   #collectClaims(pod: Pod): void {
     for (const name of claimNames(this.#set, ordinalOf(pod))) {
       const claim = this.#claims.has(name) ? this.#claims.get(name) : this.#start.claim(name);
@@ -408,7 +414,7 @@ class World {
     }
   }
 
-  /** The last one of the pod, while it is in progress. */
+  /** The pod's last step, if it is still in progress. */
   #openStep(name: string): Step | undefined {
     const step = this.#steps.findLast(({ pod }) => pod === name);
     return step?.takesMs === undefined ? step : undefined;

@@ -1,4 +1,4 @@
-// Something that has happened in a cluster, in a sentence: plain data.
+// One event in a cluster, described in a sentence.
 import {
   controllerOf,
   nameOf,
@@ -14,23 +14,25 @@ import { workloadKeyOf } from './owned-pods.ts';
 export interface Happening {
   /** `Pod/web-1`. */
   readonly object: string;
-  /** Where the object itself has changed: it tells a pod from its successor. */
+  /** Set if the object itself changed. Distinguishes a pod from its successor of the same name. */
   readonly uid?: string;
   /** Empty for nodes. */
   readonly namespace: string;
   /** What the object belongs to: `StatefulSet/web`. */
   readonly owners: readonly string[];
-  /** One word for programs: `Ready`, `Crashed`, or the `reason` of an explanation. */
+  /** A machine-readable code: `Ready`, `Crashed`, or the `reason` of an explanation. */
   readonly reason: string;
   /** `web-1 waits until web-0 is ready`. */
   readonly message: string;
-  /** Somebody may have to act. */
+  /** Whether the user may have to act. */
   readonly isTrouble: boolean;
-  /** What a program that has crashed said last. */
+  /** The last log lines of a crashed container. */
   readonly lastLines?: readonly string[];
 }
 
-/** Pods go by their names alone: `web-1`, `claim www-web-1`, `statefulset web`. */
+/**
+ * Names an object in a message. Pods omit their kind: `web-1`, `PVC www-web-1`, `statefulset web`.
+ */
 export function subjectOf(object: string): string {
   const [kind = '', name = ''] = object.split('/');
   if (kind === 'Pod') return name;

@@ -20,6 +20,6 @@ function isSame(left: MemberReport, right: MemberReport): boolean {
   return isNext && left.state === right.state && textOf(left.waits) === textOf(right.waits);
 }
 
-/** Commands name the first of them as an example. */
+/** Commands are not compared, because they name the first member as an example. */
 const textOf = (waits: readonly Reason[]) =>
   waits.map(({ reason, message }) => `${reason} ${message}`).join('\n');

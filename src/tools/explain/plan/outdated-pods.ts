@@ -14,7 +14,10 @@ import { paceOf, restartsInTurn } from './restarts.ts';
 
 type Members = Pick<Snapshot, 'set' | 'pods'>;
 
-/** By ordinal. They replace what the planner says, which assumes that its actions succeed. */
+/**
+ * Returns reasons by ordinal. They replace the planner's waits, which assume that its actions
+ * succeed.
+ */
 export function explainOutdated(snapshot: Snapshot, facts: Facts): Map<number, Reason> {
   return new Map([
     ...explainOldNames(snapshot, facts),

@@ -1,4 +1,4 @@
-// The pods of workloads, and their reasons in few lines: pods of one template mostly share them.
+// Finds a workload's pods and merges their reasons, which pods of one template usually share.
 import type { Pod } from '../../../core/api/generated/types.ts';
 import {
   controllerOf,
@@ -11,7 +11,7 @@ import { explainPod } from './explain-pod.ts';
 import type { Facts } from './facts.ts';
 import { reasonAbout, type Reason } from './reason.ts';
 
-/** A ReplicaSet is named for its Deployment, so nobody has to read all of them. */
+/** Derives the Deployment from the ReplicaSet's name, so that ReplicaSets need not be read. */
 export function workloadKeyOf(pod: Pod): string {
   const owner = controllerOf(pod);
   const suffix = `-${pod.metadata.labels?.[HASH_LABEL]}`;
@@ -22,13 +22,13 @@ export function workloadKeyOf(pod: Pod): string {
 const keyOfWorkload = (workload: KubernetesObject) =>
   workload.kind === 'Deployment' ? `Deployment/${nameOf(workload)}` : uidOf(workload);
 
-/** Of all that tell of their pods themselves. */
+/** The keys of all workloads whose explanations cover their own pods. */
 export function workloadKeysOf(facts: Facts): ReadonlySet<string> {
   const { sets = [], deployments = [], daemonSets = [], jobs = [] } = facts;
   return new Set([...sets, ...deployments, ...daemonSets, ...jobs].map(keyOfWorkload));
 }
 
-/** By the list: all workloads of a namespace are explained from the same. */
+/** Cached per pod list, which all workloads of a namespace share. */
 const indexes = new WeakMap<readonly Pod[], Map<string, Pod[]>>();
 
 export function podsOf(workload: KubernetesObject, { pods }: Facts): readonly Pod[] {
@@ -46,12 +46,12 @@ export function podsOf(workload: KubernetesObject, { pods }: Facts): readonly Po
   return index.get(keyOfWorkload(workload)) ?? [];
 }
 
-/** Each reason once, with a pod that has it; first those for which somebody has to act. */
+/** Returns each reason once with an example pod. Reasons that need the user's action come first. */
 export function explainPods(pods: readonly Pod[], facts: Facts): Reason[] {
   const groups = new Map<string, { pod: Pod; reason: Reason; count: number }>();
   for (const pod of pods) {
     for (const reason of explainPod(pod, facts)) {
-      // What follows the colon has addresses and times in it.
+      // The text after the colon varies with addresses and times.
       const key = `${reason.reason} ${reason.message.split(/[:,]/, 1)[0]}`;
       const known = groups.get(key);
       const isBetter = !known || tellsMore(reason, known.reason);

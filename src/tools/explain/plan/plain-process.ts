@@ -10,7 +10,7 @@ const doctor: Command = { program: 'ordinal', args: ['doctor'] };
 
 const CAUSED_BY_MACHINE = ['ContainerCrashes', 'ContainerRefused', 'ImageNotPulled'];
 
-/** The same reason, with the machine as a suspect where it is one. */
+/** Adds the missing sandbox as a possible cause of the reason, where that applies. */
 export function suspectMachine(reason: Reason, pod: Pod, { nodes }: Facts): Reason {
   const node = nodes?.find((candidate) => nameOf(candidate) === pod.spec?.nodeName);
   const sandbox = findCondition(node?.status?.conditions, 'ordinal.dev/SandboxAvailable');

@@ -8,14 +8,17 @@ import { readySinceMs } from '../../../core/workload/plan/pod-state.ts';
 import { eventTime, type Facts } from './facts.ts';
 
 export interface PodTimings {
-  /** Undefined: none of them was ever ready. */
+  /** Undefined if no pod was ever ready. */
   readonly startMs: number | undefined;
   readonly stopMs: number;
-  /** False: nobody saw one stop, and `stopMs` is the longest that it may take. */
+  /** If false, no stop was observed and `stopMs` is the upper limit. */
   readonly hasStopped: boolean;
 }
 
-/** Of a pod that was not ready for a while since, its readiness says nothing about its start. */
+/**
+ * Skips pods that were unready after their start, because their Ready time does not measure
+ * startup.
+ */
 export function timingsOf(pods: readonly Pod[], graceSeconds: number, facts: Facts): PodTimings {
   const starts = pods.filter(isSinceItsStart(facts)).flatMap((pod) => {
     const [createdMs, readyMs] = [parseTime(pod.metadata.creationTimestamp), readySinceMs(pod)];
@@ -42,7 +45,7 @@ const isSinceItsStart =
     return !hasRestarted && (backMs ?? 0) <= (parseTime(metadata.creationTimestamp) ?? 0);
   };
 
-/** From the order to stop the pod of this name before it to its own creation. */
+/** The time from the `Killing` event of the pod's predecessor to the pod's creation. */
 function stopBefore(pod: Pod, { events = [] }: Facts): number | undefined {
   const createdMs = parseTime(pod.metadata.creationTimestamp);
   const killed = events
@@ -57,7 +60,7 @@ function stopBefore(pod: Pod, { events = [] }: Facts): number | undefined {
   return createdMs === undefined || lastMs === 0 ? undefined : createdMs - lastMs;
 }
 
-/** Of two the smaller one: what takes unusually long has other reasons. */
+/** The lower median, because unusually long times have other causes. */
 function median(values: readonly number[]): number | undefined {
   return values.toSorted((left, right) => left - right)[Math.floor((values.length - 1) / 2)];
 }

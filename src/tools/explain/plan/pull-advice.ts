@@ -1,4 +1,4 @@
-// What helps if an image cannot be pulled, by the words of containerd, CRI-O and our own nodes.
+// Advice for image pull errors, matched by the messages of containerd, CRI-O and Ordinal's kubelet.
 
 /** The first match counts, because a network error may be wrapped in "failed to authorize". */
 const REMEDIES: readonly (readonly [RegExp, string])[] = [

@@ -1,42 +1,42 @@
-// What an explanation is made of: plain data. `C` is what a command is: structured while it is
-// decided, text for a shell in what is printed.
+// The data types of an explanation. `C` is the command type: structured during planning, and shell
+// text in the output.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { Command } from './command.ts';
 
 /** `{ how: 'delete it:', commands: ['kubectl delete pod/web-2 -n shop'] }`. */
 export interface Step<C = Command> {
   readonly how: string;
-  /** They do it, or show more. */
+  /** Commands that perform the step or show more detail. */
   readonly commands: readonly C[];
 }
 
-/** Something that is waited for. */
+/** One reason why an object waits. */
 export interface Reason<C = Command> {
-  /** One word for programs: `ImageNotPulled`. */
+  /** A machine-readable code: `ImageNotPulled`. */
   readonly reason: string;
   /** What is waited for. */
   readonly message: string;
-  /** Since when, as far as the objects tell. */
+  /** When the wait began, if the objects record that. */
   readonly since?: string;
   /** The object that has to change first, when it is another one: `Pod/web-0`. */
   readonly waitsFor?: string;
-  /** The object whose reason it is, when that is a part of the one explained: `Pod/api-5c7`. */
+  /** The dependent object that the reason is about, such as a Deployment's `Pod/api-5c7`. */
   readonly about?: string;
-  /** What a program that has crashed said last, the oldest line first. */
+  /** The last log lines of a crashed container, oldest first. */
   readonly lastLines?: readonly string[];
-  /** Who or what opens it; what has to be done in this order. */
+  /** The steps that resolve the wait, in order. */
   readonly opens: readonly Step<C>[];
-  /** When it opens without anybody. */
+  /** When the wait ends without intervention. */
   readonly opensAt?: string;
-  /** True when nobody has to do anything. */
+  /** Whether the wait ends without intervention. */
   readonly byItself: boolean;
-  /** The pod is as its template wants it: another template is the remedy. */
+  /** The pod template is the cause, so the remedy is to change it. */
   readonly ofTemplate?: true;
 }
 
-/** A member of a set, or some beside each other for which the same is true. */
+/** One member of a set, or a range of adjacent members in the same state. */
 export interface MemberReport<C = Command> {
-  /** `Pod/web-2`; of several the first. */
+  /** `Pod/web-2`. For a range, its first pod. */
   readonly object: string;
   readonly ordinals: { readonly first: number; readonly last: number };
   readonly state: MemberState;
@@ -47,8 +47,8 @@ export interface MemberReport<C = Command> {
 export type MemberState = 'ready' | 'not ready' | 'pending' | 'missing' | 'terminating' | 'ended';
 
 /**
- * The worst first. `down`: it does not do its work until somebody acts; `degraded`: it does, or a
- * part of it, but somebody has to act; `waiting`: it gets there by itself.
+ * Worst first. `down`: the object does not work and needs intervention. `degraded`: it works at
+ * least partly, but needs intervention. `waiting`: it will recover by itself.
  */
 export const SEVERITIES = ['down', 'degraded', 'waiting', 'well'] as const;
 export type Severity = (typeof SEVERITIES)[number];
@@ -57,25 +57,25 @@ export type Severity = (typeof SEVERITIES)[number];
 export interface Explanation<C = Command> {
   /** `StatefulSet/web`, `Pod/api-5c7`, `PersistentVolumeClaim/data-web-2`. */
   readonly object: string;
-  /** Empty for nodes and definitions. */
+  /** Empty for nodes and CRDs. */
   readonly namespace: string;
   readonly severity: Severity;
-  /** How it is, in a few words. */
+  /** A short description of the object's state. */
   readonly summary: string;
   /** What the object itself waits for. */
   readonly waits: readonly Reason<C>[];
-  /** Of a StatefulSet, by ordinal. */
+  /** The members of a set, by ordinal. */
   readonly members: readonly MemberReport<C>[];
-  /** What is good to know, and no fault. */
+  /** Additional information that is not a problem. */
   readonly notes?: readonly string[];
-  /** What the reader has no right to see; reasons may lie there. */
+  /** The resources that the user may not read, which may hide further reasons. */
   readonly unread: readonly string[];
 }
 
-/** An explanation as far as facts tell. */
+/** The part of an explanation that is derived from `Facts`. */
 export type Explained = Omit<Explanation, 'unread'>;
 
-/** `works`: some of it does what it is there for. */
+/** `works` is true if the object is at least partly functional. */
 export function severityOf(waits: readonly Reason[], works: boolean): Severity {
   if (waits.length === 0) return 'well';
   if (waits.every(({ byItself }) => byItself)) return 'waiting';
@@ -89,7 +89,7 @@ interface Findings {
   readonly notes?: readonly string[];
 }
 
-/** Of an object that has no members. */
+/** Builds the explanation of an object that has no members. */
 export function explained(object: KubernetesObject, findings: Findings): Explained {
   const { summary, waits, works, notes = [] } = findings;
   return {
@@ -103,7 +103,7 @@ export function explained(object: KubernetesObject, findings: Findings): Explain
   };
 }
 
-/** The reason of a part, reported for the whole. `name`: `pod api-5c7 and 2 more`. */
+/** Reports a dependent object's reason for its owner. `name`: `pod api-5c7 and 2 more`. */
 export function reasonAbout(part: KubernetesObject, name: string, reason: Reason): Reason {
   const about = reason.about ?? `${part.kind}/${nameOf(part)}`;
   return { ...reason, about, message: `${name}: ${reason.message}` };
@@ -117,7 +117,7 @@ interface ReasonParts extends Partial<Omit<Reason, 'since' | 'opens' | 'opensAt'
   readonly opensAt?: string | undefined;
 }
 
-/** Fills in what is not said: somebody has to act, and no command is known. */
+/** By default, a reason needs the user's action and has no command. */
 export function makeReason(reason: string, parts: ReasonParts): Reason {
   const { since, opens, commands = [], opensAt, ...rest } = parts;
   return {

@@ -13,7 +13,7 @@ import { makeReason, type Reason, type Step } from './reason.ts';
 
 const STUCK = 'StuckRollout';
 
-/** The reasons, and what a hand has to do besides when the template is the remedy. */
+/** Adds the manual steps that are needed when the fix is a template change. */
 export function explainReplacement(
   pod: Pod,
   reasons: readonly Reason[],
@@ -40,7 +40,7 @@ export function explainReplacement(
 
 export const isStuck = ({ reason }: Reason) => reason === STUCK;
 
-/** The template before, if there is one, and the deletion that a correction needs. */
+/** Suggests a rollback if possible, and the pod deletion that a corrected template requires. */
 function stepsAfter(pod: Pod, snapshot: Snapshot): Step[] {
   const { set, revisions } = snapshot;
   const { current, update } = revisions;
@@ -64,7 +64,7 @@ function stepsAfter(pod: Pod, snapshot: Snapshot): Step[] {
 export const needsDeletion = (pod: Pod, snapshot: Snapshot): boolean =>
   holdsItself(pod, withNextTemplate(snapshot));
 
-/** True when the pod would come back from another template than it has. */
+/** Whether the pod would be recreated from a different revision. */
 function hasNewTemplate(pod: Pod, { set, revisions }: Snapshot): boolean {
   return revisionOf(pod) !== nameOf(revisionForNewPod(set, ordinalOf(pod), revisions));
 }
@@ -73,7 +73,7 @@ function hasNewTemplate(pod: Pod, { set, revisions }: Snapshot): boolean {
 const heldUpdates = new WeakMap<Snapshot, readonly Wait[]>();
 const nextSnapshots = new WeakMap<Snapshot, Snapshot>();
 
-/** True when the update of the pod, which is broken, waits for the pod to be ready: for ever. */
+/** Whether the broken pod's update waits for that same pod to be ready, which is a deadlock. */
 function holdsItself(pod: Pod, snapshot: Snapshot): boolean {
   const object = podObject(nameOf(pod));
   const ordinal = ordinalOf(pod);
@@ -83,7 +83,7 @@ function holdsItself(pod: Pod, snapshot: Snapshot): boolean {
   heldUpdates.set(snapshot, held);
   return held.some(
     ({ gate, waitsFor, ordinals }) =>
-      // The first waits for all members; the others for one of them.
+      // `ScalingFirst` waits for all members, and the other gates for a specific one.
       (gate === 'ScalingFirst' || waitsFor.object === object) &&
       ordinals !== undefined &&
       ordinals.first <= ordinal &&

@@ -29,7 +29,7 @@ export const LASTING: readonly string[] = [NOT_SELECTED, UNREACHABLE];
 /** Such a label says what a node is, such as its name or zone, and must not be set at will. */
 const OWN_LABEL = /^((topology|node|beta)\.)?kubernetes\.io\//;
 
-/** The node that has its volume is cordoned, as after a drain. Nothing else is wrong then. */
+/** Whether the only obstacle is a cordon on the node with the pod's volume, as after a drain. */
 export function isOnlyCordoned(unfit: readonly UnfitNode[]): boolean {
   const reasons = new Set(unfit.flatMap((one) => one.reasons));
   reasons.delete(UNREACHABLE);
@@ -95,7 +95,7 @@ function explainGroup(pod: PodFacts, reason: string, nodes: readonly NodeFacts[]
   }
 }
 
-/** Our own nodes come by an option of ours. */
+/** In an Ordinal cluster, nodes are added with an option of `ordinal up`. */
 function optionFor([first]: readonly NodeFacts[]): string {
   const isOurs = first?.node.status?.nodeInfo?.kubeletVersion.includes('+ordinal') === true;
   return isOurs ? ' (ordinal up --nodes N)' : '';
@@ -107,7 +107,7 @@ function missingLabels({ pod }: PodFacts, { node }: NodeFacts): [string, string]
   return Object.entries(pod.spec?.nodeSelector ?? {}).filter(([key, value]) => has[key] !== value);
 }
 
-/** For selectors, and affinities that one label fulfils. */
+/** Suggests labelling a node, for node selectors and for affinities that labels can satisfy. */
 function labelCommand(pod: PodFacts, [first]: readonly NodeFacts[]): { command?: Command } {
   if (!first) return {};
   const missing = missingLabels(pod, first);
@@ -123,7 +123,7 @@ const termsOf = ({ pod }: PodFacts) =>
   pod.spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution
     ?.nodeSelectorTerms ?? [];
 
-/** What makes the node fit the first term, if labels can: one value of each that it wants. */
+/** The labels that would make the node match the first affinity term, with one value per key. */
 function affinityLabels(pod: PodFacts, { node }: NodeFacts): [string, string][] {
   const has = node.metadata.labels ?? {};
   const [first] = termsOf(pod);
@@ -138,7 +138,7 @@ function affinityLabels(pod: PodFacts, { node }: NodeFacts): [string, string][] 
 
 const NAMES_MAX = 3;
 
-/** Names while they are few. */
+/** Lists a few nodes by name, or else gives their count. */
 function namesOf(nodes: readonly NodeFacts[]): string {
   if (nodes.length > NAMES_MAX) return `${nodes.length} nodes`;
   return nodes.map(({ name }) => name).join(', ');
@@ -166,7 +166,7 @@ function explainShortage(
 
 const BYTES_PER_MI = 2 ** 20;
 
-/** As manifests write amounts. */
+/** Formats an amount as a Kubernetes quantity. */
 function amountText(resource: string, amount: number): string {
   if (/^(memory|ephemeral-storage|hugepages-)/.test(resource)) {
     return `${Math.floor(amount / BYTES_PER_MI)}Mi`;
@@ -186,7 +186,7 @@ function explainTaint({ pod }: PodFacts, nodes: readonly NodeFacts[]): UnfitPart
   const [first] = taints;
   const names = namesOf(nodes);
   const text = `${names} ${nodes.length === 1 ? 'has' : 'have'} the taint ${[...new Set(texts)].join(', ')}`;
-  // Those of Kubernetes say how the node is, and go with that.
+  // Kubernetes' own taints reflect a node condition, and disappear with it.
   if (!first || first.key.startsWith('node.kubernetes.io/')) {
     return {
       text,

@@ -24,12 +24,12 @@ export function immutableChanges(changes: readonly FieldChange[]): FieldChange[]
   return changes.filter(({ field }) => IMMUTABLE.test(field));
 }
 
-/** True when the running pods can't stay: a new set would not know them as its own. */
+/** Whether the pods must be deleted, because the new selector would not adopt them. */
 export function losesPods(changes: readonly FieldChange[]): boolean {
   return changes.some(({ field }) => field.startsWith('spec.selector'));
 }
 
-/** What to do in this order, with its price. */
+/** The steps of the workaround in order, with their consequences. */
 export function workaroundFor(
   live: AnySet,
   { changes, facts }: { changes: readonly FieldChange[]; facts: Facts },
@@ -125,7 +125,7 @@ export function catchUpStep(live: AnySet, wanted: AnySet, pods: readonly Pod[]):
 
 const STORAGE = /^spec\.volumeClaimTemplates\[([^\]]+)\]\.spec\.resources\.requests\.storage$/;
 
-/** The template is for claims to come: those that are there grow one by one. */
+/** A claim template affects only new PVCs, so existing ones are expanded individually. */
 function growthSteps(live: AnySet, { field, from, to }: FieldChange, facts: Facts): Step[] {
   const template = STORAGE.exec(field)?.[1];
   if (template === undefined || typeof from !== 'string' || typeof to !== 'string') return [];
@@ -151,7 +151,7 @@ function growthSteps(live: AnySet, { field, from, to }: FieldChange, facts: Fact
   ];
 }
 
-/** Why the volumes that are there do not get the new size of their template; undefined: they do. */
+/** Why existing PVCs cannot get the template's new size, or undefined if they can. */
 export function growthObstacle(
   live: AnySet,
   { field, from, to }: FieldChange,
@@ -175,7 +175,7 @@ export function growthObstacle(
   );
 }
 
-/** True as well where nothing is known of the class. */
+/** Also true if the StorageClass is unknown. */
 export function canGrow(claim: PersistentVolumeClaim, { storageClasses }: Facts): boolean {
   const storageClass = storageClasses?.find((item) => nameOf(item) === classOf(claim));
   return storageClass === undefined || storageClass.allowVolumeExpansion === true;

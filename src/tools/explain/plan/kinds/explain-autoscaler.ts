@@ -1,4 +1,4 @@
-// Why a HorizontalPodAutoscaler does not scale: its controller says it in conditions.
+// Explains from its conditions why a HorizontalPodAutoscaler does not scale.
 import type { HorizontalPodAutoscaler } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';

@@ -1,4 +1,5 @@
-// What Deployments, DaemonSets and Jobs wait for alike: their end, their controller, new pods.
+// Explanations that Deployments, DaemonSets and Jobs share: pending deletion, an unobserved spec,
+// and failed pod creation.
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { kubectlWords, unfinalizeCommand } from '../command.ts';
@@ -7,10 +8,10 @@ import { explainRefusal } from '../explain-creation.ts';
 import { newestEvent, type Facts } from '../facts.ts';
 import { counted, makeReason, type Reason } from '../reason.ts';
 
-/** Those of Kubernetes, which wait for something that ends. */
+/** Kubernetes' own finalizers, which eventually complete. */
 const OWN_FINALIZERS = /^(foregroundDeletion|orphan)$|(kubernetes|k8s)\.io(\/|$)/;
 
-/** Nothing for an object that stays. */
+/** Returns no reasons unless the object is being deleted. */
 export function explainDeletion(object: KubernetesObject): Reason[] {
   const { deletionTimestamp, finalizers = [] } = object.metadata;
   if (deletionTimestamp === undefined) return [];
@@ -30,7 +31,7 @@ export function explainDeletion(object: KubernetesObject): Reason[] {
   ];
 }
 
-/** For an object whose newest spec its controller has not answered. */
+/** Explains an object whose controller has not observed the latest spec. */
 export function explainUnseen(object: KubernetesObject, { nowMs }: Facts): Reason {
   const { creationTimestamp, managedFields = [] } = object.metadata;
   const times = [creationTimestamp, ...managedFields.map(({ time }) => time)];
@@ -49,12 +50,12 @@ export function explainUnseen(object: KubernetesObject, { nowMs }: Facts): Reaso
   });
 }
 
-/** Nothing unless the last attempt of the workload to make a pod has failed. */
+/** Returns a reason if the workload's last attempt to create a pod failed. */
 export function explainFailedCreate(workload: KubernetesObject, facts: Facts): Reason[] {
   const newest = (wanted: string) =>
     newestEvent(facts, workload, ({ reason }) => reason === wanted);
   const [failed, made] = [newest('FailedCreate'), newest('SuccessfulCreate')];
-  // Of several pods at once some are made and some refused, in the same second.
+  // A tie counts as a failure, because a batch can have successes and failures in the same second.
   if (!failed || (made?.lastTimestamp ?? '') > (failed.lastTimestamp ?? '')) return [];
   return [explainRefusal(workload, failed.message ?? '', failed.firstTimestamp)];
 }

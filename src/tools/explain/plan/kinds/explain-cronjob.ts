@@ -40,7 +40,7 @@ export function explainCronJob(cronJob: CronJob, facts: Facts): Explained {
 
 const createdAt = (job: Job) => `${job.metadata.creationTimestamp} ${nameOf(job)}`;
 
-/** Undefined: another cluster has taken a schedule or a zone that can't be read here. */
+/** Returns undefined if the cluster accepted a schedule or time zone that Ordinal cannot parse. */
 function dueOf(cronJob: CronJob, nowMs: number): DueTime | undefined {
   try {
     return dueTime(cronJob, nowMs);
@@ -49,7 +49,7 @@ function dueOf(cronJob: CronJob, nowMs: number): DueTime | undefined {
   }
 }
 
-/** The remedy of a Job is in the template of the next. */
+/** A failed Job is fixed in the CronJob's template, for the next run. */
 function explainRun(cronJob: CronJob, job: Job, facts: Facts): Reason[] {
   const name = nameOf(cronJob);
   const again = ['job', `${name}-again`, `--from=cronjob/${name}`, '-n', namespaceOf(cronJob)];

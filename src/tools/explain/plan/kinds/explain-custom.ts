@@ -1,4 +1,4 @@
-// What an object of a custom kind waits for, in the words of its operator: those of its conditions.
+// Explains a custom resource from the conditions that its operator reports.
 import type { Condition } from '../../../../core/api/generated/types.ts';
 import { isControlledBy, uidOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { kubectl } from '../command.ts';
@@ -50,7 +50,7 @@ function unseen(object: KubernetesObject): Reason {
   });
 }
 
-/** An operator that warns of it needs somebody. */
+/** If the operator has also emitted a warning, the condition needs the user's attention. */
 function notReady(object: KubernetesObject, condition: Partial<Condition>, facts: Facts): Reason {
   const { reason = 'NotReady', message, lastTransitionTime: since } = condition;
   const isWarnedOf = facts.events?.some(

@@ -1,4 +1,4 @@
-// Why the kind of a CustomResourceDefinition is not served, or the definition does not go.
+// Explains why a CustomResourceDefinition is not served or is stuck in deletion.
 import type { CustomResourceDefinition } from '../../../../core/api/generated/types.ts';
 import { findCondition, isConditionTrue } from '../../../../core/api/meta/conditions.ts';
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';

@@ -16,7 +16,7 @@ import { counted, explained, makeReason, type Explained, type Reason } from '../
 export function explainDeployment(deployment: Deployment, facts: Facts): Explained {
   const { metadata, spec, status = {} } = deployment;
   const wanted = spec?.replicas ?? 1;
-  // Pods that were evicted stay to be looked at, and have successors.
+  // Evicted pods remain only for inspection, and have been replaced.
   const pods = podsOf(deployment, facts).filter((pod) => !isTerminal(pod) || isTerminating(pod));
   const staying = pods.filter((pod) => !isTerminating(pod));
   const ready = staying.filter(isRunningReady).length;

@@ -1,5 +1,5 @@
-// A set over several clusters, as one of them can tell: its own members by their pods, the others
-// by the status. And what users are surprised by when they change such a set.
+// Explains a multi-cluster set from one cluster: local members from their pods, and the others from
+// the status. Also has the notes for changes to such a set.
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { type AnySet, type ClusterReport } from '../../../../core/api/ordinal/any-set.ts';

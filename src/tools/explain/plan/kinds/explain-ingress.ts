@@ -1,4 +1,5 @@
-// Why requests to an Ingress reach nobody: no controller takes it, or its Services lead nowhere.
+// Explains why an Ingress serves no requests: no controller handles it, or its Services have no
+// endpoints.
 import type { Ingress, IngressServiceBackend } from '../../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { ignoredAnnotations } from '../../../../core/api/networking/nginx-annotations.ts';

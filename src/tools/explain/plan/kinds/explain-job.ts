@@ -1,4 +1,4 @@
-// Why a Job is not done, or what it has failed of.
+// Explains why a Job is incomplete or has failed.
 import type { Job, JobCondition, Pod } from '../../../../core/api/generated/types.ts';
 import { isConditionTrue, findCondition } from '../../../../core/api/meta/conditions.ts';
 import { endOf } from '../../../../core/workload/plan/job-end.ts';
@@ -24,7 +24,7 @@ export function explainJob(job: Job, facts: Facts): Explained {
     facts,
   );
   if (end) {
-    // What they say of further pods is true no more.
+    // The pods' advice about retries no longer applies to a failed Job.
     const causes = failures.map((reason) => ({
       ...reason,
       opens: reason.opens.map((step) => ({ ...step, how: 'see the logs:' })),

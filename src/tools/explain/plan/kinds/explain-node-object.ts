@@ -88,7 +88,7 @@ function explainPressure(node: Node): Reason[] {
     );
 }
 
-/** With the pods that a drain would wait for. */
+/** Explains a cordon, including the pods that would block a drain. */
 function explainCordon(node: Node, pods: readonly Pod[], facts: Facts): Reason[] {
   if (node.spec?.unschedulable !== true) return [];
   const kept = pods.flatMap((pod) => {
@@ -105,7 +105,7 @@ function explainCordon(node: Node, pods: readonly Pod[], facts: Facts): Reason[]
 }
 
 function notesOf({ spec, status }: Node, pods: readonly Pod[]): string[] {
-  // Those of Kubernetes repeat the conditions.
+  // Kubernetes' own taints only repeat the conditions.
   const taints = (spec?.taints ?? [])
     .filter(({ key }) => !key.startsWith('node.kubernetes.io/') || OUT_OF_SERVICE.startsWith(key))
     .filter(({ effect }) => effect !== 'PreferNoSchedule')

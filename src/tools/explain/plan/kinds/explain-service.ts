@@ -1,4 +1,4 @@
-// Why connections to a Service reach nobody.
+// Explains why connections to a Service reach no pod.
 import { lastingPorts } from '../../../../core/api/core/pod/lasting-ports.ts';
 import type {
   Pod,
@@ -47,7 +47,7 @@ export function explainService(service: Service, facts: Facts): Explained {
   const isServed = ready.length > 0 || service.spec?.publishNotReadyAddresses === true;
   const deadPorts = ports.flatMap((port) => explainPort(service, port, pods));
   const policies = explainPolicies(service, pods, facts);
-  // Names lead to the pods of a headless one, whatever its ports say.
+  // A headless Service resolves to its pods regardless of its ports.
   const hasPort = deadPorts.length < ports.length || service.spec?.clusterIP === 'None';
   return explained(service, {
     summary: `${ready.length} of ${counted(pods.length, 'pod')} ready`,
@@ -206,7 +206,7 @@ function nearestPod(service: Service, pods: readonly Pod[]): Pod | undefined {
 
 const ALIKE = 0.5;
 
-/** From 0 to 1: how much of the longer text is the same at their beginnings and ends. */
+/** The share of the longer text, from 0 to 1, that the common prefix and suffix cover. */
 function likeness(one: string, other: string | undefined): number {
   if (other === undefined) return 0;
   if (one === other) return 1;
@@ -217,7 +217,7 @@ function likeness(one: string, other: string | undefined): number {
   return (head + tail) / Math.max(one.length, other.length);
 }
 
-/** A program may listen where its container names no port: pods that name none are believed. */
+/** A container may listen on undeclared ports, so pods that declare none are assumed to match. */
 function explainPort(service: Service, port: ServicePort, pods: readonly Pod[]): Reason[] {
   const target = port.targetPort ?? port.port;
   const isNumber = typeof target === 'number';
