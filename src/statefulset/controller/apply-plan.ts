@@ -1,5 +1,4 @@
-// Carries out a plan. What takes longer than a sync may is done beside it: hooks, and volumes that
-// fill up.
+// Carries out a plan. Slow work, such as hooks and volume measurements, runs outside the sync.
 import type { PersistentVolumeClaim, Pod } from '../../core/api/generated/types.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import { keyOf, nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
@@ -112,7 +111,7 @@ function applyAction(action: Action, context: ApplyContext): Promise<void> {
   }
 }
 
-/** SS-208, SS-651 … SS-655: claims come before their pod, and each thing made is an event. */
+/** SS-208, SS-651 … SS-655: PVCs are created before their pod, and each creation emits an event. */
 async function createPod(pod: Pod, claims: ClaimChanges, context: ApplyContext): Promise<void> {
   const { client, events } = context;
   try {
@@ -209,7 +208,7 @@ async function updateClaims(claims: ClaimChanges, context: ApplyContext): Promis
   for (const claim of claims.update) await updateClaim(claim, context);
 }
 
-/** OS-401: refused where the storage class can't; the other claims are not tried then. */
+/** OS-401: fails if the StorageClass cannot expand volumes, and then skips the remaining PVCs. */
 async function growClaims({ update }: ClaimChanges, context: ApplyContext): Promise<void> {
   const api = context.client.resource(persistentVolumeClaims);
   for (const claim of update) {
@@ -246,7 +245,7 @@ async function updateClaim(claim: PersistentVolumeClaim, context: ApplyContext):
 /**
  * SS-338, SS-654; the uid keeps a decision on an old pod from hitting its successor (SS-807).
  * Unlike upstream, the next sync waits until the cache knows of the deletion: a rollout that is
- * turned round in between would take one pod more than it may (test/exhaustive).
+ * reversed in between would take down one pod too many (test/exhaustive).
  */
 async function deletePod(action: DeletePod, context: ApplyContext): Promise<void> {
   const { name, uid, evicts, successor } = action;
@@ -259,11 +258,11 @@ async function deletePod(action: DeletePod, context: ApplyContext): Promise<void
     const deleted = evicts ? await evict(api, pod, options) : await api.delete(pod, options);
     if ('spec' in deleted) record(context, 'pods', deleted);
   } catch (error) {
-    // Somebody else was taken down meanwhile.
+    // Another member was disrupted meanwhile.
     if (evicts && isTooManyRequests(error)) {
       throw new TransientError(errorMessage(error), { cause: error });
     }
-    // Another pod of the name by now, or a race: the next sync decides on what is there.
+    // The pod was replaced or changed. The next sync decides from the current state.
     if (isConflict(error)) throw error;
     if (!isNotFound(error)) {
       events.pod('Delete', name, error);

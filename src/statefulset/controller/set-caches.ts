@@ -31,7 +31,7 @@ export interface SetCaches {
     readonly pods: Informer<Pod>;
     readonly claims: Informer<PersistentVolumeClaim>;
     readonly revisions: Informer<ControllerRevision>;
-    /** Absent for kinds of sets that have none of their own. */
+    /** Absent for kinds of sets that create no PDBs. */
     readonly budgets?: Informer<PodDisruptionBudget>;
   };
   readonly sets: Lister<AnySet>;

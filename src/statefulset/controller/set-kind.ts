@@ -12,13 +12,13 @@ export interface SetKind {
   readonly resource: ResourceDefinition<AnySet>;
   /** The set as the controller should see it. */
   readonly read: (stored: AnySet) => AnySet;
-  /** What is wrong with a set that was read, a sentence each. */
+  /** The set's validation errors, one sentence each. */
   readonly faultsOf: (set: AnySet) => readonly string[];
   /** True: a set can have a disruption budget of its own. */
   readonly hasBudgets?: boolean;
-  /** For hooks; absent: there are none. */
+  /** Runs hooks. Without it, hooks are unavailable. */
   readonly runInPod?: RunInPod;
-  /** Absent: members are asked, as long as they run. */
+  /** Without it, volume usage is measured inside the running members. */
   readonly measureVolumes?: MeasureVolumes;
 }
 

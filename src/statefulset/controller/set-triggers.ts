@@ -1,5 +1,5 @@
-// Which events queue which sets (section 15 of the rules). Triggers of upstream act at once; ours
-// act after a named delay, so that nobody sees them who does not wait.
+// Which events queue which sets (section 15 of the rules). Upstream's triggers act immediately. Our
+// additional ones are delayed, so that short-term behaviour matches upstream.
 import type {
   PersistentVolumeClaim,
   Pod,
@@ -34,24 +34,24 @@ import type { SetCaches } from './set-caches.ts';
 import type { WaitIndex } from './wait-index.ts';
 
 /**
- * A set that waits for a claim wakes up so long after the claim has changed or gone. The reference
- * never wakes up (SS-259); the delay leaves time for its own triggers and for the collector.
+ * The delay before a set is queued after an awaited PVC changed or disappeared. Upstream has no
+ * such trigger (SS-259). The delay lets upstream's triggers and the garbage collector act first.
  */
 export const CLAIM_WAKE_DELAY_MS = 2000;
 
 /**
- * A new pod without an owner that is not ready yet is looked at so long after it appeared: whoever
- * made it may still be starting or labelling it, and adopting it can mean deleting it (SS-576).
+ * The delay before a new, unready orphan pod is considered. Its creator may still be starting or
+ * labelling it, and adopting it can mean deleting it (SS-576).
  */
 export const ORPHAN_DELAY_MS = 150;
 
 /**
- * What can change nothing but counts is looked at with the next thing that decides something, or
- * after so long: a pod that starts is written half a dozen times before it is ready.
+ * The longest delay for events that affect only status counts. They are batched, because a starting
+ * pod is written half a dozen times before it is ready.
  */
 export const COUNTS_DELAY_MS = 1000;
 
-/** Queues keys on events of the caches; the results end that. `waits`: what sets wait for. */
+/** Queues sets on cache events, and returns the unsubscribe functions. */
 export function subscribeTriggers(
   controller: Controller,
   caches: SetCaches,
@@ -82,13 +82,13 @@ function setEvents(controller: Controller, caches: SetCaches) {
   return { add: wake, update, delete: wake };
 }
 
-/** As after our own writes while pods come and go. */
+/** Detects the controller's own status writes while pods are created and deleted. */
 function onlyCountsChanged(previous: AnySet, set: AnySet): boolean {
   if (previous.metadata.generation !== set.metadata.generation || !set.status) return false;
   return sameMarks(previous, set) && onlyCountsDiffer(previous, set.status);
 }
 
-/** What others tell an object by, without a change of its spec. */
+/** Compares labels and annotations, which can carry instructions without a spec change. */
 function sameMarks({ metadata: previous }: KubernetesObject, { metadata }: KubernetesObject) {
   return (
     semanticEqual(previous.labels, metadata.labels) &&
@@ -170,7 +170,7 @@ function createPodEvents(controller: Controller, caches: SetCaches) {
   };
 }
 
-/** Ours, not of the reference: see CLAIM_WAKE_DELAY_MS. */
+/** Upstream has no PVC triggers: see CLAIM_WAKE_DELAY_MS. */
 function claimEvents(
   controller: Controller,
   { waits, caches }: { waits: WaitIndex; caches: SetCaches },
@@ -195,7 +195,8 @@ function claimEvents(
       // OS-410, also when somebody has changed the claim itself.
       if (isGrowthHeld(claim) && !isGrowthHeld(previous)) wakeUsers(claim);
       if (isToBeReplaced(claim) || isToBeReplaced(previous)) wakeUsers(claim);
-      // An earlier set has let go: its successor took the claim for settled until now (SS-264).
+      // A previous set has released the PVC, which its successor treated as settled until now
+      // (SS-264).
       const before = controllerOf(previous);
       if (before?.kind !== caches.informers.sets.resource.kind || controllerOf(claim)) return;
       const set = caches.sets.get({ namespace: namespaceOf(claim), name: before.name });
@@ -205,7 +206,8 @@ function claimEvents(
     },
     delete(claim: PersistentVolumeClaim) {
       wake(claim);
-      // A pending pod may need it again, made while the cache still had the claim (SS-212).
+      // A pending pod that was created while the cache still had the PVC may need it recreated
+      // (SS-212).
       wakeUsers(claim);
     },
   };

@@ -43,7 +43,7 @@ export interface StatefulSetControllerOptions extends EngineOptions {
   readonly loadDivided?: LoadDivided | undefined;
 }
 
-/** More than upstream's 5: a sync waits for the API most of the time, and writes go together. */
+/** More than upstream's 5: a sync waits for the API most of the time, and writes are batched. */
 const SYNCS_AT_ONCE = 20;
 /** Shorter than a container takes to start, longer than one write. */
 const STATUS_PERIOD_MS = 100;
@@ -123,7 +123,7 @@ export function createStatefulSetController(
   };
 }
 
-/** What the controller keeps of its sets from sync to sync. All of it may be lost at any time. */
+/** The controller's in-memory state between syncs. All of it may be lost at any time. */
 function createMemory(clock: Clock, { statusPeriodMs }: StatefulSetControllerOptions) {
   const parts = {
     writes: new WriteLog<TrackedCache>(),
@@ -143,7 +143,7 @@ interface BesideContext extends LostPodsOptions, Pick<VolumeWatcherOptions, 'cla
   readonly writes: WriteLog<TrackedCache>;
 }
 
-/** What takes longer than a sync may. */
+/** Creates the background workers for tasks that are too slow for a sync. */
 function workBeside({ runInPod, measureVolumes }: SetKind, { writes, ...context }: BesideContext) {
   const record =
     (cache: 'pods' | 'claims') => (set: AnySet, written: Pod | PersistentVolumeClaim) =>

@@ -88,13 +88,16 @@ export interface SyncContext {
   readonly onStale: (cache: TrackedCache) => void;
   /** Called when the set of a key is gone, so that its state is dropped (SS-802). */
   readonly onGone: (key: string) => void;
-  /** Takes a set over several clusters: it has workers of its own. */
+  /** Hands a multi-cluster set to its separate workers. */
   readonly onDivided: (set: AnySet) => Promise<void>;
   /** Called for every decision, before it is carried out. */
   readonly onPlan: (snapshot: Snapshot, plan: Plan) => void;
 }
 
-/** The set that has the names may go, which no cache of ours need tell. */
+/**
+ * The retry interval after a PVC name collision, because the other set's deletion may trigger no
+ * event.
+ */
 const SHARED_CLAIMS_MS = 30_000;
 
 /** Reconciles the set of `key`. Throws to be called again with back-off. */
@@ -106,7 +109,8 @@ export async function syncSet(key: string, context: SyncContext): Promise<Reconc
     context.onGone(key);
     return;
   }
-  // Its pods would be collected as soon as they are made; the cache's own event wakes it up.
+  // New pods of a deleted set would be garbage-collected at once. The cache's event requeues the
+  // key.
   if (writes.isGone({ key, uid: uidOf(set) })) return;
   if (isDivided(set)) return await context.onDivided(set);
   const faults = [...context.kind.faultsOf(set), ...guardFaults(set, context.options)];
@@ -148,7 +152,7 @@ async function syncSelected(
     observed = await observe(set, selector, context);
   } catch (error) {
     const failure = context.failures.note(set, error);
-    // The error that is thrown is the one that explains most.
+    // A failure to report is ignored, because the original error is more useful.
     if (failure !== undefined) await reportFailedSync(set, failure, context).catch(() => {});
     throw error;
   }
@@ -236,7 +240,9 @@ async function observe(set: AnySet, selector: Selector, context: SyncContext) {
   return { snapshot, history, podsVersion };
 }
 
-/** The revisions of a snapshot, and what `truncate` needs of them; `own`: all that the set has. */
+/**
+ * Resolves the revisions for the snapshot and for `truncate`. `own` has all of the set's revisions.
+ */
 export async function settleRevisions(
   set: AnySet,
   own: readonly ControllerRevision[],
@@ -265,7 +271,10 @@ function namespaceIsGoing(error: unknown): boolean {
 
 const transient = (cause: unknown) => new TransientError(errorMessage(cause), { cause });
 
-/** OS-326: the set as it is stored after that write. Nothing is carried out if it fails. */
+/**
+ * OS-326: writes the status records ahead of the plan, and returns the stored set. If that fails,
+ * the plan is not applied.
+ */
 async function withRecord(set: AnySet, decided: Plan, context: SyncContext): Promise<AnySet> {
   const status = recordAhead(set, decided);
   const written = status && (await saveStatus(set, status, context));
@@ -292,8 +301,8 @@ async function saveStatus(set: AnySet, status: AnySetStatus, context: SyncContex
 }
 
 /**
- * Applies the plan and writes the status, also after an error (SS-302, SS-553); or says when it is
- * due, if pods still come and go.
+ * Applies the plan and writes the status, also after an error (SS-302, SS-553). If the write is
+ * rate-limited, returns when it is due.
  */
 async function carryOut(
   set: AnySet,
@@ -363,7 +372,8 @@ export async function truncate(
 ): Promise<void> {
   const ofLostPods = set.status?.rollout?.previous?.map(({ revision }) => revision) ?? [];
   const current = new Set([...history.live.map(nameOf), ...ofLostPods]);
-  // The pods, which may be many, can only keep more of them.
+  // Pods can only keep more revisions alive, so scanning them is skipped if nothing would be
+  // deleted.
   if (revisionsToTruncate(set, history.sorted, current).length === 0) return;
   const live = new Set([...current, ...history.pods.map(revisionOf)]);
   for (const revision of revisionsToTruncate(set, history.sorted, live)) {

@@ -1,5 +1,5 @@
-// What each set waits for since its last sync, and which sets wait for a claim to go or to grow: of
-// all objects that close gates, claims alone queue nothing otherwise (SS-833).
+// Records each set's waits from its last sync, and indexes the sets that wait for a PVC's deletion
+// or expansion. PVCs are the only awaited objects without a trigger of their own (SS-833).
 import { splitKey } from '../../core/api/meta/object.ts';
 import type { Wait } from './plan/snapshot.ts';
 import { claimObject } from './plan/waits/waits.ts';

@@ -55,7 +55,8 @@ export async function readHistory(
   { client, signal }: RolloutTarget,
   set: AnySet,
 ): Promise<ControllerRevision[]> {
-  // Not by the selector: that of an OrdinalSet can change, and the set keeps its revisions.
+  // Does not filter by selector, because an OrdinalSet keeps its revisions when its selector
+  // changes.
   const selection = { namespace: namespaceOf(set) };
   const { items } = await client.resource(controllerRevisions).list(selection, { signal });
   return historyOf(set, items);
@@ -120,7 +121,7 @@ export function restart(target: RolloutTarget): Promise<string> {
   });
 }
 
-/** `number`: of the revision to return to; default: the last earlier one that has not failed. */
+/** `number` is the revision to return to; default: the last earlier one that has not failed. */
 export function undo(
   target: RolloutTarget,
   number: number | undefined,

@@ -21,7 +21,7 @@ import { poll } from '../../../core/client/until-seen.ts';
 import { claimsOwnedBy, giveClaims } from './adopt-claims.ts';
 import { rewriteRevisions } from '../rollout/rewrite-revisions.ts';
 
-/** On the new set: the uid of the old one, so that an interrupted change can be taken up again. */
+/** On the new set: the UID of the old set, so that an interrupted conversion can resume. */
 const ADOPTS = 'apps.ordinal.dev/adopts';
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 const POLL_MS = 200;
@@ -66,7 +66,7 @@ export async function adoptSet(options: AdoptOptions): Promise<AnySet> {
   return adopter;
 }
 
-/** OS-505: its operator would create the old set again. */
+/** OS-505: refuses a set that an operator controls, because the operator would recreate it. */
 function refuseOwned(set: AnySet): void {
   const owner = controllerOf(set);
   if (!owner) return;
@@ -138,8 +138,8 @@ async function createAdopter(
 }
 
 /**
- * Fields belong to whoever wrote them in the old set: else its next server-side apply is refused.
- * A list that comes with a new object is not taken as it is, so it follows on its own.
+ * Copies the old set's field managers, or their next server-side apply would conflict. This is a
+ * separate write, because `managedFields` is not stored verbatim on creation.
  */
 async function keepOwners(
   { metadata }: AnySet,
@@ -157,8 +157,8 @@ async function keepOwners(
 }
 
 /**
- * With it, `kubectl apply` works as before: a field that is removed from the manifest is removed
- * from the set.
+ * Converts the last-applied annotation, so that `kubectl apply` works as before: a field that is
+ * removed from the manifest is removed from the set.
  */
 function appliedAs(type: object, applied = ''): Record<string, string> {
   try {
@@ -169,7 +169,7 @@ function appliedAs(type: object, applied = ''): Record<string, string> {
   }
 }
 
-/** OS-503: a StatefulSet could not keep what this one uses. */
+/** OS-503: refuses to convert a set that uses fields which a StatefulSet lacks. */
 function refuseWhatIsLost(set: AnySet): void {
   // The members of a set that has just lost `clusters` may still run elsewhere.
   const divided = isDivided(set) ? ['spec.clusters'] : [];

@@ -1,5 +1,5 @@
-// The copies of a set in its other clusters: they own the members there, know the division, and
-// have all that it takes to become the home.
+// Maintains the copies of a multi-cluster set in its other clusters. A copy owns the local members,
+// records the ordinal assignment, and can become the home cluster, which makes the decisions.
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import {
   controllerOf,
@@ -23,10 +23,10 @@ import { straysIn } from '../plan/divided/plan-members.ts';
 import { membersIn } from '../plan/divided/observation.ts';
 import { storedSet, tellStatus, type Turn } from './turn.ts';
 
-/** On the set in its home, until its copies are gone. */
+/** Keeps the set in its home cluster until its copies are deleted. */
 const FINALIZER = 'apps.ordinal.dev/clusters';
 
-/** True when that was a change. */
+/** Returns whether the finalizers changed. */
 export async function setFinalizer(
   { observation, engine }: Turn,
   isWanted: boolean,
@@ -40,13 +40,13 @@ export async function setFinalizer(
   return true;
 }
 
-/** Always with clusters: without them a copy that has no status yet would run all members. */
+/** Always sets `clusters`. Without it, a copy that has no status yet would run all members. */
 export function specOfCopies({ spec }: AnySet, { home }: Division): AnySet['spec'] {
   const clusters = spec?.clusters ?? [{ context: home, ordinals: '0-999999999' }];
   return spec && { ...spec, clusters };
 }
 
-/** Brings all that answer up to date. Returns by cluster what went wrong. */
+/** Updates the copies in all reachable clusters. Returns the errors by cluster. */
 export async function keepCopies(turn: Turn, division: Division): Promise<Map<string, string>> {
   const { observation, memory } = turn;
   const troubles = new Map<string, string>();
@@ -57,7 +57,7 @@ export async function keepCopies(turn: Turn, division: Division): Promise<Map<st
     try {
       const isDone =
         isReleased(observation, division, share) && membersIn(observation, context).length === 0;
-      // What its members have left there stays.
+      // Orphaning keeps the objects that the members left in that cluster.
       if (isDone) await deleteCopy(turn, context, 'Orphan');
       else await writeCopy(turn, context, division);
     } catch (error) {
@@ -106,7 +106,9 @@ async function deleteCopy(
   await api.delete(splitKey(keyOf(copy)), options).catch(ignoring(isNotFound));
 }
 
-/** Of a set that is being deleted; it goes when they have, or their clusters are fenced. */
+/**
+ * Deletes the copies of a terminating set, which stays until each is gone or its cluster is fenced.
+ */
 export async function deleteCopies(turn: Turn, division: Division): Promise<void> {
   const { observation } = turn;
   const { self, set, seen } = observation;
@@ -122,7 +124,10 @@ export async function deleteCopies(turn: Turn, division: Division): Promise<void
   else await setFinalizer(turn, false);
 }
 
-/** The collector takes its finalizer away when it is done: then the set's revision tells of it. */
+/**
+ * The garbage collector removes the `orphan` finalizer when it is done. After that, the set's
+ * revision shows whether it was orphaned.
+ */
 async function leavesOrphans({ observation: { set }, engine }: Turn): Promise<boolean> {
   if (set.metadata.finalizers?.includes('orphan')) return true;
   const name = set.status?.updateRevision;
@@ -132,7 +137,10 @@ async function leavesOrphans({ observation: { set }, engine }: Turn): Promise<bo
   return revision !== undefined && !controllerOf(revision);
 }
 
-/** They may run twice just now, so they get no time to say goodbye. */
+/**
+ * Deletes misplaced pods without their usual grace period, because their ordinals may be running
+ * twice.
+ */
 export async function removeStrays(
   { observation, memory }: Turn,
   division: Division,

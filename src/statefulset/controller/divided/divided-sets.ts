@@ -20,7 +20,7 @@ import { syncDivided } from './sync-divided.ts';
 import { tellStatus, type Turn } from './turn.ts';
 import type { DividedSets, Engine } from './when-needed.ts';
 
-/** Clusters are looked at again so soon after a change, and ever later while there is none. */
+/** The polling interval after a change. It backs off while nothing changes. */
 const PAUSE_MIN_MS = 100;
 const PAUSE_MAX_MS = 3000;
 const PAUSE_FACTOR = 1.5;
@@ -95,7 +95,7 @@ async function syncAndReport(turn: Turn): Promise<void> {
   }
 }
 
-/** Undefined: a cache is behind, and will tell when it is not. */
+/** Returns undefined if a cache is stale. Its next event queues the set again. */
 async function look(
   key: string,
   cached: AnySet,
@@ -111,7 +111,7 @@ async function look(
   const answers = await Promise.all(
     others.map((context) => peers.ask(context, (there) => readCluster(there, key))),
   );
-  // Last, as the others may have taken long.
+  // The local cluster is read last, because the others may have been slow.
   const own = await readCluster(client, key);
   if (!own.set || uidOf(own.set) !== memory.uid || !isDivided(own.set)) return undefined;
   const set = kind.read(own.set);

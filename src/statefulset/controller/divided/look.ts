@@ -1,5 +1,5 @@
-// Reads what all clusters have of a set. Nothing is cached: a watch that has stalled would show
-// members as ready that are not.
+// Reads a set's objects from all its clusters. Nothing is cached: a watch that has stalled would
+// show members as ready that are not.
 import { nameOf, splitKey } from '../../../core/api/meta/object.ts';
 import { ignoring, isForbidden, isNotFound } from '../../../core/api/meta/status-error.ts';
 import { type AnySet, ordinalSets } from '../../../core/api/ordinal/any-set.ts';
@@ -9,7 +9,10 @@ import { listAll } from '../../../core/client/list-all.ts';
 import type { Seen } from '../plan/divided/observation.ts';
 import { parsePodName, POD_NAME_LABEL } from '../plan/identity.ts';
 
-/** The budgets first and the set last: what is decided by them is never older than the pods. */
+/**
+ * Reads the PDBs first and the set last, so that the set that drives decisions is never older than
+ * the pods.
+ */
 export async function readCluster(client: Client, key: string): Promise<Seen> {
   const place = splitKey(key);
   const { namespace, name } = place;
@@ -29,7 +32,7 @@ export async function readCluster(client: Client, key: string): Promise<Seen> {
   };
 }
 
-/** A link that an earlier version made may not list them, and shows only the set's own. */
+/** A link from an earlier version has no permission to list PDBs, so only the set's own is read. */
 async function readBudgets(client: Client, place: { namespace: string; name: string }) {
   const api = client.resource(podDisruptionBudgets);
   const listed = await listAll(api, { namespace: place.namespace }).catch(ignoring(isForbidden));
@@ -38,7 +41,7 @@ async function readBudgets(client: Client, place: { namespace: string; name: str
   return own ? [own] : [];
 }
 
-/** Changes when anything has that was seen. */
+/** A combined version that changes when any observed object changes. */
 export function versionOf(seen: ReadonlyMap<string, Seen>): string {
   const objects = [...seen.values()].flatMap((one) => [one.set, one.budgets, one.pods, one.claims]);
   return objects

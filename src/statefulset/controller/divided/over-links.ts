@@ -1,4 +1,4 @@
-// Sets over several clusters by the links of `ordinal link`; loaded with the first of them.
+// Supports multi-cluster sets over the links of `ordinal link`. Loaded with the first such set.
 import type { LinkedCluster, LinkedClusters } from '../../../core/client/linked-clusters.ts';
 import type { LoadDivided } from './when-needed.ts';
 

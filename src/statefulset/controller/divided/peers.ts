@@ -10,7 +10,7 @@ import type { Transport, TransportRequest } from '../../../core/client/transport
 import type { Silence } from '../plan/divided/observation.ts';
 
 const ANSWER_MS = 10_000;
-/** A link is not known at once, and nothing reports its absence. */
+/** How long to wait for a link to appear, because no event reports that it is missing. */
 const LINK_MS = 2000;
 /** A link's permissions are RoleBindings, so a missing namespace is also reported as forbidden. */
 const NO_ACCESS = 'the namespace does not exist there, or `ordinal link` has not included it';
@@ -28,13 +28,13 @@ export interface PeersOptions {
   readonly onBack: () => void;
 }
 
-/** The server itself has said no. */
+/** Whether the server responded with a rejection. */
 const isRefusal = (error: unknown) => error instanceof StatusError && error.code < 500;
 
 export class Peers {
   readonly #options: PeersOptions;
   readonly #lost = new Map<string, Loss>();
-  /** Since when there is no link to them. */
+  /** The time since which each cluster has had no link. */
   readonly #unlinked = new Map<string, number>();
   readonly #waiting = new Set<() => void>();
 
@@ -56,14 +56,14 @@ export class Peers {
     });
   }
 
-  /** True while its link may be about to become known. */
+  /** Whether the cluster's link is missing but may still appear. */
   isAwaited(context: string): boolean {
     if (!this.#options.links.get(context)) return this.#unlinkedMs(context) < LINK_MS;
     this.#unlinked.delete(context);
     return false;
   }
 
-  /** What `read` gives, or why the cluster tells nothing. Never throws. */
+  /** Returns the result of `read`, or the reason why the cluster is unavailable. Never throws. */
   async ask<T extends object>(
     context: string,
     read: (client: Client) => Promise<T>,

@@ -9,9 +9,9 @@ import { parsePodName } from '../plan/identity.ts';
 
 export interface Route {
   readonly client: Client;
-  /** Those that the sync has seen there. */
+  /** The pods that this sync observed in the cluster. */
   readonly pods: readonly Pod[];
-  /** The uid of the set in its home, and that of the object which stands for it there. */
+  /** The UIDs of the set in its home cluster and of its copy in this cluster. */
   readonly owner: { readonly home: string; readonly there: string };
 }
 
@@ -35,7 +35,10 @@ export function routedClient(routeOf: (ordinal: number) => Route): Client {
   });
 }
 
-/** A member that is deleted as broken may have got ready meanwhile, and a budget counts on it. */
+/**
+ * Adds the observed version as a precondition: a pod that looked broken may be ready by now, and
+ * counted by a PDB.
+ */
 function asSeen(options: DeleteOptions, pods: readonly Pod[]): DeleteOptions {
   const seen = pods.find((pod) => uidOf(pod) === options.preconditions?.uid);
   if (!seen) return options;

@@ -1,4 +1,4 @@
-// What the home does for the members of a set in all its clusters.
+// The home cluster's reconciliation of a set's members in all clusters.
 import type { ControllerRevision, Pod } from '../../../core/api/generated/types.ts';
 import { controllerOf, isTerminating, keyOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { isConflict } from '../../../core/api/meta/status-error.ts';
@@ -83,7 +83,7 @@ async function ownRevisions({ observation: { set }, engine: { client, caches } }
   return await adoptOrphans(own, { ...ownership, resource: controllerRevisions });
 }
 
-/** All that comes before the plan in one cluster: its budget, and what its pods need. */
+/** Writes one cluster's PDB and its pods' dependencies, before the plan is applied. */
 async function prepareCluster(
   turn: Turn,
   { context, division, decided }: { context: string; division: Division; decided: MembersPlan },
@@ -107,7 +107,7 @@ async function prepareCluster(
   await supply(turn, { context, copy, revisions: decided.snapshot.revisions });
 }
 
-/** While a cluster is not as it should be, members are made but none is taken down. */
+/** Unless all clusters are prepared (`isReady`), pods are created but none is taken down. */
 async function carryOut(
   { observation, engine, memory }: Turn,
   decided: MembersPlan,

@@ -38,14 +38,14 @@ const FENCE_RETRY_MS = 10_000;
 
 export class SetMemory {
   readonly uid: string;
-  /** For pods and claims, by the division of the last sync. */
+  /** A client that routes pod and PVC requests by the last sync's ordinal assignment. */
   readonly members: Client;
   readonly hooks: HookRunner;
   readonly volumes: VolumeWatcher;
   readonly endingPods = new EndingPods();
   readonly lastLeaders = new LastLeaders();
   readonly fencedByHook = new Set<string>();
-  /** By cluster: what its pods need was last brought there, for this state of the set. */
+  /** By cluster: when the pods' dependencies were last copied, and for which state of the set. */
   readonly supplied = new Map<string, { readonly state: string; readonly atMs: number }>();
   /** The last division that all clusters were seen to have. */
   agreed: Division | undefined;
@@ -59,7 +59,7 @@ export class SetMemory {
   readonly #abort = new AbortController();
   /** Clusters that have answered since this controller first saw the set. */
   readonly #heard = new Set<string>();
-  /** By cluster: when the hook may be called for it again. */
+  /** By cluster: when the `fence` hook may next be called. */
   readonly #nextFenceMs = new Map<string, number>();
   #observation: ClusterObservation | undefined;
 
@@ -94,8 +94,8 @@ export class SetMemory {
   }
 
   /**
-   * Returns at once. A controller that has not heard from a cluster may itself have been fenced by
-   * it.
+   * Runs `fence` hooks in the background. Skips clusters that have never answered this controller,
+   * because they may have fenced it.
    */
   fenceLost(observation: ClusterObservation, division: Division): void {
     const hook = observation.set.spec?.hooks?.fence;

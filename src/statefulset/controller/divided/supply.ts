@@ -1,4 +1,5 @@
-// Brings to a cluster what the pods of a set need there, and the revisions that a new home needs.
+// Copies to another cluster the objects that a set's pods depend on, and the revisions that it
+// needs to become the home cluster.
 import type { ControllerRevision } from '../../../core/api/generated/types.ts';
 import {
   controllerReference,
@@ -18,12 +19,14 @@ import { copyOf, needsOf } from '../plan/divided/needs.ts';
 import type { Snapshot } from '../plan/snapshot.ts';
 import type { Turn } from './turn.ts';
 
-/** A change of a ConfigMap or a Secret arrives within so long; kubelets take as long. */
+/**
+ * The longest delay before a changed ConfigMap or Secret is copied, similar to the kubelet's own.
+ */
 const REFRESH_MS = 30_000;
 
 interface Target {
   readonly context: string;
-  /** The set's object there. */
+  /** The set's copy in the target cluster. */
   readonly copy: AnySet;
   readonly revisions: Snapshot['revisions'];
 }
@@ -33,7 +36,7 @@ export async function supply({ observation, engine, memory }: Turn, target: Targ
   const { set, self } = observation;
   const { current, update } = target.revisions;
   const revisions = nameOf(current) === nameOf(update) ? [update] : [current, update];
-  // A pod that is missing there may be missing for want of something.
+  // The pod count is part of the state, because a missing pod may lack a dependency.
   const podCount = observation.seen.get(context)?.pods.length;
   const state = [uidOf(copy), set.metadata.generation, podCount, ...revisions.map(nameOf)].join();
   const [last, atMs] = [memory.supplied.get(context), steadyMs(engine.clock)];
@@ -58,7 +61,10 @@ export async function supply({ observation, engine, memory }: Turn, target: Targ
   memory.supplied.set(context, { state, atMs });
 }
 
-/** Members then have names in all clusters. Not every cluster has the kind. */
+/**
+ * Exports the Service, so that members resolve in all clusters. Not every cluster has
+ * ServiceExports.
+ */
 async function exportService(client: Client, owner: AnySet, name = ''): Promise<void> {
   const api = client.resource(serviceExports);
   const place = { namespace: namespaceOf(owner), name };

@@ -1,5 +1,5 @@
-// One sync of a set over several clusters, in any of them: the home decides, a copy tells how
-// things stand, and takes over from a home that is fenced.
+// One sync of a multi-cluster set in any of its clusters. The home cluster decides. A copy reports
+// status, and takes over if the home cluster is fenced.
 import { setCondition } from '../../../core/api/meta/conditions.ts';
 import { pendingCondition } from '../../../core/api/meta/kstatus.ts';
 import { isTerminating } from '../../../core/api/meta/object.ts';
@@ -52,7 +52,8 @@ async function decide(turn: Turn, division: Division): Promise<void> {
     ({ set: copy }) => copy?.status?.division?.home === self && entryOf(copy, self)?.fenced,
   );
   if (isToldOff) {
-    // The word is passed on, or was given to a copy; one of them takes over.
+    // The `fenced` flag is propagated to the copies unless it was set on one. A copy then takes
+    // over.
     const isOwnWord = entryOf(set, self)?.fenced === true;
     const troubles = isOwnWord ? await keepCopies(turn, division) : new Map<string, string>();
     troubles.set(
@@ -107,7 +108,7 @@ async function divide(turn: Turn, division: Division): Promise<void> {
   }
 }
 
-/** All members are here again, and the set is one like any other. */
+/** Turns the set back into a single-cluster set once all members are local. */
 async function unite({ observation, engine }: Turn): Promise<void> {
   // Afterwards nothing would remove the scheduling gate of a pod that was just created.
   for (const pod of membersIn(observation, observation.self).filter(isGated)) {
@@ -139,7 +140,7 @@ async function learn(turn: Turn, role: Extract<Role, { type: 'learn' }>): Promis
   await api.updateStatus({ ...own, status: { ...status, division } });
 }
 
-/** The counts are those of the home, as long as it tells them. */
+/** Syncs a copy. It mirrors the home cluster's counts while they are available. */
 async function follow(turn: Turn, division: Division): Promise<void> {
   const { observation, memory } = turn;
   const { self, set, seen } = observation;

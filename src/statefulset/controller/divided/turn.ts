@@ -1,4 +1,4 @@
-// One sync of a set over several clusters, and how it writes the status of its own object.
+// The context of one sync of a multi-cluster set, and the write of its local status.
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import { type AnySet, type AnySetStatus, ordinalSets } from '../../../core/api/ordinal/any-set.ts';
@@ -15,7 +15,7 @@ export interface Turn {
   readonly memory: SetMemory;
 }
 
-/** The own object without defaults. */
+/** The local set as stored, without defaults. */
 export const storedSet = ({ seen, self, set }: ClusterObservation): AnySet =>
   seen.get(self)?.set ?? set;
 

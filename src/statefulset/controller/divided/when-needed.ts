@@ -7,7 +7,7 @@ import type { SyncContext } from '../sync-set.ts';
 
 type Shared = 'kind' | 'options' | 'decide' | 'caches' | 'claimNames' | 'recorder' | 'onPlan';
 
-/** What they share with the sets of one cluster. */
+/** The dependencies that multi-cluster sets share with ordinary sets. */
 export type Engine = ControllerContext & Pick<SyncContext, Shared>;
 
 export type DividedSets = Pick<Controller, 'enqueue' | 'start' | 'stop'>;

@@ -79,7 +79,7 @@ function fitted(pod: Pod, limits: NamespaceLimits): Pod {
 
 type Usage = Record<string, string>;
 
-/** By the names that quotas use. */
+/** Converts resources to the keys that ResourceQuotas use. */
 function usageOf(resources: Container['resources']): Usage {
   const entries = ['cpu', 'memory'].flatMap((name) => [
     [name, resources?.requests?.[name]],
@@ -101,7 +101,7 @@ const exceeds = ({ spec, status }: ResourceQuota, names: readonly string[]) =>
     return compareQuantities(parseQuantity(used), parseQuantity(hard)) > 0;
   });
 
-/** True also if this controller may not ask. */
+/** Also true if the controller may not create the access review. */
 async function mayHoldLease(
   client: Client,
   { namespace, name, account }: { namespace: string; name: string; account: string },

@@ -23,9 +23,12 @@ export interface LostPodsOptions {
   readonly enqueueAfter: (key: string, delayMs: number) => void;
 }
 
-/** Clocks may run at speeds that differ by so much. */
+/** The tolerated ratio between the speeds of two clocks. */
 const DRIFT = 1.05;
-/** Of the lease's duration. A guard that is alive renews it several times meanwhile. */
+/**
+ * The polling interval as a share of the lease duration. A live guard renews several times within
+ * it.
+ */
 const LOOK_SHARE = 0.3;
 
 interface Seen {
@@ -37,14 +40,17 @@ interface Seen {
 
 export class LostPods {
   readonly #options: LostPodsOptions;
-  /** By name of the pod: its lease as it was last seen to change. */
+  /** The last observed change of each pod's Lease, by pod name. */
   readonly #seen = new Map<string, Seen>();
 
   constructor(options: LostPodsOptions) {
     this.#options = options;
   }
 
-  /** Removes the pod if it surely writes no more, or comes back when that may be so. */
+  /**
+   * Removes the pod if it has certainly stopped writing, or else requeues the set for a later
+   * check.
+   */
   async release(set: AnySet, pod: Pod, leaseSeconds: number): Promise<void> {
     const { client, clock, enqueueAfter } = this.#options;
     const name = { namespace: namespaceOf(pod), name: nameOf(pod) };

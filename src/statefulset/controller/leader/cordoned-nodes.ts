@@ -22,7 +22,7 @@ interface Subscriber {
 
 export class CordonedNodes {
   readonly #context: ControllerContext;
-  /** Of its own: a manager would wait forever for a shared informer that is forbidden. */
+  /** A private factory, because the manager would wait forever for a forbidden shared informer. */
   readonly #informers: InformerFactory;
   readonly #onChange: () => void;
   #started: Promise<void> | undefined;

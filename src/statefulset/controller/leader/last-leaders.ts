@@ -11,7 +11,7 @@ import type { Snapshot } from '../plan/snapshot.ts';
 interface Known {
   readonly uid: string;
   readonly record: LeaderRecord;
-  /** When this process first saw that nobody leads. */
+  /** When this process first saw the set without a leader. */
   readonly lostMs: number | undefined;
 }
 

@@ -1,13 +1,13 @@
-// For how long pods have been ending, by our own clock: their deletion timestamps are those of
-// another machine, and whoever compares them with the time of day is wrong after each jump of it.
+// Measures how long pods have been terminating on the controller's monotonic clock. Deletion
+// timestamps come from another machine, and the wall clock can jump.
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { isTerminating, uidOf } from '../../../core/api/meta/object.ts';
 
 export class EndingPods {
-  /** By key of a set: when each of its pods was first seen to end, by uid. */
+  /** By set key and pod UID: when each pod was first seen terminating. */
   readonly #since = new Map<string, ReadonlyMap<string, number>>();
 
-  /** Milliseconds by uid, as of `nowMs` of the steady clock; 0 for those that are new to us. */
+  /** Milliseconds by uid, as of `nowMs` of the steady clock; 0 for newly seen pods. */
   look(key: string, pods: readonly Pod[], nowMs: number): ReadonlyMap<string, number> {
     const known = this.#since.get(key);
     const ending = pods.filter(isTerminating).map(uidOf);

@@ -58,7 +58,8 @@ export class HookRunner {
     this.#running.add(key);
     void this.#carryOut(set, pod, call).then((isDone) => {
       this.#running.delete(key);
-      // Also when it is done: the sync that its mark woke may have come before this.
+      // Requeues after success too, because the sync that the annotation triggered may have run
+      // already.
       this.#options.enqueueAfter(keyOf(set), isDone ? 0 : RETRY_MS);
     });
   }

@@ -1,5 +1,5 @@
-// The disruption budget that a set with minAvailable has made for itself, so that drains and
-// evictions know of its quorum too (OS-310), and the one that protects its leader (OS-329).
+// Maintains a set's PodDisruptionBudgets: one for `minAvailable`, so that drains and evictions
+// respect its quorum (OS-310), and one that protects its leader (OS-329).
 import type { LabelSelector, Pod, PodDisruptionBudget } from '../../../core/api/generated/types.ts';
 import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
 import {
@@ -26,14 +26,14 @@ import type { SetEvents } from '../status/set-events.ts';
 export interface BudgetContext {
   readonly client: Client;
   readonly events: Pick<SetEvents, 'budgetFailed'>;
-  /** The members that are there. */
+  /** The set's existing pods. */
   readonly pods: readonly Pod[];
-  /** What has the name of the set's budget in the cache. */
+  /** The cached PDB of that name, whoever owns it. */
   readonly cached: PodDisruptionBudget | undefined;
   readonly onWritten: (written: PodDisruptionBudget) => void;
 }
 
-/** Writes what differs; `minAvailable` undefined: the set has no budget. Returns what failed. */
+/** Reconciles the set's PDB; an undefined `minAvailable` means none. Returns the error, if any. */
 export function keepBudget(
   set: AnySet,
   minAvailable: number | undefined,
@@ -52,7 +52,7 @@ export const hasBudgets = (set: AnySet) => set.spec?.minAvailable !== undefined 
 export const leaderBudgetName = (set: AnySet) => `${nameOf(set)}-ordinal-leader`;
 
 /**
- * The same, with a budget of its own for a leader that is protected (OS-329). The set's budget then
+ * Like `keepBudget`, with a separate budget for a protected leader (OS-329). The set's budget then
  * counts the others. The order of the writes leaves no member without a budget at any moment.
  */
 export async function keepBudgets(
@@ -63,7 +63,7 @@ export async function keepBudgets(
   const { cachedOfLeader: cached } = context;
   const ofLeader = (spec?: Wanted['spec']) =>
     keep(set, { name: leaderBudgetName(set), spec }, { ...context, cached });
-  // A protection passes from one member to another by way of the budget over all of them.
+  // When the leader changes, the set's PDB first covers all members again.
   const held = cached?.spec?.selector?.matchLabels?.[POD_NAME_LABEL];
   if (protectedLeader === undefined || (held !== undefined && held !== protectedLeader)) {
     return (await keepBudget(set, minAvailable, context)) ?? (await ofLeader());
@@ -86,7 +86,7 @@ export async function keepBudgets(
 
 interface Wanted {
   readonly name: string;
-  /** Undefined: there is to be no such budget. */
+  /** Undefined if the PDB should not exist. */
   readonly spec: { minAvailable: number; selector: LabelSelector | undefined } | undefined;
 }
 
@@ -117,7 +117,7 @@ async function writeBudget(
   { client, cached, onWritten }: BudgetContext,
 ): Promise<void> {
   const api = client.resource(podDisruptionBudgets);
-  // Who is not ready counts for nothing, and must not hold up a drain.
+  // Unready pods do not count towards the quorum, and must not block a drain.
   const policy = { unhealthyPodEvictionPolicy: 'AlwaysAllow' };
   const spec = { ...wanted, ...policy };
   const marks = {
@@ -140,7 +140,7 @@ async function writeBudget(
   onWritten(await api.update({ ...cached, metadata: { ...cached.metadata, ...marks }, spec }));
 }
 
-/** While a new selector does not choose all members yet, they are named one by one (OS-103). */
+/** While a new selector does not match all members yet, they are named one by one (OS-103). */
 function membersOf(set: AnySet, pods: readonly Pod[]): LabelSelector | undefined {
   if (choosesAll(set, pods)) return set.spec?.selector;
   const { count, ordinalAt } = desiredOrdinals(set);

@@ -30,7 +30,10 @@ export function staleClaim(
   return claimsOf(snapshot, ordinal).find((found) => blocksCreation(snapshot.set, found, owner));
 }
 
-/** True when no reference of an existing claim of this pod, whose storage matches, is to change. */
+/**
+ * Whether the owner references of the pod's existing PVCs match the retention policy. Assumes that
+ * its storage matches.
+ */
 export function claimsMatchPolicy({ set, claim }: Snapshot, ordinal: number, pod: Pod): boolean {
   const templates = set.spec?.volumeClaimTemplates;
   if (!templates?.length) return true;
@@ -43,8 +46,8 @@ export function claimsMatchPolicy({ set, claim }: Snapshot, ordinal: number, pod
 }
 
 /**
- * What the claims of one pod need; `pod` undefined: it is about to be created. `isNeeded`: they
- * stay when it goes.
+ * The PVC changes for one pod. `pod` is undefined if it is about to be created. With `isNeeded`,
+ * the PVCs outlive the pod.
  */
 export function claimChanges(
   snapshot: Snapshot,

@@ -28,7 +28,7 @@ export function claimNames(set: AnySet, ordinal: number): string[] {
   return names.length > 1 ? [...new Set(names)] : names;
 }
 
-/** The claims of an ordinal, one a template name; parts of templates are shared (SS-202 ff.). */
+/** The claims of an ordinal, one per template name; parts of templates are shared (SS-202 ff.). */
 export function buildClaims(set: AnySet, ordinal: number): PersistentVolumeClaim[] {
   const templates = memberClaims(set, ordinal);
   const lastOfName = (name: string) => templates.findLastIndex((other) => nameOf(other) === name);
@@ -68,7 +68,10 @@ export function volumesWithClaims(
   return [...claimVolumes.values(), ...volumes.filter(({ name }) => !claimVolumes.has(name))];
 }
 
-/** SS-215: `web-2` mounts `data-web-2` for the template `data`. Makes no strings, as most match. */
+/**
+ * SS-215: `web-2` mounts `data-web-2` for the template `data`. Avoids allocating strings, because
+ * most pods match.
+ */
 export function storageMatches(set: AnySet, pod: Pod, ordinal: number): boolean {
   if (ordinal < 0) return false;
   const podName = isNamed(set, pod, ordinal) ? nameOf(pod) : podNameOf(set, ordinal);
@@ -133,11 +136,13 @@ function hasOtherClass(
   return volumeMode !== 'Block' && classOf(found) !== storageClassName;
 }
 
-/** True for a member that is to be taken down for it. */
+/** Whether the member has to be taken down for a storage class migration. */
 export const isToMigrate = (snapshot: Snapshot, ordinal: number) =>
   hasClaimThat(needsClass, snapshot, ordinal);
 
-/** True also while the member keeps the old volume of an earlier migration, and has to wait. */
+/**
+ * Like `isToMigrate`, but also true while an earlier migration's old volume makes the member wait.
+ */
 export const lacksItsClass = (snapshot: Snapshot, ordinal: number) =>
   hasClaimThat(hasOtherClass, snapshot, ordinal);
 

@@ -44,7 +44,7 @@ import {
 export interface Creation extends Step {
   /** In monotonic mode, what keeps the later steps from running. */
   readonly blocker: Blocker | undefined;
-  /** The member that blocks them, if the only cause is that its pod is unhealthy. */
+  /** The member that blocks the later steps, if the only cause is that its pod is unhealthy. */
   readonly unhealthy?: Member | undefined;
 }
 

@@ -75,7 +75,7 @@ function missingMember({ set, revisions }: Snapshot, ordinal: number): Member {
   };
 }
 
-/** The index of the first of the members, which ascend, that has this ordinal or a higher one. */
+/** Binary search for the first member with this ordinal or a higher one. */
 export function indexFrom(members: readonly Member[], ordinal: number): number {
   let [from, to] = [0, members.length];
   while (from < to) {

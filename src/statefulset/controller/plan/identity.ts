@@ -6,16 +6,16 @@ import { controllerReference, nameOf, namespaceOf } from '../../../core/api/meta
 
 /** SS-103: holds the name of the pod. */
 export const POD_NAME_LABEL = 'statefulset.kubernetes.io/pod-name';
-/** SS-104: holds the ordinal itself, not the slot. */
+/** SS-104: holds the ordinal itself, not its position in the set. */
 export const POD_INDEX_LABEL = 'apps.kubernetes.io/pod-index';
 /** SS-105: holds the full name of the ControllerRevision. */
 export const REVISION_LABEL = 'controller-revision-hash';
 
-/** OS-204: by which override the pod was built. */
+/** OS-204: identifies the override that the pod was built with. */
 export { OVERRIDE } from '../../../core/api/ordinal/overrides.ts';
 /**
- * OS-316, on a member that gets other resources while it runs: of which revision. Until it has them
- * it counts as neither old nor new, so that a template that is changed back changes it back, too.
+ * OS-316: the target revision of a pod that is being resized in place. Until it is done, the pod
+ * counts as neither old nor new, so reverting the template also reverts the pod.
  */
 export const RESIZING = 'apps.ordinal.dev/resizing';
 
@@ -66,7 +66,10 @@ export function podNameOf(set: AnySet, ordinal: number): string {
   return `${nameOf(set)}-${ordinal}`;
 }
 
-/** The selector may change, and is for what nobody controls (OS-103). */
+/**
+ * An OrdinalSet keeps the objects that it controls. Its selector is mutable and applies only to
+ * orphans (OS-103).
+ */
 export function keepsItsOwn({ kind }: AnySet): boolean {
   return kind === 'OrdinalSet';
 }

@@ -20,13 +20,13 @@ export interface DesiredOrdinals {
   readonly start?: number;
   /** Ascending. */
   readonly ordinalAt: (index: number) => number;
-  /** -1: the set is to have no such pod. */
+  /** Returns -1 if the set should have no pod with this ordinal. */
   readonly indexOf: (ordinal: number) => number;
   /** True for members of the set, including offline ones. Their PVCs are kept. */
   readonly isMember: (ordinal: number) => boolean;
 }
 
-/** SS-761: 0 unless it says otherwise. */
+/** SS-761: defaults to 0. */
 export function ordinalStart(set: AnySet): number {
   return set.spec?.ordinals?.start ?? 0;
 }

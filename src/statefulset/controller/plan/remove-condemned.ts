@@ -1,4 +1,4 @@
-// Step 2: pods outside the range go, highest ordinal first (SS-328 … SS-339).
+// Step 2: pods outside the range are deleted, highest ordinal first (SS-328 … SS-339).
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { isTerminating } from '../../../core/workload/plan/pod-state.ts';
@@ -41,8 +41,8 @@ export function removeCondemned(
 }
 
 /**
- * SS-256: claims of all condemned pods come first. Those of a leader that nobody can take over from
- * stay, whatever becomes of its pod (OS-321).
+ * SS-256: the PVCs of all condemned pods are updated first. A leader without a successor keeps its
+ * PVCs, whatever happens to its pod (OS-321).
  */
 function planCondemnedClaims(snapshot: Snapshot, { condemned, members }: FoundMembers): Task[] {
   return condemned.flatMap((pod) => {
@@ -96,7 +96,10 @@ function deletion(snapshot: Snapshot, pod: Pod): Task {
   return { ordinal: ordinalOf(pod), actions: [endPod(snapshot, pod, 'condemned')] };
 }
 
-/** SS-330, SS-332: in order one goes at a time, an unhealthy one only as the first. */
+/**
+ * SS-330, SS-332: an ordered set deletes one pod at a time, and an unhealthy pod only if it is the
+ * first unavailable one.
+ */
 function scaleDownWait(
   snapshot: Snapshot,
   pod: Pod,

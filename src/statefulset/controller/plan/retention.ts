@@ -12,9 +12,9 @@ export interface PodOwner {
   name: string;
   uid: string;
   ordinal: number;
-  /** It goes for good, even if the set has this ordinal again (OS-308). */
+  /** The member is removed permanently, even if the set wants its ordinal again (OS-308). */
   goesForGood?: boolean;
-  /** Nobody else may have its data (OS-307, OS-321). */
+  /** The member may have the only copy of its data (OS-307, OS-321). */
   isNeeded?: boolean;
 }
 
@@ -67,7 +67,7 @@ export function blocksCreation(set: AnySet, claim: PersistentVolumeClaim, pod: P
   return retentionPolicy(set).whenScaled === 'Delete' && isStaleForPod(claim, { ...pod, uid: '' });
 }
 
-/** SS-265: whoever else controls the claim has precedence. */
+/** SS-265: another controller of the PVC takes precedence. */
 export function hasUnexpectedController(
   set: AnySet,
   claim: PersistentVolumeClaim,
@@ -82,7 +82,7 @@ export function hasUnexpectedController(
   });
 }
 
-/** SS-268: such a reference of ours is rewritten. */
+/** SS-268: a reference to the set or pod without the `controller` flag is rewritten. */
 function hasOwnReferenceWithoutController(
   set: AnySet,
   claim: PersistentVolumeClaim,

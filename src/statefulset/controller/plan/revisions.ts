@@ -56,7 +56,7 @@ export function buildRevision(
   };
 }
 
-/** Chosen by the selector, and owned by the set or by nobody (SS-518). */
+/** Whether the revision matches the selector, and is owned by the set or is an orphan (SS-518). */
 export function belongsTo(set: AnySet, selector: Selector, revision: ControllerRevision): boolean {
   const controller = controllerOf(revision);
   if (controller && controller.uid !== uidOf(set)) return false;
@@ -70,13 +70,13 @@ export type RevisionDecision =
   | { type: 'raise'; revision: ControllerRevision; to: number }
   | { type: 'create'; candidate: ControllerRevision };
 
-/** Whether the set at the newest revision gives this text of data again (SS-522). */
+/** Whether applying the newest revision to the set reproduces this revision data (SS-522). */
 export type RebuildTest = (set: AnySet, newest: ControllerRevision, text: string) => boolean;
 
 /** SS-517, SS-520 … SS-524. `sorted` as from sortRevisions. */
 export const decideUpdateRevision = revisionDecider(rebuildsTheSame);
 
-/** The decision with another test of SS-522, such as one that remembers its answers. */
+/** Builds the decision function with a given test for SS-522, such as a cached one. */
 export function revisionDecider(rebuilds: RebuildTest) {
   return (
     set: AnySet,

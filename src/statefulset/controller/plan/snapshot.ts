@@ -1,4 +1,4 @@
-// What one sync sees, and what it decides: the data on both sides of plan().
+// The input and output types of plan().
 import type { EmulatedVersion } from '../../../core/api/emulated-version.ts';
 import type {
   ControllerRevision,
@@ -21,9 +21,9 @@ export interface EngineOptions {
   /** StatefulSetSemanticRevisionComparison (SS-522); absent is on. */
   readonly comparesRebuilt?: boolean;
   readonly emulatedVersion: EmulatedVersion;
-  /** For fenced members. */
+  /** The sidecar of fenced members. */
   readonly guard?: GuardProgram | undefined;
-  /** Has `sh`, `find` and `cp`, for volumes that get another class. */
+  /** An image with `sh`, `find` and `cp`, for storage class migrations. */
   readonly copyImage?: string | undefined;
 }
 
@@ -42,16 +42,16 @@ export interface Snapshot {
     readonly current: ControllerRevision;
     readonly update: ControllerRevision;
     readonly collisionCount: number;
-    /** All that there are; absent: members are not compared with theirs. */
+    /** All of the set's revisions. If absent, pods are not compared with their revisions. */
     readonly known?: readonly ControllerRevision[];
-    /** The newest one, if the set has gone back from it (OS-305). */
+    /** The newest revision, if the set has rolled it back (OS-305). */
     readonly failed?: string | undefined;
   };
   /** Pods owned by the set. */
   readonly pods: readonly Pod[];
   /** Reads a claim of the set's namespace as the cache has it. */
   readonly claim: (name: string) => PersistentVolumeClaim | undefined;
-  /** Claims that its members are being copied to (OS-404); absent: nobody looks for them. */
+  /** The target PVCs of migrations (OS-404). Absent if they are not tracked. */
   readonly copies?: readonly PersistentVolumeClaim[];
   /** PVCs of the namespace whose file systems grow when their pods are recreated (OS-410). */
   readonly heldGrowth?: readonly PersistentVolumeClaim[];
@@ -63,17 +63,19 @@ export interface Snapshot {
   readonly budgets?: readonly PodDisruptionBudget[] | undefined;
   /** The other sets of its rollout group (OS-319). */
   readonly group?: readonly AnySet[];
-  /** The one that the set has made for itself (OS-310). */
+  /** The set's own PDB (OS-310). */
   readonly budget?: PodDisruptionBudget | undefined;
   /** Changes with every claim; absent: the claims of all pods are read in every plan. */
   readonly claimsVersion?: string;
-  /** For how long pods have been seen to end, by uid; one that is not there has just begun. */
+  /**
+   * How long each pod has been terminating, by UID. A missing entry means that it has just begun.
+   */
   readonly endingForMs?: ReadonlyMap<string, number>;
   /** For how long the volumes of PVCs have been seen to be lost, by uid (OS-414). */
   readonly lostForMs?: ReadonlyMap<string, number> | undefined;
-  /** What the status is to say of the leader (OS-326). */
+  /** The value for `status.leader` (OS-326). */
   readonly leader?: AnySetStatus['leader'];
-  /** The same while nobody leads, with the time since then. */
+  /** While there is no leader: the last leader's record, and the time since it was lost. */
   readonly lostLeader?:
     | (NonNullable<AnySetStatus['leader']> & { readonly forMs: number })
     | undefined;
@@ -82,12 +84,12 @@ export interface Snapshot {
   readonly options: EngineOptions;
 }
 
-/** Claims to create and to bring to policy for one pod. */
+/** The PVCs of one pod to create, or to align with the retention policy. */
 export interface ClaimChanges {
   /** The pod they belong to. */
   readonly podName: string;
   readonly create: readonly PersistentVolumeClaim[];
-  /** Existing claims that are being deleted: an error for whoever needs them (SS-210). */
+  /** Terminating PVCs, which fail any action that needs them (SS-210). */
   readonly terminating: readonly string[];
   /** Existing claims with the owner references of the policy. */
   readonly update: readonly PersistentVolumeClaim[];
@@ -98,18 +100,18 @@ export interface ClaimChanges {
 /** A claim on its way to another storage class (volumes/migration.ts). */
 export interface ClaimMigration {
   readonly step: 'reserve' | 'check' | 'copy' | 'hand-over' | 'finish' | 'abandon';
-  /** As it is to be in the end. */
+  /** The desired PVC after the migration. */
   readonly claim: PersistentVolumeClaim;
   readonly member: Member;
   /** The member's other PVCs. The new volume has to be reachable from where they are. */
   readonly otherClaims: readonly string[];
-  /** Of the helper pod. */
+  /** The image of the helper pod. */
   readonly image: string;
 }
 
 export interface HookCall {
   readonly hook: SetHook;
-  /** Tells this call from others, on the pod. */
+  /** Identifies this call in the pod's annotation. */
   readonly mark: string;
   /** The annotations that record its success, if the mark does not. Null removes one. */
   readonly done?: Readonly<Record<string, string | null>>;
@@ -120,9 +122,9 @@ export interface HookCall {
 }
 
 export type Action =
-  /** Remove a pod that its node says nothing of, when its lease has run out (OS-603). */
+  /** Remove a pod on an unreachable node once its Lease has expired (OS-603). */
   | { readonly type: 'release-pod'; readonly pod: Pod; readonly leaseSeconds: number }
-  /** A command of the user that comes before the deletion of the pod (OS-307). */
+  /** Run a hook that must succeed before the pod is deleted (OS-307). */
   | { readonly type: 'run-hook'; readonly pod: Pod; readonly call: HookCall }
   /** Create claims, then the pod, then set claim references. */
   | { readonly type: 'create-pod'; readonly pod: Pod; readonly claims: ClaimChanges }
@@ -130,13 +132,13 @@ export type Action =
   | { readonly type: 'repair-claims'; readonly claims: ClaimChanges }
   /** Identity, storage or claim references of a running pod (SS-313); its marks (OS-309). */
   | { readonly type: 'update-pod'; readonly pod: Pod; readonly claims: ClaimChanges }
-  /** Give a running pod the resources that it has here, which are those of a revision (OS-315). */
+  /** Resize a running pod to the resources in `pod`, which come from `revision` (OS-315). */
   | { readonly type: 'resize-pod'; readonly pod: Pod; readonly revision: string }
-  /** It has them: it is of that revision from now on. */
+  /** Label a resized pod with its new revision. */
   | { readonly type: 'finish-resize'; readonly pod: Pod; readonly revision: string }
   /** References of a condemned pod's claims (SS-256). */
   | { readonly type: 'update-claims'; readonly claims: ClaimChanges }
-  /** Claims that ask for more than before (OS-401). */
+  /** Raise the storage requests of PVCs (OS-401). */
   | { readonly type: 'grow-claims'; readonly claims: ClaimChanges }
   /** A PVC that is unbound and outdated, or that of a replaced member (OS-412, OS-413). */
   | { readonly type: 'delete-claim'; readonly claim: PersistentVolumeClaim }
@@ -197,9 +199,9 @@ export interface WaitTarget {
 export interface Wait {
   /** `Pod/web-2`, `PersistentVolumeClaim/data-web-2`, `StatefulSet/web`; of several the lowest. */
   readonly object: string;
-  /** Waits of pods: the ordinals, first to last, of those that wait for the same. */
+  /** For pods: the range of ordinals that share this wait. */
   readonly ordinals?: { readonly first: number; readonly last: number };
-  /** Name in GATES, where its rule and meaning stand. */
+  /** The key in GATES, which has the gate's rule and meaning. */
   readonly gate: GateName;
   readonly waitsFor: WaitTarget;
   /** Since when the gate is closed, ms since the epoch, as far as the objects tell. */
@@ -210,7 +212,9 @@ export interface Wait {
 
 export interface Plan {
   readonly stages: readonly Stage[];
-  /** Before completion, and before update deletions are counted off (SS-546). */
+  /**
+   * The status before rollout completion is applied and update deletions are subtracted (SS-546).
+   */
   readonly status: AnySetStatus;
   /** The step that holds the sync first; then by step and ordinal. */
   readonly waits: readonly Wait[];
@@ -218,7 +222,7 @@ export interface Plan {
   readonly budget?: { readonly maxUnavailable: number; readonly unavailable: number };
   /** Members beyond the replicas that the set is to have for now (OS-320). */
   readonly extra?: number;
-  /** What the set's own disruption budget is to ask for; absent: it has none (OS-310). */
+  /** The `minAvailable` of the set's own PDB. Absent if it has none (OS-310). */
   readonly minAvailable?: number;
   /** The leader, while its eviction is to be refused (OS-329). */
   readonly protectedLeader?: string;

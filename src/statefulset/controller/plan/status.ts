@@ -10,7 +10,7 @@ import { desiredOrdinals } from './ordinals.ts';
 import { withStoredMessage } from './rollout/awaited-pod.ts';
 import type { EngineOptions, Plan, Snapshot } from './snapshot.ts';
 
-/** SS-541 … SS-548: counts what members are, whatever is about to happen to them. */
+/** SS-541 … SS-548: counts the pods' current state, regardless of planned actions. */
 export function countStatus(snapshot: Snapshot, { counts }: FoundMembers): AnySetStatus {
   const { set, revisions } = snapshot;
   const currentRevision = nameOf(revisions.current);
@@ -35,7 +35,7 @@ interface Finish extends Pick<Plan, 'extra'> {
 }
 
 /**
- * Counts off the pods deleted by the update step (SS-546), then completes the rollout (SS-472,
+ * Subtracts the pods deleted by the update step (SS-546), then completes the rollout (SS-472,
  * SS-473, SS-481).
  */
 export function finishStatus(

@@ -118,7 +118,7 @@ function pauseOf(
   return blocker && { gate: 'UpdateOrder', blocker };
 }
 
-/** No action: the member is getting other resources. */
+/** The task has no action while the member is being resized in place. */
 function updateTask(snapshot: Snapshot, member: Member): Task {
   const { podName: name, pod, ordinal } = member;
   const deletion = (): Action =>
@@ -149,7 +149,7 @@ function targets({ set, revisions }: Snapshot, found: FoundMembers): Member[] {
   return [...reached.filter((member) => !isLeader(member)), ...reached.filter(isLeader)];
 }
 
-/** Those of another revision that are not going yet, at most so many. */
+/** Up to `count` outdated members that are not terminating yet. */
 function oldTargets(snapshot: Snapshot, found: FoundMembers, count = Infinity): Member[] {
   const update = sharedNameOf(snapshot.revisions.update);
   const old: Member[] = [];
@@ -162,7 +162,7 @@ function oldTargets(snapshot: Snapshot, found: FoundMembers, count = Infinity): 
   return old;
 }
 
-/** OS-306: who leads goes alone, when all others are there to take over. */
+/** OS-306: the leader is updated alone, once all other members are available to take over. */
 function leaderAlone(
   { set, revisions }: Snapshot,
   { members, unavailable }: FoundMembers,
@@ -183,7 +183,7 @@ function leaderAlone(
   return { ...decided, deletions, hold: deletions[0] ?? ahead };
 }
 
-/** SS-431, SS-432: one deletion a sync; an unavailable member on the way stops the scan. */
+/** SS-431, SS-432: one deletion per sync; an unavailable member on the way stops the scan. */
 function oneByOne(snapshot: Snapshot, found: FoundMembers): UpdateDecision {
   const update = sharedNameOf(snapshot.revisions.update);
   const gate = 'UpdateOrder';
@@ -195,7 +195,7 @@ function oneByOne(snapshot: Snapshot, found: FoundMembers): UpdateDecision {
   return { deletions: [], hold: undefined, gate };
 }
 
-/** SS-452, SS-453: the highest old pods go, as far as those that are unavailable leave room. */
+/** SS-452, SS-453: deletes the highest outdated pods, as far as `maxUnavailable` allows. */
 function withinBudget(snapshot: Snapshot, found: FoundMembers): UpdateDecision {
   const { unavailable } = found;
   const gate = 'UpdateBudget';
@@ -229,8 +229,8 @@ function twoPhases(snapshot: Snapshot, found: FoundMembers): UpdateDecision {
 }
 
 /**
- * Without a block SS-422 recreates a pod at the current revision while enough others have it. To
- * delete such a pod before it is ready would loop forever, so it is left alone.
+ * Without a `rollingUpdate` block, SS-422 recreates a pod at the current revision while enough
+ * others have it. To delete such a pod before it is ready would loop forever, so it is left alone.
  */
 function worthDeleting(
   snapshot: Snapshot,

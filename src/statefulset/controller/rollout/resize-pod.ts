@@ -1,5 +1,5 @@
-// Gives a running member other CPU and memory (OS-315 … OS-317). The pod is marked before, so that
-// whoever comes next knows that its revision does not tell what it has.
+// Resizes a running member's CPU and memory (OS-315 … OS-317). The pod is annotated first, so that
+// later syncs know that its revision label no longer describes its resources.
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { isInvalid } from '../../../core/api/meta/status-error.ts';
@@ -19,7 +19,7 @@ export interface ResizeContext {
   readonly events: Pick<SetEvents, 'pod' | 'resizeRefused'>;
 }
 
-/** `pod` has the resources that it is to get. */
+/** `pod` has the desired resources. */
 export async function resizePod(pod: Pod, revision: string, context: ResizeContext): Promise<void> {
   const { client, events } = context;
   const { containers = [], initContainers } = pod.spec ?? {};
@@ -44,7 +44,7 @@ export async function resizePod(pod: Pod, revision: string, context: ResizeConte
   }
 }
 
-/** The member has what the revision asks for. */
+/** Labels a resized pod with its new revision. */
 export async function finishResize(
   pod: Pod,
   revision: string,

@@ -1,19 +1,19 @@
-// Spares the controller from comparing a set's template with its revisions in every sync: the text
-// of a whole template is made for that, and sometimes a merge and its defaults (SS-522).
+// Caches the comparison of a set's template with its revisions, which would serialize the template
+// in every sync, and sometimes merge and default it (SS-522).
 import type { ControllerRevision } from '../../../core/api/generated/types.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { uidOf } from '../../../core/api/meta/object.ts';
 import type { decideUpdateRevision } from '../plan/revisions.ts';
 
-/** As the reference (SS-522); some 100 bytes each. */
+/** Upstream's cache size (SS-522). An entry takes about 100 bytes. */
 const ANSWERS_MAX = 10_000;
 
 /**
- * Decides the same, and remembers for which sets the newest revision is in use: by set uid, set
- * generation and resourceVersion of the revision. Those asked for longest ago are forgotten.
+ * Wraps `decide` in an LRU cache of the sets whose newest revision is in use. The key is the set's
+ * UID and generation and the revision's resourceVersion.
  */
 export function rememberInUse(decide: typeof decideUpdateRevision): typeof decideUpdateRevision {
-  const answers = new Set<string>(); // the last one asked for stands last
+  const answers = new Set<string>(); // most recently used last
   return (set, sorted, collisionCount) => {
     const newest = sorted.at(-1);
     const key = newest && keyOf(set, newest);

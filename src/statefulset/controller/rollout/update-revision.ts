@@ -19,7 +19,7 @@ export interface UpdateRevision {
   readonly sorted: readonly ControllerRevision[];
 }
 
-/** `decide`: what is to be done, as by decideUpdateRevision. */
+/** `decide` is `decideUpdateRevision` or its cached form. */
 export async function ensureUpdateRevision(
   set: AnySet,
   sorted: readonly ControllerRevision[],

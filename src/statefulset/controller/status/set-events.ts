@@ -1,4 +1,4 @@
-// The events of section 11, in one place.
+// The events of section 11 of the rules, in one place.
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import type { AnySet, AnySetCondition } from '../../../core/api/ordinal/any-set.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
@@ -13,16 +13,16 @@ export interface SetEvents {
   growthFailed(claimName: string, error: unknown): void;
   /** OS-412. */
   claimReplaced(claimName: string): void;
-  /** OS-317: then it is replaced as in any update. */
+  /** OS-317: the pod is then replaced as in any update. */
   resizeRefused(podName: string, error: unknown): void;
   budgetFailed(name: string, error: unknown): void;
-  /** OS-404: done, or what is in the way. */
+  /** OS-404: reports completion or an error. */
   migration(claimName: string, error?: unknown): void;
   /** OS-404: the helper pod was not allowed to run as root. */
   ownersChanged(claimName: string, files: string): void;
   /** OS-413. */
   memberReplaced(claimName: string): void;
-  /** SS-660: only its start is reported; the rest is seen by the deletions. */
+  /** SS-660: only the start of a Recreate is reported. The deletions have their own events. */
   recreateStarted(): void;
   /** OS-101, OS-304, OS-305: what the status reports about a set that is stuck. */
   failed(condition: AnySetCondition): void;

@@ -1,8 +1,8 @@
-// When a status in which only counts have changed may be written (SS-549). Where many sets change
-// at once the server is what all of them wait for, so they share one rate.
+// Rate-limits status writes in which only counts have changed (SS-549). All sets share one rate,
+// because the API server is the bottleneck when many change at once.
 import { WritePace } from '../../../core/workload/write-pace.ts';
 
-/** So many sets may be busy before the period grows with their number. */
+/** This many sets may be busy before the period grows with their number. */
 const SETS_AT_FULL_RATE = 4;
 /** Counts are never more than this many periods old. */
 const PERIODS_MAX = 10;
@@ -13,7 +13,7 @@ export class StatusPace {
   /** When the sets that are busy were written last, oldest first. */
   readonly #busy = new Map<string, number>();
 
-  /** `periodMs`: from one write to the next, for a set alone; 0: all are written. */
+  /** `periodMs` is the interval between writes for a single busy set. 0 disables the limit. */
   constructor(periodMs: number) {
     this.#periodMs = periodMs;
   }

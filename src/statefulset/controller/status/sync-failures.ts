@@ -1,5 +1,5 @@
-// Tells a sync that keeps failing from one that lost a race, so that only the former is reported in
-// the status of its set (OS-105).
+// Distinguishes a sync that keeps failing from one that lost a race, so that only the former is
+// reported in the status of its set (OS-105).
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { keyOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';

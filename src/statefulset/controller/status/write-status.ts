@@ -33,7 +33,7 @@ export async function writeStatus(
       if (!isConflict(error) || tries === TRIES_MAX) throw error;
       await sleep(clock, RETRY_DELAY_MS);
       const latest = cached() ?? base;
-      // Another set of that name by now: the counts are not its own.
+      // The set was recreated, so this status does not describe it.
       if (uidOf(latest) !== uidOf(set)) throw error;
       base = latest;
     }

@@ -14,14 +14,16 @@ export interface ClaimNamesOptions {
 
 export class ClaimNames {
   readonly #options: ClaimNamesOptions;
-  /** Sets that were found to be alone, as they were then: later ones are refused, not they. */
+  /**
+   * The set versions that had no collision. They need no recheck, because the newer set is refused.
+   */
   readonly #alone = new Map<string, string>();
 
   constructor(options: ClaimNamesOptions) {
     this.#options = options;
   }
 
-  /** What is wrong with the names of its claims. Nearly all sets cost no request. */
+  /** Returns the error for a PVC name collision. Most sets need no API request. */
   async fault(set: AnySet): Promise<string | undefined> {
     const rivals = set.kind === 'OrdinalSet' ? rivalsOf(set) : [];
     if (rivals.length === 0) return undefined;
@@ -48,7 +50,7 @@ export class ClaimNames {
       const other = await client.resource(statefulSets).get({ namespace, name });
       return own ? [own, other] : [other];
     } catch (error) {
-      // Without the right to see them nobody can tell.
+      // Without permission to read the other set, a collision cannot be detected.
       if (!isNotFound(error) && !isForbidden(error)) throw error;
       return own ? [own] : [];
     }

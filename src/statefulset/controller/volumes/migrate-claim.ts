@@ -1,5 +1,5 @@
 // Carries out a step of a claim's migration to another class (OS-404 … OS-407). Each can be
-// repeated from its start: what is done stands on the objects, and the old volume stays until the
+// repeated from its start: progress is recorded on the objects, and the old volume stays until the
 // member works with the new one.
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { isTerminating, keyOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
@@ -89,7 +89,7 @@ export async function migrateClaim(
   }
 }
 
-/** OS-405: what the cluster refuses is refused here, while the member still works. */
+/** OS-405: surfaces any rejection by the cluster while the member is still running. */
 async function reserve(migration: ClaimMigration, context: MigrationContext): Promise<void> {
   const { client, set } = context;
   const next = nextClaim(set, migration.claim);
@@ -107,7 +107,7 @@ async function reserve(migration: ClaimMigration, context: MigrationContext): Pr
   record(context, await client.resource(persistentVolumeClaims).create(next));
 }
 
-/** OS-405: the same goes for an image that cannot be pulled, and for files that cannot be read. */
+/** OS-405: detects an unpullable image or unreadable files while the member is still running. */
 async function check(migration: ClaimMigration, context: MigrationContext): Promise<void> {
   const { client } = context;
   const claims = client.resource(persistentVolumeClaims);

@@ -24,7 +24,7 @@ export const OWN_COPY = { is: 'own-copy', of: 'the migration' } as const;
 /** On the helper pod: a hash of what it was built from. Admission may change its fields. */
 const BUILT_FROM = 'apps.ordinal.dev/built-from';
 
-/** The pod that looks at the volume of the new claim, or copies the data once that was empty. */
+/** The pod that checks whether the new volume is empty or, after that check, copies the data. */
 export function copierOf(migration: ClaimMigration, next?: PersistentVolumeClaim): Admission {
   const [step, script] =
     next && !isUnexamined(next)
@@ -62,7 +62,7 @@ export function trialOf(migration: ClaimMigration, old: PersistentVolumeClaim): 
   };
 }
 
-/** For a new claim that has got its volume while the member still runs. */
+/** The pod that checks a new PVC which was bound while the member still runs. */
 export function earlyLookOf(migration: ClaimMigration): Admission {
   const look = copierOf(migration);
   return { ...look, placement: 'near-member', volumes: look.volumes.slice(1, 2) };

@@ -1,5 +1,5 @@
-// Lets volumes grow before they are full (OS-408): asks the members for it now and then, beside the
-// syncs. Any cluster tells it this way, without a right to its nodes.
+// Expands volumes before they are full (OS-408). Usage is measured periodically inside the members,
+// outside the syncs, which works on any cluster without access to nodes.
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { isTerminating, keyOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { isConflict } from '../../../core/api/meta/status-error.ts';
@@ -33,12 +33,12 @@ export interface VolumeWatcherOptions {
 }
 
 const PERIOD_MS = 60_000;
-/** While a member does not work, perhaps because it is full: it may run for moments only. */
+/** A shorter interval for an unhealthy member, which may run only briefly if its volume is full. */
 const SOON_MS = 10_000;
 
 export class VolumeWatcher {
   readonly #options: VolumeWatcherOptions;
-  /** By key: sets whose members were asked not long ago. */
+  /** The sets that were measured recently, by key. */
   readonly #resting = new Map<string, Timer>();
   /** By key: the measurements that failed the last time. */
   readonly #failed = new Map<string, ReadonlySet<string>>();
@@ -48,7 +48,10 @@ export class VolumeWatcher {
     this.#options = options;
   }
 
-  /** Returns at once. Called by every sync, and sees to it that there is another in time. */
+  /**
+   * Starts a background measurement if one is due. Every sync calls this, and it schedules the next
+   * sync.
+   */
   look(set: AnySet, pods: readonly Pod[]): void {
     const { clock, enqueueAfter, runInPod } = this.#options;
     if (!set.spec?.volumeGrowth || !runInPod || this.#abort.signal.aborted) return;
@@ -82,7 +85,7 @@ export class VolumeWatcher {
     return isPlaced && phases.includes(pod.status?.phase ?? '') && !isTerminating(pod);
   }
 
-  /** One after the other: it is no hurry, and may cost a process in each. */
+  /** Measures pods sequentially, because it is not urgent and may start a process in each. */
   async #askAll(set: AnySet, pods: readonly Pod[], runInPod: RunInPod): Promise<void> {
     const [failedBefore, failed] = [this.#failed.get(keyOf(set)), new Set<string>()];
     this.#failed.set(keyOf(set), failed);
@@ -163,7 +166,7 @@ interface Mount {
   readonly path: string;
 }
 
-/** How full each claim of a member is, is seen where it is mounted. */
+/** Finds a container mount for each of a member's PVCs, where its usage can be measured. */
 function looksInto(set: AnySet, pod: Pod): (Mount & { name: string })[] {
   return (set.spec?.volumeClaimTemplates ?? []).flatMap((template) => {
     const name = mountedClaim(pod, nameOf(template));
@@ -176,7 +179,7 @@ function looksInto(set: AnySet, pod: Pod): (Mount & { name: string })[] {
   });
 }
 
-/** What `df -P` says: device, size, used, free, percent, place. */
+/** Parses the output of `df -P`: device, size, used, free, percent, mount point. */
 function fillLevel(output: string): FillLevel | undefined {
   const [, used, free] = /\s\d+\s+(\d+)\s+(\d+)\s+\d+%\s/.exec(output) ?? [];
   return used === undefined ? undefined : { used: Number(used), free: Number(free) };

@@ -5,7 +5,10 @@ import { isJsonObject, type Json } from '../../../core/api/meta/object.ts';
 
 type Value = Json | undefined;
 
-/** `wanted`, in the form of `written` wherever it equals `filled`: `written` with its defaults. */
+/**
+ * Returns `wanted`, but keeps the form of `written` wherever `wanted` equals `filled`, which is
+ * `written` with defaults.
+ */
 export function asWritten(wanted: Value, written: Value, filled: Value): Value {
   if (wanted === undefined || filled === undefined) return wanted;
   if (jsonEqual(wanted, filled)) return written;

@@ -59,7 +59,7 @@ export function specKeyOf(set: AnySet): string {
   return sharedText([...name, ...(spec?.volumeClaimTemplates ?? []).map(nameOf)].join('/'));
 }
 
-/** False while a selector that was changed does not choose all pods of the set yet (OS-103). */
+/** False while a selector that was changed does not match all pods of the set yet (OS-103). */
 export function choosesAll(set: AnySet, pods: readonly Pod[]): boolean {
   const selector = parsedSelector(set.spec?.selector);
   const specKey = specKeyOf(set);
@@ -71,7 +71,7 @@ export function choosesAll(set: AnySet, pods: readonly Pod[]): boolean {
   });
 }
 
-/** `hasIdentityAndStorage`, which is asked only until it holds for `specKey`. */
+/** Caches a true result of `hasIdentityAndStorage` for `specKey`. */
 export function matchesSpec(facts: PodFacts, set: AnySet, specKey: string): boolean {
   if (facts.specKey === specKey) return true;
   const fits = hasIdentityAndStorage(set, facts.pod, facts.ordinal);

@@ -151,7 +151,7 @@ function availabilityIn({ set, nowMs }: Snapshot) {
   return { minReadySeconds: set.spec?.minReadySeconds ?? 0, nowMs };
 }
 
-/** SS-541 … SS-548: counts what members are, whatever is about to happen to them. */
+/** SS-541 … SS-548: counts the pods' current state, regardless of planned actions. */
 function count(
   counts: Counts,
   facts: PodFacts,

@@ -28,7 +28,7 @@ export function awaitedOrdinals(observation: ClusterObservation, division: Divis
   });
 }
 
-/** For the status of one cluster. */
+/** Reports the awaited members in the status of one cluster. */
 export function awaitedIn(
   observation: ClusterObservation,
   division: Division | undefined,

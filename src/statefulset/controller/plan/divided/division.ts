@@ -1,5 +1,6 @@
-// Where the members of a set may run (OS-701 … OS-704). An ordinal belongs to one cluster, and
-// passes to another only when its pod was seen to be gone, or its cluster is fenced.
+// The division of a set: the assignment of its ordinals to clusters (OS-701 … OS-704). An ordinal
+// belongs to one cluster, and passes to another only when its pod was seen to be gone, or its
+// cluster is fenced.
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import type { AnySet, ClusterShare, Division } from '../../../../core/api/ordinal/any-set.ts';
 import { ordinalsOf } from '../../../../core/api/ordinal/chosen-ordinals.ts';
@@ -21,7 +22,9 @@ import {
   type ClusterObservation,
 } from './observation.ts';
 
-/** Positive: `a` is of a later home than `b`. No two homes are equal. */
+/**
+ * Positive if `a` comes from a later home cluster than `b`. Different homes never compare equal.
+ */
 export function compareHomes(a: Division, b: Division): number {
   const order = (left: string, right: string) => Number(left > right) - Number(left < right);
   return a.epoch - b.epoch || order(a.since, b.since) || order(b.home, a.home);
@@ -44,7 +47,10 @@ export const holdersOf = memoized(
 export const isFenced = (division: Division, context: string): boolean =>
   shareOf(division, context)?.fencedBy !== undefined;
 
-/** Where a member is to be in the end. Those of a fenced cluster stay with who took them. */
+/**
+ * The cluster where a member should end up. A fenced cluster's members stay in the cluster that
+ * took them over.
+ */
 export function destinationOf(set: AnySet, division: Division, ordinal: number): string {
   const asked = set.spec?.clusters?.find(({ ordinals }) =>
     rangeWith(parseOrdinals(ordinals), ordinal),
@@ -56,7 +62,7 @@ export function destinationOf(set: AnySet, division: Division, ordinal: number):
   return stays ? holder : division.home;
 }
 
-/** The clusters that neither answer nor are fenced: while there is one, no member changes place. */
+/** The clusters that are unreachable but not fenced. While there is one, no member moves. */
 export function unaccounted({ set, seen }: ClusterObservation, division: Division): string[] {
   return contextsOf(set, division).filter((context) => {
     if (seen.has(context) || isFenced(division, context)) return false;
@@ -64,7 +70,7 @@ export function unaccounted({ set, seen }: ClusterObservation, division: Divisio
   });
 }
 
-/** The division as the home wants it now; the same if nothing is to change. */
+/** The division that the home cluster wants now. Returns the same object if nothing changes. */
 export function nextDivision(observation: ClusterObservation, division: Division): Division {
   const marked = division.clusters.map((share) => withFence(share, fenceOf(observation, share)));
   const fenced = { ...division, clusters: marked };
@@ -83,7 +89,7 @@ function fenceOf({ set, fencedByHook }: ClusterObservation, { context, fencedBy 
   return fencedBy ?? (fencedByHook.has(context) ? 'Hook' : undefined);
 }
 
-/** With the clusters that are new. A fence stays until its cluster is seen to have no member. */
+/** Also adds new clusters. A fence stays until its cluster is seen to have no member. */
 function withFencesLifted(observation: ClusterObservation, division: Division): Division {
   const { set, seen } = observation;
   const clusters = contextsOf(set, division).map((context) => {
@@ -115,7 +121,8 @@ function placed(observation: ClusterObservation, division: Division): ClusterSha
       next.set(ordinal, holder);
     }
   }
-  // Also a pod that the set has lost, or that has not started, keeps its ordinal where it is.
+  // Any pod pins its ordinal to its cluster, even if the set no longer owns it or it has not
+  // started.
   for (const context of living) {
     for (const ordinal of seen.get(context)?.pods.map(ordinalOf) ?? []) {
       if (holdersOf(division).get(ordinal) === context) next.set(ordinal, context);

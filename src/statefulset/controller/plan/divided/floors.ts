@@ -1,23 +1,27 @@
-// The quorum of a set as disruption budgets of its clusters (OS-709). Each server grants evictions
-// by itself, so a member that can be spared is given to one of them only.
+// Splits a set's quorum into one PDB per cluster (OS-709). Each API server grants evictions
+// independently, so each allowed disruption is given to only one cluster.
 
-/** With fewer to spare than there are clusters they take turns; a drain tries for longer. */
+/**
+ * With fewer allowed disruptions than clusters, the clusters take turns. A drain retries for longer
+ * than this.
+ */
 const TURN_MS = 20_000;
 
 export interface Spares {
-  /** Of all clusters together. */
+  /** The quorum across all clusters. */
   readonly minAvailable: number;
-  /** How many members are ready, by the clusters that answer. */
+  /** The number of ready members in each reachable cluster. */
   readonly ready: ReadonlyMap<string, number>;
   /** The cluster in which the controller is about to take a member down. */
   readonly first: string | undefined;
   readonly nowMs: number;
 }
 
-/** What the budget of each cluster is to ask for. */
+/** The `minAvailable` of each cluster's PDB. */
 export function floorsOf({ minAvailable, ready, first, nowMs }: Spares): Map<string, number> {
   let spare = [...ready.values()].reduce((sum, count) => sum + count, 0) - minAvailable;
-  // Who gets ready next must not go at once, wherever that is.
+  // Every PDB includes the shortfall, so that the next member to become ready is not evicted at
+  // once.
   if (spare <= 0) return new Map([...ready].map(([context, count]) => [context, count - spare]));
   const floors = new Map(ready);
   const turns = [...ready].flatMap(([context, count]) => (count > 0 ? [context] : [])).toSorted();

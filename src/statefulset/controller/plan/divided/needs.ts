@@ -1,4 +1,4 @@
-// What the pods of a set need in each of its clusters (OS-712), and what a copy of it is.
+// Finds the objects that a set's pods depend on in each cluster (OS-712), and builds their copies.
 import { podReferences } from '../../../../core/api/core/pod/pod-references.ts';
 import type { ControllerRevision, Service } from '../../../../core/api/generated/types.ts';
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
@@ -15,7 +15,9 @@ import type { ResourceDefinition } from '../../../../core/api/resource-definitio
 import { configMaps, secrets, serviceAccounts, services } from '../../../../core/api/resources.ts';
 import { buildPod } from '../new-pod.ts';
 
-/** On what a home has brought: its name. What lacks it is the cluster's own, and left alone. */
+/**
+ * On a copied object: the name of the home cluster. Objects without it are local and left alone.
+ */
 const COPIED_FROM = 'apps.ordinal.dev/copied-from';
 
 export interface Need {
@@ -23,7 +25,7 @@ export interface Need {
   readonly name: string;
 }
 
-/** Of all members: any cluster may come to run them. */
+/** The dependencies of all members, because any cluster may have to run them. */
 export function needsOf(set: AnySet, revisions: readonly ControllerRevision[]): Need[] {
   const needs = new Map<string, Need>();
   const add = (resource: ResourceDefinition, name = '') => {
@@ -45,7 +47,7 @@ export function needsOf(set: AnySet, revisions: readonly ControllerRevision[]): 
 
 type Fields = KubernetesObject & Readonly<Record<string, unknown>>;
 
-/** What of an object is the same in every cluster. Undefined: it is of its own cluster only. */
+/** The cluster-independent fields of an object, or undefined if it must not be copied. */
 function contentOf(object: Fields): object | undefined {
   const { kind, type, data, binaryData, imagePullSecrets, automountServiceAccountToken } = object;
   if (kind === 'ServiceAccount') return { imagePullSecrets, automountServiceAccountToken };
@@ -59,14 +61,14 @@ function contentOf(object: Fields): object | undefined {
   return { spec: { ...headless, selector, ports: inside, publishNotReadyAddresses } };
 }
 
-/** What is to be written in the cluster of `owner`; undefined: nothing. */
+/** The copy to write in the cluster of `owner`, or undefined if no write is needed. */
 export function copyOf(
   original: KubernetesObject,
   { there, owner, home }: { there: KubernetesObject | undefined; owner: AnySet; home: string },
 ): KubernetesObject | undefined {
   const content = contentOf(original as Fields);
   if (!content || (there && there.metadata.annotations?.[COPIED_FROM] === undefined)) return;
-  // Several sets may need it: it goes with the last.
+  // Several sets may own the copy, which is deleted with the last of them.
   const { apiVersion, kind, name, uid } = controllerReference(owner);
   const owners = there?.metadata.ownerReferences ?? [];
   const isOwned = owners.some((one) => one.uid === uidOf(owner));

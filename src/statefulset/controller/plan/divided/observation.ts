@@ -1,4 +1,4 @@
-// What one sync of a set over several clusters has seen of each of them.
+// The state that one sync of a multi-cluster set observed in each cluster.
 import type {
   PersistentVolumeClaim,
   Pod,
@@ -11,31 +11,33 @@ import { parsedSelector } from '../../../../core/workload/plan/selector.ts';
 import { ordinalOf } from '../identity.ts';
 import { type BudgetReport, otherBudgets } from '../membership/other-budgets.ts';
 
-/** Read from its API just now, not from a cache. */
+/** One cluster's objects, read directly from its API server. */
 export interface Seen {
-  /** Its object of the set's name, as it is stored. */
+  /** The stored set of this name, if the cluster has one. */
   readonly set: AnySet | undefined;
-  /** All that have the name of a member, whoever owns them. */
+  /** All pods with a member's name, regardless of owner. */
   readonly pods: readonly Pod[];
   readonly claims: readonly PersistentVolumeClaim[];
-  /** The one that has the name of the set, and all of the namespace. */
+  /** The PDB that is named after the set. `budgets` has all PDBs of the namespace. */
   readonly budget: PodDisruptionBudget | undefined;
   readonly budgets?: readonly PodDisruptionBudget[];
 }
 
 export interface Silence {
-  /** `Refuses`: it is there, but not for us. Only a lost one is fenced by a hook. */
+  /**
+   * `Refuses`: the cluster responds but denies access. Only a `Lost` cluster is fenced by a hook.
+   */
   readonly cause: 'Lost' | 'Refuses' | 'NotLinked';
   readonly message: string;
   readonly forMs: number;
 }
 
 export interface ClusterObservation {
-  /** The name of the cluster that looks. */
+  /** The name of the local cluster. */
   readonly self: string;
-  /** Its own object, with defaults. */
+  /** The local set, with defaults. */
   readonly set: AnySet;
-  /** By name, with its own. */
+  /** The reachable clusters by name, including the local one. */
   readonly seen: ReadonlyMap<string, Seen>;
   readonly silent: ReadonlyMap<string, Silence>;
   /** Clusters for which the hook `fence` has succeeded since they last answered. */
@@ -43,7 +45,7 @@ export interface ClusterObservation {
   readonly nowMs: number;
 }
 
-/** All clusters that a set has to do with: those that it had come first. */
+/** All clusters of a set: those in its division, followed by new ones from its spec. */
 export function contextsOf({ spec }: AnySet, division: Division | undefined): string[] {
   const all = [...(division?.clusters ?? []), ...(spec?.clusters ?? [])];
   return [...new Set(all.map(({ context }) => context))];
@@ -66,7 +68,7 @@ export function membersIn({ set, seen }: ClusterObservation, context: string): P
   });
 }
 
-/** OS-333: the budgets for which the set has none of its own in this cluster. */
+/** OS-333: the other PDBs that replace the set's own in this cluster. */
 export function otherBudgetsIn(
   observation: ClusterObservation,
   context: string,
@@ -92,8 +94,8 @@ export const withOrdinal = (pods: readonly Pod[], ordinal: number) =>
   pods.filter((pod) => ordinalOf(pod) === ordinal);
 
 /**
- * A new pod starts only when a later sync has found it in the right cluster: a request to make it
- * may arrive long after it was given up.
+ * A scheduling gate that holds a new pod until a later sync finds it in the right cluster. A create
+ * request may arrive long after it timed out.
  */
 export const PLACED_GATE = 'apps.ordinal.dev/placed';
 

@@ -1,5 +1,5 @@
-// One plan for the members in all clusters (OS-708 … OS-710): the planner of every set gets them as
-// if they were in one, and what can't be done safely is taken out of its answer.
+// Plans the members of all clusters together (OS-708 … OS-710). The ordinary planner sees them as
+// if they were in one cluster, and unsafe actions are then removed from its plan.
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import type { Division } from '../../../../core/api/ordinal/any-set.ts';
@@ -26,7 +26,8 @@ export interface Placement {
   readonly observation: ClusterObservation;
   readonly division: Division;
   /**
-   * The last one that all clusters were seen to have; absent: none since the controller started.
+   * The last division that all clusters were seen to have; absent: none since the controller
+   * started.
    */
   readonly agreed: Division | undefined;
 }
@@ -36,11 +37,11 @@ export interface MembersPlan {
   readonly plan: Plan;
   /** New pods that may start now. */
   readonly admitted: readonly Pod[];
-  /** By cluster: the budgets that are to be written; undefined: it is to have none. */
+  /** The `minAvailable` to write to each cluster's PDB. Undefined means no PDB. */
   readonly floors: ReadonlyMap<string, number | undefined>;
 }
 
-/** In the place of the mark of an override: the pod is replaced as in an update. */
+/** A fake override annotation, which makes the planner replace the pod as in an update. */
 const MOVES = 'moves to another cluster';
 
 export function planMembers(
@@ -89,7 +90,7 @@ function mayStart({ observation, division, agreed }: Placement, ordinal: number)
   );
 }
 
-/** The members that are where they belong. */
+/** The pods that are in the cluster to which their ordinal is assigned. */
 function heldPods(placement: Placement): Pod[] {
   const { observation } = placement;
   return [...observation.seen.keys()].flatMap((context) =>
@@ -99,7 +100,9 @@ function heldPods(placement: Placement): Pod[] {
   );
 }
 
-/** Members in a cluster that does not have their ordinals: a fenced one, or made too late. */
+/**
+ * The misplaced pods of a cluster: it is fenced, or they were created after their ordinal moved.
+ */
 export function straysIn(
   observation: ClusterObservation,
   division: Division,
@@ -124,7 +127,7 @@ function unionOf(placement: Placement, given: Omit<Snapshot, 'pods' | 'claim'>):
   const held = heldPods(placement).map((pod) =>
     moves(ordinalOf(pod)) ? withOverrideMark(pod, MOVES) : pod,
   );
-  // Nobody knows how they are: they are neither missing nor available.
+  // Members in unreachable clusters count as neither missing nor available.
   const unseen = [...holdersOf(division).keys()]
     .filter((ordinal) => answeringHolder(placement, ordinal) === undefined)
     .filter((ordinal) => indexOf(ordinal) >= 0 || !isMember(ordinal))
@@ -137,7 +140,7 @@ function unionOf(placement: Placement, given: Omit<Snapshot, 'pods' | 'claim'>):
   return { ...given, pods: [...held, ...unseen], claim: (name) => claims.get(name) };
 }
 
-/** Where the planner looks for the set as their owner, they name its copy. */
+/** Remote PVCs name the set's copy as their owner, while the planner expects the set itself. */
 export function heldClaims(placement: Placement): PersistentVolumeClaim[] {
   const { set, seen } = placement.observation;
   return [...seen].flatMap(([context, { set: copy, claims }]) =>
@@ -173,7 +176,7 @@ function asSent(placement: Placement, action: Action): Action {
     return pod && others.length > 0 ? { ...action, evicts: allowsEviction(pod, others) } : action;
   }
   const spec = action.type === 'create-pod' ? action.pod.spec : undefined;
-  // A pod that names its node can't have a gate.
+  // A pod with `nodeName` cannot have a scheduling gate.
   if (action.type !== 'create-pod' || !spec || spec.nodeName) return action;
   const schedulingGates = [...(spec.schedulingGates ?? []), { name: PLACED_GATE }];
   return { ...action, pod: { ...action.pod, spec: { ...spec, schedulingGates } } };
@@ -181,7 +184,7 @@ function asSent(placement: Placement, action: Action): Action {
 
 const isWell = (pod: Pod) => isReady(pod) && !isTerminating(pod);
 
-/** The planner asks one budget how many are ready: here all members tell it. */
+/** The planner reads the ready count from one PDB, which is synthesized here from all members. */
 function planWithQuorum(snapshot: Snapshot): Plan {
   const first = plan(snapshot);
   const { minAvailable } = first;
@@ -197,7 +200,9 @@ const takesDown = (action: Action) =>
   evicts(action) ||
   (action.type === 'run-hook' && !['join', 'verify', 'stay'].includes(action.call.mark));
 
-/** A budget is lowered, and a member taken down, only when all others ask for enough. */
+/**
+ * A PDB is lowered, and a member taken down, only once the other clusters' PDBs are high enough.
+ */
 function budgetsOf(placement: Placement, snapshot: Snapshot, { minAvailable, stages }: Plan) {
   const { observation, division } = placement;
   const contexts = [...observation.seen].flatMap(([context, { set }]) => (set ? [context] : []));
@@ -216,7 +221,7 @@ function budgetsOf(placement: Placement, snapshot: Snapshot, { minAvailable, sta
       floor > Number(observation.seen.get(context)?.budget?.spec?.minAvailable ?? -1),
   );
   const isSafe = raised.length === 0;
-  // OS-333: none beside another budget.
+  // OS-333: the set has no PDB where another one selects its pods.
   const none = contexts.filter((context) => otherBudgetsIn(observation, context).length > 0);
   const written = new Map<string, number | undefined>(isSafe ? own : raised);
   for (const context of none) written.set(context, undefined);

@@ -1,4 +1,4 @@
-// What the status of a set says of its clusters (OS-711), as the one that writes it sees them.
+// Reports a set's clusters in its status (OS-711), as the local cluster sees them.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { findCondition, setCondition } from '../../../../core/api/meta/conditions.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
@@ -17,7 +17,7 @@ import { contextsOf, entryOf, membersIn, shareOf, type ClusterObservation } from
 
 export const CLUSTERS_READY = 'ClustersReady';
 
-/** Why nothing is done for a set that is valid by itself. */
+/** The link problems that block an otherwise valid set. */
 export function linkFaults({ self, set, seen, silent }: ClusterObservation): string[] {
   if (self === '') return ['spec.clusters: there is no link to any of them: see ordinal link'];
   const division = set.status?.division;
@@ -59,7 +59,7 @@ export function withReport(
   const before = findCondition(set.status?.conditions, CLUSTERS_READY);
   const condition = { type: CLUSTERS_READY, ...verdictOf(clusters, status, troubles) };
   const told = setCondition<AnySetCondition>(before && [before], condition, formatTime(nowMs));
-  // Last: users wait for the first condition.
+  // This condition is appended, because users wait on the first condition.
   const others = (status.conditions ?? []).filter(({ type }) => type !== CLUSTERS_READY);
   return { ...status, ...(self && { cluster: self }), clusters, conditions: [...others, ...told] };
 }
@@ -101,7 +101,7 @@ function strangerIn(observation: ClusterObservation, context: string): string | 
   );
 }
 
-/** What its own cluster says of a pod that does not start. */
+/** The reason in a pod's status why it does not start. */
 function hindranceOf(pod: Pod): string | undefined {
   const { conditions, initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
   const placed = findCondition(conditions, 'PodScheduled');

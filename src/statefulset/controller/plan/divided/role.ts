@@ -1,19 +1,21 @@
-// Which of the clusters of a set decides (OS-705 … OS-707): that of the newest division, which all
-// of them have in the status of their objects.
+// Determines a set's home cluster, which makes its decisions (OS-705 … OS-707). The newest division
+// names it, and each cluster stores that division in the set's status.
 import type { Division } from '../../../../core/api/ordinal/any-set.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { compareHomes, holdersOf, isFenced, isNewer, unaccounted } from './division.ts';
 import { entryOf, type ClusterObservation } from './observation.ts';
 
 export type Role =
-  /** Another cluster knows better. `withSpec`: it has the spec of a later home, too. */
+  /**
+   * Another cluster has a newer division. With `withSpec`, it also has the spec of a later home.
+   */
   | {
       readonly type: 'learn';
       readonly from: string;
       readonly division: Division;
       readonly withSpec: boolean;
     }
-  /** This one becomes the home. */
+  /** The local cluster becomes the home. */
   | { readonly type: 'begin'; readonly division: Division }
   | { readonly type: 'home' | 'copy'; readonly division: Division }
   /** There is no home yet. */
@@ -37,7 +39,7 @@ export function roleOf(observation: ClusterObservation): Role {
   return taken ? { type: 'begin', division: taken } : { type: 'copy', division: own };
 }
 
-/** Of those that the manifest was applied to, the first in the list. */
+/** The first home is the first listed cluster to which the manifest was applied. */
 function firstRole(observation: ClusterObservation): Role {
   const { self, set, seen, nowMs } = observation;
   const division = { home: self, epoch: 1, since: formatTime(nowMs), serial: 0, clusters: [] };
@@ -50,7 +52,8 @@ function firstRole(observation: ClusterObservation): Role {
 }
 
 /**
- * When the home is fenced, and every other cluster has reported what it knows or is fenced, too.
+ * A takeover requires that the home is fenced, and that every other cluster has answered or is
+ * fenced too.
  */
 function takenOver(observation: ClusterObservation, division: Division): Division | undefined {
   const { self, set, fencedByHook, nowMs } = observation;
@@ -68,8 +71,8 @@ function takenOver(observation: ClusterObservation, division: Division): Divisio
 const FENCE_AFTER_SECONDS = 60;
 
 /**
- * The clusters to call the hook `fence` for. Of two sides that have lost each other one at most
- * does: that with most members, or with half of them and the home.
+ * The clusters to call the `fence` hook for. At most one side of a partition does so: the side with
+ * most members, or with half of them and the home.
  */
 export function dueFences(observation: ClusterObservation, division: Division): string[] {
   const { self, set, seen, silent, fencedByHook } = observation;

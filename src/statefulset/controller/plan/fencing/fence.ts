@@ -16,14 +16,17 @@ const LEASE_SECONDS = 30;
 
 const isFenced = ({ spec }: AnySet) => spec?.fencing !== undefined;
 
-/** The pod of a fenced set with its guard; the others as they are. */
+/** Adds the guard sidecar to the pod if the set is fenced. */
 export function withGuard({ set, options }: Snapshot, pod: Pod): Pod {
   if (!isFenced(set) || !pod.spec || !options.guard) return pod;
   const seconds = set.spec?.fencing?.leaseDurationSeconds ?? LEASE_SECONDS;
   return { ...pod, spec: addGuard(pod.spec, options.guard, seconds) };
 }
 
-/** OS-607: the plan, in which each healthy member that is deleted for an update has a successor. */
+/**
+ * OS-607: attaches the successor pod, for an admission check, to each update that deletes a healthy
+ * member.
+ */
 export function withSuccessors(snapshot: Snapshot, decided: Plan): Plan {
   const { set, pods, revisions } = snapshot;
   if (!isFenced(set)) return decided;
@@ -41,15 +44,15 @@ export function withSuccessors(snapshot: Snapshot, decided: Plan): Plan {
   return { ...decided, stages };
 }
 
-/** Why a set can't be fenced here; none: it can, or is not to be. */
+/** Why the set's fencing is not possible here. Empty if it is possible or not requested. */
 export function guardFaults(set: AnySet, { guard }: EngineOptions): string[] {
   if (!isFenced(set) || guard !== undefined) return [];
   return ['spec.fencing: Forbidden: this controller has no guard image (--guard-image)'];
 }
 
 /**
- * The plan with the removal of pods that should have ended by now: perhaps nobody is there any more
- * to say that they have.
+ * Adds the removal of pods that are past their grace period, whose kubelet may be unable to confirm
+ * their end.
  */
 export function releaseOverdue({ set, pods, nowMs }: Snapshot, decided: Plan): Plan {
   if (!isFenced(set)) return decided;

@@ -4,11 +4,14 @@ import type { Container, Pod, PodSpec, Volume } from '../../../../core/api/gener
 import type { GuardProgram } from '../snapshot.ts';
 
 const GUARD = 'ordinal-guard';
-/** The guard listens on it once it holds the lease, which lets the kubelet start the others. */
+/**
+ * The guard listens on this port once it holds the lease, which lets the kubelet start the other
+ * containers.
+ */
 const GUARD_PORT = 10_977;
-/** What the guard sees, and where it lets containers start. */
+/** The guard's mount of the volume through which it allows containers to start. */
 export const FENCE_FOLDER = '/run/ordinal-fence';
-/** Below the volume. No container starts while its parent is no directory. */
+/** A subPath of that volume. No container can start while its parent is not a directory. */
 export const GATE = 'gate/open';
 const FENCE_VOLUME = 'ordinal-fence';
 
@@ -78,7 +81,7 @@ function guardOf(
       field('POD_UID', 'metadata.uid'),
     ],
     startupProbe: { tcpSocket: { port: GUARD_PORT }, periodSeconds: 1, failureThreshold: 3600 },
-    // A guard that is throttled or killed fences nobody: it has limits only where they are
+    // A guard that is throttled or killed cannot fence, so it has limits only where they are
     // required.
     resources: { requests: { cpu: '10m', memory: '64Mi' } },
     terminationMessagePolicy: 'FallbackToLogsOnError',
@@ -116,9 +119,14 @@ export function fencedSecondsOf(pod: Pod): number | undefined {
   return Number.parseInt(args[args.indexOf('--lease-duration') + 1] ?? '', 10) || undefined;
 }
 
-/** As the holder of a lease: the controller has taken it from this pod, whose guard then stops. */
+/**
+ * A Lease holder identity meaning that the controller has taken it from this pod, whose guard then
+ * stops.
+ */
 export const revokedFrom = (podUid: string) => `revoked/${podUid}`;
-/** As the holder of a lease: this pod has surely stopped, so its successor need not wait. */
+/**
+ * A Lease holder identity meaning that this pod has surely stopped, so its successor need not wait.
+ */
 export const expiredFor = (podUid: string) => `expired/${podUid}`;
 
 export const isFreeFor = (podUid: string, holder: string) =>

@@ -15,7 +15,7 @@ import { isReached } from '../rollout/reach.ts';
 import type { Snapshot, Stage } from '../snapshot.ts';
 import { leads } from './leader-record.ts';
 
-/** The hook chooses who takes over. Two members on cordoned nodes must not take turns forever. */
+/** The hook chooses the new leader. Two members on cordoned nodes must not take turns forever. */
 const ONCE_IN_MS = 300_000;
 
 /** Node autoscalers taint a node instead of cordoning it. */
@@ -38,7 +38,7 @@ export interface Drain {
 
 const NOTHING: Drain = { stage: { step: 'hand-over', order: 'serial', tasks: [] } };
 
-/** `stages` are what else is planned. */
+/** `stages` is the rest of the plan. */
 export function planDrain(
   snapshot: Snapshot,
   found: FoundMembers,

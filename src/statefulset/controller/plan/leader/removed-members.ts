@@ -75,7 +75,7 @@ function releaseOf(snapshot: Snapshot, member: RemovedMember): Task | undefined 
     return undefined;
   }
   const ordinal = ordinalIn(member);
-  // OS-308: it is wanted again, and has not handed its data over.
+  // OS-308: the member is wanted again, and has not handed its data over.
   if (!member.left && desiredOrdinals(set).isMember(ordinal)) return undefined;
   const owner = { name, uid, ordinal, goesForGood: true };
   const update = claimsOf(snapshot, ordinal)
@@ -86,7 +86,7 @@ function releaseOf(snapshot: Snapshot, member: RemovedMember): Task | undefined 
   return { ordinal, actions: [{ type: 'update-claims', claims }] };
 }
 
-/** Lets go of the PVCs of departed members, when another member has their data. */
+/** Releases the PVCs of departed members, when another member has their data. */
 export function planReleasedClaims(snapshot: Snapshot): Task[] {
   const gone = vanished(snapshot);
   if (gone.length === 0 || !isDataElsewhere(snapshot)) return [];
@@ -117,7 +117,8 @@ function removedMembers(
   const before = new Map(recorded(asked).map((member) => [member.uid, member]));
 
   const memberOf = (pod: Pod): RemovedMember => {
-    // One that is deleted while a leader works can still be its synchronous replica until it ends.
+    // A member that is deleted while a leader works can still be its synchronous replica until it
+    // ends.
     const isGivenUp = isTerminating(pod)
       ? before.get(uidOf(pod))?.dismissed === true
       : deleted.has(nameOf(pod)) && !hasWorkingLeader(asked);
@@ -136,7 +137,7 @@ function removedMembers(
   const stillPending = (member: RemovedMember): RemovedMember[] => {
     if (isDataElsewhere(asked)) return releaseOf(asked, member) ? [member] : [];
     if (!hasItsData(asked, member)) return [];
-    // One that is wanted again keeps its PVCs, but may be scaled away before it has a pod.
+    // A member that is wanted again keeps its PVCs, but may be scaled away before it has a pod.
     return [isWanted(ordinalIn(member)) ? { name: member.name } : member];
   };
   // An extra member can be elected and lost while no controller is running.

@@ -14,16 +14,16 @@ import { GATES } from '../waits/gates.ts';
 import { podObject, targetOf } from '../waits/waits.ts';
 import { leads } from './leader-record.ts';
 
-/** So long the members of a set that has lost its leader get to choose another. */
+/** How long a set that has lost its leader gets to elect a new one. */
 const ELECTION_MS = 30_000;
 
 export const electionLeftMs = ({ lostLeader }: Snapshot) =>
   lostLeader ? ELECTION_MS - lostLeader.forMs : 0;
 
 /**
- * What a member that goes waits for because of who leads: a leader, as long as nobody that stays
- * could take over. One that does not work can't hand over: until another one leads, it may be the
- * only one with all of the data, and any other the one that takes over.
+ * The leadership wait that blocks a pod's removal. A leader waits until a remaining member can take
+ * over. While the leader is unhealthy it cannot hand over, so removals wait for a new leader: the
+ * old one may alone have all data, and any other member may be its successor.
  */
 export function takeOverWait(
   snapshot: Snapshot,
@@ -42,7 +42,7 @@ export function takeOverWait(
     return wait('HeirMissing', members[0]?.podName ?? podNameOf(set, resting?.first ?? 0));
   }
   const lost = electionLeftMs(snapshot) > 0 ? snapshot.lostLeader?.name : undefined;
-  // Nobody counts on another one that does not work, unless it led a moment ago.
+  // An unready follower may be removed, unless it was the leader a moment ago.
   if (isLeader === isRunningReady(pod) && lost !== nameOf(pod)) return undefined;
   if (hasWorkingLeader(snapshot)) return undefined;
   const broken = pods.find((one) => leads(set, one))?.metadata.name ?? lost;
@@ -63,7 +63,10 @@ export const hasWorkingLeader = ({ set, pods }: Snapshot) =>
 
 const works = (pod: Pod) => isRunningReady(pod) && !isTerminating(pod);
 
-/** For one that comes back, also a member that is yet to rest: that waits for it (OS-308). */
+/**
+ * Whether another member can take over. For a leader that will return, a member that is about to go
+ * offline counts too, because it waits for that return (OS-308).
+ */
 function hasCandidate({ set, pods }: Snapshot, members: readonly Member[], pod: Pod): boolean {
   if (members.some((member) => member.pod !== pod && canTakeOver(member))) return true;
   if (!members.some((member) => member.pod === pod)) return false;
@@ -72,7 +75,7 @@ function hasCandidate({ set, pods }: Snapshot, members: readonly Member[], pod: 
   return pods.some((other) => other !== pod && works(other) && stays(other));
 }
 
-/** Why the members that go can't for now, if somebody has to do something about it. */
+/** Why a removal is blocked, if resolving that needs the user. */
 export function heldLeader(
   snapshot: Snapshot,
   { condemned, members }: { condemned: readonly Pod[]; members: readonly Member[] },
@@ -89,8 +92,8 @@ export function heldLeader(
 }
 
 /**
- * True if a member that stays has to take over when this one goes. An offline member counts for one
- * that goes for good, because its data is older than what the last running member takes with it.
+ * Whether a remaining member must take over before this pod is removed. For a permanent removal,
+ * offline members count as remaining, because their data is older than the last running member's.
  */
 export function needsTakeOver(set: AnySet, pod: Pod): boolean {
   const { leader, replicas = 1 } = set.spec ?? {};

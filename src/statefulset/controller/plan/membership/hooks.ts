@@ -1,4 +1,4 @@
-// Commands of the user that must succeed in a member before its pod is deleted (OS-307 … OS-309,
+// User-defined hooks that must succeed in a member before its pod is deleted (OS-307 … OS-309,
 // OS-321).
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf, uidOf } from '../../../../core/api/meta/object.ts';
@@ -14,13 +14,13 @@ import { skipsLeave } from './skip-leave.ts';
 
 /** On a member whose `leave` hook has begun. It is repeated until it succeeds or is cancelled. */
 export const LEAVING = 'apps.ordinal.dev/leaving';
-/** On such a pod: when the hook failed, and what it reported. */
+/** On a leaving pod: when the hook failed, and what it reported. */
 export const LEAVE_FAILED = 'apps.ordinal.dev/leave-failed';
-/** On such a pod, by the user: the member is to stay with its data (OS-308). */
+/** Set by the user on a leaving pod, to keep the member and its data (OS-308). */
 export const CANCEL_LEAVE = 'apps.ordinal.dev/cancel-leave';
 /** On a pod: the call that has succeeded last. */
 export const HOOK_DONE = 'apps.ordinal.dev/hook-done';
-/** On a pod: when that was. */
+/** On a pod: the time of the last successful call. */
 export const HOOK_DONE_AT = 'apps.ordinal.dev/hook-done-at';
 const HAND_OVER = 'hand-over ';
 
@@ -54,10 +54,10 @@ function stayCall({ spec }: AnySet): HookCall {
   return { hook: join ?? { command: [] }, mark: 'stay', done };
 }
 
-/** So long a hand-over counts: until its pod is taken down, a member may lead again. */
+/** How long a hand-over stays valid. Until its pod is deleted, the member may be elected again. */
 const HANDED_OVER_MS = 60_000;
 
-/** Why a pod is taken down: to come back, or because the set is to have none of its ordinal. */
+/** Why a pod is deleted: its ordinal is no longer wanted, or it is recreated for an update. */
 type Why = 'condemned' | 'update';
 
 /** The deletion of a pod, or the hook that has to come before it. */
@@ -66,7 +66,7 @@ export function endPod(snapshot: Snapshot, pod: Pod, why: Why): Action {
     return runHook(snapshot, pod, stayCall(snapshot.set));
   }
   const calls = callsBefore(snapshot, pod, why);
-  // In a leader even `leave` counts for no longer than the hand-over before it.
+  // For a leader, a successful `leave` expires with the preceding hand-over.
   const expires = calls.some(({ mark }) => mark.startsWith(HAND_OVER));
   const done = calls.findLastIndex(({ mark }) => isDone(snapshot, pod, { mark, expires }));
   const call = calls[done + 1];
@@ -92,18 +92,18 @@ export function awaitsHandOver(snapshot: Snapshot, pod: Pod): boolean {
   return next.type === 'run-hook' && next.call.mark.startsWith(HAND_OVER);
 }
 
-/** All that has to succeed before it, in this order. */
+/** The hooks that must succeed before the pod is deleted, in order. */
 function callsBefore({ set }: Snapshot, pod: Pod, why: Why): HookCall[] {
   const { leave, handOver } = (set.kind === 'OrdinalSet' && set.spec?.hooks) || {};
   const { count, isMember } = desiredOrdinals(set);
   const hasBegun = isLeaving(set, pod);
   // An offline member is still a member (OS-203).
   const isForGood = hasBegun || (why === 'condemned' && !isMember(ordinalOf(pod)));
-  // There has to be somebody to take over.
+  // A hand-over needs another member to take over.
   const others = why === 'update' ? count - 1 : count;
   const isHeard = others > 0 && leads(set, pod) && isRunningReady(pod);
   const calls: HookCall[] = [];
-  // Also one that has come to lead while it leaves.
+  // This includes a member that was elected while it was leaving.
   if (handOver && isHeard) {
     calls.push({ hook: handOver, mark: `${HAND_OVER}${set.metadata.generation}` });
   }
@@ -126,8 +126,8 @@ function isDone(
 }
 
 /**
- * Who has handed over and has to wait all the same may come to lead again: then it must be asked
- * again. `stages` are what else is planned.
+ * Clears the hand-over mark of a pod whose deletion is delayed, because it may be elected again and
+ * need another hand-over. `stages` is the rest of the plan.
  */
 export function forgetHandOvers({ set, pods }: Snapshot, stages: readonly Stage[]): Stage {
   const hasHandedOver = (pod: Pod) =>

@@ -1,5 +1,5 @@
-// Which members have joined the cluster of their application: a pod that comes back is asked to
-// join no more, a new member is (OS-313, OS-314).
+// Tracks which members have joined their application's cluster. `hooks.join` runs for a new member,
+// but not for a recreated pod (OS-313, OS-314).
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
@@ -27,7 +27,7 @@ function hasJoined(set: AnySet, pod: Pod): boolean {
   return isDone || rangeWith(knownMembers(set), ordinalOf(pod)) !== undefined;
 }
 
-/** The call that makes a member of the pod; it need not be ready for it. */
+/** The `join` call that the pod needs, if any. The pod need not be ready. */
 export function joinCall(snapshot: Snapshot, pod: Pod): HookCall | undefined {
   const { set } = snapshot;
   const join = set.kind === 'OrdinalSet' ? set.spec?.hooks?.join : undefined;
@@ -38,7 +38,7 @@ export function joinCall(snapshot: Snapshot, pod: Pod): HookCall | undefined {
     : { hook: join, mark: 'join' };
 }
 
-/** What status.members is to say; undefined: nobody joins. */
+/** The value of `status.members`, or undefined without a `join` hook. */
 export function joinedMembers(snapshot: Snapshot, members: readonly Member[]): string | undefined {
   const { set, pods } = snapshot;
   if (!set.spec?.hooks?.join) return undefined;
@@ -48,14 +48,14 @@ export function joinedMembers(snapshot: Snapshot, members: readonly Member[]): s
     if (isLeaving(set, pod)) joined.delete(ordinalOf(pod));
     else if (hasJoined(set, pod)) joined.add(ordinalOf(pod));
   }
-  // OS-413: with empty volumes it has to join again.
+  // OS-413: a member with empty volumes has to join again.
   for (const member of members.filter(({ unavailable }) => unavailable)) {
     if (replacementOf(snapshot, member, members)?.step === 'delete') joined.delete(member.ordinal);
   }
   return formatOrdinals([...joined]);
 }
 
-/** OS-313: in an ordered set the next one comes after it. */
+/** OS-313: in an ordered set, the next member waits until this one has joined. */
 export function planJoining(snapshot: Snapshot, pod: Pod, call: HookCall): MemberDecision {
   const wait = ownWait('MemberJoins', podObject(nameOf(pod)));
   return { actions: [runHook(snapshot, pod, call)], stop: true, wait };

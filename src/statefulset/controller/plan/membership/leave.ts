@@ -38,7 +38,7 @@ export function withLeavingMark(snapshot: Snapshot, pod: Pod): Pod {
   return { ...pod, metadata: { ...pod.metadata, annotations } };
 }
 
-/** The pods of other sets, which may be thousands, are not looked at. */
+/** Avoids scanning the pods, possibly thousands, of a set that cannot have leaving members. */
 const mayHaveLeaving = ({ spec, status }: AnySet) =>
   spec?.hooks?.leave !== undefined ||
   status?.leavingMembers !== undefined ||
@@ -47,7 +47,7 @@ const mayHaveLeaving = ({ spec, status }: AnySet) =>
 export const leavingPods = ({ set, pods }: Snapshot): Pod[] =>
   mayHaveLeaving(set) ? pods.filter((pod) => isLeaving(set, pod)) : [];
 
-/** The status with the record, which is stored before `stages` are carried out. */
+/** The status with `leavingMembers`, which is stored before `stages` are carried out. */
 export function withLeaving(
   status: AnySetStatus,
   snapshot: Snapshot,

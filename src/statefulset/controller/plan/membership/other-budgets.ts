@@ -1,4 +1,4 @@
-// PodDisruptionBudgets of others that select the members of a set (OS-333). The API server evicts
+// Third-party PodDisruptionBudgets that select the members of a set (OS-333). The API server evicts
 // no pod that two budgets select, so the set then has none of its own.
 import type { Pod, PodDisruptionBudget } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
@@ -10,7 +10,7 @@ import { selects } from '../../../../core/workload/plan/budgets.ts';
 import { quorumSize } from '../../../../core/api/meta/share.ts';
 import type { Snapshot } from '../snapshot.ts';
 
-/** On a budget: whose it is. One that `--cascade=orphan` has left is found again by it. */
+/** On a PDB: the name of its set, which identifies it even after `--cascade=orphan`. */
 export const MADE_FOR = 'apps.ordinal.dev/made-for';
 
 /** The condition of a set with `minAvailable` that has given way to another budget. */
@@ -31,7 +31,7 @@ function givesWay(set: AnySet, budget: PodDisruptionBudget): boolean {
 
 type Members = Pick<Snapshot, 'set' | 'pods' | 'budgets'>;
 
-/** Those that select a member, or will select the next one that is created. By name. */
+/** The other PDBs that select a member or would select a new one, sorted by name. */
 export function otherBudgets({ set, pods, budgets = [] }: Members): PodDisruptionBudget[] {
   const selectsMember = (budget: PodDisruptionBudget) =>
     selects(budget, set.spec?.template.metadata?.labels) ||
@@ -44,7 +44,7 @@ export function otherBudgets({ set, pods, budgets = [] }: Members): PodDisruptio
 export const budgetsOn = ({ metadata }: Pod, budgets: readonly PodDisruptionBudget[]) =>
   budgets.filter((budget) => selects(budget, metadata.labels));
 
-/** True while its status describes its spec. */
+/** Whether the PDB's status is up to date. */
 const isCounted = ({ metadata, status }: PodDisruptionBudget) =>
   status !== undefined &&
   status.observedGeneration === metadata.generation &&
@@ -79,7 +79,9 @@ export interface BudgetReport {
   readonly message: string;
 }
 
-/** What protects the quorum from drains; undefined: the set's own budget, or it asks for none. */
+/**
+ * Reports how other PDBs protect the quorum. Undefined if the set uses its own PDB or needs none.
+ */
 export function reportOnBudgets(members: Members): BudgetReport | undefined {
   const { set, pods } = members;
   const { minAvailable, replicas = 1, template } = set.spec ?? {};

@@ -1,7 +1,6 @@
-// Keeps as many members ready as an OrdinalSet asks for (OS-310 … OS-312). A ready member is taken
-// down by an eviction, as a drain does it: the server grants them one by one, and the set's own
-// disruption budget says how many. Beside another budget the set has none, and counts by itself
-// (OS-333).
+// Enforces an OrdinalSet's `minAvailable` (OS-310 … OS-312). Ready members are taken down by
+// eviction, as in a drain, so the API server checks each against the set's PDB. If another PDB
+// selects the pods, the set has none and counts by itself (OS-333).
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { quorumSize } from '../../../../core/api/meta/share.ts';
@@ -21,8 +20,8 @@ import { removalWait } from './removal-order.ts';
 import { owedLeaves } from './restart-to-leave.ts';
 
 /**
- * OS-323: the reason why no member can ever be taken down, if all that the set may run are needed.
- * Offline members count, and cannot be ready.
+ * OS-323: the reason why no member can ever be taken down, if the quorum needs every running
+ * member. Offline members count, and cannot be ready.
  */
 export function neededByAll(set: AnySet): string | undefined {
   const { minAvailable, replicas = 1 } = set.spec ?? {};
@@ -38,15 +37,15 @@ export function neededByAll(set: AnySet): string | undefined {
   );
 }
 
-/** What the members of a set can give. */
+/** A set's ready members and the number that it requires. */
 interface Quorum {
-  /** Ready, as a budget counts them. */
+  /** The pods that a PDB counts as healthy. */
   readonly ready: readonly PodFacts[];
-  /** Those of them that stay, by the names of their pods. */
+  /** The ready pods that are not leaving, by name. */
   readonly staying: ReadonlyMap<string, Pod>;
-  /** So many must be ready while nobody is taken down. */
+  /** The number of ready members required now. */
   readonly required: number;
-  /** The same when the next one that goes for good has gone. */
+  /** The number required after the next permanent removal. */
   readonly withoutNext: number;
 }
 
@@ -54,26 +53,29 @@ function quorumOf(snapshot: Snapshot, outgoing: readonly Pod[]): Quorum {
   const { set, pods } = snapshot;
   const ready = factsOfAll(pods).filter((one) => one.isReady && !one.isTerminating);
   const staying = ready.filter(({ pod }) => !isLeaving(set, pod));
-  // Who leaves is ready for now, but nobody may count on it.
+  // A leaving member may still be ready, but does not count towards the quorum.
   const leaving = ready.length - staying.length;
   // A removed member that has not left is still a voter, with or without a pod.
   const replicas =
     (set.spec?.replicas ?? 1) + owedLeaves(snapshot).filter(({ pod }) => !pod).length;
   const of = (going: number) =>
     quorumSize(set.spec?.minAvailable, replicas + Math.max(going, 0)) + leaving;
-  // Who goes counts until it has gone, but where that leaves too few for anybody to go (OS-312).
+  // Outgoing members count towards the quorum's size until they are gone, unless that would block
+  // every removal (OS-312).
   const counted = outgoing.findIndex((_, gone) => of(outgoing.length - gone) <= ready.length);
   const going = counted < 0 ? 0 : outgoing.length - counted;
   return {
     ready,
     staying: new Map(staying.map(({ pod }) => [nameOf(pod), pod])),
     required: of(going),
-    // If others were counted out already, those that are really left would have no quorum.
+    // If members were already excluded above, lowering it further would break the real quorum.
     withoutNext: of(going === outgoing.length ? going - 1 : going),
   };
 }
 
-/** The steps without what would leave too few members ready, and what the set's budget asks for. */
+/**
+ * Drops the tasks that would leave too few members ready, and computes the PDB's `minAvailable`.
+ */
 export function keepQuorum(
   snapshot: Snapshot,
   { condemned, members }: FoundMembers,
@@ -99,10 +101,10 @@ export function keepQuorum(
   const isShort = ready.length <= required && outgoing.includes(pod) && !missing;
   const brokenMs = isShort ? brokenAtMs(members, snapshot.nowMs) : Infinity;
   const left = brokenMs <= snapshot.nowMs ? withoutNext : required;
-  // Who leaves is not evicted: the budget counts it out before it begins.
+  // The `leave` hook is not an eviction, so the PDB is raised by one before it runs.
   const leaves = first.actions[0]?.type === 'run-hook' && first.actions[0].call.mark === 'leave';
   const minAvailable = leaves ? left + 1 : left;
-  // The budget may not know yet what has just ended.
+  // The PDB's status may lag behind the pods.
   const isFree =
     others.length === 0
       ? ready.length > left && hasSpare(snapshot, minAvailable, leaves ? 0 : 1)
@@ -115,7 +117,7 @@ export function keepQuorum(
   const waits = isFree
     ? []
     : [quorumWait(snapshot, pod, { healthy: minAvailable + (leaves ? 0 : 1), outgoing })];
-  // Who is missing anyway is not waited for, and goes before a member that is needed.
+  // An outgoing member that is already down is removed first, ahead of one that the quorum needs.
   const mayGo = !isFree && missing && !isTerminating(missing) && !isIn(tasks, missing);
   const instead = mayGo ? [removalOf(snapshot, missing)] : [];
   return {
@@ -134,7 +136,9 @@ export function keepQuorum(
   };
 }
 
-/** From when on nobody waits any more for the members that stay to get ready (OS-312). */
+/**
+ * The time after which the set stops waiting for its remaining members to become ready (OS-312).
+ */
 function brokenAtMs(members: readonly Member[], nowMs: number): number {
   const since = members.map(({ pod, isDeleting }) => {
     if (!pod || isDeleting) return Infinity;
@@ -164,7 +168,7 @@ function evicting(task: Task): Task {
   return { ...task, actions };
 }
 
-/** True when the budget has been looked at as it is now, and so many more are ready. */
+/** Whether the PDB is up to date and has `spare` healthy pods above `minAvailable`. */
 function hasSpare({ budget }: Snapshot, minAvailable: number, spare: number): boolean {
   const { metadata, spec, status } = budget ?? {};
   return (

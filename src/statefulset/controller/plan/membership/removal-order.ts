@@ -14,16 +14,16 @@ import type { Snapshot, Wait } from '../snapshot.ts';
 import { isLeaving } from './hooks.ts';
 import { leaveWait, startsToLeave } from './restart-to-leave.ts';
 
-/** So long after the end of its grace period a pod is no longer waited for: its node is lost. */
+/** A pod that still exists this long after its grace period is assumed to be on a lost node. */
 const LOST_MS = 30_000;
 
-/** A set that says so of itself. */
+/** A set counts as a database if it specifies `leader` or `minAvailable`. */
 function isDatabase({ kind, spec }: AnySet): boolean {
   const { leader, minAvailable } = spec ?? {};
   return kind === 'OrdinalSet' && (leader !== undefined || minAvailable !== undefined);
 }
 
-/** The given pods in their order, but for the one that leads, which comes last. */
+/** Moves the leader to the end, and otherwise keeps the order. */
 export function leaderLast(set: AnySet, pods: readonly Pod[]): readonly Pod[] {
   if (!set.spec?.leader || pods.length < 2) return pods;
   const isLeader = (pod: Pod) => leads(set, pod);
@@ -33,17 +33,20 @@ export function leaderLast(set: AnySet, pods: readonly Pod[]): readonly Pod[] {
 interface RemovalOrder {
   readonly now: readonly Pod[];
   readonly later: readonly Pod[];
-  /** The one that the later ones wait for. */
+  /** The pod that the `later` pods wait for. */
   readonly first: Pod | undefined;
 }
 
-/** Of members that may go together; `condemned`: with those that are on their way. */
+/**
+ * Orders the removals of a set that could delete pods in parallel. `condemned` includes terminating
+ * pods.
+ */
 export function removalOrder(snapshot: Snapshot, condemned: readonly Pod[]): RemovalOrder {
   const { set } = snapshot;
   const staying = condemned.filter((pod) => !isTerminating(pod));
   if (!isDatabase(set)) return { now: staying, later: [], first: undefined };
   const onTheWay = condemned.find((pod) => isLeaving(set, pod) || leftMs(snapshot, pod) > 0);
-  // Nobody counts on who is not ready, but on one that leads: another one may just take over.
+  // Unready pods need not wait, except the leader, from which another member may be taking over.
   const isCounted = (pod: Pod) => isRunningReady(pod) || leads(set, pod);
   const counted = staying.filter((pod) => isCounted(pod) && !isLeaving(set, pod));
   const later = onTheWay ? counted : counted.slice(1);
@@ -54,14 +57,14 @@ export function removalOrder(snapshot: Snapshot, condemned: readonly Pod[]): Rem
   };
 }
 
-/** How much longer the pod is waited for; 0: its node is lost, or it does not end at all. */
+/** How much longer to wait for the pod. 0 if its node is lost or it is not terminating. */
 function leftMs({ endingForMs }: Snapshot, pod: Pod): number {
   if (!isTerminating(pod)) return 0;
   const graceMs = secondsToMs(pod.metadata.deletionGracePeriodSeconds ?? 0);
   return Math.max(graceMs + LOST_MS - (endingForMs?.get(uidOf(pod)) ?? 0), 0);
 }
 
-/** When those who wait for one that ends, or for a leader, are looked at again; absent: never. */
+/** When to recheck removals that wait for a terminating pod or an election, if there are any. */
 export function removalDueMs(snapshot: Snapshot, condemned: readonly Pod[]): number | undefined {
   if (!isDatabase(snapshot.set)) return undefined;
   const ending = condemned.length < 2 ? [] : condemned.map((pod) => leftMs(snapshot, pod));

@@ -29,7 +29,7 @@ import { startedNow } from './started-members.ts';
 export interface OwedLeave {
   readonly ordinal: number;
   readonly pod: Pod | undefined;
-  /** Why no pod can be created for it. */
+  /** Why no pod can be created for the member. */
   readonly obstacle: string | undefined;
 }
 

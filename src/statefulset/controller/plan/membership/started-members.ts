@@ -1,5 +1,5 @@
-// Which members the application may count among its own, so that each of them runs `hooks.leave`
-// when it is removed, whatever has happened to its pod (OS-307).
+// Records the members that may be registered in the application, so that each of them runs
+// `hooks.leave` when it is removed, whatever has happened to its pod (OS-307).
 import type { AnySet, AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
 import { MOVE } from '../../../../core/api/ordinal/move-record.ts';
 import { formatOrdinals } from '../../../../core/api/ordinal/ordinal-ranges.ts';
@@ -19,7 +19,7 @@ export const startedMembersOf = memoized(({ spec, status }: AnySet): ReadonlySet
   listedOrdinals(spec?.hooks?.leave && (status?.startedMembers ?? status?.members)),
 );
 
-/** The recorded members, with what the pods show now. */
+/** The recorded members, updated from the current pods. */
 export function startedNow({ set, pods }: Snapshot): number[] {
   if (!set.spec?.hooks?.leave) return [];
   // A member that has moved to another cluster is still in use, and must not leave from here.
@@ -45,7 +45,7 @@ export function leftWithData({ set, pods, claim, nowMs }: Snapshot): number[] {
   return [...left].filter((ordinal) => claimNames(set, ordinal).some(claim));
 }
 
-/** The status with both records. */
+/** Adds `startedMembers` and `leftMembers` to the status. */
 export function withStartedMembers(status: AnySetStatus, snapshot: Snapshot): AnySetStatus {
   if (!snapshot.set.spec?.hooks?.leave) return status;
   const leftMembers = formatOrdinals(leftWithData(snapshot));

@@ -12,7 +12,7 @@ import { asksToStay, endPod, hasLeft } from './hooks.ts';
 
 /**
  * OS-308: a member that has begun to leave continues until the user cancels that. When it has left,
- * it comes back as a new member; with its claims if nobody can take over from it. Undefined: no
+ * it comes back as a new member, but keeps its PVCs if no other member can take over. Undefined: no
  * hook can run in the pod, which is then handled like any other.
  */
 export function planLeaving(
@@ -31,7 +31,7 @@ export function planLeaving(
   const changes = claimChanges(snapshot, ordinalOf(pod), pod, { isNeeded });
   const claims = { ...changes, create: [], terminating: [] };
   const actions: Action[] = claims.update.length > 0 ? [{ type: 'update-claims', claims }] : [];
-  // While nobody leads, it may be the only member that can.
+  // While the set has no leader, this may be the only member that can become one.
   const mayLeave = set.spec?.hooks?.leave !== undefined && !lostLeader;
   if (!takeOver && !isTerminating(pod) && (isOver || stays || mayLeave)) {
     actions.push(endPod(snapshot, pod, 'condemned'));

@@ -9,7 +9,7 @@ import type { GateName } from '../waits/gates.ts';
 import { podWait } from '../waits/waits.ts';
 import { problemOf } from './pod-health.ts';
 
-/** A new message gets a status write of its own only after so long without progress. */
+/** A new message gets a status write of its own only after this long without progress. */
 const QUIET_MS = 10_000;
 
 /**

@@ -26,7 +26,7 @@ export const UNKNOWN_FIELDS = 'UnknownFields';
 
 const SUMMARY = ['Ready', 'Reconciling', 'Stalled', SYNC_FAILED, UNKNOWN_FIELDS, OTHER_BUDGET];
 
-/** Reasons of `Progressing` that waiting does not end. */
+/** Reasons of `Progressing` that do not resolve by themselves. */
 const STALLED = [
   'InvalidSpec',
   'ProgressDeadlineExceeded',

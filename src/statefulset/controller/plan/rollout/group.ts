@@ -35,7 +35,7 @@ const BUSY = ['Updating', 'ProgressDeadlineExceeded', 'VerifyFailed'];
 
 function whatIsMissing(other: AnySet, isEarlier: boolean): Omit<Wait['waitsFor'], 'object'> | void {
   const { metadata, status } = other;
-  // Its controller is about to say how it is.
+  // The other set's status is out of date.
   if (status?.observedGeneration !== metadata.generation) {
     return { field: 'status.observedGeneration', wanted: String(metadata.generation) };
   }
@@ -45,7 +45,7 @@ function whatIsMissing(other: AnySet, isEarlier: boolean): Omit<Wait['waitsFor']
   }
   const reason = findCondition(status?.conditions, 'Progressing')?.reason;
   if (!isEarlier) {
-    // It was first, and steps back when it sees this one.
+    // The later set started first, and yields once it sees this set's update.
     const isBusy = reason !== undefined && BUSY.includes(reason);
     return isBusy ? { field: PROGRESS, wanted: 'Waiting' } : undefined;
   }

@@ -1,4 +1,4 @@
-// How the update of an OrdinalSet comes on, as its status tells (OS-303 … OS-306).
+// Reports the progress of an OrdinalSet's update in its status (OS-303 … OS-306).
 import { findCondition, setCondition } from '../../../../core/api/meta/conditions.ts';
 import { formatSelector } from '../../../../core/api/meta/labels.ts';
 import type {
@@ -24,12 +24,12 @@ import { isReached } from './reach.ts';
 import { isResizable } from './resize.ts';
 import type { Verification } from './verify.ts';
 
-/** As that of a Deployment. */
+/** The same default as for a Deployment. */
 const DEADLINE_SECONDS = 600;
 
 export interface UpdateProgress {
   readonly status: AnySetStatus;
-  /** When the deadline is over; absent: none runs. */
+  /** When the progress deadline expires, if one is running. */
   readonly dueAtMs?: number;
 }
 
@@ -44,7 +44,7 @@ export interface Circumstances {
   readonly pending: PendingWork | undefined;
 }
 
-/** The status with what only an OrdinalSet tells. */
+/** Adds the status fields that only an OrdinalSet has. */
 export function reportProgress(
   snapshot: Snapshot,
   members: readonly Member[],
@@ -145,7 +145,7 @@ function withUndo({ spec }: AnySet, status: AnySetStatus): AnySetStatus {
   return isUndone ? { ...status, failedRevision: status.updateRevision } : status;
 }
 
-/** It works, and an update would have to take it down. */
+/** Whether the member is available and its update requires a restart. */
 function isHeldByQuorum(snapshot: Snapshot, { pod, ordinal, unavailable }: Member): boolean {
   return pod !== undefined && !unavailable && !isResizable(snapshot, pod, ordinal);
 }
@@ -198,7 +198,7 @@ function hasAdvanced(before: AnySetStatus | undefined, now: AnySetStatus): boole
   return more('updatedReplicas') || more('updatedAvailableReplicas');
 }
 
-/** The revision that the set has gone back from, until somebody asks for another one (OS-305). */
+/** The revision that was rolled back, until the template changes again (OS-305). */
 export function failedRevision(
   { spec, status }: AnySet,
   updateRevision: string,

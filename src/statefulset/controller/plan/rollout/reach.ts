@@ -2,7 +2,7 @@
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { ordinalStart } from '../ordinals.ts';
 
-/** Members below this ordinal keep what they have (SS-441); of a paused set all do (OS-301). */
+/** Members below this ordinal keep their revision (SS-441). In a paused set, all do (OS-301). */
 export function firstToUpdate({ spec }: AnySet, start: number): number {
   if (spec?.paused === true) return Infinity;
   return start + (spec?.updateStrategy?.rollingUpdate?.partition ?? 0);

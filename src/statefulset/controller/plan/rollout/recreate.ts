@@ -1,5 +1,5 @@
-// The strategy Recreate, 1.37 and only with its gate: all pods of an old revision go at once, and
-// none is created before they are gone (SS-495 … SS-500).
+// The strategy Recreate, 1.37 and only with its feature gate: all pods of an old revision are
+// deleted at once, and none is created before they are gone (SS-495 … SS-500).
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { PENDING } from '../../../../core/api/meta/kstatus.ts';
 import { nameOf, uidOf } from '../../../../core/api/meta/object.ts';
@@ -16,7 +16,7 @@ import { SYNC_FAILED } from './conditions.ts';
 
 const PROGRESSING = 'Progressing';
 
-/** The plan of a set of this strategy, as long as it is not one of the usual steps; else none. */
+/** Plans a set with the Recreate strategy. Returns undefined when the usual steps apply. */
 export function planRecreate(snapshot: Snapshot, found: FoundMembers): Plan | undefined {
   if (snapshot.set.spec?.updateStrategy?.type !== 'Recreate') return undefined;
   const status = countStatus(snapshot, found);
@@ -42,7 +42,10 @@ function deletion(pod: Pod): Task {
   return { ordinal: ordinalOf(pod), actions: [action] };
 }
 
-/** SS-500: rather than rolling a set whose owner asked for something else. */
+/**
+ * SS-500: refuses the set, instead of falling back to a rolling update that the user did not ask
+ * for.
+ */
 function refuse(snapshot: Snapshot, status: AnySetStatus): Plan {
   const refusal =
     'the update strategy Recreate needs the feature gate StatefulSetRecreateStrategy, which is off';

@@ -1,5 +1,4 @@
-// Members that an update gives other CPU and memory, and nothing else: they get them where they run
-// (OS-315 … OS-317).
+// Resizes pods in place when an update changes only their CPU and memory (OS-315 … OS-317).
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
@@ -16,7 +15,7 @@ import { differInComputeOnly, withCompute } from './resized-pod.ts';
 /** The mark of a member that can't get the resources of a revision while it runs. */
 export const refusalMark = (revision: string): string => `refused ${revision}`;
 
-/** What is due now, which may be nothing. Undefined: the member has to be replaced. */
+/** The actions that are due, possibly none. Returns undefined if the pod has to be replaced. */
 export function resizeMember(
   snapshot: Snapshot,
   { pod, ordinal }: Member,
@@ -27,7 +26,7 @@ export function resizeMember(
   if (resized !== pod) return [{ type: 'resize-pod', pod: resized, revision }];
   const { conditions } = pod.status ?? {};
   const pending = findCondition(conditions, 'PodResizePending');
-  // It is larger than the node.
+  // The request exceeds the node's capacity.
   if (pending?.reason === 'Infeasible') return undefined;
   const isSeen = pod.status?.observedGeneration === pod.metadata.generation;
   const inProgress = findCondition(conditions, 'PodResizeInProgress');
@@ -42,20 +41,20 @@ export function isResizable(snapshot: Snapshot, pod: Pod, ordinal: number): bool
   return resizedPod(snapshot, pod, ordinal) !== undefined;
 }
 
-/** True for one that is getting them already. */
+/** Whether the member's resize is already in progress. */
 export function isBeingResized(snapshot: Snapshot, { pod, ordinal }: Member): boolean {
   if (pod?.metadata.annotations?.[RESIZING] === undefined) return false;
   return isResizable(snapshot, pod, ordinal);
 }
 
-/** The pod with the resources of the update; the same if it asks for them already. */
+/** The pod with the update's resources, or the same object if it already specifies them. */
 function resizedPod(snapshot: Snapshot, pod: Pod, ordinal: number): Pod | undefined {
   const { set, revisions } = snapshot;
   const policy = set.spec?.updateStrategy?.rollingUpdate?.podUpdatePolicy;
   if (policy !== 'InPlaceIfPossible' || !isBuiltAsAsked(set, pod, ordinal)) return undefined;
   const { metadata, status } = pod;
   if (metadata.annotations?.[RESIZING] === refusalMark(nameOf(revisions.update))) return undefined;
-  // Only a node that tells what it has seen of the pod tells when it is done.
+  // Completion can be detected only if the kubelet reports `observedGeneration`.
   if (status?.observedGeneration === undefined || isToMigrate(snapshot, ordinal)) return undefined;
   if (awaitsRestart(snapshot, pod, ordinal)) return undefined;
   const built = revisions.known?.find((one) => nameOf(one) === revisionOf(pod));

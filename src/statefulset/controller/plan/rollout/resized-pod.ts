@@ -1,4 +1,4 @@
-// What a running pod can be given of another template: CPU and memory of its containers.
+// Applies a template's container CPU and memory to a running pod.
 import type { Container, Pod, PodTemplateSpec } from '../../../../core/api/generated/types.ts';
 import { podQosClass } from '../../../../core/api/core/pod/pod-resources.ts';
 import {
@@ -11,7 +11,7 @@ import { compareQuantities, parseQuantity } from '../../../../core/api/meta/quan
 
 type Resources = NonNullable<Container['resources']>;
 
-/** True when running containers can change from one to the other: no amount is taken away. */
+/** Whether the templates differ only in CPU and memory, with no request or limit removed. */
 export function differInComputeOnly(before: PodTemplateSpec, wanted: PodTemplateSpec): boolean {
   if (!semanticEqual(withoutAmounts(before), withoutAmounts(wanted))) return false;
   const after = lastingContainers(wanted);
@@ -28,7 +28,7 @@ const completed = ({ limits, requests }: Resources = {}) => ({
 
 const isSidecar = ({ restartPolicy }: Container) => restartPolicy === 'Always';
 
-/** Those that run as long as the pod does. */
+/** The regular containers and native sidecars. */
 function lastingContainers({ spec }: PodTemplateSpec): readonly Container[] {
   return [...(spec?.initContainers ?? []).filter(isSidecar), ...(spec?.containers ?? [])];
 }
@@ -48,8 +48,8 @@ function withoutAmounts(template: PodTemplateSpec): object {
 }
 
 /**
- * The pod with what the template gives its containers; the same pod if it has that. Undefined: the
- * pod, or a container, would have to restart.
+ * The pod with the template's resources, or the same object if it has them. Undefined: the pod, or
+ * a container, would have to restart.
  */
 export function withCompute(pod: Pod, template: PodTemplateSpec): Pod | undefined {
   const wanted = new Map(
@@ -73,7 +73,7 @@ export function withCompute(pod: Pod, template: PodTemplateSpec): Pod | undefine
   return podQosClass(resized) === podQosClass(pod) ? resized : undefined;
 }
 
-/** Undefined: it would have to restart. */
+/** Returns undefined if the container would have to restart. */
 function withAmounts(container: Container, wanted: Resources | undefined): Container | undefined {
   const { resources } = container;
   const { limits, requests } = completed(wanted);

@@ -123,8 +123,8 @@ function mayRecover(snapshot: Snapshot, member: Member, members: readonly Member
 }
 
 /**
- * Updated members that run and are not ready may only lack a quorum. The revision then also goes to
- * the broken members that it can be a correction for, which have not worked since it was applied.
+ * Updated members that run and are not ready may only lack a quorum. The revision is then also
+ * given to the broken members that it might fix: those that have not worked since it was applied.
  */
 function neededForQuorum(
   snapshot: Snapshot,
@@ -176,7 +176,7 @@ export function mayPass(
   );
 }
 
-/** What the pods wait for that are down and keep their revision. */
+/** The waits of pods that are down and keep their revision. */
 export function keptWaits(members: readonly Member[], spread: Spread | undefined): Wait[] {
   const first =
     spread && (spread.unproven[0] ?? members.find(({ ordinal }) => spread.repaired.has(ordinal)));

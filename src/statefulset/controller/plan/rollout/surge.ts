@@ -1,5 +1,5 @@
-// Members that an OrdinalSet has beyond its replicas: while it is updated, so that as many as usual
-// serve meanwhile (OS-320), and while no member leads (OS-321).
+// Members that an OrdinalSet has beyond its replicas: while it is updated, to keep its serving
+// capacity (OS-320), and while no member leads (OS-321).
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { shareOf } from '../../../../core/api/meta/share.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
@@ -18,7 +18,7 @@ import { setAhead } from './group.ts';
 import { isReached } from './reach.ts';
 import { isResizable } from './resize.ts';
 
-/** The snapshot of a set that has so many replicas more as it needs now. */
+/** Adds the surge replicas that the set needs now to the snapshot. */
 export function withSurge(snapshot: Snapshot): Snapshot {
   const { set } = snapshot;
   const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
@@ -34,7 +34,7 @@ const withExtra = memoizedPair((set: AnySet, extra: number): AnySet => ({
   spec: specWithExtra(set, extra),
 }));
 
-/** A percentage stays one of the replicas that were asked for. */
+/** A `maxUnavailable` percentage still refers to the replicas in the user's spec. */
 function specWithExtra(set: AnySet, extra: number): AnySetSpec {
   const spec = set.spec as AnySetSpec;
   const { updateStrategy } = spec;
@@ -74,8 +74,9 @@ export function markExtra(asked: AnySet, stages: readonly Stage[]): Stage[] {
 }
 
 /**
- * As many as there are members to update, at most `most`. None is made while that waits, or members
- * that go are still there: a broken one of them would be taken for the one that comes first.
+ * One extra member per outdated member, up to `most`. None is added while the update waits or a
+ * scale-down is unfinished, because a broken condemned pod would be mistaken for the first extra
+ * member.
  */
 function extraMembers(snapshot: Snapshot, most: number): number {
   const { set, revisions, pods, nowMs } = snapshot;
@@ -102,7 +103,7 @@ function extraMembers(snapshot: Snapshot, most: number): number {
   const left = ordinals.filter((ordinal) => isReached(set, ordinal)).length - done;
   const mayCome = isBegun && isScaledDown && !setAhead(snapshot);
   const wanted = Math.min(mayCome ? most : extra, left);
-  // OS-323: with so many there would still be nobody who may go.
+  // OS-323: no surge if the quorum would still need every member.
   return wanted > 0 && neededByAll(withExtra(set, wanted)) !== undefined ? 0 : wanted;
 }
 

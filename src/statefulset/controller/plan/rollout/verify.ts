@@ -24,7 +24,7 @@ const VERIFY_FAILED = 'apps.ordinal.dev/verify-failed';
 export interface Verification {
   /** Members in which the hook is yet to succeed, with a pod or without. */
   readonly pending: ReadonlySet<Member>;
-  /** Those of them in which it runs now. */
+  /** The pending members in which the hook runs now. */
   readonly due: readonly Member[];
   /** The failure in the first member that has one. */
   readonly failure: string | undefined;

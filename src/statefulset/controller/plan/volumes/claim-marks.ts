@@ -10,12 +10,12 @@ import { fnv32 } from '../../../../core/api/meta/fnv.ts';
 const SYNC_OPTIONS = 'argocd.argoproj.io/sync-options';
 const COMPARE_OPTIONS = 'argocd.argoproj.io/compare-options';
 
-/** Tells the claim template that a PVC was created from. */
+/** Identifies the claim template that a PVC was created from. */
 export const BUILT_FROM = 'apps.ordinal.dev/claim-template';
 
 type Claim = Pick<PersistentVolumeClaim, 'metadata' | 'spec'>;
 
-/** Also true when the user has decided otherwise. */
+/** Also true if the user has set any `Prune=` option. */
 export function isProtectedFromPruning({ metadata }: Claim): boolean {
   return metadata.annotations?.[SYNC_OPTIONS]?.includes('Prune=') === true;
 }

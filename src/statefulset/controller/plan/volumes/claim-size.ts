@@ -1,16 +1,16 @@
-// How large claims are, and are to be.
+// The current and desired sizes of PVCs.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { compareQuantities, parseQuantity } from '../../../../core/api/meta/quantity.ts';
 
 type ClaimShape = Pick<PersistentVolumeClaim, 'spec'>;
 
-/** What it asks for. */
+/** The requested size. */
 export const sizeOf = ({ spec }: ClaimShape) => spec?.resources?.requests?.['storage'];
 
-/** What it has. */
+/** The actual capacity. */
 export const capacityOf = ({ status }: PersistentVolumeClaim) => status?.capacity?.['storage'];
 
-/** False when one of them is not known. */
+/** False if either size is unknown. */
 export function isLess(size: string | undefined, other: string | undefined): boolean {
   if (size === undefined || other === undefined || size === other) return false;
   return compareQuantities(parseQuantity(size), parseQuantity(other)) < 0;
@@ -25,7 +25,7 @@ export function ofSize(
   return { ...claim, spec: { ...spec, resources: { ...spec?.resources, requests } } };
 }
 
-/** The wanted claim, with room for all that fits into the one that is there. */
+/** The desired PVC, enlarged to at least the size of the existing one. */
 export function withRoomOf(
   wanted: PersistentVolumeClaim,
   found: PersistentVolumeClaim | undefined,

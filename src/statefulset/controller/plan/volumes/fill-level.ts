@@ -4,13 +4,13 @@ import { parseQuantity, quantityToNumber } from '../../../../core/api/meta/quant
 import type { VolumeGrowth } from '../../../../core/api/ordinal/any-set.ts';
 import { sizeOf } from './claim-size.ts';
 
-/** In the same unit, as `df` counts: what is kept for the superuser is neither. */
+/** `used` and `free` have the same unit. As in `df`, blocks reserved for root count as neither. */
 export interface FillLevel {
   readonly used: number;
   readonly free: number;
   /** The size of the file system. */
   readonly capacityBytes?: number;
-  /** It counts inodes instead of bytes. */
+  /** Whether the values count inodes instead of bytes. */
   readonly isOfInodes?: true;
 }
 
@@ -23,13 +23,13 @@ const bytesOf = (size: string | number = 0) => quantityToNumber(parseQuantity(si
 export const percentOf = ({ used, free }: FillLevel): number =>
   Math.ceil((100 * used) / Math.max(used + free, 1));
 
-/** A volume is full when it runs out of either. */
+/** A volume is full when it runs out of either bytes or inodes. */
 export const fullerOf = (bytes: FillLevel, inodes: FillLevel | undefined): FillLevel =>
   inodes && percentOf(inodes) > percentOf(bytes)
     ? { ...bytes, ...inodes, isOfInodes: true }
     : bytes;
 
-/** The size that a claim gets now; its own if it has reached the limit; absent: it has room. */
+/** The PVC's new size, or its current size at the limit. Undefined if it need not grow. */
 export function sizeWhenFull(
   claim: PersistentVolumeClaim,
   level: FillLevel,

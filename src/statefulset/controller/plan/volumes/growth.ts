@@ -1,4 +1,4 @@
-// Step 4, of an OrdinalSet only: claims grow that ask for less than their template (OS-401).
+// Step 4, for OrdinalSets only: expands PVCs that request less than their template (OS-401).
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { memberClaims } from '../../../../core/api/ordinal/overrides.ts';
@@ -13,19 +13,19 @@ import { awaitsRestart, isGrowthHeld, nextRestartMs } from './held-growth.ts';
 
 export interface Growth {
   readonly tasks: Task[];
-  /** One for each claim that has not the size that it asks for. */
+  /** One wait for each PVC whose capacity is below its request. */
   readonly waits: Wait[];
-  /** False while nothing but pods that an update does not reach holds it up. */
+  /** False if the expansion waits only for pods that the update does not reach. */
   readonly isUnderWay: boolean;
-  /** When it has to be looked at again though nothing changes. */
+  /** When to recheck even without an event. */
   readonly dueAtMs?: number | undefined;
 }
 
 const NONE: Growth = { tasks: [], waits: [], isUnderWay: false };
 
 /**
- * Ordered: the next volume begins when the one before has its size, or waits for its pod. That of a
- * member that does not work begins at once: it may be why.
+ * In an ordered set, each expansion starts when the previous one is done or waits for its pod. An
+ * unhealthy member's volume is expanded immediately, because it may be full.
  */
 export function planGrowth(
   snapshot: Snapshot,

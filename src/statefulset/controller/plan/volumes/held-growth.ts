@@ -9,21 +9,27 @@ import { claimNames } from '../claims.ts';
 import type { Snapshot } from '../snapshot.ts';
 
 const PROVISIONER = 'volume.kubernetes.io/storage-provisioner';
-/** Third-party kubelets report the same before they expand a volume in use, which takes a while. */
+/**
+ * Third-party kubelets also report `FileSystemResizePending` before an online expansion, which
+ * takes a while.
+ */
 const OTHERS_MS = 120_000;
 
-/** True for what Snapshot.heldGrowth has. */
+/** Selects the PVCs for `Snapshot.heldGrowth`. */
 export function isGrowthHeld({ status }: PersistentVolumeClaim): boolean {
   return findCondition(status?.conditions, 'FileSystemResizePending')?.status === 'True';
 }
 
-/** From when on the claim is known to wait for a restart; undefined: its pod is new since. */
+/**
+ * The time from which the PVC counts as needing a restart. Undefined if its pod was recreated
+ * since.
+ */
 function restartMs(claim: PersistentVolumeClaim, pod: Pod, nowMs: number): number | undefined {
   const held = findCondition(claim.status?.conditions, 'FileSystemResizePending');
   const heldMs = parseTime(held?.lastTransitionTime);
   const startMs = parseTime(pod.metadata.creationTimestamp);
   if (heldMs === undefined || startMs === undefined) return undefined;
-  // What lies ahead was before the clock was put back, and so before all that does not.
+  // A timestamp in the future predates a backward clock jump, so it is older than any that is not.
   const [isHeldOld, isPodOld] = [liesAhead(heldMs, nowMs), liesAhead(startMs, nowMs)];
   if (isHeldOld === isPodOld ? startMs > heldMs : isHeldOld) return undefined;
   if (isHeldOld) return nowMs;
@@ -46,7 +52,7 @@ export function awaitsRestart(snapshot: Snapshot, pod: Pod, ordinal: number): bo
   return restartsOf(snapshot, pod, ordinal).some((ms) => ms <= snapshot.nowMs);
 }
 
-/** When a member will be found to have to; absent: none. */
+/** The next time at which the member will count as needing a restart, if any. */
 export function nextRestartMs(snapshot: Snapshot, pod: Pod, ordinal: number): number | undefined {
   const later = restartsOf(snapshot, pod, ordinal).filter((ms) => ms > snapshot.nowMs);
   return later.length > 0 ? Math.min(...later) : undefined;

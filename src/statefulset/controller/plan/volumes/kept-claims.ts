@@ -9,8 +9,8 @@ import { retentionPolicy } from '../retention.ts';
 import type { Snapshot, Task } from '../snapshot.ts';
 
 /**
- * OS-324: claims that were to go with a pod, and are needed again, are taken from it before all
- * else: it may end while the set waits for another member.
+ * OS-324: removes the pod's ownership of PVCs that are needed again. This comes first, because the
+ * pod may disappear while the set waits for another member.
  */
 export function planKeptClaims(snapshot: Snapshot, { members }: FoundMembers): Task[] {
   const { set, pods } = snapshot;

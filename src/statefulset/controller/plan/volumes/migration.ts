@@ -25,13 +25,13 @@ export const COPIED = 'apps.ordinal.dev/copied';
  */
 export const UNCHECKED = 'apps.ordinal.dev/unchecked';
 
-/** On the new claim: the set whose member is to get it. Others may have claims of such names. */
+/** On the new PVC: the set that it belongs to. Unrelated PVCs may have such names too. */
 export const NEXT_OF = 'apps.ordinal.dev/next-of';
 
-/** So long until a migration is looked at again: nothing tells of its pod. */
+/** The polling interval during a migration, because the helper pod triggers no sync. */
 const LOOK_MS = 1000;
 
-/** Of the new claim, and of the helper pod. */
+/** The name of the new PVC and of the helper pod. */
 export const nextName = (claim: string) => `${claim}-next`;
 
 export interface CopiedVolumes {
@@ -47,7 +47,7 @@ export function copiedVolumes(next: PersistentVolumeClaim): CopiedVolumes | unde
 const isNextOf = (set: AnySet, { metadata }: PersistentVolumeClaim) =>
   metadata.annotations?.[NEXT_OF] === nameOf(set);
 
-/** To be made beside the claim that is to be as `wanted`. */
+/** Builds the temporary `-next` PVC for the desired PVC `wanted`. */
 export function nextClaim(set: AnySet, wanted: PersistentVolumeClaim): PersistentVolumeClaim {
   const { controller: _none, blockOwnerDeletion: _neither, ...owner } = setReference(set);
   const metadata = {
@@ -60,7 +60,7 @@ export function nextClaim(set: AnySet, wanted: PersistentVolumeClaim): Persisten
   return { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec: wanted.spec };
 }
 
-/** The new claim beside the one of this name. */
+/** The set's `-next` PVC for the named PVC, if it exists. */
 function nextOf({ set, claim }: Snapshot, name: string): PersistentVolumeClaim | undefined {
   const next = claim(nextName(name));
   return next && isNextOf(set, next) ? next : undefined;
@@ -85,7 +85,7 @@ function stepOf(
     if (!isWanted || isTerminating(next)) return 'abandon';
     return pod || isUnchecked(next) ? undefined : 'copy';
   }
-  // Who has run since has written to the old volume.
+  // If the member has run since the copy, the old volume has newer data.
   return isOn(copied.from, old) && (pod || !isAsked) ? 'abandon' : 'hand-over';
 }
 
@@ -104,11 +104,14 @@ export function asChecked(next: PersistentVolumeClaim): PersistentVolumeClaim {
   return { ...next, metadata: { ...next.metadata, annotations } };
 }
 
-/** True while the claim can be had back as it was. */
+/** Whether the PVC is still bound to this volume and is not terminating. */
 const isOn = (volume: string, claim: PersistentVolumeClaim | undefined) =>
   claim !== undefined && !isTerminating(claim) && claim.spec?.volumeName === volume;
 
-/** As its templates ask for, each with room for the data that it has: volumes grow (OS-404). */
+/**
+ * The PVCs from the templates, each at least as large as the existing one, which may have grown
+ * (OS-404).
+ */
 function roomyClaims({ set, claim }: Snapshot, ordinal: number): PersistentVolumeClaim[] {
   return buildClaims(set, ordinal).map((wanted) => withRoomOf(wanted, claim(nameOf(wanted))));
 }
@@ -131,7 +134,7 @@ export function migrationOf(snapshot: Snapshot, member: Member): ClaimMigration 
   return undefined;
 }
 
-/** What a member waits for meanwhile. */
+/** The wait of a member during its migration. */
 function migrationWait(podName: string, { claim }: ClaimMigration): Wait {
   const waitsFor = targetOf('VolumeMigrates', podObject(nextName(nameOf(claim))));
   return { object: podObject(podName), gate: 'VolumeMigrates', waitsFor, sinceMs: undefined };
@@ -166,7 +169,7 @@ export function planReservations(snapshot: Snapshot, updates: Task[]): Reservati
 
 const actionOf = (one: ClaimMigration) => ({ type: 'migrate-claim' as const, migration: one });
 
-/** OS-407: what a member or a template leaves behind that has gone in the middle of a copy. */
+/** OS-407: handles the copies left by a member or template that was removed during a migration. */
 export function planLeftCopies(snapshot: Snapshot): Stage {
   const { set, claim, copies = [] } = snapshot;
   const tasks = copies.flatMap((next) => {
@@ -207,7 +210,7 @@ function migration(
   };
 }
 
-/** OS-404: a missing member comes back when it is over. */
+/** OS-404: a missing pod is recreated only after the migration. */
 export function planMigration(member: Member, next: ClaimMigration): MemberDecision {
   const wait = member.pod ? undefined : migrationWait(member.podName, next);
   return { actions: [{ type: 'migrate-claim', migration: next }], stop: !member.pod, wait };

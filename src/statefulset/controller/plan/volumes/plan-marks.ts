@@ -9,7 +9,7 @@ import { ordinalOf, OVERRIDE, parsePodName, podNameOf } from '../identity.ts';
 import type { ClaimChanges, Snapshot, Stage, Task } from '../snapshot.ts';
 import { looksBuiltFrom } from './unbound-claims.ts';
 
-/** `stages` are what else is planned: members that those write to come later. */
+/** `stages` is the rest of the plan. Members that it writes to are annotated in a later sync. */
 export function planMarks(snapshot: Snapshot, stages: readonly Stage[]): Stage {
   const { set, pods, unmarkedClaims = [] } = snapshot;
   const tasks = [

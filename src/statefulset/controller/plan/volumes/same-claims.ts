@@ -3,11 +3,11 @@
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 
-/** A set that has claims of the same names, if it is there and has that template. */
+/** A set and template that would produce the same PVC names, if they exist. */
 export interface Rival {
   readonly set: string;
   readonly template: string;
-  /** The template whose claims these are, too. */
+  /** This set's template with the colliding names. */
   readonly ofOurs: string;
 }
 
@@ -22,7 +22,7 @@ export function rivalsOf(set: AnySet): Rival[] {
   });
 }
 
-/** What is wrong with the set, if `other` is that rival and was there first. */
+/** Returns the error if `other` is that rival and is the older set. */
 export function sharedClaims(set: AnySet, rival: Rival, other: AnySet): string | undefined {
   const templates = other.spec?.volumeClaimTemplates ?? [];
   if (!templates.some((template) => nameOf(template) === rival.template)) return undefined;

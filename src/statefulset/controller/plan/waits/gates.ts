@@ -1,5 +1,6 @@
-// What can hold something back: each gate with its rule, the field that opens it and the value that
-// this field must have. `absent` means: the field, or the object that it identifies, is gone.
+// A gate is a condition that blocks an action. Each has its rule, the field that opens it and the
+// value that this field must have. `absent` means: the field, or the object that it identifies, is
+// gone.
 
 /** A gate: data for `plan` and `explain`. */
 export interface Gate {
@@ -18,7 +19,6 @@ const GONE = { field: 'metadata.uid', wanted: 'absent' } as const;
 const PARTITION = 'spec.updateStrategy.rollingUpdate.partition';
 const STRATEGY = 'spec.updateStrategy.type';
 
-/** Every gate there is. */
 export const GATES = {
   SetTerminating: {
     rule: 'SS-606',

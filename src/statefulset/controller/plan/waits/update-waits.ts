@@ -13,8 +13,8 @@ import { setObject, targetOf, waitsOfRuns, type Blocker, type Row } from './wait
 type RowWithRevisions = Row & Pick<FoundMembers, 'revisions' | 'spread'>;
 
 /**
- * What the pods of an old revision in these places wait for: the strategy, the partition, and those
- * of the rollout for `hold`.
+ * The waits of outdated pods: for the strategy, for the partition, or for `hold` if the rollout
+ * includes them.
  */
 export function heldUpdates(
   snapshot: Snapshot,
@@ -43,7 +43,7 @@ export function heldUpdates(
   ];
 }
 
-/** Indexes of the places between these two in which a pod of another revision stays. */
+/** The indexes from `from` to `to` that have an outdated, non-terminating pod. */
 function oldPods(
   { revisions, without }: RowWithRevisions,
   update: string,

@@ -1,5 +1,5 @@
-// Makes the waits of a plan. Nothing is made for what is settled, and pods that wait for the same
-// share one wait, so that planning a large set stays cheap.
+// Builds the waits of a plan. Settled members get none, and pods with the same cause share one
+// wait, so that planning a large set stays cheap.
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { secondsToMs } from '../../../../core/api/meta/duration.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
@@ -15,7 +15,7 @@ import type { Member } from '../member.ts';
 import type { Snapshot, Task, Wait, WaitTarget } from '../snapshot.ts';
 import { GATES, type GateName } from './gates.ts';
 
-/** What closes a gate, without saying for whom. */
+/** The cause of a wait, without the waiting object. */
 export type Blocker = Pick<Wait, 'waitsFor' | 'sinceMs' | 'opensAtMs'>;
 
 export const podObject = (name: string) => `Pod/${name}`;
@@ -59,10 +59,10 @@ const HEALTH: ReadonlySet<GateName> = new Set([
   'PodNotAvailable',
 ]);
 
-/** True for a pod that only has to work. */
+/** Whether the wait is only for a pod to become healthy. */
 export const isOfHealth = ({ gate }: Wait) => HEALTH.has(gate);
 
-/** By the mark of a call. */
+/** The gate for each `HookCall.mark`. */
 const HOOK_GATES: Readonly<Record<string, GateName>> = {
   leave: 'MemberLeaves',
   stay: 'LeaveUnfinished',
@@ -98,7 +98,9 @@ export function memberBlocker(member: Member, own: Wait | undefined): Blocker {
   return { waitsFor, sinceMs: own?.sinceMs };
 }
 
-/** Members of which some, by their indexes, don't count: who stands around them stands together. */
+/**
+ * A list of members. The indexes in `without` are skipped, so their neighbours count as adjacent.
+ */
 export interface Row {
   readonly members: readonly Member[];
   readonly without?: ReadonlySet<number>;
