@@ -35,28 +35,28 @@ export interface ControlPlaneOptions {
    * the checkpoint's nodes and settings unless you give others.
    */
   readonly from?: string;
-  /** Of nodes: how pods are run; default `auto`. */
+  /** The container runtime of the nodes; default `auto`. */
   readonly runtime?: 'auto' | 'sandbox' | 'process';
-  /** Of nodes: `host` for containers that have the programs of this machine only. */
+  /** With `host`, containers run this machine's programs instead of images. */
   readonly images?: 'registry' | 'host';
   /**
    * Files and folders, or the text of a file, that are applied at first, such as your
    * CustomResourceDefinitions.
    */
   readonly manifests?: readonly string[];
-  /** In Kubernetes' form; default `*`. */
+  /** The controllers to run, in the format of Kubernetes' `--controllers`; default `*`. */
   readonly controllers?: string;
   readonly featureGates?: Readonly<Record<string, boolean>>;
   readonly emulatedVersion?: EmulatedVersion;
   readonly logger?: Logger;
-  /** When nodes without heartbeat are given up; the reference's times for what is not given. */
+  /** The timeouts for nodes without heartbeats. Omitted values have Kubernetes' defaults. */
   readonly nodeMonitor?: Partial<NodeMonitorPeriods>;
 }
 
 export interface ControlPlane {
-  /** As administrator; without a socket where there are no nodes. */
+  /** An administrator's client. Without nodes it runs in process. */
   readonly client: Client;
-  /** The same for `execInPod` and `connectToPod`. */
+  /** An administrator's connection, for `execInPod` and `connectToPod`. */
   readonly connection: HttpConnection;
   /** Text of a kubeconfig for other clients. */
   readonly kubeconfig: string;
@@ -67,8 +67,8 @@ export interface ControlPlane {
 }
 
 /**
- * Starts an API server and the controllers on a free port of loopback. Throws OrdinalError where
- * nodes are asked for that this machine can't have: `ordinal doctor` tells what is missing.
+ * Starts an API server and the controllers on a free port of loopback. Throws OrdinalError if this
+ * machine cannot run the requested nodes: `ordinal doctor` tells what is missing.
  */
 export async function startControlPlane(options: ControlPlaneOptions = {}): Promise<ControlPlane> {
   const { nodes = 0, manifests = [], logger = silentLogger } = options;
@@ -96,7 +96,7 @@ async function startInOwnProcess(
   return await startTiedCluster(argumentsFor(options), logger);
 }
 
-/** The same options in the words of `ordinal up`, which has the same defaults. */
+/** Converts the options to arguments of `ordinal up`, which has the same defaults. */
 function argumentsFor(options: ControlPlaneOptions): string[] {
   const { from, nodeMonitor = {} } = options;
   const duration = (ms: number | undefined) => (ms === undefined ? undefined : `${ms}ms`);
@@ -149,7 +149,7 @@ async function startInProcess(options: ControlPlaneOptions, logger: Logger): Pro
   };
 }
 
-/** What the operators that run against a control plane have to say, by its client. */
+/** Getters for the errors of running operators, keyed by their control plane's client. */
 const complainers = new WeakMap<Client, Set<() => string[]>>();
 
 /**
@@ -201,9 +201,9 @@ export async function waitFor<T extends KubernetesObject>(
 type Breaking = BreakageFlags & { readonly namespace?: string };
 
 /**
- * As `ordinal break`: `breakObject(plane, 'pod/web-1', { freeze: true })`. Resolves when it is so;
- * it needs nodes. Throws StatusError for what is not there, and OrdinalError for what can't be
- * broken.
+ * As `ordinal break`: `breakObject(plane, 'pod/web-1', { freeze: true })`. Resolves when the fault
+ * is in effect. Requires nodes. Throws StatusError for a missing object, and OrdinalError if the
+ * fault cannot be injected.
  */
 export async function breakObject(
   { client }: Pick<ControlPlane, 'client'>,

@@ -1,4 +1,5 @@
-// Reads the list `accept` of the options file: what the user knows, and accepts with a reason.
+// Reads the `accept` list of the options file: the findings that the user has accepted, with
+// reasons.
 import { isJsonObject, type Json } from '../core/api/meta/object.ts';
 import { OWN_RULE_NAMES } from '../tools/audit/plan/finding.ts';
 import type { AuditAcceptance } from '../tools/audit/plan/judge-cluster.ts';
@@ -10,7 +11,7 @@ import { RULE_NAMES, type Acceptance } from '../tools/lint/plan/finding.ts';
 export interface Acceptances {
   /** Findings about manifests. */
   readonly accepted: readonly Acceptance[];
-  /** What only `check` finds. */
+  /** Findings that only `check` reports. */
   readonly acceptedInCheck: readonly Accepted[];
   /** Findings about a cluster. */
   readonly acceptedInAudit: readonly AuditAcceptance[];
@@ -20,7 +21,7 @@ export interface Acceptances {
   readonly acceptedUnread: ReadonlyMap<string, string>;
 }
 
-/** It stands for an application that cannot be rendered, or a resource that cannot be read. */
+/** The rule name for an application that cannot be rendered, or a resource that cannot be read. */
 const NOT_EXAMINED = 'not-examined';
 const RULES = [...RULE_NAMES, ...ACCEPTABLE, ...OWN_RULE_NAMES, NOT_EXAMINED] as const;
 const TARGETS = ['object', 'namespace', 'application', 'resource', 'from', 'severity'] as const;

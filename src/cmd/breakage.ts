@@ -31,7 +31,7 @@ export interface BreakOptions extends ClusterOptions, BreakageFlags, VolumeDamag
   readonly output: 'text' | 'json';
 }
 
-/** Throws StatusError for what is not there, and OrdinalError for what can't be broken. */
+/** Throws StatusError for a missing object, and OrdinalError if the fault cannot be injected. */
 export async function breakObjects(words: readonly string[], options: BreakOptions): Promise<void> {
   const { client, namespace } = openCluster(options);
   const wanted = selectedBreakages(options);
@@ -56,7 +56,7 @@ export async function breakObjects(words: readonly string[], options: BreakOptio
   }
 }
 
-/** Without words all that is broken, in all namespaces. */
+/** Without arguments, heals all faults in all namespaces. */
 export async function healObjects(
   words: readonly string[],
   options: ClusterOptions,

@@ -34,7 +34,7 @@ export async function runCommandLine(
   setInterval(() => {}, 2 ** 30);
   tolerateUnreadOutput();
   try {
-    if (process.argv.length <= 2) program.help(); // asking what there is, is no mistake
+    if (process.argv.length <= 2) program.help(); // running without arguments is not an error
     assertKnown(program, process.argv[2] ?? '');
     await program.parseAsync();
   } catch (error) {

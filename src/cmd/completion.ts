@@ -1,4 +1,4 @@
-// Completion scripts for shells, made from the commands as the command line knows them.
+// Generates shell completion scripts from the command definitions.
 import type { Command, Option } from 'commander';
 
 interface CompletedOption {
@@ -6,7 +6,7 @@ interface CompletedOption {
   readonly words: readonly string[];
   readonly description: string;
   readonly takesValue: boolean;
-  /** Empty: anything, with files offered. */
+  /** If empty, any value is allowed and file names are offered. */
   readonly choices: readonly string[];
 }
 
@@ -14,7 +14,7 @@ interface CompletedCommand {
   readonly name: string;
   readonly description: string;
   readonly options: readonly CompletedOption[];
-  /** Of its argument, or its own commands. */
+  /** The values of the command's argument, or its subcommands. */
   readonly choices: readonly string[];
 }
 
@@ -76,7 +76,7 @@ complete -o filenames -F _ordinal ordinal
 `;
 }
 
-/** Within single quotes. */
+/** Makes text safe inside single quotes. */
 const zshText = (text: string) => text.replaceAll("'", '’');
 /** For zsh's _arguments, where colons and brackets mean something. */
 const zshSpec = (text: string) => zshText(text).replace(/[[\]:\\]/g, (sign) => `\\${sign}`);

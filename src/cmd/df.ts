@@ -1,4 +1,4 @@
-// `ordinal df`: how full the volumes of claims are, as the nodes tell that have them mounted.
+// `ordinal df`: prints the usage of PVCs, as reported by the kubelets that have them mounted.
 import type { PersistentVolumeClaim } from '../core/api/generated/types.ts';
 import { formatBinary } from '../core/api/meta/byte-size.ts';
 import { keyOf, nameOf, namespaceOf } from '../core/api/meta/object.ts';
@@ -25,9 +25,9 @@ export interface DfOptions extends ClusterOptions {
 export interface ClaimFill extends Usage {
   readonly namespace: string;
   readonly claim: string;
-  /** What was asked for, while no pod has it mounted. */
+  /** The requested size if no pod has the volume mounted. */
   readonly capacityBytes: number;
-  /** Then only the free space is known, which other volumes use too. */
+  /** The volume shares a file system with others, so only the shared free space is known. */
   readonly sharesFileSystem?: true;
   readonly pods: readonly string[];
 }

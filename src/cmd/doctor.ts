@@ -1,4 +1,4 @@
-// `ordinal doctor`: what this machine can do, found by doing it, and what follows.
+// `ordinal doctor`: probes this machine's capabilities, and prints the consequences and remedies.
 import { tmpdir } from 'node:os';
 import { OrdinalError } from '../core/base/errors.ts';
 import { findEngine } from '../cluster/host/container/engine.ts';
@@ -50,7 +50,7 @@ export async function doctor(): Promise<void> {
   process.stdout.write(`${lines.join('\n')}\n`);
 }
 
-/** Here all depends on the container engine. */
+/** On other systems than Linux, only the container engine matters. */
 async function withoutLinux(): Promise<void> {
   const found = await findEngine().catch((error: unknown) => {
     if (error instanceof OrdinalError) return error;

@@ -11,7 +11,7 @@ const ENDING = '.yaml';
 /** The examples in subfolders that stand alone. */
 const NESTED = ['check/redis.yaml'];
 
-/** Prints it, or what there is. */
+/** Prints the named example, or lists all examples. */
 export function example(name: string | undefined, folder = FOLDER): void {
   const files = readdirSync(folder, { withFileTypes: true })
     .filter((entry) => entry.isFile())
@@ -31,7 +31,7 @@ export function example(name: string | undefined, folder = FOLDER): void {
 
 const nameOf = (file: string) => (file.endsWith(ENDING) ? basename(file, ENDING) : file);
 
-/** Its first sentence says what the example is. */
+/** The first sentence of an example's header comment, which describes it. */
 function firstComment(text: string): string {
   const lines = text
     .replace(/^#!.*\n/, '')

@@ -26,7 +26,9 @@ export interface LinkOptions {
   readonly output?: 'text' | 'json';
 }
 
-/** What to print. Throws OrdinalError `ORD_LINK` or `ORD_KUBECONFIG`, and what the APIs say. */
+/**
+ * Returns the text to print. Throws OrdinalError `ORD_LINK` or `ORD_KUBECONFIG`, and API errors.
+ */
 export async function link(name: string | undefined, options: LinkOptions): Promise<string> {
   const { kubeconfig, context, output, ...forOne } = options;
   if (name === undefined && Object.keys(forOne).length > 0) {
@@ -84,7 +86,7 @@ function openOther(context: string, { kubeconfig, otherKubeconfig }: LinkOptions
   }
 }
 
-/** The other cluster may be gone for good: that must not keep its link here. */
+/** Removes the local end of the link even if the other cluster no longer exists. */
 async function remove(own: LinkEnd, name: string, options: LinkOptions): Promise<string> {
   const known = (await listLinks(own.client)).find((one) => one.name === name);
   const wasHere = await removeLink(own.client, name);

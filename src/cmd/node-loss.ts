@@ -1,4 +1,4 @@
-// What follows when a node falls silent, as people who have just broken one wait for it.
+// Tells a user who has just broken a node what will happen to its pods, and when.
 import type { Pod } from '../core/api/generated/types.ts';
 import { controllerOf, nameOf } from '../core/api/meta/object.ts';
 import { pods } from '../core/api/resources.ts';
@@ -6,14 +6,14 @@ import type { Client } from '../core/client/client.ts';
 
 /** The default of `--node-monitor-grace-period`; only the server knows if it has another. */
 const SILENCE_S = 50;
-/** What admission gives pods that say nothing. */
+/** The toleration that admission adds to pods that specify none. */
 const TOLERATION_S = 300;
 const UNREACHABLE = 'node.kubernetes.io/unreachable';
 const NAMED_MAX = 5;
 
 const SETS = ['StatefulSet', 'OrdinalSet'];
 
-/** Lines for a node whose pods nobody hears of any more. */
+/** Returns lines that predict what happens to the pods of an unreachable node. */
 export async function foretellLoss(client: Client, node: string): Promise<string[]> {
   const { items } = await client.resource(pods).list({ fieldSelector: `spec.nodeName=${node}` });
   const all = items.filter((pod) => controllerOf(pod)?.kind !== 'DaemonSet');

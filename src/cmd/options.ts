@@ -1,4 +1,4 @@
-// What options of several commands have in common: how their values are read, and their words.
+// The parsers and help texts of options that several commands share.
 import { goDurationMs } from '../core/api/meta/go-duration.ts';
 import { OPERATOR_NAMES, type OperatorName } from '../core/api/ordinal/operator-names.ts';
 import { InvalidArgumentError, Option, type Command } from 'commander';
@@ -91,14 +91,14 @@ export function baseImageOption(): Option {
     .env('ORDINAL_BASE_IMAGE');
 }
 
-/** Of commands that tell something; `up` has its own words for it. */
+/** The `--output` option of reporting commands. `up` has its own help text. */
 export function outputOption(): Option {
   return new Option('-o, --output <format>', 'output format')
     .choices(['text', 'json'])
     .default('text');
 }
 
-/** Of commands that look at a cluster. */
+/** The `--output` option of commands that inspect a cluster, which also offer YAML. */
 export function formatOption(): Option {
   return new Option('-o, --output <format>', 'output format')
     .choices(['text', 'json', 'yaml'])
@@ -107,7 +107,7 @@ export function formatOption(): Option {
 
 export const KUBECONFIG_HELP = 'kubeconfig file (default: $KUBECONFIG or ~/.kube/config)';
 
-/** Which cluster, as kubectl asks for it. */
+/** Adds kubectl's options for selecting a cluster. */
 export function addClusterOptions(command: Command): Command {
   return command
     .option('--kubeconfig <file>', KUBECONFIG_HELP)
@@ -168,7 +168,10 @@ export function gatesOption(): Option {
     .env('ORDINAL_FEATURE_GATES');
 }
 
-/** Of an option without a value: commander takes anything in its variable for yes, `false` too. */
+/**
+ * Reads a boolean option. Commander treats any value of its environment variable as true, even
+ * `false`.
+ */
 export function isOn(command: Command, name: string): boolean {
   const option = command.options.find((candidate) => candidate.attributeName() === name);
   const isByVariable = command.getOptionValueSource(name) === 'env';

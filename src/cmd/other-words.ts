@@ -1,4 +1,4 @@
-// What people type who know other tools: the command of ours that does it.
+// Maps the commands of other tools to their Ordinal equivalents, for suggestions.
 const WORDS: Readonly<Record<string, readonly string[]>> = {
   '--version': ['version', '-v'],
   up: ['start', 'create', 'launch', 'serve', 'init', 'new'],

@@ -5,13 +5,13 @@ import { steadyMs, systemClock, type Clock } from '../core/base/clock.ts';
 import type { Progress, Work } from '../core/volume-copy/work.ts';
 
 const REDRAW_MS = 200;
-/** Before that, the rate says too little for an estimate. */
+/** No estimate is shown before this, because the measured rate is still unreliable. */
 const ESTIMATE_AFTER_MS = 1000;
 const CLEAR_LINE = '\r\u001b[K';
 
 type Terminal = Pick<NodeJS.WriteStream, 'isTTY' | 'columns'> & { write(text: string): unknown };
 
-/** Returns undefined unless `terminal` is one, so that logs stay clean. */
+/** Returns undefined unless `terminal` is a TTY, so that logs stay clean. */
 export function progressLine(
   terminal: Terminal = process.stderr,
   clock: Clock = systemClock,

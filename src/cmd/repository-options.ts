@@ -24,11 +24,14 @@ export function addRepositoryOptions(command: Command): Command {
 
 const INPUTS = ['filename', 'kustomize', 'chart'];
 const OF_REPOSITORY = ['app', 'since', 'offline', 'allowExec'];
-/** The repository says all this for each of its applications. */
+/** The options that a repository specifies for each of its applications. */
 const OF_INPUTS =
   /^(recursive|version|repo|values|set(String|File)?|release|namespace|previous\w*)$/;
 
-/** Whether the applications come from the repository. It refuses the options of the other way. */
+/**
+ * Whether the applications come from the repository. Rejects options that belong to the other input
+ * mode.
+ */
 export function usesRepository(command: Command): boolean {
   const flagsAmong = (isMeant: (name: string) => boolean, sources: readonly string[]) =>
     command.options

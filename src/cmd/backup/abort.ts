@@ -1,4 +1,4 @@
-// `ordinal restore --abort`: prints what was called off, or the ways on.
+// `ordinal restore --abort`: prints what was cancelled, or how to continue.
 import { existsSync } from 'node:fs';
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { OrdinalError } from '../../core/base/errors.ts';

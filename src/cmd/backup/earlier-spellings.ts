@@ -1,4 +1,5 @@
-// `ordinal restore --list` and its like, which schedules and scripts still use.
+// Supports the older spellings, such as `ordinal restore --list`, which schedules and scripts still
+// use.
 import { OrdinalError } from '../../core/base/errors.ts';
 import { hasRules } from '../../tools/backup/retention/retention.ts';
 import { abort } from './abort.ts';

@@ -84,7 +84,7 @@ export async function printBackups(
   throw new OrdinalError('ORD_BACKUP_STALE', stale.join('; '), { action });
 }
 
-/** Those of the listed backups, and those of other backups that precede a break in them. */
+/** Prints the holds of the listed backups, and of other backups that precede a break in them. */
 function printHolds(backups: readonly ListedBackup[], held: ReadonlyMap<string, Break>): void {
   const names = new Set(backups.map(({ name }) => name));
   for (const [name, hold] of held) {

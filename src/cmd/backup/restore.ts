@@ -62,7 +62,7 @@ export async function restoreFrom(
       : '';
   const result = await restore(cluster, { ...wanted, onReplaced }).catch((error: unknown) => {
     if (!replaced) throw error;
-    // The way back is what the user needs next, so it comes last.
+    // The undo command is what the user needs next, so it comes last.
     process.stderr.write(errorText(error) + undoText());
     return process.exit(1);
   });

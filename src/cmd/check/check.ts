@@ -67,7 +67,7 @@ interface Invocation {
 /** Returns the exit code. */
 export async function check(command: Command): Promise<number> {
   const signal = untilInterrupted();
-  // Every wait in each of the clusters listens to it.
+  // Every wait in each of the clusters listens to this signal.
   setMaxListeners(0, signal);
   let folder: ReturnType<typeof tiedFolder> | undefined;
   try {
@@ -211,7 +211,7 @@ async function optionsOf(
   };
 }
 
-/** They do not change the verdict, which comes from what really happens. */
+/** Prints the lint findings. They do not affect the verdict, which comes from the scenarios. */
 async function printFindings(
   { flags, tools, accepted, secrets }: Invocation,
   sources: Sources,

@@ -44,7 +44,10 @@ export async function clusterSourceOf(
   });
 }
 
-/** The result is called when the first cluster runs, so it can see how much memory that takes. */
+/**
+ * The returned function is called when the first cluster runs, so it can see how much memory that
+ * takes.
+ */
 export function clusterCounter(flags: CheckFlags): (firstStartMs: number) => number {
   const freeAtFirst = freemem();
   return (firstStartMs) => {

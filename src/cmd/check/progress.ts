@@ -22,7 +22,7 @@ export function showProgress(text: string): void {
   hasBegun ||= line !== '';
 }
 
-/** The check calls it only now and then, so a log gets each line. */
+/** Waits are reported rarely, so a CI log gets every line. */
 export function showWait(text: string): void {
   if (process.stderr.isTTY) return showProgress(text);
   reminder?.refresh();
@@ -35,7 +35,7 @@ export function showResult({ name, result, seconds, failures }: ScenarioResult):
   showMilestone(`${name}: ${result} (${seconds}s)${causes}`);
 }
 
-/** A line that stays. */
+/** Prints a line that is not overwritten. */
 export function showMilestone(text: string): void {
   showProgress('');
   process.stderr.write(`${terminalLine(text)}\n`);

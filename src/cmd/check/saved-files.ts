@@ -52,7 +52,7 @@ export function readRecord(path: string): CheckRecord {
     ) {
       throw new Error(`it needs histories of format ${HISTORY_FORMATS.join(' or ')}`);
     }
-    // The rules read every part of it, so they find whatever is missing.
+    // Validates the record by building its report, which reads every field.
     findingLines(reportOf(record, () => ''));
     return record;
   } catch (error) {

@@ -51,7 +51,7 @@ function serve(): Command {
     });
 }
 
-/** In the container, for the next one. */
+/** The container's side of the port tunnel. */
 function offerPorts(): Command {
   return new Command('offer-ports').action(async () => {
     const { offerOwnPorts } = await import('../../cluster/host/container/serve.ts');
@@ -60,7 +60,7 @@ function offerPorts(): Command {
   });
 }
 
-/** On the machine; `up` starts it. */
+/** The host's side of the port tunnel, which `up` starts. */
 function carryPorts(): Command {
   return new Command('carry-ports').argument('<dir>').action(async (dataDir: string) => {
     const carrier = await import('../../cluster/host/container/port-carrier.ts');

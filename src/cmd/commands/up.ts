@@ -72,7 +72,7 @@ async function seedFrom(file: string, asked: UpOptions): Promise<void> {
   await seedCluster(file, { ...asked, warn });
 }
 
-/** Where things are: on disk and in the network. */
+/** The options for paths and network addresses. */
 function placeOptions(): Option[] {
   return [
     new Option(

@@ -23,7 +23,7 @@ export interface ControllerCommandOptions extends SetControllerSettings {
   /** `HOST:PORT`; absent: nothing listens. */
   readonly metricsAddress?: string;
   readonly kubeconfig?: string;
-  /** The other options of this name configure it; durations are in milliseconds. */
+  /** The other `leaderElect*` options configure the election. Durations are in milliseconds. */
   readonly leaderElect: boolean;
   readonly leaderElectLeaseDuration: number;
   readonly leaderElectRenewDeadline: number;
@@ -103,7 +103,7 @@ function leaseOf(options: ControllerCommandOptions) {
   });
 }
 
-/** At once: an orderly stop could last as long as the API server does not answer. */
+/** Exits immediately, because a graceful stop would hang while the API server is unreachable. */
 function exitWithoutLease(logger: Logger): never {
   logger.error('leadership was lost');
   process.exit(1);

@@ -22,8 +22,8 @@ export interface PageOptions {
 export interface UiOptions extends ClusterOptions, PageOptions {}
 
 /**
- * Resolves when it was interrupted; `place` is where on the page its links lead. Throws
- * OrdinalError, and StatusError for a user whom the cluster does not know.
+ * Resolves when it was interrupted; `place` is the route that the links open. Throws OrdinalError,
+ * and StatusError for a user whom the cluster does not know.
  */
 export async function servePage(
   options: UiOptions,
@@ -44,7 +44,8 @@ export async function servePage(
     readFile: readPageFile,
   });
   const invite = () => `${server.invite()}${place}`;
-  // Loading the rest and the first request take twice as long as all before them.
+  // The link is printed early: loading the rest and the first request take twice as long as startup
+  // so far.
   let link = (await isListening(cluster.connection)) ? printLink(invite) : undefined;
   const { startDashboard } = await import('../../tools/dashboard/dashboard.ts');
   const starting = startDashboard({
@@ -75,7 +76,7 @@ export async function servePage(
 
 function openContext(options: ClusterOptions) {
   const cluster = openCluster(options);
-  // By its name: the current context may become another one while the page is open.
+  // Pins the context by name, because the current context may change while the dashboard is open.
   const { context, contexts = [] } = cluster.connection as KubeconfigConnection;
   const pinned = { ...options, ...(context === undefined ? {} : { context }) };
   return {

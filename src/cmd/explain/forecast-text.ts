@@ -24,8 +24,8 @@ function textOf(forecast: Forecast): string {
   const lines = [`${object.toLowerCase()}${place} ${CHANGES[change]}`];
   lines.push(...fields.slice(0, FIELDS_MAX).map((field) => `  ${fieldText(field, immutable)}`));
   if (fields.length > FIELDS_MAX) lines.push(`  and ${fields.length - FIELDS_MAX} more fields`);
-  // An immutable field is marked, which says more than the server does; of several causes it has a
-  // list.
+  // Marking the immutable fields is clearer than the server's message, unless that lists several
+  // causes.
   const isTold = immutable.length > 0 && refusal?.includes('[') !== true;
   if (refusal !== undefined && !isTold) lines.push(`  ${refusal}`);
   if (forecast.untried !== undefined)
@@ -38,7 +38,7 @@ function textOf(forecast: Forecast): string {
   return `${lines.map(terminalLine).join('\n')}\n`;
 }
 
-/** More is for `kubectl diff`. */
+/** The maximum number of fields shown. `kubectl diff` shows them all. */
 const FIELDS_MAX = 12;
 
 function fieldText({ field, from, to }: FieldChange, immutable: readonly string[]): string {
@@ -112,7 +112,7 @@ const VERBS: Readonly<Record<ForecastStep['does'], string>> = {
   end: 'is deleted, gone after',
 };
 
-/** The first and the last of many. */
+/** A long list is shortened to its first and last steps. */
 function stepLines(steps: readonly ForecastStep[]): string[] {
   const texts = steps.map(({ pod, does, atMs, takesMs }, index) => {
     const [what = ''] = VERBS[does].split(',');

@@ -1,4 +1,4 @@
-// What the words after `ordinal why` and `ordinal watch` name.
+// Parses the object arguments of `ordinal why` and `ordinal watch`.
 import { isHidden } from '../../core/api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
@@ -15,7 +15,7 @@ const NAME = /^[^.%\s][^%\s]*$/;
 const kindNamed = (type: string) =>
   KINDS.find((kind) => isNamed(EXPLAINED_KINDS[kind], type.toLowerCase()));
 
-/** A single word stays one: the cluster has to tell what it names. */
+/** A single word is returned as a string, to be resolved against the cluster. */
 export function objectOf(words: readonly string[]): WhyOptions['object'] | string {
   if (words.length === 0) return undefined;
   const parts = words.flatMap((word) => word.split('/'));
@@ -42,7 +42,7 @@ export async function customOf(
   const [type, name, ...rest] = words.flatMap((word) => word.split('/'));
   if (type === undefined || kindNamed(type) || rest.length > 0) return undefined;
   if (name !== undefined && !NAME.test(name)) return undefined;
-  // Without a cluster it is an unknown word, as any other.
+  // If the cluster is unreachable, the word is treated as unknown.
   const resource = await (async () => findCustomKind(open(), type))().catch(() => undefined);
   // A single word is the name of an object first: a StatefulSet may well be called cassandra.
   if (!resource || (name === undefined && type !== resource.resource)) return undefined;
@@ -65,7 +65,7 @@ export async function exists(
   }
 }
 
-/** The object of the name, a set before all others; else all of the kind that has this name. */
+/** Finds the object with this name, preferring sets. Otherwise treats the name as a kind. */
 export async function findObject(
   client: Client,
   name: string,

@@ -36,7 +36,9 @@ interface PlanCommandOptions extends ClusterOptions, Omit<ApplicationFlags, 'nam
 
 type Foresight = Pick<ForecastOptions, 'foresee'>;
 
-/** Of the operators that come with us; each has the name of its kind. */
+/**
+ * Forecasts the custom resources of the bundled operators, each of which is named after its kind.
+ */
 const foresee: NonNullable<Foresight['foresee']> = (wanted, live) => {
   if (!wanted.apiVersion.startsWith(`${DATABASES_GROUP}/`)) return undefined;
   const { operators } = loadOperators<{ operators: Record<string, Foresight> }>();
@@ -91,7 +93,8 @@ async function planOf(flags: PlanCommandOptions, accepted: readonly Acceptance[]
     warn(terminalLine(problem));
     return undefined;
   });
-  // The server has judged these, and the forecast has the way around.
+  // Text output omits `upgrade-rejected`: the forecast already has the server's verdict and the
+  // workaround.
   const isShown = ({ rule }: Finding) => flags.output !== 'text' || rule !== 'upgrade-rejected';
   const shown = result && { ...result, findings: result.findings.filter(isShown) };
   return { forecasts, leaving: [], result: shown, namespace };

@@ -15,7 +15,7 @@ export interface WatchCommandOptions extends ClusterOptions {
   readonly output: 'text' | 'json';
 }
 
-/** `words` as those of `ordinal why`; what they name need not be there yet. */
+/** Takes the arguments of `ordinal why`. The named object need not exist yet. */
 export async function watch(words: readonly string[], options: WatchCommandOptions): Promise<void> {
   const named = objectOf(words);
   const { client, namespace } = openCluster(options);

@@ -1,4 +1,4 @@
-// `ordinal why pod/web-0 --to svc/db:5432`: its words, and its answer for a terminal.
+// `ordinal why pod/web-0 --to svc/db:5432`: parses the destination and formats the answer.
 import { isDottedIpv4 } from '../../core/api/meta/ip-address.ts';
 import { pods, services } from '../../core/api/resources.ts';
 import { OrdinalError } from '../../core/base/errors.ts';

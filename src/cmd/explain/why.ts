@@ -111,7 +111,7 @@ async function whyTo(
   if (options.watch) await repeat(show, { client, namespace, kind: EXPLAINED_KINDS.Service });
 }
 
-/** What it returns prints the answer, unless that is the same as the last. */
+/** Returns a function that prints the answer if it has changed. */
 function printer<T>(
   { output, watch }: WhyCommandOptions,
   { read, text }: { read: () => Promise<T>; text: (answer: T) => string },
@@ -141,9 +141,9 @@ function textOf(
   return 'no StatefulSets or OrdinalSets were found, and nothing else needs attention\n';
 }
 
-/** Two looks are at least so far apart, however much happens. */
+/** The minimum interval between refreshes. */
 const PAUSE_MS = 1000;
-/** What is not watched is looked at so often. */
+/** The polling interval for resources that are not watched. */
 const PERIOD_MS = 10_000;
 
 interface Watched {

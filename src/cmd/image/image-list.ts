@@ -40,7 +40,7 @@ function rows(image: StoredImage, users: Users): string[][] {
   return namesOf(image).map((name) => [name, shortId(image), formatBytes(image.sizeBytes), used]);
 }
 
-/** What `--output json` has of an image. */
+/** An image as `--output json` prints it. */
 function describe(image: StoredImage, pods: readonly string[]) {
   const { id, references: names, repoDigests: digests, sizeBytes, lastUsedAt } = image;
   const lastUsed = new Date(lastUsedAt).toISOString();
@@ -49,7 +49,7 @@ function describe(image: StoredImage, pods: readonly string[]) {
 
 const sortKey = (image: StoredImage) => `${namesOf(image)[0]} ${image.id}`;
 
-/** As people write them; those with a digest only where there is no other. */
+/** An image's short names, or its digests if it has no name. */
 function namesOf({ references, repoDigests }: StoredImage): string[] {
   const names = references.length > 0 ? references : repoDigests;
   const short = names.map((name) => familiarReference(parseImageReference(name)));
@@ -62,7 +62,7 @@ export function shortId({ id }: StoredImage): string {
 
 export interface FoundImage {
   readonly image: StoredImage;
-  /** For the store: a whole name, or the image's id. */
+  /** The reference for the image store: a full name or the image ID. */
   readonly reference: string;
 }
 

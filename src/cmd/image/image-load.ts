@@ -26,13 +26,13 @@ export async function loadImages({ dataDir, sources, tag }: LoadImagesOptions): 
       printFirstLine(`loading ${source === '-' ? 'standard input' : source}`);
       for (const image of await loadSource(store, source, { signal, name })) report(image);
     }
-    // The build before has lost its name.
+    // Removes the previous build, whose name has moved to the new image.
     await store.collectGarbage({ youngMs: YOUNG_MS });
     return 0;
   });
 }
 
-/** A container may just be made of it. */
+/** Recent images are kept, because a container may be being created from one. */
 const YOUNG_MS = 120_000;
 
 function report({ image, names, isOld }: Loaded): void {

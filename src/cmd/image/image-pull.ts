@@ -9,7 +9,10 @@ import { openImages } from '../../cluster/host/image/place-images.ts';
 import { createProgressLine } from './progress-line.ts';
 import { INTERRUPTED, onStopSignal } from '../../core/base/until-stopped.ts';
 
-/** Resolves with the exit code: 1 if one can't be had; the others are pulled all the same. */
+/**
+ * Resolves with the exit code, which is 1 if any pull failed. A failure does not stop the other
+ * pulls.
+ */
 export async function pullImages(dataDir: string, names: readonly string[]): Promise<number> {
   for (const name of names) parseImageReference(name);
   return await interruptible(async (signal) => {

@@ -1,4 +1,4 @@
-// `ordinal image rm` and `ordinal image prune`: what containers use stays.
+// `ordinal image rm` and `ordinal image prune`. Images that containers use are kept.
 import { existsSync } from 'node:fs';
 import { formatBytes } from '../../core/api/meta/byte-size.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
@@ -12,7 +12,7 @@ import { sharedImages } from '../../cluster/host/image/share-images.ts';
 import { prunePushed } from '../../cluster/host/registry/prune-pushed.ts';
 import { PushedImages } from '../../cluster/host/registry/pushed-images.ts';
 
-/** Removes all of them, or none. */
+/** Removes all named images, or none of them. */
 export async function removeImages(dataDir: string, names: readonly string[]): Promise<void> {
   const store = (await openPresentImages(dataDirectory(dataDir)))?.store;
   const images = store?.list() ?? [];
@@ -32,7 +32,9 @@ export async function removeImages(dataDir: string, names: readonly string[]): P
   }
 }
 
-/** A pod that would lose its image; those that ask for it by a name that stays do not. */
+/**
+ * Finds a pod that would lose its image. Pods that use another of the image's names are unaffected.
+ */
 export function podInNeed(
   { image, reference }: { image: Pick<StoredImage, 'id' | 'references'>; reference: string },
   users: readonly ImageUser[],
@@ -44,12 +46,12 @@ export function podInNeed(
   })?.pod;
 }
 
-/** With `all` also those that have names. */
+/** With `all`, also removes unused images that have names. */
 export async function pruneImages(dataDir: string, all: boolean): Promise<void> {
   const directory = dataDirectory(dataDir);
   const present = await openPresentImages(directory);
   if (!present) return void process.stdout.write('no images found\n');
-  // Also what was used this very moment.
+  // -1 includes images that were used in this very millisecond.
   const garbage = all ? { unusedMs: -1 } : {};
   const { images, freedBytes } = await present.store.collectGarbage(garbage);
   const used = new Set(

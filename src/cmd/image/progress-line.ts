@@ -1,9 +1,9 @@
-// How far something is: one line that is rewritten in a terminal, now and then a line elsewhere.
+// Shows progress: one line that is redrawn in a terminal, or occasional lines in a log.
 import { formatBytes } from '../../core/api/meta/byte-size.ts';
 
 export interface ProgressLine {
   update(progress: { doneBytes: number; totalBytes: number }): void;
-  /** Makes room for other lines. */
+  /** Ends the progress line, so that other output can follow. */
   end(): void;
 }
 
@@ -13,11 +13,11 @@ export interface ProgressOutput {
   write(text: string): unknown;
 }
 
-/** Faster nobody reads. */
+/** The redraw interval in a terminal. */
 const TERMINAL_MS = 100;
-/** In a log. */
+/** The interval between lines in a log. */
 const LINES_MS = 10_000;
-/** Of a terminal that does not say. */
+/** The width of a terminal that reports none. */
 const COLUMNS = 80;
 const TO_LINE_START = '\r\u001B[K';
 

@@ -21,7 +21,7 @@ interface Progress {
   step: number;
   guesses: number;
   right: number;
-  /** Claims that did not hold. */
+  /** The lesson's statements that proved false. */
   readonly untrue: string[];
 }
 
@@ -30,7 +30,7 @@ const write = (text: string) => void process.stdout.write(text);
 /** The exit code. Throws OrdinalError: as `ordinal up` does, and `ORD_LESSON_UNTRUE`. */
 export async function learnInTerminal({ step, runtime }: LearnOptions): Promise<number> {
   const signal = untilInterrupted();
-  // Who has read enough, as `head` does, leaves the cluster to end by itself.
+  // Exits when the pipe closes, as with `head`. The cluster then stops by itself.
   process.stdout.once('error', () => process.exit());
   write(paragraph(WELCOME));
   const running = await startLessonCluster(runtime);
@@ -65,7 +65,7 @@ export async function learnInTerminal({ step, runtime }: LearnOptions): Promise<
   );
 }
 
-/** What shells report of a program that Ctrl-C has ended. */
+/** The conventional exit code after Ctrl-C. */
 const INTERRUPTED = 130;
 
 /** False: the learner has quit. */
@@ -75,7 +75,7 @@ async function teach(lesson: Lesson, progress: Progress, signal: AbortSignal): P
   for (const { title, experiments } of STEPS.slice(progress.step - 1)) {
     say(heading(`Step ${progress.step} of ${STEPS.length}: ${title}`));
     for (const experiment of experiments) {
-      // While the learner reads. What fails here fails again in `run`.
+      // Prepares while the learner reads. A failure recurs in `run`, which reports it.
       lesson.prepare(experiment.id).catch(() => {});
       say(questionText(experiment));
       const guess = await learner.guess(experiment.choices.length);

@@ -1,15 +1,15 @@
-// Who takes the lesson, as far as standard input tells: a person, a script, or nobody.
+// Reads the learner's answers from standard input, which may be a terminal, a script or empty.
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { sleep, type Clock } from '../../core/base/clock.ts';
 
-/** Of a pipe that stays open, and may never bring anything. */
+/** The timeout for a pipe that stays open without sending anything. */
 const PIPE_PATIENCE_MS = 3000;
 
 export interface Learner {
   /** The index of a choice; undefined: no guess. */
   guess(choices: number): Promise<number | undefined | 'quit'>;
-  /** Lets a person read. */
+  /** Waits until an interactive learner continues. */
   pause(): Promise<'quit' | undefined>;
 }
 

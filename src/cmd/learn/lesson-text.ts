@@ -11,7 +11,7 @@ import { ordinalCommand } from '../../core/shell/printed-commands.ts';
 /** Longer lines are hard to read. */
 const WIDTH_MAX = 88;
 
-/** Broken between words; lines after the first stand below the end of `lead`. */
+/** Wraps text between words, and indents later lines by the length of `lead`. */
 export function paragraph(text: string, lead = ''): string {
   const width = Math.min(process.stdout.columns || WIDTH_MAX, WIDTH_MAX) - lead.length;
   const lines: string[] = [];
@@ -27,7 +27,7 @@ export function heading(title: string): string {
   return `\n${title}\n${'='.repeat(title.length)}\n`;
 }
 
-/** All that comes before the guess. */
+/** The text that is shown before the learner guesses. */
 export function questionText({ words, intro, manifests, question, choices }: Experiment): string {
   const width = Math.max(0, ...words.map(({ word }) => word.length));
   const parts = [

@@ -1,4 +1,4 @@
-// The words of `ordinal move`.
+// The output texts of `ordinal move`.
 import { formatBytes } from '../../core/api/meta/byte-size.ts';
 import { nameOf } from '../../core/api/meta/object.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
@@ -18,7 +18,7 @@ import type { Preview } from '../../tools/move/preview.ts';
 import type { Journey } from '../../tools/move/situation.ts';
 import { textTable } from '../text-table.ts';
 
-/** A plan changes nothing, so it can't measure the way between the clusters. */
+/** A plan changes nothing, so it can't measure the bandwidth between the clusters. */
 export const ASSUMED_BYTES_PER_SECOND = 50_000_000;
 
 function timeText(seconds: number): string {
@@ -48,7 +48,7 @@ export function eventText(event: MoveEvent): string {
   return `${who}: copied ${isLast ? 'the last ' : ''}${amount} in ${timeText(tookMs / 1000)}\n`;
 }
 
-/** `left`: what the cluster shows that the set has left. `access` selects that cluster. */
+/** `left` is the state of the cluster that the set has left, and `access` selects that cluster. */
 export function arrivalText(
   { from, to, name }: Journey,
   left: SideView | undefined,

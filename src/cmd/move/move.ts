@@ -1,4 +1,4 @@
-// `ordinal move`: says each step, and what is left behind.
+// `ordinal move`: prints each step, and what is left behind.
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { formatBytes } from '../../core/api/meta/byte-size.ts';
@@ -65,7 +65,7 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
   }
   const { context } = here.connection as KubeconfigConnection;
   const first: Site = { name: context ?? 'this cluster', client: here.client };
-  // Two files may well call their contexts the same.
+  // Two kubeconfig files may use the same context name.
   const second: Site = {
     name: options.to === context ? `the other ${context}` : options.to,
     client: there.client,
@@ -84,7 +84,7 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
   const operations = helperPodOperations({ ...work, clusterOf, set: name, agent, onPassed });
   if (options.dryRun) return await printPlan(journey, wishes, operations);
 
-  // It also keeps the process alive, which timers of the system clock do not.
+  // This interval also keeps the process alive, which timers of the system clock do not.
   setInterval(() => {
     if (passed >= PROGRESS_BYTES_MIN) print(`  ${formatBytes(passed)} so far, compressed\n`);
   }, PROGRESS_MS);
@@ -121,7 +121,7 @@ async function printPlan(
     return print(
       `${journey.name.name} already runs in ${journey.to.name}; there is nothing to move\n`,
     );
-  // Who may not ask nodes gets the sizes of the claims.
+  // Without permission to query nodes, the PVCs' sizes are used.
   const fills = fillOf(seen.side.claims, await summaries(journey.from.client).catch(() => []));
   const usedBytes = new Map(
     fills.flatMap(({ claim, usedBytes: used }) => (used === undefined ? [] : [[claim, used]])),

@@ -106,7 +106,7 @@ async function run(operator: OperatorDefinition, options: RunOptions): Promise<v
   const { client, connection, namespace } = openCluster({ ...rest, userAgent: operator.name });
   const logger = loggerAt(options.logLevel);
   if (!inCluster) await applyManifests(client, definitionsOf(operator));
-  // In the proportions of Kubernetes' own: 15, 10 and 2 seconds.
+  // Uses the ratios of Kubernetes' default lease timings: 15, 10 and 2 seconds.
   const renewDeadlineMs = (leaseDurationMs * 2) / 3;
   const times = { leaseDurationMs, renewDeadlineMs, retryPeriodMs: renewDeadlineMs / 5 };
   const fromHere = webhookUrl === undefined ? { over: connection } : { url: webhookUrl };

@@ -14,7 +14,7 @@ import { ordinalCommand, word } from '../../core/shell/printed-commands.ts';
 import { placeArguments } from '../../cluster/host/lifecycle/cluster-location.ts';
 import { countLines } from './status-lines.ts';
 
-/** As `status` of ../status.ts. */
+/** The counterpart of `status` in status.ts. */
 export async function statusInContainer(
   record: ContainerRecord,
   { directory, output }: { directory: DataDirectory; output: 'text' | 'json' },

@@ -22,7 +22,7 @@ function linkText({ name, state, message }: ListedLink): string {
   );
 }
 
-/** What is broken on purpose is easily forgotten. */
+/** Lists the injected faults, because they are easily forgotten. */
 function brokenText(broken: readonly string[], { kubeconfig }: DataDirectory): string {
   const command = ordinalCommand('heal', '--kubeconfig', kubeconfig);
   return `broken      ${broken.join(', ')}; to heal all, run: ${command}`;

@@ -79,7 +79,7 @@ export async function status({ dataDir, output }: StatusOptions): Promise<number
 
 const printJson = (value: object) => process.stdout.write(`${JSON.stringify(value)}\n`);
 
-/** Its API does not answer any more. */
+/** Reports from the server record, because a stopping server's API no longer answers. */
 function reportStopping(
   { root }: DataDirectory,
   { pods: left }: StoppingReport,
@@ -111,7 +111,8 @@ function reportNone(
 }
 
 async function countObjects({ kubeconfig }: DataDirectory, record: ServerRecord) {
-  // That of the data directory has nothing but this cluster; version 0.1.0 did not always write it.
+  // Prefers the data directory's kubeconfig, which has only this cluster. Version 0.1.0 did not
+  // always write it.
   const path = existsSync(kubeconfig) ? kubeconfig : record.kubeconfig;
   const transport = createHttpTransport({
     ...loadKubeconfig({ path }),

@@ -7,7 +7,8 @@ import { WITHOUT_KUBECTL } from '../without-kubectl.ts';
 export function announce(announcement: Announcement): void {
   const { ready, directory, context, output, isOld } = announcement;
   const { server, pid, dnsPort, runtime, nodes, engine, container } = ready;
-  // Whoever uses this file must reach this server, whatever else is in the one that was asked for.
+  // The printed kubeconfig must select this server, even if the requested file has another current
+  // context.
   const isUsable = context === undefined || context.isCurrent;
   const kubeconfig = isUsable ? ready.kubeconfig : directory.kubeconfig;
   const readyMs = Math.round(process.uptime() * 1000);
