@@ -10,7 +10,7 @@ export interface CheckedCluster {
   readonly kubeconfigPath: string;
   /** On a user's own cluster: the only namespace that may be touched. */
   readonly namespace?: string;
-  /** It runs directly on this machine, for a user other than root. */
+  /** Whether the cluster runs rootless, directly on this machine. */
   readonly isRootless?: boolean;
   /** The node for the clients of workloads. No fault is aimed at it. */
   readonly clientNode?: string | undefined;

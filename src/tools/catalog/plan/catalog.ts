@@ -84,7 +84,9 @@ export const CATALOG: readonly Database[] = [
   TELEPORT,
 ];
 
-/** Of these, only the protocol is known, so `lint` and `why` do not take them for databases. */
+/**
+ * Servers of which only the protocol is known, so `lint` and `why` do not take them for databases.
+ */
 const SERVERS: readonly Database[] = [REGISTRY, VICTORIAMETRICS, WEBDAV, ANY_HTTP_SERVER];
 
 interface HasImage {
@@ -115,7 +117,10 @@ export function databaseOf(container: HasImage): Database | undefined {
   return entry?.application ? undefined : entry;
 }
 
-/** The server that an image runs, without a protocol that this image of it does not speak. */
+/**
+ * The server that an image runs. `protocol` is undefined if this particular image does not speak
+ * it.
+ */
 export function serverOf(container: HasImage): { protocol: Protocol | undefined } | undefined {
   const entry = databaseOf(container) ?? findIn(SERVERS, container);
   const { name, tag } = parseImage(container.image);

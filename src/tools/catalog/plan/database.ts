@@ -18,7 +18,7 @@ export interface Database {
   readonly files?: Files;
   readonly backends?: Backends;
   readonly members?: Members;
-  /** Why it may outlast its grace period, and what helps. */
+  /** Why the server may outlast its grace period, and what helps. */
   readonly shutdown?: string;
   /** Matches what it logs when it waits for its clients after SIGTERM. SIGINT ends that wait. */
   readonly awaitsClients?: RegExp;
@@ -68,11 +68,11 @@ export interface Versions {
   readonly formats?: readonly string[];
   /** It refuses the files of any version that is later in its first two or three numbers. */
   readonly refusesLater?: 2 | 3;
-  /** The same, where that depends on the release or on the state of the data. */
+  /** Like `refusesLater`, where the refusal depends on the release or on the state of the data. */
   readonly mayRefuseLater?: 2 | 3;
   /** The tag `latest` stands for this version or a later one. */
   readonly latest?: string;
-  /** The same for other tags that follow the releases, such as `lts`. */
+  /** Like `latest`, for other tags that follow the releases, such as `lts`. */
   readonly floating?: Readonly<Record<string, string>>;
   /** By the name of another database, the newest version whose files this one opens. */
   readonly opensFilesOf?: Readonly<Record<string, string>>;
@@ -95,7 +95,7 @@ export interface Files {
   readonly variable?: string;
   /** Matches the name of the option that moves them, on a command line or in a file. */
   readonly option?: RegExp;
-  /** What it cannot do without, and a variable or an option can move out of the data directory. */
+  /** Essential files that a variable or an option can move out of the data directory. */
   readonly further?: readonly { readonly content: string; readonly setting: RegExp }[];
   /** Matches the settings of members that keep nothing, such as those that only route requests. */
   readonly noneIf?: RegExp;
@@ -127,9 +127,9 @@ export interface Backends {
 export interface WayToPersist {
   /** Its name in a configuration file, and after `--` on a command line. */
   readonly option: string;
-  /** Matches what follows the name if that switches it off. */
+  /** Matches the option value that disables it. */
   readonly off: RegExp;
-  /** In the official image. */
+  /** Whether the official image disables it by default. */
   readonly isOffByDefault?: true;
 }
 

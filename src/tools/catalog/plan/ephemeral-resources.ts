@@ -54,7 +54,7 @@ export const EPHEMERAL_RESOURCES: readonly EphemeralResource[] = [
   {
     kinds: ['Prometheus.monitoring.coreos.com'],
     name: 'Prometheus',
-    // With the last three, the samples are also stored elsewhere.
+    // With the last three fields, the samples are also stored elsewhere.
     when: {
       none: [
         'spec.storage.volumeClaimTemplate',

@@ -1,4 +1,4 @@
-// Tells who has built an image of a database, and where and as whom that image keeps the files.
+// Identifies the vendor of a database image, and the directory and owner of its data files.
 import type { Database, Family } from './database.ts';
 import { parseImage } from './image.ts';
 import { versionOf } from './versions.ts';

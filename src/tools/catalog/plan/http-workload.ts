@@ -11,11 +11,11 @@ export interface HttpStep {
 }
 
 export interface HttpWorkload {
-  /** They create the table or folder, and are repeated after each failed write. */
+  /** These requests create the table or folder, and are repeated after each failed write. */
   readonly prepare?: readonly HttpStep[];
   /** Its success is the acknowledgement. */
   readonly write: HttpStep;
-  /** It makes recent writes visible before each read. Its status is ignored. */
+  /** A request that makes recent writes visible before each read. Its status is ignored. */
   readonly refresh?: HttpStep;
   /** The status 404 means that there are no IDs. A `Link` to a next page is followed. */
   readonly read: HttpStep;

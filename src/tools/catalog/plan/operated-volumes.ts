@@ -3,7 +3,7 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 
 /** The custom resource with which an operator reports one backup. */
 export interface BackupKind {
-  /** As in RBAC. */
+  /** The resource name, as in RBAC rules. */
   readonly resource: string;
   /** The field with the name of the database. */
   readonly clusterField: string;
@@ -14,11 +14,11 @@ export interface BackupKind {
 }
 
 export interface OperatedKind {
-  /** For "the backups of …". */
+  /** The operator's name, as in "the backups of …". */
   readonly operator: string;
   readonly kind: string;
   readonly group: string;
-  /** As in RBAC. */
+  /** The resource name, as in RBAC rules. */
   readonly resource: string;
   /** The label of a PVC or a StatefulSet that has the name of the custom resource. */
   readonly nameLabel: string;
@@ -138,7 +138,10 @@ export interface OperatorLink {
   readonly name: string;
 }
 
-/** By its owner references and its labels. A label is no proof that the resource exists. */
+/**
+ * Finds an object's custom resources by its owner references and its labels. A label is no proof
+ * that the resource exists.
+ */
 export function operatorLinksOf({ metadata }: KubernetesObject): OperatorLink[] {
   const { labels = {}, ownerReferences = [] } = metadata;
   return KINDS.flatMap((of) => {

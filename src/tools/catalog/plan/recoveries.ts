@@ -198,7 +198,7 @@ export const RECOVERIES: readonly Recovery[] = [
 export const OTHER_ACTIONS = {
   kind: /^(?!.*(Schedule|Cron|Recurring)).*(Backup|Restore|Recovery|Migration|Upgrade|Switchover|Job|Run|Task|OpsRequest)(Session|Request)?$/,
   schedules: [field('spec.schedule'), field('spec.cron')],
-  /** Below `status`. */
+  /** The fields below `status` that may hold the state. */
   states: [field('phase'), field('state'), field('status')],
   /** A value of one of those fields, or the type of a condition that is true. */
   end: /^(completed?|succeed(ed)?|success(ful)?|finished|done|(partially)?failed|error|aborted|cancell?ed)$/i,

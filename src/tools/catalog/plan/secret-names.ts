@@ -11,7 +11,10 @@ const ENDINGS = [
 
 export type SecretKind = (typeof ENDINGS)[number][0];
 
-/** What the end of a name says, as in `DB_PASSWORD` but not in `PASSWORD_LENGTH`. */
+/**
+ * The kind of secret that a name's suffix indicates: `DB_PASSWORD` has one, but `PASSWORD_LENGTH`
+ * does not.
+ */
 export const secretKindOf = (name: string): SecretKind | undefined =>
   ENDINGS.find(([, ending]) => ending.test(name))?.[0];
 
@@ -20,7 +23,7 @@ const PASSWORD_WORD = new RegExp(`(${PASSWORD})($|[-_.])`, 'i');
 /** Also takes `password-admin` and `passwd.txt`, as the keys of Secrets are often called. */
 export const mentionsPassword = (name: string) => PASSWORD_WORD.test(name);
 
-/** What a client may present to a server. */
+/** Whether the name suggests a client's credential. */
 export const mayBeLogin = (name: string) =>
   mentionsPassword(name) || /secret[-_]?(access[-_]?)?key$|(^|_)auth$|token$/i.test(name);
 
@@ -31,7 +34,7 @@ export const mentionsSecret = (name: string) => ANY_WORD.test(name);
 
 /** These name a Secret, one of its keys, or a label. */
 const REFERENCE = /existing|pullsecret|secretkeys|(password|topology|label|public)keys?$/;
-/** These say nothing themselves, so the name above them counts. */
+/** Generic keys, for which the parent key decides. */
 const NEUTRAL = /^(value|data|plain|text|\d*)$/;
 /** Whatever is in these is secret, except for the name of a Secret. */
 const HOLDER = /(passwords|tokens|secrets|secretenv)$/;

@@ -1,4 +1,4 @@
-// The ways to a new version that several databases have in common.
+// The upgrade advice that several databases share.
 
 export const DUMP =
   'Dump the data with the old version, and load it into the new one on an empty PVC.';

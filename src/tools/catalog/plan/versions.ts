@@ -79,9 +79,9 @@ function releasesOf({ series = [], formats = [] }: Versions, version: Version): 
 /** Undefined if the files need no attention. */
 export function judgeVersions(versions: Versions, from: Version, to: Version): Verdict | undefined {
   if (from.join() === to.join()) return undefined;
-  // The new tag is pulled now, but nobody knows when the old one was.
+  // The new tag resolves to its latest release, but the old tag was pulled at an unknown time.
   const target = releasesOf(versions, to).at(-1) ?? to;
-  // A short tag cannot stand for a release before one that it has stood for.
+  // A short tag never moves back to an earlier release.
   if (
     to.length < from.length &&
     compareVersions(from, to) === 0 &&
@@ -146,7 +146,7 @@ function judgeDowngrade(versions: Versions, from: Version, to: Version): Verdict
 
 function skippedSeries({ series }: Versions, from: Version, to: Version): Version | undefined {
   const following = [...from.slice(0, -1), (from.at(-1) ?? 0) + 1];
-  // Nobody knows which minor version is the last of its major version.
+  // The last minor version of a major version is unknown.
   const counted = from.length === 1 || from[0] === to[0] ? [following] : [];
   return (series?.map(parseVersion) ?? counted).find(
     (stop) => compareVersions(from, stop) < 0 && compareVersions(stop, to) < 0,

@@ -13,7 +13,7 @@ export interface Target extends Address, Access {
 /** A connection to one server. It never reconnects or retries, so that every failure is seen. */
 export interface Session {
   role(): Promise<ServerRole>;
-  /** It has a shard of the data that no other member has. */
+  /** Whether the server has a shard of the data that no other member has. */
   readonly hasOnlyCopy?: boolean;
   /** Creates the table, topic or bucket if it is missing. */
   prepare?(): Promise<void>;
@@ -51,7 +51,7 @@ export class Failure extends Error {
   }
 }
 
-/** It leaves a margin above 100 a second, and the members' CPU to the members. */
+/** Writes per second: safely above 100, but low enough not to starve the members of CPU. */
 export const USUAL_RATE = 125;
 
 /** The name of the table, key, topic or bucket. Where `-` needs quotes, it has `_` instead. */

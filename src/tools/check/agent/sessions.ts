@@ -96,7 +96,9 @@ export async function openForWriting(
   return first;
 }
 
-/** That followers refuse writes is normal, so their answer explains the least. */
+/**
+ * Picks the most informative error. A refused write ranks last, because it is normal for followers.
+ */
 function mostTelling(driver: Driver, errors: readonly unknown[]): unknown {
   const order = ['login', 'unsupported', undefined, 'refused'];
   const rank = (error: unknown) => order.indexOf(kindOf(driver, error));

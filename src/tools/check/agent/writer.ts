@@ -11,7 +11,7 @@ const WRITE_MS_MAX = 3000;
 const RETRY_MS = 100;
 /** Waking up for each write would cost more CPU than the writes do. */
 const TICK_MS = 20;
-/** The writes that were due longer ago are not made up for. */
+/** Writes that are overdue by more than this are skipped. */
 const BACKLOG_MS_MAX = 250;
 /** A connection outlives the endpoints of its Service, so only a new one shows their absence. */
 const SERVICE_SESSION_MS = 2000;

@@ -24,12 +24,12 @@ const WEBHOOK_MS_MAX = 60_000;
 const CRD_MS_MAX = 5000;
 
 interface Place {
-  /** For the objects that name none. */
+  /** The namespace for objects that specify none. */
   readonly namespace: string;
   readonly signal: AbortSignal;
 }
 
-/** Removing one of these would remove all objects in it or of it, which no uninstallation does. */
+/** Deleting a Namespace or CRD would delete all its objects, which no uninstallation does. */
 export const isContainer = ({ kind }: KubernetesObject): boolean =>
   kind === 'Namespace' || kind === 'CustomResourceDefinition';
 

@@ -60,7 +60,7 @@ function manifestInstaller(
       return refusal;
     },
     async uninstall(cluster) {
-      // Nobody who wants to keep the data deletes a PVC by hand.
+      // PVCs are skipped, as they would be by a user who wants to keep the data.
       const removed = objects.filter(
         (one) => !isContainer(one) && !one.kind.startsWith('PersistentVolume'),
       );

@@ -27,14 +27,14 @@ const FIRST_WRITE_MS = 30_000;
 const SETTLE_MS = 1000;
 /** A container runs before its server listens. A command that came too early is repeated. */
 const LISTENING_MS_MAX = 60_000;
-/** The same, for a server whose ports are not known. */
+/** The retry period for a server whose ports are unknown. */
 const UNKNOWN_PORTS_MS = 10_000;
 /** The statuses in a checkpoint say that the pods are ready until their nodes report otherwise. */
 const COPY_SETTLE_MS = 600;
 
 export interface Prepared extends Traffic {
   readonly application: Application;
-  /** The application was installed with it. */
+  /** The installer that installed the application. */
   readonly installer: Installer;
 }
 

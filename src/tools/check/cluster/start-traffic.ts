@@ -1,4 +1,4 @@
-// Starts the workloads of an application, and lets them write something to lose.
+// Starts the workloads of an application, and lets them write data before the first fault.
 import type { Secret } from '../../../core/api/generated/types.ts';
 import { sleep, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
@@ -63,7 +63,8 @@ export async function startTraffic(
       const message = `--max-downtime needs a workload that writes, but ${cause}`;
       throw new OrdinalError('ORD_CHECK_WORKLOAD', message, { action });
     }
-    // With older writes than the accepted window, a loss of everything can be told from it.
+    // Writes older than the accepted loss window make a total loss distinguishable from an accepted
+    // one.
     const warmUpMs = WARM_UP_MS + (limits.maxLossMs ? limits.maxLossMs + WARM_UP_MS : 0);
     if (workloads.length > 0) await sleep(systemClock, warmUpMs, signal);
     const synced = await Promise.all(workloads.map((one) => firstSync(one, options, timeoutMs)));

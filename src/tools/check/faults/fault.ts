@@ -1,4 +1,4 @@
-// What a fault is, and how faults reach the nodes of an embedded cluster.
+// The interface of a fault, and the helpers that inject faults into an embedded cluster.
 import type { Pod } from '../../../core/api/generated/types.ts';
 import type { Breakage } from '../../../core/api/ordinal/breakage.ts';
 import { pods } from '../../../core/api/resources.ts';
@@ -10,13 +10,13 @@ import { lackOfDisks, lackOfSandbox } from './machine-limits.ts';
 
 const SEE_DOCTOR = '(see `ordinal doctor`)';
 
-/** What the target of a step means at the moment of the step. */
+/** A step's target, resolved when the step runs. */
 export interface Aim {
   readonly step: Injection;
   readonly members: readonly Member[];
   readonly groups: readonly PodGroup[];
   readonly nodes: readonly string[];
-  /** The members in words. */
+  /** The members' names, for messages. */
   readonly names: string;
   /** Records the beginning of the fault. `after` is a clause that can follow "after". */
   readonly begin: (text: string, after: string, members?: readonly Member[]) => void;
@@ -26,7 +26,7 @@ export interface Aim {
 export interface Lasting {
   /** Returns when Kubernetes has noticed the fault. */
   readonly untilNoticed?: () => Promise<void>;
-  /** What is away, in words, if other members should take over its writes. */
+  /** A description of the unavailable members, if others should take over their writes. */
   readonly away?: string;
   readonly heal: () => Promise<void>;
 }
@@ -44,7 +44,7 @@ export async function breakAll(
 ): Promise<void> {
   await breakTargets(run.client, targets, [breakage]).catch(async (error: unknown) => {
     if (!(error instanceof FaultRefused && error.obstacle === 'unsupported')) throw error;
-    // Its advice is for users of `ordinal break`.
+    // Strips the advice, which is meant for users of `ordinal break`.
     const cause = error.message.replace(/; use --.*/, '');
     const problem = cause.includes(SEE_DOCTOR) ? cause : `${cause} ${SEE_DOCTOR}`;
     if (cause.includes(' is a directory')) throw lackOfDisks(run, problem);

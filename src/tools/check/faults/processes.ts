@@ -22,7 +22,7 @@ export async function kill(run: Run, members: readonly Member[]): Promise<void> 
   await untilRestarted(run, members);
 }
 
-/** Until then, the status of a pod may still be the one from before the fault. */
+/** Waits for the restart, because a pod's status may still predate the fault. */
 export async function untilRestarted(run: Run, members: readonly Member[]): Promise<void> {
   for (const { pod } of members) {
     await run.confirm(`the containers of ${nameOf(pod)} did not end`, async () => {

@@ -85,7 +85,7 @@ async function deleteApplication(run: Run): Promise<void> {
         .delete(objectName(object), { propagationPolicy: 'Background' })
         .catch(ignoring(isNotFound));
     }
-    // PVCs outlast their pods, so the kinds after them have no pod left that could write them.
+    // PVCs outlast their pods, so once they are gone no pod can rewrite the remaining kinds.
     if (kind.kind === persistentVolumeClaims.kind) {
       await run.confirm(
         'the PVCs could not be deleted',

@@ -47,7 +47,7 @@ export const scaleDown: Fault = async (run, { groups: [group], step, begin }) =>
       ),
     );
   };
-  // Beside other faults, the controller may have to wait.
+  // While other faults overlap, the controller may have to wait.
   if (step.atMs !== undefined) return { heal };
   const graceMs = Math.min(
     1000 * (group.podSpec.terminationGracePeriodSeconds ?? 30),

@@ -92,7 +92,7 @@ async function comparePasswords(run: Run, before: readonly Secret[], members: Po
 
 /** The members then use whatever an upgrade has changed. */
 export const rollingRestart: Fault = async (run, { groups, step, begin }) => {
-  // Beside other faults, the controller decides when to continue.
+  // While other faults overlap, the controller decides when to continue.
   const waits = step.atMs === undefined;
   for (const group of groups) {
     const { object, controller } = group;

@@ -74,7 +74,7 @@ export const snapshot: Fault = async (run, { members, names }) => {
   return undefined;
 };
 
-/** It hits the members of the last `snapshot`, whatever their roles are by now. */
+/** Targets the members of the last `snapshot`, whatever their roles are by now. */
 export const oldDisk: Fault = async (run, { begin }) => {
   const snapshots = lastSnapshotsOf(run);
   const hasSnapshot = ({ pod }: Member) => claimsOf(pod).some((claim) => snapshots.has(claim));

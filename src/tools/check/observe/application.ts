@@ -128,7 +128,9 @@ export class Application {
     return { ...subject, groups, owners: [...owners.values()], jobs: ownJobs, pods };
   }
 
-  /** With the Services, ConfigMaps and Secrets, also those that `--setup` has created. */
+  /**
+   * Also reads the Services, ConfigMaps and Secrets, including those that `--setup` has created.
+   */
   async readSubject(): Promise<Subject> {
     const lists = SETTINGS.map((kind) => this.client.resource(kind).list(this.selection));
     const [{ groups, objects, owners }, ...settings] = await Promise.all([this.read(), ...lists]);
@@ -169,7 +171,10 @@ export class Application {
     };
   }
 
-  /** The name of a member. A new pod of a Deployment takes the lowest number that `peers` leave. */
+  /**
+   * The name of a member. A new pod of a Deployment takes the lowest number that `peers` do not
+   * use.
+   */
   nameOf(pod: Pod, peers: readonly Pod[]): string {
     const [kind, name] = groupOf(pod).split('/');
     if (kind !== 'deployment') return pod.metadata.name ?? '';

@@ -56,7 +56,7 @@ export async function diagnose(application: Application, suspects: readonly stri
   return { why: await explain(application).catch(errorMessage), logs: await Promise.all(logs) };
 }
 
-/** Of the first container that is not ready, or else of the main one. */
+/** Reads the log of the first unready container, or else of the main container. */
 export async function logOf({ client }: Application, pod: Pod): Promise<string[]> {
   const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
   const main = containerStatuses.filter(({ name }) => name === mainContainerOf(pod)?.name);

@@ -16,7 +16,9 @@ import type { Application } from './application.ts';
 /** A table that changes within this time is one that the application works on. */
 const STILL_MS = 1000;
 
-/** The files before the first fault. Of SQLite tables, only those that stand still have rows. */
+/**
+ * The files before the first fault. Rows are recorded only for SQLite tables that are not changing.
+ */
 export async function listFilesAtRest(application: Application, signal: AbortSignal) {
   const first = await listStoredFiles(application);
   if (first.members.every(({ sqlite }) => sqlite.length === 0)) return first;
@@ -25,7 +27,7 @@ export async function listFilesAtRest(application: Application, signal: AbortSig
   return { ...second, members: second.members.map((one) => withStillTables(one, first.members)) };
 }
 
-/** It flushes the files on PVCs, so that a power failure may not take them. */
+/** Also flushes the files on PVCs, so that a power failure cannot legitimately lose them. */
 export async function listStoredFiles(application: Application) {
   const claims = await application.client
     .resource(persistentVolumeClaims)

@@ -43,7 +43,7 @@ export interface ReadyWait {
   readonly waitsOf?: (state: ApplicationState) => string[];
   /** `--after-restart` does not run in this wait. */
   readonly isBeforeSetup?: boolean;
-  /** The run that waits. */
+  /** The name of the waiting scenario. */
   readonly scenario?: string;
 }
 

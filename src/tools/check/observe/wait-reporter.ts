@@ -5,7 +5,7 @@ import type { CheckOptions } from '../check-options.ts';
 const FIRST_REPORT_MS = 5000;
 const REPORT_MS = 15_000;
 
-/** The result is to be called at each poll. `scenario` tells parallel runs apart. */
+/** Call the returned function at each poll. `scenario` tells parallel runs apart. */
 export function waitReporter({ onWait }: CheckOptions, scenario?: string) {
   const startMs = steadyMs(systemClock);
   let dueMs = FIRST_REPORT_MS;

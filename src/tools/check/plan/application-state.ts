@@ -66,7 +66,10 @@ export function whatIsNotReady(state: ApplicationState): string[] {
   ];
 }
 
-/** A longer time paces rollouts, and waiting for it after each fault would take hours. */
+/**
+ * Caps `minReadySeconds`. Larger values only pace rollouts, and waiting for them after each fault
+ * would take hours.
+ */
 const MIN_READY_SECONDS_MAX = 30;
 
 function groupWaits({ object, members, replicas, controller }: PodGroup): string[] {

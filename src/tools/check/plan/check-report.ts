@@ -16,7 +16,7 @@ export interface CheckRecord {
   readonly histories: readonly History[];
   readonly notes: readonly string[];
   readonly exploration?: Exploration | undefined;
-  /** Records of earlier versions lack them. */
+  /** The lint findings. Records of earlier versions lack them. */
   readonly findings?: readonly LintFinding[];
   readonly seconds: number;
   readonly settings?: ChartSettings;

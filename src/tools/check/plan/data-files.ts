@@ -76,7 +76,7 @@ export function dataOutsideClaims(pod: PodFiles): WrittenFile[] {
   const onClaims = pod.files.filter(({ storage, size }) => storage === 'claim' && size > 0);
   // An application that is told to use a PVC may simply have written nothing yet.
   const usesClaims = onClaims.length > 0 || pod.namesMount;
-  // A file that ends in .log may be a journal, but not that of a database which is elsewhere.
+  // A .log file on a PVC may be a journal, but not if the database's files are outside the PVC.
   const hasOnlyLogsOnClaims = onClaims.every(
     ({ path }) =>
       [DISPOSABLE, NOT_DATA_FILE, HIDDEN_FILE].some((pattern) => pattern.test(path)) &&

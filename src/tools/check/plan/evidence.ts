@@ -1,4 +1,4 @@
-// Derives from what the rules have compared how much is known about the data of each store.
+// Derives the level of evidence for each store's data from the rules' comparisons.
 import { acceptanceOf, faultsOf, type History } from './history.ts';
 import { hasAnyPvc, storesOf } from './layout.ts';
 import { EVIDENCE, type Compared, type Outcome, type Verified } from './report.ts';

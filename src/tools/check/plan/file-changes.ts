@@ -16,7 +16,7 @@ export interface FileChange {
   /** The members that have one of its PVCs now, or else the member of the same name. */
   readonly after: readonly MemberFiles[];
   readonly stored: readonly StoredFile[];
-  /** All files that they have on PVCs. */
+  /** All files that those members have on PVCs. */
   readonly present: readonly StoredFile[];
   /** A workload has found all its writes in this member's database. */
   readonly isVerified: boolean;
@@ -34,7 +34,7 @@ function placed(files: readonly WrittenFile[], { mounts }: MemberFiles): StoredF
   });
 }
 
-/** Several rules ask, and a member may have a million files. */
+/** Cached, because several rules need it and a member may have a million files. */
 const known = new WeakMap<History, readonly FileChange[]>();
 
 export function fileChanges(history: History): readonly FileChange[] {
@@ -43,7 +43,7 @@ export function fileChanges(history: History): readonly FileChange[] {
   return changes;
 }
 
-/** With the files that the history only counts. */
+/** Includes the unchanged files that the history only counts. */
 export const storedCountOf = ({ before, stored }: FileChange): number =>
   stored.length + (before.unchanged?.count ?? 0);
 

@@ -42,7 +42,7 @@ export interface ClaimMount {
 
 export interface TableRows {
   readonly count: number;
-  /** One for each of the first rows. */
+  /** A digest of each of the first rows. */
   readonly digests: readonly string[];
 }
 
@@ -52,7 +52,7 @@ export interface SqliteState {
   readonly error?: string;
   /** Whether each table has rows. */
   readonly tables: Readonly<Record<string, boolean>>;
-  /** By table. Before the faults, only the tables that stand still are here. */
+  /** By table. Before the faults, only the tables that are not changing are included. */
   readonly rows?: Readonly<Record<string, TableRows>>;
 }
 

@@ -11,7 +11,7 @@ export const isPendingHook = (pod: Pod): boolean => isHook(pod) && pod.status?.p
 
 export const hookName = (pod: Pod): string => controllerOf(pod)?.name ?? nameOf(pod);
 
-/** What an installation that has not returned may be waiting for. */
+/** Describes what a pending installation may be waiting for. */
 export function installationWaits(pods: readonly Pod[]): string {
   const hooks = pods.filter((pod) => isHook(pod) && isServing(pod));
   const running = hooks.map((pod) => `the hook ${hookName(pod)} is still running`);

@@ -20,7 +20,7 @@ export interface GroupLayout {
   readonly isTarget: boolean;
   readonly members: readonly { readonly name: string; readonly node: string }[];
   readonly images: readonly string[];
-  /** Those that mount a PVC. */
+  /** The init containers that mount a PVC. */
   readonly initContainers: readonly string[];
   readonly hasReadinessProbe: boolean;
 }
@@ -57,7 +57,7 @@ export function targetsOf({ groups }: Subject, databases: readonly Database[] = 
 const DATA_VOLUME = /(data(dir)?|storage|persistence)(-(volume|vol|dir))?$/;
 const OTHER_VOLUME = /(^|-)(te?mp|cache|logs?|conf\w*|shared|run|scratch)(-|$)|metadata/;
 
-/** That is what charts render when their persistence is off. */
+/** Detects a data volume that is an emptyDir, which charts render when persistence is disabled. */
 function hasDataOnEmptyDir({ isStore, podSpec }: PodGroup): boolean {
   if (isStore || podSpec.containers.some((one) => databaseOf(one)?.mayBeCache)) return false;
   return (podSpec.volumes ?? []).some(

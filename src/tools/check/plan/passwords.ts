@@ -3,7 +3,10 @@ import type { Pod, Secret } from '../../../core/api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { mentionsPassword } from '../../catalog/plan/secret-names.ts';
 
-/** Certificates and session keys may change with each upgrade. These are stored with the data. */
+/**
+ * Certificates and session keys may change with each upgrade. Passwords and Erlang cookies may not,
+ * because they are stored with the data.
+ */
 const isStored = (key: string) => mentionsPassword(key) || /erlang.?cookie/i.test(key);
 
 /** Returns `Secret NAME, key KEY` for each changed password that one of the pods uses. */

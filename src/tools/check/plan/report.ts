@@ -69,7 +69,7 @@ export interface Finding {
   readonly isOlderThanFaults?: true;
 }
 
-/** What advice has for a chart. */
+/** The chart-specific part of advice. */
 export interface Advised {
   /** The change of the manifests that the advice recommends. */
   readonly wanted?: WantedChange | undefined;
@@ -243,7 +243,7 @@ export interface CheckReport {
   readonly hasWorkload: boolean;
   readonly scenarios: readonly ScenarioResult[];
   readonly exploration?: Exploration | undefined;
-  /** They do not change the exit code. */
+  /** The lint findings, which do not change the exit code. */
   readonly findings?: readonly LintFinding[];
   readonly notes: readonly string[];
   readonly seconds: number;

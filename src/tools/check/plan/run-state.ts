@@ -1,4 +1,4 @@
-// What the events so far mean for the next step of a run. Faults share nothing else.
+// Derives a run's current state from its events. Faults share no other state.
 import { eventsOf, faultsOf, type Recorded } from './history.ts';
 import type { Role } from './traffic.ts';
 

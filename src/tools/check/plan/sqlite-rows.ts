@@ -2,7 +2,7 @@
 // change that looks like a loss is one.
 import type { MemberFiles, SqliteState, TableRows } from './history.ts';
 
-/** The rows of these expire, or are consumed. */
+/** Tables whose rows expire or are consumed. */
 const PASSING_TABLE =
   /(^|[^a-z])(session|lock|cache|queue|job|task|token|te?mp|log|lease|event|heartbeat|nonce)s?($|[^a-z])/;
 /** A start may well rewrite this many rows of a small table, such as a counter and a process ID. */

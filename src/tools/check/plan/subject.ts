@@ -14,7 +14,7 @@ import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
 export const CLIENT_LABELS = { 'check.ordinal.dev/client': 'true' };
 
 export interface Member {
-  /** It outlives the pod's name: the pods of a Deployment are `web#0`, `web#1` and so on. */
+  /** A name that outlives the pod: the members of a Deployment are `web#0`, `web#1` and so on. */
   readonly name: string;
   /** The `object` of its group. */
   readonly group: string;

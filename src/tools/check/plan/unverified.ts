@@ -28,7 +28,7 @@ export function stepToWrites(history: History, store: string): string {
   return refusal === undefined ? SUPPLY_WRITES : `Let the check write to it: ${refusal}.`;
 }
 
-/** What the state before the first fault already shows. */
+/** The evidence gap that is already apparent before the first fault. */
 function earlyGapOf(history: History, store: string): EvidenceGap | undefined {
   const { layout, limits, comparesFiles } = history;
   if (!comparesFiles) return { store, cause: '--workload none turns the comparisons off' };

@@ -1,4 +1,4 @@
-// Users' text stays text in HTML and XML.
+// Escapes user-supplied text for HTML and XML.
 
 /** Also replaces the control characters that XML does not allow. */
 export function escapeMarkup(text: string): string {

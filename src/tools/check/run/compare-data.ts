@@ -14,7 +14,7 @@ const WRITABLE_MS = 2000;
 /** How long a member may make no progress: a leader, and one that lagged before any fault. */
 const LEADER_PATIENCE_MS = 2000;
 const SHORT_PATIENCE_MS = 10_000;
-/** The same for the others, when the run has failed whatever they do. */
+/** The limit for other members, once the run has failed regardless of their progress. */
 const FAILED_PATIENCE_MS = 20_000;
 const REREAD_MS = 200;
 

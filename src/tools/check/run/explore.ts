@@ -15,7 +15,7 @@ export interface Search {
 }
 
 export interface Explored {
-  /** That of the shortest failure, or else that of an error or of the last run. */
+  /** The history of the shortest failure, or else of an error or of the last run. */
   readonly history: History;
   readonly exploration: Exploration;
 }
@@ -23,7 +23,7 @@ export interface Explored {
 /** Timing is not deterministic, so one pass does not show that a step is needed. */
 const SHRINK_TRIES = 2;
 const REPETITIONS = 4;
-/** After this many runs in a row that could not be made, the next ones will not be either. */
+/** The search gives up after this many consecutive skipped runs. */
 const SKIPS_MAX = 5;
 
 const failsWith = (history: History, reason: FailureReason) =>

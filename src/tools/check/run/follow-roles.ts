@@ -6,7 +6,7 @@ import type { Workload } from '../workload/workload.ts';
 import type { Run } from './run.ts';
 
 const ROLES_MS = 700;
-/** Each look logs in to every member, which can cost them more CPU than the writes do. */
+/** Each poll logs in to every member, which can cost them more CPU than the writes do. */
 const QUIET_ROLES_MS = 5000;
 
 export async function readRoles(run: Run, workload: Workload): Promise<void> {
@@ -18,7 +18,7 @@ export async function readRoles(run: Run, workload: Workload): Promise<void> {
   run.record({ kind: 'roles', database, roles });
 }
 
-/** Looks soon after a step, a change of a member, or the start or end of a downtime. */
+/** Polls soon after a step, a change of a member, or the start or end of a downtime. */
 export async function followRoles(run: Run, workload: Workload, signal: AbortSignal) {
   // Overlapping faults choose their members at any moment, and not only after a recovery.
   const isAlwaysNeeded = run.setting.schedule.some((step) => 'atMs' in step);

@@ -38,7 +38,7 @@ export async function untilRecovered(run: Run, settleMs = STEP_SETTLE_MS): Promi
   };
   const damaged = damagedMemberOf(run);
   if (damaged !== undefined) {
-    // It may run for a moment before it reads the file.
+    // A damaged member may run briefly before it reads the file.
     const brief = { ...wait, timeoutMs: Math.min(timeoutMs, DAMAGED_MS_MAX), settleMs: 3000 };
     const isUp = (await untilReady(application, brief, options)).length === 0;
     if (!isUp) run.record({ kind: 'excused', member: damaged });

@@ -20,7 +20,7 @@ import type { Workload } from '../workload/workload.ts';
 
 /** Ends a run that has recorded something after which it cannot continue. */
 export class Stopped extends Error {}
-/** Ends a run that this machine or this application cannot have. */
+/** Ends a run that this machine or application does not support. */
 export class Skipped extends Error {}
 
 export interface RunSetting extends Prepared {
@@ -45,7 +45,7 @@ export class Run {
   readonly setting: RunSetting;
   readonly application: Application;
   readonly client: Client;
-  /** Their times are those of the clock until the history is made of them. */
+  /** Event times are absolute here, and become relative in the history. */
   readonly #events: HistoryEvent[] = [];
   /** The last version of each member's pod by UID, also after its deletion. */
   readonly #lastSeen = new Map<string, Pod>();
@@ -59,7 +59,7 @@ export class Run {
     this.client = setting.application.client;
   }
 
-  /** `plan/run-state.ts` derives from them what faults need to know of each other. */
+  /** `plan/run-state.ts` derives the state that faults share from these events. */
   get events(): readonly HistoryEvent[] {
     return this.#events;
   }
@@ -70,7 +70,8 @@ export class Run {
 
   record(event: NewEvent): void {
     this.#events.push({ ...event, atMs: systemClock.now() });
-    // `restart` must see it for itself, and may be running beside this scenario.
+    // Only `restart` records this: it must observe the ignored SIGTERM itself, and may run in
+    // parallel.
     if (event.kind === 'stopped' && event.isDeaf && this.setting.name === 'restart')
       this.setting.deafGroups.add(event.group);
     if (event.kind === 'step')

@@ -25,7 +25,7 @@ export interface Task {
 
 export class Runner {
   readonly options: CheckOptions;
-  /** That of the first installation. */
+  /** The layout of the first installation. */
   layout: Layout | undefined;
   readonly #preparer: Preparer;
   readonly #deafGroups = new Set<string>();

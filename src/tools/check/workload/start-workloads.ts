@@ -142,7 +142,8 @@ async function logIn(setting: AgentSetting, first: Site, agent: AgentClient) {
   const look = async () => {
     const site = siteIn(await setting.readSubject(), first, setting.choice);
     const credentials = findCredentials(site.subject, site.servers, setting.choice);
-    // Sentinel may name its leader by a DNS name, and needs a moment to learn of it.
+    // Sentinel is skipped here: it may name its leader by a DNS name, and needs a moment to learn
+    // of it.
     const route = { ...routeByAddress(site), sentinels: [] };
     return { site, credentials, answer: await agent.call('logIn', { ...credentials, route }) };
   };

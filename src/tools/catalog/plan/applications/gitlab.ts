@@ -1,7 +1,7 @@
 // GitLab, with its required upgrade stops.
 import type { Database } from '../database.ts';
 
-/** Since 17.5, they are at these minor versions. */
+/** Since 17.5, the upgrade stops are at these minor versions. */
 const regularStops = (major: number) => [2, 5, 8, 11].map((minor) => `${major}.${minor}`);
 
 export const GITLAB: Database = {

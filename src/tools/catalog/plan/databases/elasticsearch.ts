@@ -3,7 +3,7 @@ import type { Database } from '../database.ts';
 import { claimRules, REJECTS, type Operator } from '../operator.ts';
 import { REINDEX } from '../upgrade-advice.ts';
 
-/** It moves the data and the votes away from the nodes that it removes. */
+/** ECK moves the data and the votes away from the nodes that it removes. */
 const ECK: Operator = {
   name: 'ECK',
   kind: 'Elasticsearch.elasticsearch.k8s.elastic.co',

@@ -41,7 +41,7 @@ const FEWER_NODES = {
 const OF_CLUSTER = storageOf('spec.kafka.storage', 'spec.zookeeper.storage');
 const OF_POOL = storageOf('spec.storage');
 
-/** It rolls the brokers to a later version by itself. */
+/** Strimzi rolls the brokers to a later version by itself. */
 const STRIMZI: Operator = {
   name: 'Strimzi',
   kind: 'Kafka.kafka.strimzi.io',

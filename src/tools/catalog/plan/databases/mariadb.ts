@@ -28,7 +28,7 @@ export const MARIADB: Database = {
     patterns: [/:((?:5|1\d)(?:\.\d+){0,2})(?![\da-f])/],
     digits: 2,
     opens: 'any',
-    // Every series opens the files of these, which only tell what a short tag may stand for.
+    // Any later series opens these series' files. They are listed only to resolve short tags.
     series: ['10.5', '10.6', '10.11', '11.4', '11.8'],
     latest: '12',
     opensFilesOf: { MySQL: '5.7' },

@@ -84,7 +84,7 @@ const CRUNCHY: Operator = {
   endings: ['-primary', '-replicas', '-ha', '-pgbouncer', '-pguser-'],
 };
 
-/** It is derived from that of Crunchy Data. */
+/** Percona's operator is derived from Crunchy Data's. */
 const PERCONA: Operator = {
   ...CRUNCHY,
   name: "Percona's operator",
@@ -93,7 +93,7 @@ const PERCONA: Operator = {
   deletesClaims: PERCONA_FINALIZER,
 };
 
-/** Its generations before 2.2 had another API group. */
+/** Percona's operator had another API group before 2.2. */
 const EARLY_PERCONA: Operator = {
   name: "Percona's operator",
   kind: 'PerconaPGCluster.pg.percona.com',

@@ -22,7 +22,7 @@ export const driver: Driver = {
     const options = { host: target.host, port: target.port, user, password, ...(ssl && { ssl }) };
     const connection = createConnection(options).on('error', () => {});
     onClose(target, () => {
-      // The server counts connections that end without a goodbye, and finally blocks their host.
+      // The server counts connections that end without a QUIT, and finally blocks their host.
       connection.end(() => {});
       setImmediate(() => connection.destroy());
     });

@@ -5,7 +5,7 @@ import { connect } from '@nats-io/transport-node';
 import { authorityOf, DATA_NAME, Failure, onClose, tlsOptionsOf, USUAL_RATE } from '../driver.ts';
 import type { Driver } from '../driver.ts';
 
-/** JetStream allows no more. */
+/** JetStream's replica limit. */
 const REPLICAS_MAX = 5;
 const PAGE_MESSAGES = 5000;
 const PLACEMENTS_MAX = 60;

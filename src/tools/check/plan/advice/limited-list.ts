@@ -1,4 +1,4 @@
-// Tells a `read` request that returns only one page from a loss of data.
+// Distinguishes a `read` request that returns only one page from a loss of data.
 import { commonTo, countOf } from '../id-ranges.ts';
 import type { DatabaseLayout } from '../layout.ts';
 import { acknowledgedOf, type WriteOutcome } from '../write-outcome.ts';

@@ -1,4 +1,4 @@
-// A SQLite database that was sound must stay so, and must keep its tables and their rows.
+// A SQLite database that was intact must stay so, and must keep its tables and their rows.
 import { fileChanges, type FileChange } from '../file-changes.ts';
 import type { History, SqliteState } from '../history.ts';
 import { tableChanges, type TableChange } from '../sqlite-rows.ts';

@@ -34,7 +34,7 @@ const OUTAGES: readonly RunName[] = [
 
 export const downtime: Rule = (history) => {
   if (OUTAGES.includes(history.name)) return NOT_APPLIED;
-  // A run that has not reached its reads has failed for a better reason.
+  // A run that did not reach its final reads already has a more specific failure.
   const outcomes = writeOutcomes(history).filter(({ final }) => final);
   return joined(outcomes.map((one) => verdictOn(history, one.database, longestGap(history, one))));
 };

@@ -11,7 +11,7 @@ const REPLACED_FILES_MIN = 4;
 /** These are emptied when their content has been written elsewhere. */
 const JOURNAL = /wal|journal|aof|commit|queue|lock/i;
 
-/** The same for the files of one series, such as `wal/00000012` or `index/_a1.cfs`. */
+/** Returns one key for all files of a series, such as `wal/00000012` or `index/_a1.cfs`. */
 const seriesOf = (key: string) =>
   key
     .replaceAll(/[^/.]*\d[^/.]*/g, '#')
@@ -25,7 +25,7 @@ export const filesLost: Rule = (history) => {
     const { before, after, stored } = change;
     const isListed =
       after.length > 0 && [before, ...after].every((one) => one.files && !one.isTruncated);
-    // A database that has all its writes may do with its files what it likes.
+    // File changes do not matter if the database still has all its writes.
     if (!isListed || change.isVerified || leftBehind(history, change)) continue;
     const bytes = stored.reduce((sum, { size }) => sum + size, before.unchanged?.bytes ?? 0);
     compared.push(

@@ -20,7 +20,7 @@ import {
   type Verdict,
 } from './rule.ts';
 
-/** The loss as people think of it. `owner` is the result of `ofDatabase`. */
+/** Describes a loss for the report. `owner` is the result of `ofDatabase`. */
 function lossText({ count, allBefore, window }: Loss, total: number, owner: string): string {
   if (allBefore) {
     const later =

@@ -1,4 +1,5 @@
-// A rule is a pure function of a history. These are the words that rules share.
+// A rule is a pure function of a history. This file has the types and text helpers that rules
+// share.
 import { eventsOf, faultsOf, type History } from '../history.ts';
 import { toSeconds, type Compared, type Finding } from '../report.ts';
 import type { FaultName } from '../schedules/schedule.ts';
@@ -36,7 +37,7 @@ export function comparedIn(
 export const countOfFaults = (history: History, ...names: FaultName[]): number =>
   faultsOf(history).filter(({ fault }) => fault && names.includes(fault)).length;
 
-/** A time, by the nearest step. */
+/** Describes a time relative to the nearest step. */
 export function momentOf(history: History, timeMs: number): string {
   const distance = ({ atMs }: { atMs: number }) => Math.abs(timeMs - atMs);
   const [step] = eventsOf(history, 'step').sort((left, right) => distance(left) - distance(right));

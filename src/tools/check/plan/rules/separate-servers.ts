@@ -18,7 +18,7 @@ export const separateServers: Rule = (history) => {
   );
 };
 
-/** Independent servers are one database each, and members that call themselves peers are one. */
+/** Independent servers count as one database each, while peers together count as one. */
 function verdictOn(history: History, databases: readonly DatabaseLayout[]): Verdict {
   const firstReads = eventsOf(history, 'reads').filter(
     ({ database, awaited }) => awaited?.length && databases.some(({ name }) => name === database),

@@ -4,7 +4,7 @@ import { eventsOf, type EventOf } from '../history.ts';
 import { firstFew, joined, type Rule, type Verdict } from './rule.ts';
 
 export const uncleanShutdown: Rule = (history) => {
-  // `sigterm-ignored` has the cause for these.
+  // Pods that were killed are reported by `sigterm-ignored` instead.
   const killed = eventsOf(history, 'stopped').flatMap((one) =>
     one.killed.length > 0 ? one.group : [],
   );

@@ -1,7 +1,7 @@
 // Proposes shorter versions of a schedule that has failed. The runner tries them.
 import type { Schedule } from './schedule.ts';
 
-/** Those that remove most come first. */
+/** The candidates that remove the most steps come first. */
 export function smallerSchedules(schedule: Schedule): Schedule[] {
   if (schedule.length < 2) return [];
   const withoutOne = schedule.map((_step, index) => schedule.toSpliced(index, 1));

@@ -1,5 +1,4 @@
-// What `ordinal check` and the agent in a client pod say to each other: one JSON object on each
-// line.
+// The messages between `ordinal check` and the agent in a client pod: one JSON object on each line.
 import type { HttpWorkload } from '../../../catalog/plan/http-workload.ts';
 import type { MemberRead, Role, WriteRun } from '../traffic.ts';
 

@@ -47,7 +47,10 @@ function clientPod(place: ClientPlace, spec: PodSpec): Pod {
   };
 }
 
-/** It passes Pod Security `restricted`. The ConfigMap with its program has the name of the pod. */
+/**
+ * The agent's pod passes Pod Security `restricted`. The ConfigMap with its program has the name of
+ * the pod.
+ */
 export function agentPod(
   place: ClientPlace,
   { image, group, workload }: { image: string; group: PodGroup; workload: string },
@@ -109,7 +112,10 @@ export interface CommandClient {
 const isConfiguration = ({ secret, configMap, projected, downwardAPI }: Volume) =>
   (secret ?? configMap ?? projected ?? downwardAPI) !== undefined;
 
-/** It has a member's image, environment, user and Secrets, but none of its labels and no PVC. */
+/**
+ * The command pod has a member's image, environment, user and Secrets, but none of its labels and
+ * no PVC.
+ */
 export function commandPod(place: ClientPlace, client: CommandClient): Pod {
   const { group, container } = client;
   const { volumes = [], securityContext, serviceAccountName, imagePullSecrets } = group.podSpec;

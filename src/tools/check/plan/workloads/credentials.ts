@@ -69,7 +69,7 @@ export function findCredentials(
   };
 }
 
-/** The logins that succeed an earlier one. Another user's would hide that its password is wrong. */
+/** The logins that may replace an earlier one. Another user's login would hide a wrong password. */
 export function loginsLike(
   earlier: SourcedLogin,
   { logins }: Credentials,

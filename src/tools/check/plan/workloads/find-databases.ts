@@ -23,7 +23,7 @@ export interface Database {
   readonly workload: WorkloadName | 'commands';
   /** The `object` of each of its groups. */
   readonly groups: readonly string[];
-  /** Where they come from, in words. It never contains a value. */
+  /** Describes the source of the credentials, never their values. */
   readonly credentials: string;
   /** Where the members of a group are independent servers, each is a database of its own. */
   readonly member?: string;
@@ -151,7 +151,9 @@ export function httpProblemOf(subject: Subject, { http = [] }: WorkloadChoice): 
   );
 }
 
-/** Each list is one database. It begins with a store, and with the primary if a name tells. */
+/**
+ * Each list is one database. It begins with a store, and with the primary if the names identify it.
+ */
 function joinRelated(subject: Subject, servers: readonly Server[]): [Server, ...Server[]][] {
   const rank = ({ group }: Server) =>
     (group.isStore ? 0 : 2) + (/replica|read|secondary|slave|standby/.test(group.name) ? 1 : 0);

@@ -6,7 +6,7 @@ const PAGE_BITS = 4096;
 export class IdSet {
   readonly #pages = new Map<number, Uint8Array>();
 
-  /** Ignores what is no ID. */
+  /** Ignores values that are not valid IDs. */
   add(id: number): void {
     if (!Number.isSafeInteger(id) || id <= 0) return;
     const [number, bit] = [Math.floor(id / PAGE_BITS), id % PAGE_BITS];

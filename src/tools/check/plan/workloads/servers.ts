@@ -75,7 +75,9 @@ interface Candidate {
   readonly workload: WorkloadName;
 }
 
-/** How much speaks for a server of this protocol. Zero means that it is none. */
+/**
+ * Scores the evidence that the container is a server of this protocol. Zero means that it is not.
+ */
 function evidenceFor({ container, ports, workload }: Candidate, isNamed: boolean): number {
   const protocol = PROTOCOLS[workload];
   const image = imageNameOf(container);

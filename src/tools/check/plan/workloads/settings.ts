@@ -16,7 +16,7 @@ export interface Setting {
   readonly path?: string;
 }
 
-/** What the user has said about the login. */
+/** The login options that the user specified. */
 export interface GivenCredentials {
   readonly user?: string | undefined;
   readonly password?: string | undefined;

@@ -23,7 +23,8 @@ export function siteIn(subject: Subject, earlier: Site, choice: WorkloadChoice):
     candidates.find((one) => isAmong(one, own)) ??
     candidates.find((one) => !isAmong(one, earlier.subject.groups));
   if (found) return { ...found, database, subject };
-  // It is scaled to zero or deleted. The earlier subject stays, so that a successor counts as new.
+  // The database is scaled to zero or deleted. The earlier subject stays, so that a successor
+  // counts as new.
   const [first, ...others] = earlier.servers;
   const emptied = (server: typeof first) => ({
     ...server,
