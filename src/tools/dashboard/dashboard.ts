@@ -1,4 +1,5 @@
-// The process behind the page: it serves each page from the session of the page's context.
+// The dashboard's backend, which serves each browser tab from the session of its kubeconfig
+// context.
 import type { Clock } from '../../core/base/clock.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import type { Random } from '../../core/base/random.ts';
@@ -21,7 +22,7 @@ export interface DashboardOptions {
   readonly openContext: (name: string) => ContextAccess;
   /** Only the cluster's `namespace` is shown. */
   readonly isOneNamespace: boolean;
-  /** Only where the cluster is the lesson's own. */
+  /** Set only for a cluster that was started for the lesson. */
   readonly lesson: LessonOnPage | undefined;
 }
 
@@ -60,7 +61,9 @@ export async function startDashboard(options: DashboardOptions): Promise<Pick<Pa
   return { stop };
 }
 
-/** Such a page shows the reason and lets the user choose another context. */
+/**
+ * Serves a context that cannot be opened: the page shows the reason and offers the other contexts.
+ */
 function unavailable(
   view: Pick<ClusterView, 'context' | 'contexts' | 'unavailable'>,
 ): Partial<Handlers> {

@@ -1,9 +1,9 @@
-// What the page and its process say to each other. The page gets views, never the cluster's objects
-// or credentials. Only types: both sides import this file.
+// The protocol between the dashboard's page and its backend. The page gets views, never the
+// cluster's objects or credentials. Only types: both sides import this file.
 
 export interface Ref {
   readonly kind: string;
-  /** Empty for objects of the cluster. */
+  /** Empty for cluster-scoped objects. */
   readonly namespace: string;
   readonly name: string;
 }
@@ -13,13 +13,13 @@ export type Tone = 'ok' | 'wait' | 'bad' | 'rest';
 
 export interface ClusterView {
   readonly context: string;
-  /** Those that the user can choose from. */
+  /** The contexts that the user can choose from. */
   readonly contexts: readonly string[];
   /** Why this context could not be opened. Nothing else is served then. */
   readonly unavailable?: string;
-  /** Those that have something to show. */
+  /** The namespaces that have objects to show. */
   readonly namespaces: readonly string[];
-  /** Set when only this one is shown. */
+  /** Set if the dashboard is limited to this namespace. */
   readonly namespace: string | undefined;
   /** Why the API server does not answer. */
   readonly lost: string | undefined;
@@ -32,7 +32,7 @@ export interface ClusterView {
 export interface Mini {
   readonly ordinal: number;
   readonly tone: Tone;
-  /** Of its fullest volume, in percent. */
+  /** The usage of the member's fullest volume, in percent. */
   readonly full: number | undefined;
 }
 
@@ -43,14 +43,14 @@ export interface Row extends Ref {
   readonly ready: number;
   readonly wanted: number;
   readonly minis: readonly Mini[];
-  /** Members that have no mini. */
+  /** The number of members that have no card. */
   readonly more: number;
 }
 
 export interface RowsPatch {
-  /** What the page has from an earlier connection is void. */
+  /** Tells the page to discard the rows of an earlier connection. */
   readonly isFirst: boolean;
-  /** False while rows are still to be made for the first time. */
+  /** False until every row has been computed once. */
   readonly isComplete: boolean;
   readonly changed: readonly Row[];
   readonly removed: readonly Ref[];
@@ -62,7 +62,7 @@ export interface Advice {
 }
 
 export interface WaitView {
-  /** Who waits; empty for the object itself. */
+  /** The waiting member, or empty for the object itself. */
   readonly who: string;
   readonly message: string;
   readonly sinceMs: number | undefined;
@@ -70,7 +70,7 @@ export interface WaitView {
   /** The name of the pod that has to change first. */
   readonly waitsFor: string | undefined;
   readonly byItself: boolean;
-  /** Of a program that has crashed. */
+  /** The last log lines of a crashed container. */
   readonly lastLines: readonly string[];
   readonly advice: readonly Advice[];
 }
@@ -82,11 +82,11 @@ export interface ClaimView {
   readonly usedBytes: number | undefined;
   /** What is free on the file system, if the volume shares that. Its own usage is then unknown. */
   readonly sharedFreeBytes: number | undefined;
-  /** Of what programs can use, in percent. */
+  /** The used percentage of the space that is available to programs. */
   readonly full: number | undefined;
   /** The requested size, while the volume is still smaller. */
   readonly growsToBytes: number | undefined;
-  /** At the pace of the last minutes. */
+  /** The time until the volume is full, at its recent growth rate. */
   readonly fullInMs: number | undefined;
   readonly isBroken: boolean;
 }
@@ -115,7 +115,7 @@ export interface MemberView {
   readonly waits: readonly WaitView[];
   /** Its place in an update: `done`, `now`, `next`. */
   readonly turn: string | undefined;
-  /** What was broken on purpose: its pod, its node or a claim. */
+  /** The objects with injected faults: the member's pod, node or PVCs. */
   readonly broken: readonly Ref[];
 }
 
@@ -126,14 +126,14 @@ export interface WorkloadView extends Ref {
   readonly wanted: number;
   /** The worst first. */
   readonly waits: readonly WaitView[];
-  /** One page of them. */
+  /** One page of members. */
   readonly members: readonly MemberView[];
   readonly page: { readonly from: number; readonly size: number; readonly total: number };
 }
 
 export type Phase = 'absent' | 'starting' | 'ready' | 'not ready' | 'ending' | 'ended';
 
-/** From a moment on, until the next scene of its lane. */
+/** A pod's state in the timeline, from `atMs` until the next entry of its lane. */
 export interface Scene {
   readonly atMs: number;
   readonly phase: Phase;
@@ -160,7 +160,7 @@ export interface StepView {
 
 export interface FilmView {
   readonly lanes: readonly { readonly pod: string; readonly scenes: readonly Scene[] }[];
-  /** Lanes that are left out. */
+  /** The number of omitted lanes. */
   readonly more: number;
   readonly planned: readonly StepView[];
   readonly leastAvailable: number | undefined;
@@ -183,7 +183,7 @@ export interface Chart {
 export interface FiguresView {
   readonly timesMs: readonly number[];
   readonly charts: readonly Chart[];
-  /** Why there are none. */
+  /** Why no metrics are available. */
   readonly missing: string | undefined;
 }
 
@@ -223,7 +223,7 @@ export interface HappeningView {
 
 export interface VolumeRow extends Ref, ClaimView {
   readonly isLeft: boolean;
-  /** Whose it is or was, in words. */
+  /** Describes the volume's current or former owner. */
   readonly whose: string;
   readonly set: Ref | undefined;
   readonly createdMs: number | undefined;
@@ -264,7 +264,7 @@ export interface Filter {
   readonly namespace?: string;
 }
 
-/** Of a list that may be long: the first ones. */
+/** The first rows of a possibly long list. */
 export interface Listed<T> {
   readonly rows: readonly T[];
   readonly total: number;
@@ -281,7 +281,7 @@ export interface LogLine {
 export interface LogBatch {
   readonly isFirst: boolean;
   readonly lines: readonly LogLine[];
-  /** What the stream lacks. */
+  /** Notes on logs that are missing from the stream. */
   readonly notes: readonly string[];
 }
 
@@ -327,11 +327,11 @@ export type ActionType =
   | 'logs';
 
 export interface Preview {
-  /** As they would be typed. */
+  /** The commands as shell text. */
   readonly commands: readonly string[];
-  /** What follows from it. */
+  /** The action's consequences. */
   readonly note: string;
-  /** Why the user can't do it. */
+  /** Why the user cannot run the action. */
   readonly refusal: string | undefined;
 }
 
@@ -342,7 +342,7 @@ export interface Forward extends Ref {
 
 export interface ExperimentView {
   readonly id: string;
-  /** From 1. */
+  /** The step number, starting at 1. */
   readonly step: number;
   readonly words: readonly { readonly word: string; readonly meaning: string }[];
   readonly manifests: readonly { readonly name: string; readonly text: string }[];
@@ -357,9 +357,9 @@ export interface ExperimentView {
 export interface LessonView {
   readonly welcome: string;
   readonly farewell: string;
-  /** What points a terminal at the lesson's cluster. */
+  /** The shell command that points a terminal at the lesson's cluster. */
   readonly entrance: string;
-  /** Of the steps. */
+  /** The titles of the steps. */
   readonly titles: readonly string[];
   readonly experiments: readonly ExperimentView[];
 }
@@ -384,9 +384,9 @@ type Nothing = Record<string, never>;
 
 /** The result of an audit. */
 export interface RiskView {
-  /** The first row is the head. */
+  /** The first row has the headings. */
   readonly table: readonly (readonly string[])[];
-  /** For each row after the head, that of its worst finding. */
+  /** The severity of the worst finding of each row after the headings. */
   readonly severities: readonly ('error' | 'warning' | null)[];
   readonly groups: readonly {
     readonly rule: string;
@@ -409,7 +409,7 @@ export interface Topics {
   readonly events: Topic<Ref, readonly EventView[]>;
   readonly happenings: Topic<Ref, readonly HappeningView[]>;
   readonly volumes: Topic<Filter, Listed<VolumeRow>>;
-  /** Another round repeats it. */
+  /** Changing `round` repeats the audit. */
   readonly audit: Topic<{ readonly namespace: string; readonly round: number }, RiskView>;
   readonly snapshots: Topic<Filter, Listed<SnapshotRow>>;
   readonly services: Topic<Filter, Listed<ServiceRow>>;

@@ -1,4 +1,4 @@
-// What the dashboard knows of one context's cluster, and the topics that it serves from that.
+// The dashboard's state for one context's cluster, and the topics that it serves from that.
 import { silentLogger } from '../../core/base/logger.ts';
 import type { Clock } from '../../core/base/clock.ts';
 import type { Random } from '../../core/base/random.ts';

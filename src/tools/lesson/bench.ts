@@ -1,4 +1,4 @@
-// What experiments can do. Each is reported with the command that does the same, and what it says.
+// The operations that experiments use. Each is reported with its equivalent command and output.
 import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../core/api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../../core/api/meta/object.ts';
 import { isInvalid } from '../../core/api/meta/status-error.ts';
@@ -15,13 +15,13 @@ import type { ManifestName } from './manifests.ts';
 import { NAMESPACE as namespace, NOTE, type Stage } from './stage.ts';
 
 export type LessonEvent =
-  /** For the lesson's cluster, in the folder with its manifests. */
+  /** A command for the lesson's cluster, to be run in the folder with its manifests. */
   | { readonly type: 'command'; readonly command: Command }
-  /** What the last command says, or the gist of it. */
+  /** The last command's output, or a summary of it. */
   | { readonly type: 'output'; readonly lines: readonly string[] }
   | { readonly type: 'happening'; readonly happening: Happening };
 
-/** After a pod's time to stop, so that nobody can say it was only a moment late. */
+/** An extra wait after a pod's grace period, to show that the pod is not merely late. */
 const OUTWAIT_MS = 1000;
 
 export class Bench {
@@ -40,7 +40,7 @@ export class Bench {
     await this.#stage.apply(file);
   }
 
-  /** The pods of `target`, such as `statefulset/db`, when all are as it wants them. */
+  /** Waits for the rollout of `target`, such as `statefulset/db`, and returns its pods. */
   async rollout(target: string): Promise<Pod[]> {
     this.#kubectl('rollout', 'status', target);
     const settled = await this.#stage.settled(target);
@@ -67,7 +67,7 @@ export class Bench {
     });
   }
 
-  /** False: it is refused. */
+  /** Returns false if the patch is rejected. */
   async patch(target: string, path: string, value: string): Promise<boolean> {
     const body = [{ op: 'replace', path, value }];
     this.#kubectl('patch', target, '--type=json', '-p', JSON.stringify(body));
@@ -93,7 +93,7 @@ export class Bench {
     await this.#deleteAll(await this.#stage.pods(app));
   }
 
-  /** Resolves when its time to stop is over, whether it is gone or not. */
+  /** Resolves after the pod's grace period, whether or not the pod is gone. */
   async deletePodAndOutwait(name: string): Promise<void> {
     this.#kubectl('delete', 'pod', name, '--wait=false');
     const { metadata } = (await this.#pods.delete({ name, namespace })) as Pod;
@@ -128,12 +128,12 @@ export class Bench {
   /** Undefined: there is no note. */
   async read(where: string): Promise<string | undefined> {
     const { isDone, said } = await this.#exec(where, ['cat', NOTE]);
-    // A plain process has its volumes elsewhere, and says so.
+    // Errors of a plain process show the volume's host path, which is replaced by the mount path.
     this.#print([isDone ? said : said.replace(/\/.*(?=\/note\b)/, '/data')]);
     return isDone ? said : undefined;
   }
 
-  /** Names follow their pods a moment later. */
+  /** Waits for the name to resolve to the address, because DNS lags slightly behind the pod. */
   async finds(pod: string, host: string, address: string): Promise<boolean> {
     const command = ['getent', 'hosts', host];
     this.#kubectl('exec', pod, '--', ...command);

@@ -9,18 +9,21 @@ export interface LessonStep {
 /** Shown in the order of its fields; it runs between the guess and the answer. */
 export interface Experiment {
   readonly id: string;
-  /** Those that stand here for the first time. */
+  /** The terms that this experiment introduces. */
   readonly words: readonly Word[];
   readonly intro: string;
-  /** Those that are new here. */
+  /** The manifests that this experiment introduces. */
   readonly manifests: readonly ManifestName[];
   readonly question: string;
   readonly choices: readonly string[];
   /** The index of the right choice. */
   readonly answer: number;
-  /** By names. Each is checked against the cluster whenever the experiment runs. */
+  /**
+   * The statements that the experiment proves, by name. Each is checked against the cluster on
+   * every run.
+   */
   readonly claims: Readonly<Record<string, string>>;
-  /** What it cures. */
+  /** The misconception or bad habit that the experiment corrects. */
   readonly mistake?: { readonly kind: 'belief' | 'habit'; readonly text: string };
   readonly moral: string;
 }

@@ -4,11 +4,11 @@ import { isTerminating, uidOf } from '../../core/api/meta/object.ts';
 import type { Happening } from '../explain/plan/happening.ts';
 import { isReady } from '../../core/workload/plan/pod-state.ts';
 
-/** They teach nothing here. */
+/** Event reasons that are irrelevant to the lesson. */
 const UNTOLD = ['Placed', 'Settled', 'Bound'];
 
 export class Journal {
-  /** Of the experiment that runs. */
+  /** The events of the running experiment. */
   #told: Happening[] = [];
   #listener: ((happening: Happening) => void) | undefined;
   /** The last reported state of each existing pod, by UID. */
@@ -25,15 +25,13 @@ export class Journal {
     this.#listener(happening);
   }
 
-  /** Begins a new page; without a listener nothing is kept. */
+  /** Clears the journal. Without a listener, no events are kept. */
   listen(listener: ((happening: Happening) => void) | undefined): void {
     this.#told = [];
     this.#listener = listener;
   }
 
-  /**
-   * Changes are reported a moment after the objects. True when all about these pods is reported.
-   */
+  /** Whether the reported events, which lag slightly, reflect the current state of these pods. */
   hasCaughtUp(pods: readonly Pod[]): boolean {
     const isTold = (pod: Pod) => {
       const last = this.#pods.get(uidOf(pod));

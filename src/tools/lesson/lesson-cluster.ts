@@ -13,14 +13,14 @@ import type { LessonCluster } from './stage.ts';
 
 interface RunningLesson {
   readonly lesson: Lesson;
-  /** With the manifests: where the commands of the lesson work. */
+  /** The folder with the manifests, in which the lesson's commands run. */
   readonly folder: string;
   readonly kubeconfigPath: string;
-  /** Nothing is left afterwards. */
+  /** Stops the cluster and deletes its files. */
   stop(): Promise<void>;
 }
 
-/** `runtime` as that of `ordinal up`. Throws OrdinalError as that does. */
+/** `runtime` and the thrown OrdinalErrors are those of `ordinal up`. */
 export async function startLessonCluster(runtime: string): Promise<RunningLesson> {
   const options = ['--port=0', '--durability=memory', '--images=host', `--runtime=${runtime}`];
   const tied = await startTiedCluster(options, silentLogger);

@@ -15,19 +15,20 @@ export interface Finding {
 }
 
 /**
- * Experiments run in any order, and again; one at a time, others wait. Both throw OrdinalError:
- * `ORD_LESSON_WHAT` for an id of no experiment, `ORD_LESSON_STUCK`, `ORD_INTERRUPTED` after `stop`.
+ * Experiments can run in any order and repeatedly, one at a time. `prepare` and `run` throw
+ * OrdinalError: `ORD_LESSON_WHAT` for an unknown ID, `ORD_LESSON_STUCK`, and `ORD_INTERRUPTED`
+ * after `stop`.
  */
 export interface Lesson {
-  /** Makes the cluster as the experiment needs it at its beginning. `run` does it, too. */
+  /** Puts the cluster into the experiment's initial state. `run` also does this. */
   prepare(id: string): Promise<void>;
-  /** A finding for each of its claims. */
+  /** Returns a finding for each statement of the experiment. */
   run(id: string, report: (event: LessonEvent) => void): Promise<Finding[]>;
   /** Leaves the cluster as it is. */
   stop(): Promise<void>;
 }
 
-/** The cluster has a node, and no pods yet. */
+/** The cluster must have a node and no pods. */
 export async function startLesson(
   cluster: LessonCluster,
   { clock, random }: { clock: Clock; random: Random },

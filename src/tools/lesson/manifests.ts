@@ -4,7 +4,9 @@
 export const CLAIM_SIZE = '16Mi';
 export const MEMBER_COUNT = 3;
 
-/** Of a pod template, up to where its container may say more. */
+/**
+ * A selector and pod template that end inside the container, so that callers can append its fields.
+ */
 const template = (app: string) => `  selector: # it finds its pods by this label
     matchLabels: { app: ${app} }
   template: # what each pod looks like

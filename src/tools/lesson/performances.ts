@@ -7,7 +7,7 @@ import type { ManifestName } from './manifests.ts';
 import type { Verdicts } from './steps.ts';
 
 export interface Performance<V = Readonly<Record<string, boolean>>> {
-  /** What runs when it begins, as its manifest says; nothing else of the lesson does. */
+  /** The only manifest of the lesson that is running when the experiment begins. */
   readonly needs?: ManifestName;
   perform(bench: Bench): Promise<V>;
 }

@@ -1,4 +1,4 @@
-// The objects of the lesson in its cluster: read, changed and waited for, without a word.
+// Reads, changes and waits for the lesson's objects, without reporting to the learner.
 import type {
   Deployment,
   PersistentVolumeClaim,
@@ -29,7 +29,7 @@ import { deleteClaim } from '../../core/volume-guard/guard.ts';
 import { isRunningReady } from '../../core/workload/plan/pod-state.ts';
 import { CLAIM_SIZE, MANIFESTS, MEMBER_COUNT, type ManifestName } from './manifests.ts';
 
-/** A cluster that is the lesson's alone: it deletes there without asking. */
+/** A cluster dedicated to the lesson, which deletes objects there without asking. */
 export interface LessonCluster {
   readonly client: Client;
   readonly connection: HttpConnection;
@@ -88,7 +88,7 @@ export class Stage {
     return { objects: this.cluster.client.resource(resource), name: { name, namespace } };
   }
 
-  /** Without `app` all. */
+  /** Without `app`, returns all pods. */
   async pods(app?: string): Promise<Pod[]> {
     return (await this.cluster.client.resource(pods).list(selection(app))).items;
   }
@@ -107,7 +107,7 @@ export class Stage {
     }
   }
 
-  /** Its pods, when they are all that it wants, ready and of its template. */
+  /** Waits until the workload's pods are all present, updated and ready, and returns them. */
   async settled(target: string): Promise<Pod[]> {
     const { objects, name } = this.find(target);
     let found: Pod[] = [];
@@ -151,7 +151,7 @@ export class Stage {
     return { isDone: exitCode === 0, said: `${stdout.toString()}${stderr.toString()}`.trim() };
   }
 
-  /** Whatever was done before, by experiments or learners: only `file` runs, and has no notes. */
+  /** Undoes all earlier changes, so that only `file` runs and its volumes have no notes. */
   async reset(file: ManifestName | undefined): Promise<void> {
     const { items } = await this.cluster.client.resource(nodes).list();
     for (const node of items)
@@ -176,7 +176,10 @@ export class Stage {
     });
   }
 
-  /** Claims can't shrink, and a member that is not ready may hold up a corrected template. */
+  /**
+   * Whether the workload must be recreated: PVCs cannot shrink, and an unready member may block a
+   * corrected template.
+   */
   async #isSpoilt(workload: KubernetesObject): Promise<boolean> {
     const [running, claims] = await Promise.all([
       this.pods(nameOf(workload)),

@@ -1,4 +1,4 @@
-// The lesson on StatefulSets: all that it says. What it does is in performances.ts.
+// The texts of the lesson on StatefulSets. Its actions are in performances.ts.
 import type { Experiment, LessonStep } from './experiment.ts';
 
 export const WELCOME =

@@ -1,4 +1,4 @@
-// The commands for each button. Pure: nothing is asked or run here.
+// Builds the commands for each dashboard button. Pure: it sends no request and runs nothing.
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { jsonText } from '../../../core/api/meta/exact-json.ts';
 import { isJsonObject, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
@@ -28,7 +28,7 @@ import type { Job } from './job.ts';
 
 export interface Situation {
   readonly object: KubernetesObject;
-  /** The one that the object is, or is a pod of. */
+  /** The workload that is the object or owns it. */
   readonly workload: Workload | undefined;
   /** A PVC in the object's namespace. */
   readonly findClaim: (name: string) => PersistentVolumeClaim | undefined;
@@ -39,7 +39,7 @@ export interface Situation {
 
 type Maker = (situation: Situation, value: string, other: string) => Job;
 
-/** Throws with a sentence for the user when what was typed will not do. */
+/** Throws an error with a user-facing message if the input is invalid. */
 export function jobOfAction({ type, value = '', other = '' }: Action, situation: Situation): Job {
   const make = Object.hasOwn(MAKERS, type) ? MAKERS[type] : undefined;
   if (!make) throw new Error(`${type} is not an action that can be run.`);
@@ -245,7 +245,7 @@ export function editedFields(
 ): JsonObject {
   const [before, after] = [parseYaml(texts.before).value, parseYaml(texts.after).value];
   demand(isJsonObject(before) && isJsonObject(after), 'The text is not a YAML object.');
-  // Lists are sent whole: they would undo what somebody else has changed in them.
+  // A merge patch replaces whole lists, which would undo concurrent changes to them.
   const { generation, uid } = (before as unknown as AnySet).metadata;
   const isSame = generation === object.metadata.generation && uid === object.metadata.uid;
   demand(isSame, 'The object has changed in the meantime. Reload it.');
@@ -254,7 +254,7 @@ export function editedFields(
   return changes;
 }
 
-/** `value` is the text of a command that an explanation gives now: no other is run. */
+/** `value` must be a command that an explanation currently suggests. No other command is run. */
 const advice: Maker = ({ reasons, textOf }, value) => {
   const steps = reasons().flatMap(({ opens }) => opens);
   const isMeant = (command: Command) => canRun(command) && textOf(command) === value;

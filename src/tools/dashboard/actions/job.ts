@@ -1,4 +1,5 @@
-// What a button comes to: commands of kubectl and ordinal. Those that are shown are those that run.
+// The kubectl and ordinal commands behind a button. The dashboard runs exactly the commands that it
+// shows.
 import type { Command } from '../../explain/plan/command.ts';
 
 export interface Invocation extends Command {
@@ -6,19 +7,19 @@ export interface Invocation extends Command {
 }
 
 export interface Job {
-  /** One after the other, until one fails. */
+  /** Run in order until one fails. */
   readonly commands: readonly Invocation[];
-  /** What follows from it. */
+  /** The action's consequences, for the user. */
   readonly note: string;
 }
 
 /** Starts processes. The command line provides the implementation. */
 export interface Programs {
-  /** As it is typed here, for this cluster. */
+  /** Formats the command as the user would type it for this cluster. */
   text(command: Invocation): string;
-  /** Why it can't be run on this machine. */
+  /** Why the program cannot be run on this machine, if so. */
   missing(program: Command['program']): string | undefined;
-  /** Resolves at its end; throws when that is a failure. */
+  /** Resolves when the command exits, and throws if it fails. */
   run(
     command: Invocation,
     options: { readonly onOutput: (text: string) => void; readonly signal: AbortSignal },

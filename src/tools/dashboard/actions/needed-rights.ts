@@ -15,7 +15,10 @@ import type { Action } from '../protocol.ts';
 
 export type Need = ResourceAttributes;
 
-/** `own` is the resource of the action's target. Of manifests the server's dry run tells. */
+/**
+ * `own` is the resource of the action's target. Permissions for manifests are checked by the
+ * server's dry run.
+ */
 export function neededRights(
   { type, target }: Action,
   own: ResourceDefinition | undefined,
@@ -69,7 +72,7 @@ const ADVISED: Readonly<Record<string, Action['type']>> = {
   heal: 'mend',
 };
 
-/** Of a command as explanations write it: `VERB KIND/NAME -n NAMESPACE`. */
+/** The permissions for a suggested command of the form `VERB KIND/NAME -n NAMESPACE`. */
 export function rightsForAdvice(
   { args }: Command,
   resources: readonly ResourceDefinition[],
@@ -93,7 +96,7 @@ export class Rights {
     this.#tools = tools;
   }
 
-  /** The first thing that the user may not do, in words. */
+  /** Describes the first missing permission, if any. */
   async refusal(needs: readonly Need[]): Promise<string | undefined> {
     const nowMs = steadyMs(this.#tools.clock);
     if (nowMs - this.#sinceMs > REMEMBERED_MS) {
@@ -118,7 +121,7 @@ export class Rights {
         metadata: {},
         spec: { resourceAttributes: need },
       })
-      // Where the server does not say beforehand, it will when the command runs.
+      // If the access review fails, the command itself reports any refusal.
       .catch(() => undefined);
     if (!review || review.status?.allowed) return undefined;
     const { verb, resource, subresource, namespace } = need;

@@ -18,7 +18,7 @@ export class PortForwards {
     return [...this.#open.keys()];
   }
 
-  /** Resolves when the port is open, and throws with what kubectl says when it is not. */
+  /** Resolves when the port is open, and throws kubectl's error otherwise. */
   open(
     target: Ref & { readonly port: number },
     command: Invocation,

@@ -1,4 +1,4 @@
-// What has happened to each workload since we look, in the sentences of `ordinal watch`.
+// Records each workload's events since the dashboard started, worded as in `ordinal watch`.
 import { namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { Happening } from '../../explain/plan/happening.ts';
 import { describeChange } from '../../explain/plan/describe-change.ts';
@@ -17,7 +17,7 @@ import {
 } from './workloads.ts';
 
 const SENTENCES_MAX = 100;
-/** Jobs come and go without end. */
+/** Bounds the memory, because new Jobs keep appearing. */
 const WORKLOADS_MAX = 2000;
 /**
  * The planner is asked at each change which member is next, which takes too long for a larger set.
@@ -43,13 +43,13 @@ export class Chronicle {
         try {
           this.#tell(change);
         } catch {
-          // An odd object loses its sentence, not the watch its events; its row says what is wrong.
+          // A malformed object must not break the watch. Its row reports the problem.
         }
       });
     }
   }
 
-  /** The oldest first. */
+  /** A workload's events, oldest first. */
   of(ref: Ref): readonly HappeningView[] {
     return this.#stories.get(refKey(ref))?.sentences ?? [];
   }
@@ -81,7 +81,7 @@ export class Chronicle {
     if (sentences.push({ atMs, message, isTrouble }) > SENTENCES_MAX) sentences.shift();
   }
 
-  /** The one that was quiet for the longest time is forgotten first. */
+  /** Gets a workload's record. The least recently active record is evicted first. */
   #story(key: string): Story {
     const story = this.#stories.get(key) ?? { sentences: [], turns: new Map() };
     this.#stories.delete(key);

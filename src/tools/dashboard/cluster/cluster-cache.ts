@@ -1,4 +1,5 @@
-// All that the views are made of, watched once for all pages; and whether the server answers.
+// Watches the resources behind all views, once for all browser tabs, and monitors the API server's
+// reachability.
 import { DEFAULT_VERSION } from '../../../core/api/emulated-version.ts';
 import { controllerOf, namespaceOf, nameOf } from '../../../core/api/meta/object.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
@@ -76,7 +77,7 @@ export class ClusterCache {
     for (const kind of this.all) kind.listen(() => this.changed());
   }
 
-  /** Half of the facts would give reasons that are none. */
+  /** Explanations wait for this, because partial caches would produce false reasons. */
   get hasSynced(): boolean {
     return this.all.every(({ isSettled }) => isSettled);
   }
@@ -89,18 +90,18 @@ export class ClusterCache {
     return this.kindOf(kind)?.lister.get({ namespace, name });
   }
 
-  /** Returns what ends it. */
+  /** Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
   }
 
-  /** Also for what others know beside the objects. */
+  /** Notifies listeners. Also called when data outside this cache changes. */
   changed(): void {
     for (const listener of this.#listeners) listener();
   }
 
-  /** Resolves when all is read, or at the signal. */
+  /** Resolves when all caches have synced or the signal aborts. */
   async synced(signal: AbortSignal): Promise<void> {
     while (!this.hasSynced && !signal.aborted) await sleep(this.#options.clock, POLL_MS, signal);
   }
@@ -123,7 +124,7 @@ export class ClusterCache {
 
   async #keepConnected(): Promise<void> {
     const { signal } = this.#stopping;
-    // Nothing is shown of namespaces whose pods are not.
+    // If pods are readable in only one namespace, all other kinds are limited to it.
     const scope = { ...this.#options, isOneNamespace: this.kinds.pods.namespace !== undefined };
     for (let round = 0; !signal.aborted; round++) {
       const isRetry = round % PINGS_BETWEEN_RETRIES === 0;

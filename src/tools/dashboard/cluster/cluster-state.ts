@@ -1,4 +1,4 @@
-// All that the process knows of a cluster: its objects, and what it has seen and measured itself.
+// The dashboard server's state for a cluster: cached objects, recorded history and measured usage.
 import type { Pod } from '../../../core/api/generated/types.ts';
 import type { Clock } from '../../../core/base/clock.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
@@ -53,7 +53,7 @@ export class ClusterState implements Runnable {
     return this.cache.onChange(listener);
   }
 
-  /** When more is known of why a pod has crashed. */
+  /** Calls the listener when a crashed pod's log has been read. */
   onLastWords(listener: (pod: Pod) => void): void {
     this.#wordListeners.push(listener);
   }

@@ -20,7 +20,7 @@ export class CrashLogs {
     this.#onRead = onRead;
   }
 
-  /** Reads in the background what is not known of this pod yet. */
+  /** Reads the pod's crash logs in the background, unless they are cached. */
   want(pod: Pod): void {
     const crash = crashOf(pod);
     const known = this.#read.get(keyOf(pod));
@@ -44,7 +44,7 @@ export class CrashLogs {
   }
 }
 
-/** Differs from crash to crash; undefined for a pod in which nothing has ended. */
+/** A key that identifies the pod's latest crash. Undefined if no container has terminated. */
 function crashOf(pod: Pod): string | undefined {
   const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
   const ends = [...initContainerStatuses, ...containerStatuses]

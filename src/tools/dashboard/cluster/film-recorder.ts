@@ -1,4 +1,5 @@
-// Notes when pods change, to the millisecond: the API has no past, and order is over in a second.
+// Records pod changes with millisecond times for the timeline. The API keeps no history, and an
+// ordered rollout can finish within a second.
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { controllerOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
@@ -17,15 +18,17 @@ const SETS_MAX = 20_000;
 
 export class FilmRecorder {
   readonly #sets = new Map<string, Map<string, Scene[]>>();
-  /** By the lanes of a set. */
+  /** The time of each set's last recorded change, keyed by its map of lanes. */
   readonly #lastMs = new WeakMap<object, number>();
 
-  /** By the names of pods. */
+  /** A set's timeline, with one lane per pod name. */
   lanesOf({ namespace, name }: Ref): ReadonlyMap<string, readonly Scene[]> {
     return this.#sets.get(`${namespace}/${name}`) ?? new Map();
   }
 
-  /** Without `atMs` the pod was there before we looked: it tells its past itself. */
+  /**
+   * Without `atMs`, the pod predates the dashboard, and its history comes from its own timestamps.
+   */
   note(pod: Pod, { isGone, atMs }: { isGone: boolean; atMs: number | undefined }): void {
     const owner = controllerOf(pod);
     if (owner?.kind !== 'StatefulSet' && owner?.kind !== 'OrdinalSet') return;
@@ -43,7 +46,7 @@ export class FilmRecorder {
     const phase = isGone ? 'absent' : phaseOf(pod, last?.phase);
     const revision = revisionOf(pod);
     if (last?.phase === phase && last.revision === revision) return;
-    // Changes that arrive together keep their order: each has a moment of its own.
+    // Simultaneous changes get distinct times, so that they keep their order.
     const ownMs = Math.max(atMs, (this.#lastMs.get(lanes) ?? 0) + 1);
     this.#lastMs.set(lanes, ownMs);
     if (scenes.push({ atMs: ownMs, phase, revision }) > SCENES_MAX) scenes.shift();

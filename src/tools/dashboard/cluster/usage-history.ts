@@ -1,4 +1,4 @@
-// What pods and volumes have used in the last minutes, asked of the nodes: no Prometheus is needed.
+// Samples the recent resource usage of pods and volumes from the kubelets, without Prometheus.
 import { keyOf, nameOf } from '../../../core/api/meta/object.ts';
 import { parseQuantity, quantityToNumber } from '../../../core/api/meta/quantity.ts';
 import { isNotFound } from '../../../core/api/meta/status-error.ts';
@@ -17,11 +17,11 @@ import type { ClusterCache } from './cluster-cache.ts';
 
 const PERIOD_MS = 5000;
 const SAMPLES_MAX = 120;
-/** Of a larger cluster the metrics API is asked, which knows no volumes. */
+/** Larger clusters use the metrics API instead, which has no volume usage. */
 const NODES_MAX = 100;
 const NODES_AT_ONCE = 10;
 
-/** `room` is what a volume has left. */
+/** `room` is a volume's free space. */
 export type Figure = 'cpu' | 'memory' | 'disk' | 'room';
 type Note = (figure: Figure, key: string, value: number | bigint | undefined) => void;
 
@@ -29,16 +29,16 @@ export interface Usage {
   readonly timesMs: readonly number[];
   /** As of the last sample, by `namespace/claim`. */
   readonly fills: ReadonlyMap<string, VolumeFill>;
-  /** One for each time, NaN where nothing was reported; `key` is `namespace/name`. */
+  /** One value per sample, NaN where nothing was reported; `key` is `namespace/name`. */
   values(figure: Figure, key: string): readonly number[];
 }
 
 export class UsageHistory implements Usage {
   readonly timesMs: number[] = [];
-  /** Of all pods together. */
+  /** The total usage of all pods. */
   readonly totals = { cpu: [] as number[], memory: [] as number[] };
   fills: ReadonlyMap<string, VolumeFill> = new Map();
-  /** Why nothing is known. */
+  /** Why no metrics are available, if so. */
   missing: string | undefined;
   readonly #series = new Map<string, number[]>();
   readonly #tools: { client: Client; clock: Clock; cache: ClusterCache };
@@ -142,6 +142,6 @@ export class UsageHistory implements Usage {
 
 export const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);
 
-/** Of a quantity; 0 for none. */
+/** Converts a quantity to a number, or 0 if it is absent. */
 export const amountOf = (text: string | number | undefined): number =>
   quantityToNumber(parseQuantity(text ?? '0'));

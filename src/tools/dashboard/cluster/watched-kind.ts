@@ -7,7 +7,7 @@ import { ObjectCache } from '../../../core/client/object-cache.ts';
 import { Reflector } from '../../../core/client/reflector.ts';
 
 export interface Scope {
-  /** Of the context: what is shown to a user who may not list all namespaces. */
+  /** The context's namespace, which is shown if the user may not list all namespaces. */
   readonly namespace: string;
   /** The user has asked for that namespace alone. */
   readonly isOneNamespace: boolean;
@@ -18,10 +18,10 @@ export type WatchOptions = InformerFactoryOptions & Scope;
 type Selection = { readonly namespace?: string };
 
 export interface Change<T> {
-  /** Of one that is gone, its last state. */
+  /** For a deleted object, its last state. */
   readonly object: T;
   readonly isGone: boolean;
-  /** Undefined for one that is new. */
+  /** Undefined for a new object. */
   readonly before: T | undefined;
 }
 
@@ -34,7 +34,7 @@ type Listener<T> = (change: Change<T>) => void;
 export class WatchedKind<T extends KubernetesObject> {
   readonly resource: ResourceDefinition<T>;
   access: 'unknown' | 'watched' | 'refused' | 'not served' = 'unknown';
-  /** What the server said when it is not watched. */
+  /** The server's error, if the resource is not watched. */
   refusal: StatusError | undefined;
   /** Set when only one namespace is watched. */
   namespace: string | undefined;
@@ -65,22 +65,25 @@ export class WatchedKind<T extends KubernetesObject> {
     this.#listeners.push(listener);
   }
 
-  /** The same list until something in it changes; of all namespaces for ''. */
+  /** Returns the same array until its content changes. '' selects all namespaces. */
   list(namespace = ''): readonly T[] {
     const list = this.#byNamespace.get(namespace) ?? this.lister.list(namespace);
     this.#byNamespace.set(namespace, list);
     return list;
   }
 
-  /** Undefined where the user may not know: explanations then say less, not something wrong. */
+  /**
+   * Returns undefined if the user may not list the objects, so that explanations do not assume that
+   * there are none.
+   */
   known(namespace = ''): readonly T[] | undefined {
     const isCovered = this.namespace === undefined || this.namespace === namespace;
     return this.access === 'watched' && isCovered ? this.list(namespace) : undefined;
   }
 
   /**
-   * Finds out what may be listed, and watches that; once watched, it begins again. Throws when the
-   * server does not answer.
+   * Determines the permitted scope and starts or restarts the watch. Throws when the server does
+   * not answer.
    */
   async connect(scope: Scope, onSynced: () => void): Promise<void> {
     if (this.access !== 'watched') await this.#findAccess(scope);
@@ -124,7 +127,8 @@ export class WatchedKind<T extends KubernetesObject> {
         this.namespace = selection.namespace;
         return;
       } catch (error) {
-        // Also one whose webhook is down: it must not keep the page from showing the others.
+        // Other errors, such as a webhook that is down, must not keep the dashboard from showing
+        // other kinds.
         if (!(error instanceof StatusError) || error.code === 401) throw error;
         this.refusal = error;
       }
@@ -142,7 +146,7 @@ export class WatchedKind<T extends KubernetesObject> {
     const known = this.#cache.get(keyOf(whole));
     if (known && uidOf(known) !== uidOf(whole)) this.#remove(known);
     else if (known?.metadata.resourceVersion === whole.metadata.resourceVersion) return;
-    // They are half of a pod, and no view shows them.
+    // `managedFields` is half of a pod's size, and no view shows it.
     const { managedFields: _, ...metadata } = whole.metadata;
     const object = { ...whole, metadata };
     this.#tell({ object, isGone: false, before: this.#cache.set(object) });

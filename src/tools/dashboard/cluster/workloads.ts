@@ -1,4 +1,4 @@
-// What runs pods, with its pods and the facts that explain it, out of the cache.
+// Assembles a workload from the cache, with its pods and the facts that explain it.
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { controllerOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
@@ -25,7 +25,7 @@ export interface Workload {
   /** The object with its defaults, if it is a StatefulSet or an OrdinalSet. */
   readonly set: AnySet | undefined;
   readonly pods: readonly Pod[];
-  /** Those of its pods; of a set also those that members have left. */
+  /** The PVCs of its pods. For a set, also those of removed members. */
   readonly claims: readonly PersistentVolumeClaim[];
   readonly facts: Facts;
 }
@@ -49,7 +49,7 @@ export function workloadRefOf(cache: ClusterCache, object: KubernetesObject): Re
   }
   if (!owner || !OWNER_KINDS.includes(owner.kind)) return refOf(object);
   const ref = { kind: owner.kind, namespace, name: owner.name };
-  // Others have kinds of the same names.
+  // Compares UIDs, because other API groups may have kinds of the same name.
   return cache.find(ref)?.metadata.uid === owner.uid ? ref : refOf(object);
 }
 
@@ -58,7 +58,7 @@ export function asSet(object: KubernetesObject): AnySet | undefined {
   return object.kind === 'StatefulSet' ? (object as AnySet) : undefined;
 }
 
-/** What no object says. */
+/** The facts that do not come from API objects. */
 export type Circumstances = Pick<Facts, 'nowMs' | 'logs' | 'fills'>;
 
 export function findWorkload(
@@ -110,7 +110,7 @@ function claimsOf(
 
 const setLists = new WeakMap<object, WeakMap<object, readonly AnySet[]>>();
 
-/** Made once for all sets of a namespace. */
+/** The sets of a namespace, computed once for all of them. */
 export function setsIn(cache: ClusterCache, namespace: string): readonly AnySet[] {
   const plain = cache.kinds.statefulSets.list(namespace);
   const ordinal = cache.kinds.ordinalSets.list(namespace);
@@ -120,7 +120,7 @@ export function setsIn(cache: ClusterCache, namespace: string): readonly AnySet[
   return sets;
 }
 
-/** The same that `ordinal why` reads. */
+/** The facts that `ordinal why` would read, from the cache. */
 export function factsIn(
   cache: ClusterCache,
   namespace: string,
@@ -150,7 +150,9 @@ export function factsIn(
   };
 }
 
-/** Each workload would go through all of a longer list: it gets its own part only. */
+/**
+ * Longer lists are narrowed to each workload's own objects, so that not every workload scans them.
+ */
 const WHOLE_LIST_MAX = 500;
 
 type Narrowed = 'pods' | 'claims' | 'revisions' | 'events';

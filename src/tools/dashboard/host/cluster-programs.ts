@@ -7,7 +7,7 @@ import { PROGRAM } from '../../../core/shell/printed-commands.ts';
 import { isInPath } from '../../../core/shell/is-in-path.ts';
 
 export interface ClusterPrograms extends Programs {
-  /** Resolves when none runs any more: a backup that is ended puts away what it has begun. */
+  /** Resolves when all commands have exited. An interrupted backup needs time to clean up. */
   ended(): Promise<unknown>;
 }
 
@@ -32,7 +32,7 @@ export function clusterPrograms(cluster: ClusterOptions): ClusterPrograms {
   };
 }
 
-/** As a here-document, whose end is no line of the text. */
+/** Appends the input as a here-document, with a delimiter that does not occur in it. */
 function withInput(line: string, text: string): string {
   const lines = text.replace(/\n$/, '').split('\n');
   let end = 'EOF';
@@ -63,7 +63,7 @@ function runToEnd(
     for (const output of [child.stdout, child.stderr]) {
       output.setEncoding('utf8').on('data', onOutput);
     }
-    // One that does not read its input says why.
+    // A command that exits without reading its input reports its own error.
     child.stdin.on('error', () => {}).end(stdin);
     child.on('error', reject);
     child.on('close', (code, killedBy) => {

@@ -23,10 +23,11 @@ export function openBrowser(link: string): void {
 function browserOpener(): readonly string[] {
   const { BROWSER, DISPLAY, WAYLAND_DISPLAY } = process.env;
   if (BROWSER) return [BROWSER];
-  // `start` would have cmd read the link.
+  // Avoids `start`, because cmd would interpret the link.
   if (process.platform === 'win32') return ['rundll32', 'url.dll,FileProtocolHandler'];
   const known = process.platform === 'darwin' ? ['open'] : ['wslview'];
-  // Without a screen it would start a browser for terminals, which uses the link up.
+  // Without a display, xdg-open would start a text browser, which would consume the single-use
+  // link.
   const all = [...known, ...(DISPLAY || WAYLAND_DISPLAY ? ['xdg-open'] : [])];
   return all.filter(isInPath).slice(0, 1);
 }

@@ -1,4 +1,4 @@
-// What the dashboard's server needs to know of this machine.
+// The host-dependent helpers of the dashboard's server.
 import { existsSync, readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { dirname, join } from 'node:path';
@@ -7,7 +7,7 @@ import { PROGRAM } from '../../../core/shell/printed-commands.ts';
 
 const LISTENING_MS = 1000;
 
-/** A cluster that is down gets its error without a link before it. */
+/** Checked before the link is printed, so that a cluster that is down produces only an error. */
 export function isListening({ server, proxyUrl }: HttpConnection): Promise<boolean> {
   const { hostname, port, protocol } = new URL(proxyUrl ?? server);
   const host = hostname.replace(/^\[|\]$/g, '');

@@ -1,4 +1,4 @@
-// The socket to the process. When it is lost it is reopened, and open views resume.
+// The WebSocket to the dashboard's backend. When it is lost it is reopened, and open views resume.
 import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 import type { PageMessage, ProcessMessage, TopicName, Topics } from '../protocol.ts';
@@ -18,7 +18,7 @@ export interface Opened<Input> {
   close(): void;
 }
 
-/** They do something: nobody wants that done twice. */
+/** Topics with side effects, which must not be repeated after a reconnect. */
 const NOT_REPEATED: readonly TopicName[] = ['run', 'shell', 'experiment'];
 const RETRY_MS = 1000;
 const LOST = 'The connection to Ordinal is lost.';
@@ -78,11 +78,11 @@ export function open<Name extends TopicName>(
 export interface Answer<Of> {
   readonly data: Of | undefined;
   readonly error: string | undefined;
-  /** It answers earlier parameters: it is shown until the next one is there, but not acted on. */
+  /** The data is for earlier parameters. It is shown until new data arrives, but not acted on. */
   readonly isStale: boolean;
 }
 
-/** The newest data of a topic, for as long as the component is there; none without `params`. */
+/** Subscribes to a topic while the component is mounted. Does nothing without `params`. */
 export function useTopic<Name extends TopicName>(
   name: Name,
   params: Params<Name> | undefined,

@@ -1,4 +1,4 @@
-// The keys that work on every page.
+// The global keyboard shortcuts.
 import { signal } from '@preact/signals';
 import { go } from './place.ts';
 import { switchTheme } from './theme.ts';

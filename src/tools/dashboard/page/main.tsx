@@ -1,4 +1,4 @@
-// Where the page starts: the frame, and which page is in it.
+// The dashboard's entry point: the page layout and its routing.
 import { render } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import type { ClusterView } from '../protocol.ts';
@@ -72,7 +72,7 @@ function Page() {
   return <WorkloadPage key={key} target={{ kind, namespace, name }} tab={tab} />;
 }
 
-/** The way back into the lesson leads to where the learner was. */
+/** The link to the lesson returns to the learner's last position. */
 let lessonLink = linkTo('learn');
 
 function Header({ cluster }: { cluster: ClusterView | undefined }) {

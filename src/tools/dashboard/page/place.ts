@@ -1,4 +1,4 @@
-// Where on the page one is, kept after the # of its address: back, forward and reload work.
+// The current route, kept in the URL fragment so that back, forward and reload work.
 import { signal } from '@preact/signals';
 import type { Filter, Ref } from '../protocol.ts';
 
@@ -34,7 +34,7 @@ export function chooseNamespace(namespace: string): void {
   if (namespace === '') asked.delete('namespace');
   else asked.set('namespace', namespace);
   history.replaceState(null, '', `?${asked}${location.hash}`);
-  // The page of a workload would not change.
+  // Leaves a workload's page, which would not reflect the new namespace.
   if (place.value.length > 2) go('');
 }
 

@@ -1,4 +1,4 @@
-// Dark or light: as the system has it, until the user chooses.
+// The dark or light theme, which follows the system until the user chooses one.
 import { effect, signal } from '@preact/signals';
 
 const system = matchMedia('(prefers-color-scheme: dark)');
@@ -13,6 +13,6 @@ export function switchTheme(): void {
   localStorage.setItem('theme', theme.value);
 }
 
-/** For what draws by itself and knows no style sheet. */
+/** Reads a theme colour for components that draw without CSS. */
 export const colour = (name: string): string =>
   getComputedStyle(document.documentElement).getPropertyValue(`--${name}`).trim();

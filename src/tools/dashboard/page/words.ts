@@ -1,4 +1,4 @@
-// Amounts and times as people say them.
+// Formats sizes and times for display.
 import { inBinaryUnit } from '../../../core/api/meta/byte-size.ts';
 
 const MEBIBYTE = 2 ** 20;
@@ -9,7 +9,7 @@ export function bytesText(bytes: number): string {
   return `${amount >= 100 ? Math.round(amount) : Number(amount.toFixed(1))} ${unit || 'B'}`;
 }
 
-/** Half as much again, as a Kubernetes quantity. */
+/** 1.5 times the size, as a Kubernetes quantity. */
 export function largerSize(bytes: number): string {
   const { amount, unit } =
     bytes < MEBIBYTE ? { amount: bytes / MEBIBYTE, unit: 'Mi' } : inBinaryUnit(bytes);

@@ -8,7 +8,7 @@ const COOKIE = 'ordinal-ui';
 export class Login {
   /**
    * Browsers send a cookie to every port of a host, also to a forwarded one of some pod. So the
-   * page lives below a path that nobody guesses, and the cookie is for that path alone.
+   * page lives below an unguessable path, and the cookie is for that path alone.
    */
   readonly path: string;
   readonly #random: Random;
@@ -21,7 +21,7 @@ export class Login {
     this.#session = this.#secret();
   }
 
-  /** A path with a token that opens once; the one before is void. */
+  /** Returns a path with a single-use token, and invalidates the previous token. */
   invite(): string {
     this.#token = this.#secret();
     return `${this.path}?token=${this.#token}`;
@@ -49,8 +49,8 @@ const digest = (text: string) => createHash('sha256').update(text).digest();
 const isSame = (left: string, right: string) => timingSafeEqual(digest(left), digest(right));
 
 /**
- * False for a name that somebody has pointed at loopback, and for what other pages send. The port
- * may be another one than ours: that of a tunnel.
+ * Rejects DNS rebinding and cross-origin requests. Any port is accepted, because the browser may
+ * use a tunnel.
  */
 export function isOwnAddress({ host = '', origin }: IncomingHttpHeaders): boolean {
   const isLoopback = /^(127\.0\.0\.1|localhost)(:\d{1,5})?$/.test(host);

@@ -1,4 +1,4 @@
-// Serves the page's files and its socket on loopback, to whom the gate lets in.
+// Serves the dashboard's files and WebSocket on loopback, to logged-in browsers only.
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -9,18 +9,18 @@ import type { Random } from '../../../core/base/random.ts';
 import { Login, isOwnAddress } from './login.ts';
 
 export interface PageServerOptions {
-  /** 0: any. */
+  /** 0 picks a free port. */
   readonly port: number;
   readonly random: Random;
   /** A file of the page, compressed with gzip. */
   readonly readFile: (name: string) => Buffer | undefined;
 }
 
-/** Of a page that the gate has let in. */
+/** Handles the WebSocket upgrade of a logged-in page. */
 export type OnSocket = (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
 
 export interface PageServer {
-  /** Until then the sockets of pages wait; files are served from the start. */
+  /** WebSocket connections wait until this is called. Files are served from the start. */
   onSocket(listener: OnSocket): void;
   /** A link that lets one browser in. */
   invite(): string;
@@ -28,7 +28,7 @@ export interface PageServer {
 }
 
 const HEADERS = {
-  // The terminal and the editor write style sheets of their own; nothing can leave by them.
+  // The terminal and the editor need inline styles, which cannot leak data under this policy.
   'content-security-policy':
     "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self'; " +
     "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",

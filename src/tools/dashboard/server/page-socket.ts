@@ -36,7 +36,7 @@ function servePage(socket: WebSocket, handlers: Partial<Handlers>): void {
 
   const open = async (id: number, name: string, params: unknown) => {
     const topic: Open = { closing: new AbortController() };
-    // The log of each container listens for the end.
+    // Each container's log stream adds an abort listener.
     setMaxListeners(0, topic.closing.signal);
     topics.get(id)?.closing.abort();
     topics.set(id, topic);
@@ -65,7 +65,7 @@ function servePage(socket: WebSocket, handlers: Partial<Handlers>): void {
       socket.close(1008, 'invalid message');
     }
   });
-  // It is closed after an error, too.
+  // 'close' follows an error.
   socket.on('error', () => {});
   socket.on('close', () => {
     for (const { closing } of topics.values()) closing.abort();

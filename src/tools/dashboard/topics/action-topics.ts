@@ -1,4 +1,4 @@
-// The topics that change a cluster, and those that say beforehand what that would come to.
+// The topics that change a cluster, and those that preview such a change.
 import type { Service } from '../../../core/api/generated/types.ts';
 import { uidOf, type JsonObject, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { resourcePath } from '../../../core/api/resource-definition.ts';
@@ -84,7 +84,7 @@ export function actionTopics(tools: ActionTools): Handlers<Names> {
 
 const NOT_OURS = 'Faults can be injected only into clusters started with ordinal up.';
 
-/** What needs no kubectl. */
+/** The actions that do not need kubectl. */
 const BY_OURSELVES = ['backup', 'restore', 'break', 'mend', 'shell', 'logs'];
 
 function needsOf(action: Action, tools: ActionTools): Need[] {
@@ -101,7 +101,7 @@ function objectOf({ cache }: ClusterState, ref: Ref): KubernetesObject {
   return object;
 }
 
-/** The UIDs of the pods of which kubectl forwards to one. */
+/** The UIDs of the pods that kubectl may pick for the port-forward. */
 function podsBehind(state: ClusterState, ref: Ref): string[] {
   const object = objectOf(state, ref);
   if (ref.kind !== 'Service') return [uidOf(object)];
@@ -138,7 +138,7 @@ async function checkManifests({ value }: Action, tools: ActionTools): Promise<Fo
   return await forecast(cluster.client, manifests, options);
 }
 
-/** The server tries the very patch that would be sent. */
+/** Dry-runs exactly the patch that would be sent. */
 async function checkEdit(action: Action, tools: ActionTools): Promise<Forecast[]> {
   const { state, cluster, write } = tools;
   const { target, value = '', other = '' } = action;
@@ -167,7 +167,7 @@ async function checkEdit(action: Action, tools: ActionTools): Promise<Forecast[]
   return [{ ...known, change: fields.length > 0 ? 'update' : 'none', fields, ...ofSet }];
 }
 
-/** The live object without the server's part. The last applied manifest may be out of date. */
+/** The live object without its server-set fields. The last applied manifest may be out of date. */
 function manifestOf(object: KubernetesObject): object {
   const { apiVersion, kind, metadata, spec } = object as KubernetesObject & { spec?: JsonObject };
   const { name, namespace, labels } = metadata;

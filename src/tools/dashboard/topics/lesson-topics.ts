@@ -1,4 +1,4 @@
-// The lesson of `ordinal learn` for the page: what it says, and its experiments while they run.
+// Serves the lesson of `ordinal learn` to the page: its texts and its running experiments.
 import type { Command } from '../../explain/plan/command.ts';
 import type { LessonEvent } from '../../lesson/bench.ts';
 import type { Lesson } from '../../lesson/lesson.ts';
@@ -9,13 +9,13 @@ import type { Handlers } from './topic.ts';
 
 export interface LessonOnPage {
   readonly lesson: Lesson;
-  /** What points a terminal at its cluster and its manifests. */
+  /** The shell command that points a terminal at the lesson's cluster and manifests. */
   readonly entrance: string;
-  /** As it is typed there. */
+  /** Formats a command for that terminal. */
   readonly typed: (command: Command) => string;
 }
 
-/** Experiments delete and break things: without a cluster of the lesson's own there are none. */
+/** Experiments are destructive, so they are available only on the lesson's own cluster. */
 export function lessonTopics(
   own: LessonOnPage | undefined,
 ): Handlers<'lesson' | 'prepare' | 'experiment'> {

@@ -1,5 +1,5 @@
-// The logs of all members of a workload as one stream. It follows pods that come and containers
-// that start again, and resumes where it was when a connection breaks.
+// The logs of all members of a workload as one stream. It follows new pods and restarted
+// containers, and resumes where it was when a connection breaks.
 import type { ContainerStatus, Pod } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { sleep } from '../../../core/base/clock.ts';
@@ -9,10 +9,10 @@ import type { LogBatch, LogLine } from '../protocol.ts';
 import { podsInOrder } from '../views/workload-view.ts';
 import { repeat, type Changes, type Channel } from './topic.ts';
 
-/** Each has a connection of its own. */
+/** Each container needs its own connection. */
 const CONTAINERS_MAX = 50;
 const TAIL_LINES = '300';
-/** Between two batches; nobody reads more. */
+/** The maximum number of lines per batch. */
 const LINES_MAX = 2000;
 const BATCH_MS = 100;
 const RETRY_MS = 1000;
@@ -20,7 +20,7 @@ const RETRY_MS = 1000;
 export interface LogSources extends Changes {
   readonly pods: () => readonly Pod[];
   readonly read: (reading: LogReading) => Promise<void>;
-  /** Of the containers before those that run now. */
+  /** Reads the logs of the previous container instances. */
   readonly previous: boolean;
 }
 
@@ -70,14 +70,14 @@ export async function streamLogs(sources: LogSources, channel: Channel<LogBatch>
   await following;
 }
 
-/** One for each start of a container. */
+/** One entry per container start. */
 function runsOf(pods: readonly Pod[], previous: boolean): Run[] {
   return podsInOrder(pods).flatMap((pod) => {
     const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
     return [...initContainerStatuses, ...containerStatuses].flatMap((status) => {
       const { state, lastState, name, restartCount } = status;
       const run = previous ? lastState?.terminated : (state?.running ?? state?.terminated);
-      // One that waits to start again still has the log of its crash.
+      // A container that waits to start again still has the log of its crash.
       if (!run && !lastState?.terminated) return [];
       return [{ key: `${uidOf(pod)}/${name}/${restartCount}`, pod, status }];
     });
@@ -119,7 +119,7 @@ async function follow({ key, pod, status }: Run, following: Following): Promise<
   if (!sources.previous) notes.delete(key);
 }
 
-/** Colours and moves of the cursor are for terminals. */
+/** Matches terminal colour and cursor sequences. */
 const ESCAPES = new RegExp(`${String.fromCodePoint(27)}\\[[0-9;?]*[ -/]*[@-~]|\r`, 'g');
 
 /** Kubelets write the time in their own zone, and some leave zeros out. */

@@ -1,5 +1,5 @@
-// The rows of the first page. Only those are made again to which something has happened, a few at
-// a time, and a page is sent only what has changed: ten thousand pods cost what one set does.
+// Computes the overview's rows incrementally. Only affected rows are recomputed, in short slices,
+// and only changes are sent, so the cost of a change does not depend on the cluster's size.
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { steadyMs } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
@@ -10,15 +10,20 @@ import type { Ref, Row, RowsPatch } from '../protocol.ts';
 import { overviewRow } from '../views/overview-row.ts';
 import { repeat, type Channel } from './topic.ts';
 
-/** Then others have their turn. */
+/** How long to compute before yielding to the event loop. */
 const SLICE_MS = 50;
 const PAUSE_MS = 25;
-/** Events, fill levels and time change rows, too: they are made again so often, at most. */
+/**
+ * The minimum interval between sweeps, which refresh rows for events, volume usage and elapsed
+ * time.
+ */
 const SWEEP_MS = 2000;
-/** With many rows less often: so long for each. Those that are well seldom change by themselves. */
+/**
+ * The sweep interval grows by this much per row. Healthy rows rarely change, so they wait longer.
+ */
 const SWEEP_MS_PER_ROW = { soon: 5, atRest: 60 };
 
-/** So long rows are kept for a page that has gone: it may be loading again. */
+/** How long rows are kept after the last page disconnects, because it may be reloading. */
 const RELOAD_MS = 30_000;
 
 const NEVER = { unwell: -Infinity, all: -Infinity };
@@ -27,14 +32,14 @@ export class Overview {
   readonly #state: ClusterState;
   readonly #rows = new Map<string, { readonly row: Row; readonly text: string }>();
   readonly #stale = new Map<string, Ref>();
-  /** What only a sweep asks for: it lets changes go first. */
+  /** Rows queued by a sweep. They have lower priority than changed rows. */
   readonly #swept = new Map<string, Ref>();
-  /** For each page, the rows that it has not heard of. */
+  /** For each page, the changed rows that have not been sent yet. */
   readonly #untold = new Set<Map<string, Ref>>();
   #sweptMs = NEVER;
   /** Something has changed that any row may depend on. */
   #isDisturbed = false;
-  /** When the last page went. */
+  /** When the last page disconnected. */
   #leftMs = -Infinity;
   #isComplete = false;
 
@@ -43,7 +48,7 @@ export class Overview {
     const { cache } = state;
     const { pods, revisions, replicaSets, nodes, claims, services } = cache.kinds;
     const touch = (object: KubernetesObject) => {
-      // While nobody looks, the sweep for the next page will do.
+      // With no page open, the sweep for the next page catches up.
       if (!this.#isLookedAt() || !cache.hasSynced) return;
       const refs = [workloadRefOf(cache, object), refOf(object)];
 
@@ -53,7 +58,7 @@ export class Overview {
       // When an owner comes or goes, its pods may have had rows of their own, or need them now.
       if (object.kind !== 'Pod' && (isGone || !before)) this.#isDisturbed = true;
       touch(object);
-      // It may have had another owner.
+      // The object's previous version may have had another owner.
       if (before) touch(before);
     };
     for (const kind of [pods, revisions, replicaSets]) kind.listen(onChange);
@@ -154,7 +159,7 @@ export class Overview {
       const workload = this.#state.workload(ref);
       return workload && overviewRow(workload, this.#state.usage);
     } catch (error) {
-      // One odd object must not take the page from all others.
+      // One malformed object must not break the whole overview.
       const line = `its state cannot be explained: ${errorMessage(error)}`;
       const nothing = { sinceMs: undefined, ready: 0, wanted: 0, minis: [], more: 0 };
       return { ...ref, ...nothing, tone: 'wait', line };

@@ -37,7 +37,7 @@ export function streamTopics(
         signal: channel.signal,
         onOutput: (bytes) => channel.send(bytes.toString('base64')),
       });
-      // What is typed before the shell is there waits for it, in its order.
+      // Input that arrives before the shell opens is queued in order.
       channel.onInput((input) => void opening.then((one) => pass(input, one)).catch(() => {}));
       await (
         await opening

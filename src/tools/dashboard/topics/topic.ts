@@ -3,14 +3,14 @@ import { sleep, steadyMs, type Clock } from '../../../core/base/clock.ts';
 import type { TopicName, Topics } from '../protocol.ts';
 
 export interface Channel<Data, Input = never> {
-  /** Resolves when it is on its way: who waits for that keeps up with a slow page. */
+  /** Resolves when the data is written. Awaiting it provides backpressure for a slow page. */
   send(data: Data): Promise<void>;
   onInput(listener: (input: Input) => void): void;
-  /** Aborted when the page has closed it, or is gone. */
+  /** Aborted when the page closes the topic or disconnects. */
   readonly signal: AbortSignal;
 }
 
-/** The topic ends when it resolves; what it throws is shown to the user. */
+/** The topic ends when the handler resolves. A thrown error is shown to the user. */
 export type Handler<Name extends TopicName> = (
   params: Topics[Name]['params'],
   channel: Channel<Topics[Name]['data'], Topics[Name]['input']>,
@@ -26,7 +26,7 @@ export interface Changes {
 const PAUSE_MS = 40;
 /** Explanations change with time alone, too: a back-off ends, a controller is found silent. */
 const QUIET_MS = 3000;
-/** A view takes at most a fifth of the process, however much happens. */
+/** Limits each view to a fifth of the process's time. */
 const PAUSE_FACTOR = 4;
 
 /** Calls `look` now and after changes, until the signal; `look` returns how long to pause. */

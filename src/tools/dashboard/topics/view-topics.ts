@@ -1,4 +1,5 @@
-// The topics that only look: each is a pure view of what is known, sent again when it differs.
+// The read-only topics. Each is a pure function of the cluster state, and is resent when it
+// changes.
 import {
   keyOf,
   nameOf,
@@ -21,13 +22,13 @@ import { workloadView } from '../views/workload-view.ts';
 import { Overview } from './overview.ts';
 import { keepFresh, type Channel, type Handlers } from './topic.ts';
 
-/** Of more, search finds the rest. */
+/** The maximum number of listed rows. Search finds the rest. */
 const LISTED_MAX = 200;
 
 type Names = 'cluster' | 'rows' | 'meters' | 'workload' | 'film' | 'figures' | 'events';
 type Lists = 'volumes' | 'snapshots' | 'services' | 'nodes';
 
-/** Many clusters do not have these kinds, and then nobody has a permission for them either. */
+/** Many clusters lack these kinds, and so grant no permission for them. */
 const OPTIONAL_KINDS = ['OrdinalSet', 'VolumeSnapshot'];
 
 export function viewTopics(

@@ -36,13 +36,16 @@ export function claimView(claim: PersistentVolumeClaim, usage: Usage): ClaimView
 
 /** A few minutes of metrics cannot predict anything further away. */
 const FORECAST_MS_MAX = 30 * 86_400_000;
-/** One write is no pace. */
+/** The number of increases needed to estimate a growth rate. */
 const RISES_MIN = 3;
 
 export const lastOf = (values: readonly number[]): number | undefined =>
   values.findLast((value) => !Number.isNaN(value));
 
-/** Without the largest step, which may be one import; 0 for what does not grow again and again. */
+/**
+ * The growth rate, ignoring the largest step, which may be a one-time import. 0 unless growth is
+ * repeated.
+ */
 function bytesPerMs(timesMs: readonly number[], values: readonly number[]): number {
   const steps = values
     .map((bytes, at) => ({

@@ -39,7 +39,7 @@ export interface Diagnosis {
   readonly ready: number;
   readonly wanted: number;
   readonly findings: readonly Finding[];
-  /** Of a set. */
+  /** The member reports, if the workload is a set. */
   readonly reports: readonly MemberReport[];
 }
 
@@ -91,7 +91,7 @@ function wantedOf(object: Workload['object']): number {
   return object.kind === 'Job' ? ((object as Job).status?.active ?? 0) : 1;
 }
 
-/** A reason that tells no time has lasted as long as the state of its member. */
+/** A reason without a start time inherits that of its member's state. */
 const dated = (reason: Reason, { since }: MemberReport): Reason =>
   since === undefined ? reason : { since, ...reason };
 
@@ -100,7 +100,7 @@ function whoOf({ object, ordinals: { first, last } }: MemberReport): string {
   return last > first ? `${name}…${last}` : name;
 }
 
-/** Who only waits for another one is not the cause. */
+/** Whether the reason needs the user. Waiting for another object is not a root cause. */
 export const needsHand = ({ byItself, waitsFor }: Reason): boolean =>
   !byItself && waitsFor === undefined;
 
@@ -148,13 +148,17 @@ const RUNNABLE = [
   'heal',
 ];
 
-/** Any other word with a dash in front may come from somebody's spec, and could name a server. */
+/**
+ * The allowed options. Any other argument with a leading dash may come from a spec, and could
+ * select another server.
+ */
 const OPTION =
   /^(-[Acnop]|--(all-namespaces|from|namespace|overwrite|previous|replicas|requests|show-labels|to-revision|type|wait)(=.*)?)$/;
 
 /**
- * It needs no terminal, no file, and nothing to be filled in, which is written in capitals. What
- * may cost data is left to be typed: deleting anything but a pod, or that by force.
+ * Whether the dashboard may run the command: it needs no terminal, no file and no upper-case
+ * placeholder. Commands that may lose data must be typed: forced deletion, and deleting anything
+ * but a pod.
  */
 export function canRun({ args, ordinals }: Command): boolean {
   const hasBlank = args.some((word) => /\b[A-Z]{3,}\b/.test(word));

@@ -7,7 +7,7 @@ import type { Chart, FiguresView } from '../protocol.ts';
 import { claimView, lastOf } from './claim-view.ts';
 import { byName } from './workload-view.ts';
 
-/** So many lines can be told apart: those that use most are drawn. */
+/** More lines would be indistinguishable, so only the top consumers are drawn. */
 const SERIES_MAX = 8;
 
 export function figuresView(
@@ -48,7 +48,7 @@ export function figuresView(
   };
 }
 
-/** 0: there is none, as one container without a limit may take all. */
+/** The pod's limit, or 0 if it has none. One unlimited container makes the pod unlimited. */
 function limitOf({ spec }: Pod, resource: 'cpu' | 'memory'): number {
   const own = amountOf(spec?.resources?.limits?.[resource]);
   const parts = (spec?.containers ?? []).map(({ resources }) =>

@@ -16,7 +16,7 @@ export function filmView(
   const steps = rollout?.steps ?? [];
   const lastMs = (pod: string) => recorded.get(pod)?.at(-1)?.atMs ?? 0;
   const all = [...new Set([...recorded.keys(), ...steps.map(({ pod }) => pod)])];
-  // Of many, those to which something has happened last; the highest on top, as updates go.
+  // Shows the most recently changed pods, highest ordinal first, which is the order of updates.
   const pods = all
     .toSorted((left, right) => lastMs(right) - lastMs(left))
     .slice(0, LANES_MAX)

@@ -24,7 +24,7 @@ export interface Mailbox {
   readonly state: string;
 }
 
-/** A range of removed ordinals may have a billion: its first ones show the gap. */
+/** A range of removed ordinals can be huge, so only its first few get a card. */
 const GAP_BOXES_MAX = 3;
 
 /** By ordinal: members, terminating members, offline members with their PVCs, and gaps. */
@@ -60,7 +60,7 @@ export function mailboxesOf(set: AnySet, workload: Workload, { reports }: Diagno
     });
 }
 
-/** The same of a pod that has no number. */
+/** The card of a pod without an ordinal. */
 export function boxOfPod(pod: Pod, { claims, facts }: Workload): Mailbox {
   const names = claimsOfPod(pod);
   const isDone = pod.status?.phase === 'Succeeded';
@@ -79,7 +79,7 @@ const WORDS = { missing: 'waiting' } as const;
 
 function lookOf(pod: Pod | undefined, reasons: readonly Reason[]): Pick<Mailbox, 'tone' | 'state'> {
   const state = stateOf(pod);
-  // A ready member that waits for its turn in an update is well.
+  // A ready member that waits for its turn in an update is healthy.
   if (state === 'ready' && !reasons.some(needsHand)) return { tone: 'ok', state };
   if (reasons.some(needsHand)) return { tone: 'bad', state };
   return { tone: 'wait', state: state in WORDS ? WORDS[state as keyof typeof WORDS] : state };

@@ -1,4 +1,4 @@
-// A workload in one line of the first page.
+// Builds a workload's row in the overview.
 import { parseTime } from '../../../core/base/pure/time.ts';
 import { readySinceMs } from '../../../core/workload/plan/pod-state.ts';
 import type { Usage } from '../cluster/usage-history.ts';

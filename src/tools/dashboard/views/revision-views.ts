@@ -1,4 +1,4 @@
-// The revisions of a set, named as people know them.
+// The revisions of a set, with readable labels.
 import { stringify } from 'yaml';
 import type { ControllerRevision, PodTemplateSpec } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
@@ -14,7 +14,9 @@ export function revisionsOf(set: AnySet, { revisions = [] }: Facts): ControllerR
   return historyOf(set, revisions);
 }
 
-/** By their names: the image's tag where that tells them apart, else their number. */
+/**
+ * Labels by revision name: the image tag if it distinguishes the revisions, or else their number.
+ */
 export function revisionMarks(set: AnySet, facts: Facts): ReadonlyMap<string, RevisionMark> {
   const revisions = revisionsOf(set, facts);
   const tags = revisions.map((revision) => tagOf(templateAtRevision(set, revision)));

@@ -15,7 +15,7 @@ const BEHIND_MAX = 8;
 export function serviceRow(service: Service, facts: Facts, write: WriteStep): ServiceRow {
   const { clusterIP = '', externalName, ports = [] } = service.spec ?? {};
   const pods = selectedPods(service, facts.pods);
-  // Who is meant by a selector that matches nothing is looked for among all.
+  // If the selector matches nothing, all pods are passed, so that a near match can be suggested.
   const {
     summary,
     severity,
@@ -40,7 +40,7 @@ export function serviceRow(service: Service, facts: Facts, write: WriteStep): Se
   };
 }
 
-/** Made once for all Services of a namespace: by `label=value`. */
+/** Pods by `label=value`, indexed once for all Services of a namespace. */
 const indexes = new WeakMap<readonly Pod[], Map<string, Pod[]>>();
 
 function indexOf(pods: readonly Pod[]): Map<string, Pod[]> {

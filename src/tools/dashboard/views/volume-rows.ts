@@ -1,4 +1,4 @@
-// Whose each volume is, and which are left behind: they cost money and nothing tells of them.
+// Finds each volume's owner, and the orphaned volumes, which cost money unnoticed.
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
 import type {
   PersistentVolume,
@@ -22,7 +22,7 @@ export interface VolumeFacts {
   readonly sets: readonly AnySet[];
 }
 
-/** Those that are left behind first, then the fullest. */
+/** Orphaned volumes come first, then the fullest. */
 export function volumeRows(facts: VolumeFacts, usage: Usage): VolumeRow[] {
   const users = new Map<string, string>(
     facts.pods.flatMap((pod) =>

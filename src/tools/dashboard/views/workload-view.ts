@@ -103,14 +103,16 @@ function memberView(box: Mailbox, { set, facts }: Workload, { usage, write }: Vi
   } satisfies Partial<MemberView>;
 }
 
-/** By the set's own word, or by a label as operators set them: `role`, `cnpg.io/instanceRole`. */
+/**
+ * Uses the set's leader selector, or else an operator's role label: `role`, `cnpg.io/instanceRole`.
+ */
 function roleOf(pod: Pod, set: AnySet | undefined): string | undefined {
   if (set && leads(set, pod)) return 'leader';
   const { labels = {} } = pod.metadata;
   return Object.entries(labels).find(([key]) => /(^|[/-]|instance)role$/i.test(key))?.[1];
 }
 
-/** To foresee a rollout takes a plan for each member. */
+/** Limits forecasts, which run the planner for each member. */
 const FORESEEN_MEMBERS_MAX = 100;
 
 /** What the controller is still going to do, once the members that it has updated are ready. */

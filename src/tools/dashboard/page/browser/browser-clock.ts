@@ -3,11 +3,11 @@ import { signal } from '@preact/signals';
 
 export const nowMs = (): number => Date.now();
 
-/** What shows an age reads this, and is drawn again each second. */
+/** Components that show an age read this signal, and so re-render each second. */
 export const second = signal(nowMs());
 setInterval(() => (second.value = nowMs()), 1000);
 
-/** Returns what cancels it. */
+/** Returns a function that cancels the timer. */
 export function later(delayMs: number, callback: () => void): () => void {
   const timer = setTimeout(callback, delayMs);
   return () => clearTimeout(timer);

@@ -14,7 +14,7 @@ interface Attempt {
   readonly error?: string;
 }
 
-/** By the ids of experiments. They stay while the learner looks at other pages. */
+/** The learner's attempts by experiment ID. They persist across navigation. */
 const attempts = signal<Readonly<Record<string, Attempt>>>({});
 
 function run(id: string, guess: number): void {
@@ -87,7 +87,7 @@ function Experiment(props: { experiment: ExperimentView; lesson: LessonView; nex
   useEffect(() => {
     heading.current?.focus({ preventScroll: true });
     scrollTo(0, 0);
-    // While the learner reads. What fails here fails again when it runs.
+    // Prepares while the learner reads. A failure recurs when the experiment runs.
     if (!attempt) open('prepare', { id }, { data() {} });
   }, []);
   return (

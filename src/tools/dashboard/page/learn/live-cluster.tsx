@@ -6,7 +6,7 @@ import { go, refOf, wordsOf } from '../place.ts';
 import { Mailboxes } from '../workload/mailboxes.tsx';
 
 export function LiveCluster() {
-  // Not the worst first: nothing is to move but what has changed.
+  // Sorted by name rather than severity, so that rows do not move.
   const rows = sorted.value.rows.toSorted((a, b) => a.name.localeCompare(b.name));
   const volumes = useTopic('volumes', { search: '' }).data?.rows ?? [];
   const left = volumes.filter(({ isLeft, set }) => isLeft && !set);

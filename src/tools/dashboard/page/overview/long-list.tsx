@@ -2,7 +2,7 @@
 import type { ComponentChild } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
-/** Beyond the window on each side: Tab always finds a next one. */
+/** Extra rows rendered above and below the viewport, so that Tab always finds a next row. */
 const SPARE_ROWS = 10;
 
 interface Props<T> {
@@ -17,7 +17,7 @@ export function LongList<T>({ label, items, keyOf, draw }: Props<T>) {
   const [{ first, count, rowPx }, setWindow] = useState({ first: 0, count: 30, rowPx: 60 });
   const measure = () => {
     if (!list.current) return;
-    // The style sheet knows how high a row is in a window of this width.
+    // The style sheet defines the row height for the current window width.
     const px = Number.parseFloat(getComputedStyle(list.current).getPropertyValue('--row'));
     const above = Math.floor(-list.current.getBoundingClientRect().top / px);
     const next = {

@@ -1,4 +1,4 @@
-// All sets on one page: what is wrong first, each with its reason in a line.
+// The overview of all sets, unhealthy ones first, each with a one-line reason.
 import type { Mini, Row } from '../../protocol.ts';
 import { Age, CommandLine, State } from '../parts/marks.tsx';
 import { chosenNamespace, linkTo, search, wordsOf } from '../place.ts';
@@ -7,7 +7,7 @@ import { LongList } from './long-list.tsx';
 import { Meters } from './meters.tsx';
 import { isSet, keyOf, sorted, TONES } from './rows.ts';
 
-/** By each word: of its name, namespace, kind or reason, or the name of one of its pods. */
+/** Each search word must match the row's name, namespace, kind or reason, or one of its pods. */
 function found(rows: readonly Row[], text: string): readonly Row[] {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
   if (words.length === 0) return rows;
@@ -17,7 +17,7 @@ function found(rows: readonly Row[], text: string): readonly Row[] {
   });
 }
 
-/** Below a longer list nobody would see the meters. */
+/** Below a longer list, the meters would be out of sight. */
 const SHORT_LIST_MAX = 8;
 
 export function OverviewPage() {

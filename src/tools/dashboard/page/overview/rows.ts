@@ -1,5 +1,5 @@
-// The rows of all workloads, the worst first. They are kept fresh on every page: the way back to
-// the first one takes no time.
+// The overview's rows, worst first. They stay subscribed on every page, so that returning to the
+// overview is instant.
 import { computed, signal } from '@preact/signals';
 import type { Ref, Row, RowsPatch } from '../../protocol.ts';
 import { open } from '../connection.ts';

@@ -1,4 +1,4 @@
-// Services with who is behind them, and why a connection is refused.
+// Lists Services with their backends, and explains refused connections.
 import type { ServiceRow } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
 import { ForwardButton } from '../parts/forwards.tsx';

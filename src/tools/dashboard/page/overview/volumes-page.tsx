@@ -1,4 +1,4 @@
-// All volumes: whose, how old, how big; those that are left behind first.
+// Lists all volumes with their owner, age and size, orphaned ones first.
 import type { VolumeRow } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
 import { ActionButton } from '../parts/action-dialog.tsx';

@@ -10,11 +10,11 @@ import { Modal } from './modal.tsx';
 export interface Request {
   readonly action: Action;
   readonly title: string;
-  /** On the button that does it. */
+  /** The label of the confirming button. */
   readonly verb: string;
-  /** What the user may type, by the name that it has in the action. */
+  /** The input fields, keyed by their property in the action. */
   readonly fields?: { readonly value?: string; readonly other?: string };
-  /** Data are lost by it: this name has to be typed. */
+  /** For an action that destroys data: the name that the user must type to confirm. */
   readonly confirm?: string;
   readonly onDone?: () => void;
 }
@@ -30,7 +30,7 @@ function tell(text: string): void {
   forgetOutcome = later(OUTCOME_MS, () => (outcome.value = ''));
 }
 
-/** Greyed out, with the reason, for a user who may not. */
+/** The button is disabled, with the reason, if the user lacks permission. */
 export function ActionButton(props: Request & { label?: string; isMain?: boolean }) {
   const { type, target } = props.action;
   // Only the permissions for a suggested fix depend on its value. Other values change with each
@@ -64,7 +64,7 @@ export function ActionDialog() {
   );
 }
 
-/** More than this is for reading: the dialog stays. */
+/** Longer output keeps the dialog open instead of appearing in a toast. */
 const TOAST_LINES_MAX = 4;
 
 function useRun(request: Request, close: () => void) {

@@ -1,4 +1,4 @@
-// What can be done to a claim.
+// The action buttons of a PVC.
 import type { ClaimView } from '../../protocol.ts';
 import { nowMs } from '../browser/browser-clock.ts';
 import { largerSize } from '../words.ts';

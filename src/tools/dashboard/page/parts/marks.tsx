@@ -1,4 +1,4 @@
-// The small things that mean the same on every page. Colour never stands alone in them.
+// Small status components that all pages share. None conveys its meaning by colour alone.
 import { useState } from 'preact/hooks';
 import type { ClaimView, Listed, Tone } from '../../protocol.ts';
 import { later, second } from '../browser/browser-clock.ts';
@@ -30,7 +30,7 @@ export function Total({ list }: { list: Listed<unknown> | undefined }) {
   );
 }
 
-/** From here on a volume is worth a look. */
+/** The usage above which a volume is highlighted. */
 export const HIGH_PERCENT = 85;
 
 export function Fill({ claim }: { claim: ClaimView }) {

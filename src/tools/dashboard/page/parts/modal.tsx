@@ -1,4 +1,4 @@
-// A dialog of the browser's own: it keeps the focus, and gives it back.
+// A native dialog element, which traps the focus and restores it on close.
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 

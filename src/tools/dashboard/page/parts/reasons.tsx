@@ -1,4 +1,4 @@
-// What something waits for: the sentence, since when, what frees it, and the command.
+// Shows a wait reason with its message, duration, remedy and command.
 import type { Advice, Ref, WaitView } from '../../protocol.ts';
 import { second } from '../browser/browser-clock.ts';
 import { durationText, sentence } from '../words.ts';

@@ -13,7 +13,7 @@ const colours = HighlightStyle.define([
   { tag: [tags.comment, tags.meta], color: 'var(--soft)' },
 ]);
 
-/** The text is its own after the start: for another one, make another editor. */
+/** The editor owns its text after mounting. Remount it to load another text. */
 export function Editor({
   initial,
   onChange,
@@ -30,7 +30,7 @@ export function Editor({
       yaml(),
       syntaxHighlighting(colours),
       EditorView.contentAttributes.of({ 'aria-label': 'YAML', tabindex: '0' }),
-      // A file that is dropped takes the place of the text: the page sees to that.
+      // The page handles dropped files, which replace the whole text.
       EditorView.domEventHandlers({
         drop: ({ dataTransfer }) => (dataTransfer?.files.length ?? 0) > 0,
       }),

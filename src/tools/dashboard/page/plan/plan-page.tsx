@@ -6,7 +6,7 @@ import { Failure } from '../parts/marks.tsx';
 import { go, place } from '../place.ts';
 import { Workbench } from './workbench.tsx';
 
-/** More than a server takes of several objects. */
+/** Enough for several objects of the API server's maximum size. */
 const FILE_BYTES_MAX = 4 * 2 ** 20;
 const NO_TARGET = { kind: '', namespace: '', name: '' };
 
@@ -64,7 +64,7 @@ export function PlanPage() {
   );
 }
 
-/** As kubectl reads files: UTF-16 by its mark, which PowerShell writes, else UTF-8. */
+/** As kubectl reads files: UTF-16 by its byte order mark, which PowerShell writes, else UTF-8. */
 async function textOf(file: File): Promise<string> {
   if (file.size > FILE_BYTES_MAX) throw new Error(`${file.name} is too large for a manifest.`);
   const bytes = new Uint8Array(await file.arrayBuffer());
@@ -76,7 +76,7 @@ async function textOf(file: File): Promise<string> {
   }
 }
 
-/** To the set that it changes, to see it happen. */
+/** Navigates to the changed workload, so that the user can watch the rollout. */
 function showResult(planned: readonly PlannedObject[]): void {
   const sets = planned.filter(
     ({ object, change }) =>

@@ -1,10 +1,10 @@
-// When a pod is going to be down, as bars in its lane.
+// Draws a pod's forecast downtime as bars in its timeline lane.
 import type { StepView } from '../../protocol.ts';
 
-/** Steps that take no time have their order all the same. */
+/** A minimum duration, so that instant steps still appear in order. */
 const STEP_MS_MIN = 300;
 
-/** From `from` percent of the lane on. */
+/** The bars start at `from` percent of the lane's width. */
 export function PlannedBars(props: { steps: readonly StepView[]; pod: string; from: number }) {
   const { steps, pod, from } = props;
   const starts = [...new Set(steps.map(({ atMs }) => atMs))].sort((a, b) => a - b);

@@ -1,4 +1,4 @@
-// An editor, and beside it what its text would do to the cluster; then the button that does it.
+// A manifest editor with a live forecast of its effect and a button that applies it.
 import { useEffect, useState } from 'preact/hooks';
 import type { Action, PlannedObject, StepView, Tone } from '../../protocol.ts';
 import { later } from '../browser/browser-clock.ts';
@@ -12,7 +12,7 @@ import { PlannedBars } from './planned-bars.tsx';
 
 const Editor = onDemand(async () => (await import('./editor.tsx')).Editor);
 
-/** After the last key. */
+/** The debounce delay after the last keystroke. */
 const CHECK_AFTER_MS = 400;
 
 interface Props {

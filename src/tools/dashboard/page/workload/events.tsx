@@ -1,4 +1,4 @@
-// What has happened to a workload, its pods and its claims: in words, and as the cluster notes it.
+// The history of a workload, its pods and its PVCs, as sentences and as Kubernetes Events.
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { Ref } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
@@ -32,7 +32,7 @@ export function Events({ target }: { target: Ref }) {
   );
 }
 
-/** The sentences of `ordinal watch`, the last ones of them. */
+/** The latest events, worded as in `ordinal watch`. */
 export function Happenings({ target, count }: { target: Ref; count: number }) {
   const { data: happenings } = useTopic('happenings', target);
   const box = useRef<HTMLDivElement>(null);

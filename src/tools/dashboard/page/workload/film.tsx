@@ -10,7 +10,7 @@ import { RevisionDiff } from './revision-diff.tsx';
 
 const MOMENTS_MAX = 150;
 const FRAME_MS = 600;
-/** Of the line, in percent, where something is planned. */
+/** The percentage of the timeline's width that shows the past when a forecast follows. */
 const PAST_SHARE = 72;
 
 export function Film({ target }: { target: Ref }) {
@@ -24,7 +24,10 @@ export function Film({ target }: { target: Ref }) {
   );
 }
 
-/** Where each moment is, in percent. A rollout of a second shows beside a rest of a week. */
+/**
+ * Positions moments in percent. Gaps are logarithmic, so a one-second rollout is visible next to an
+ * idle week.
+ */
 function placesOf(moments: readonly number[], share: number): Map<number, number> {
   let sum = 0;
   const sums = moments.map((ms, at) => (sum += Math.log2(1 + (ms - (moments[at - 1] ?? ms)) / 40)));

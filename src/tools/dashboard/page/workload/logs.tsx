@@ -5,7 +5,7 @@ import { open } from '../connection.ts';
 import { clockText } from '../words.ts';
 
 const KEPT_MAX = 20_000;
-/** Search goes through all that are kept. */
+/** The maximum number of rendered lines. Search covers all retained lines. */
 const DRAWN_MAX = 500;
 const SHORT_DRAWN_MAX = 8;
 const COLOURS = 8;
@@ -78,7 +78,7 @@ export function Logs({ target, isShort = false }: { target: Ref; isShort?: boole
   );
 }
 
-/** It stays at the end while the user does; scrolled up, it stands still. */
+/** Follows new lines while scrolled to the end, and freezes when the user scrolls up. */
 function Lines({ lines, wanted }: { lines: readonly Line[]; wanted: string }) {
   const box = useRef<HTMLDivElement>(null);
   const [held, setHeld] = useState<{ lines: readonly Line[]; wanted: string }>();
@@ -115,7 +115,7 @@ function Lines({ lines, wanted }: { lines: readonly Line[]; wanted: string }) {
   );
 }
 
-/** By its ordinal, where it has one. */
+/** Picks a pod's colour by its ordinal, or else by its name. */
 export function colourOf(pod: string): number {
   const ordinal = /-(\d{1,9})$/.exec(pod)?.[1];
   const sum = () => Array.from(pod).reduce((all, letter) => all + letter.charCodeAt(0), 0);

@@ -37,7 +37,7 @@ export function Mailboxes({ members, chosen, onChoose }: Props) {
   );
 }
 
-/** Over the boxes, from who waits to whom it waits for. */
+/** Draws arrows above the cards, from each waiting member to the member that it waits for. */
 function arrowsOf(members: readonly MemberView[], boxes: readonly Element[]): string {
   const topOf = (at: number, share: number) => {
     const { offsetLeft, offsetTop, offsetWidth } = boxes[at] as HTMLElement;

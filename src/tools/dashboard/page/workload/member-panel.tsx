@@ -1,4 +1,4 @@
-// The member that was chosen: what it waits for, and what can be done to it and to its volumes.
+// The panel of the selected member: its wait reasons, and the actions for it and its volumes.
 import type { MemberView, Ref, WorkloadView } from '../../protocol.ts';
 import { ActionButton } from '../parts/action-dialog.tsx';
 import { ClaimButtons } from '../parts/claim-buttons.tsx';

@@ -1,4 +1,4 @@
-// The difference between two revisions of a set, and the way back to one of them.
+// The difference between two revisions of a set, and a rollback to one of them.
 import { structuredPatch } from 'diff';
 import { useMemo, useState } from 'preact/hooks';
 import type { Ref, RevisionView } from '../../protocol.ts';

@@ -1,4 +1,4 @@
-// What can be done to a workload as a whole.
+// The action buttons of a workload.
 import type { WorkloadView } from '../../protocol.ts';
 import { second } from '../browser/browser-clock.ts';
 import { ActionButton } from '../parts/action-dialog.tsx';

@@ -64,7 +64,7 @@ function Screen({ target }: { target: Ref & { container: string } }) {
   );
 }
 
-/** Returns what ends it. */
+/** Returns a function that closes the terminal. */
 function attach(
   screen: HTMLElement,
   target: Ref & { container: string },

@@ -62,7 +62,7 @@ export function WorkloadPage({ target, tab }: { target: Ref; tab: string | undef
   );
 }
 
-/** It is always rendered, so that the replica cards do not move during an update. */
+/** The summary is always rendered, so that the replica cards do not move during an update. */
 function Verdict({ view }: { view: WorkloadView }) {
   const [worst, ...others] = view.waits;
   const target = refOf(view);

@@ -1,4 +1,4 @@
-// An object as YAML. An edit is tried by the server before it can be saved.
+// An object as YAML. An edit must pass a server-side dry run before it can be saved.
 import { useState } from 'preact/hooks';
 import type { Ref, WorkloadView } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
