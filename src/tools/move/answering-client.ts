@@ -11,7 +11,7 @@ import type { TransportRequest } from '../../core/client/transport.ts';
 const AFTER_SILENCE_MS = 2000;
 
 export interface Patience {
-  /** Of the cluster, for the message. */
+  /** The cluster's name, for the error message. */
   readonly name: string;
   readonly clock: Clock;
   readonly timeoutMs: number;

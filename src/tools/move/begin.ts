@@ -1,5 +1,5 @@
-// Before the first member moves: the target gets what the set needs, and the set without members.
-// Each part may be done again; the record, written last, says that the move has begun.
+// Prepares a move by creating the set's dependencies and an empty set in the target cluster. Each
+// step is idempotent, and the record that marks the move as begun is written last.
 import { isTerminating, nameOf, uidOf } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
@@ -55,7 +55,7 @@ export async function checkAdmission(
   }
 }
 
-/** False: an old set at the target has to be gone first. */
+/** Returns false if an old set in the target cluster must disappear first. */
 export async function begin(route: Route, set: AnySet, options: Beginning): Promise<boolean> {
   const { from, to, name } = route;
   const survey = await surveyOf(route, set);
@@ -65,7 +65,7 @@ export async function begin(route: Route, set: AnySet, options: Beginning): Prom
   // A manifest that was applied there since the last move may have changed its template.
   const isReapplied = there && askedOf(there).length > 0;
   if (there && (isTerminating(there) || isOutdated(there, set) || isReapplied)) {
-    // Much of a StatefulSet can't be changed.
+    // The old set is recreated, because many StatefulSet fields are immutable.
     const preconditions = { uid: uidOf(there), resourceVersion: there.metadata.resourceVersion };
     await setsAt(to, name)
       .delete(placeOf(name), { preconditions, propagationPolicy: 'Orphan' })
@@ -86,7 +86,7 @@ export async function begin(route: Route, set: AnySet, options: Beginning): Prom
     shared: sharedClaims(survey),
     isAtOnce: options.isAtOnce === true,
   };
-  // Its status may well have changed meanwhile; all else has to be looked at again.
+  // A changed status is tolerated. Any other change causes a conflict and a new survey.
   const now = await readSet(from, name);
   const annotations = { [MOVE]: JSON.stringify(record), [MOVER]: options.mover };
   await changeSet(from, now && isSameSet(now, set) ? now : set, { annotations });
@@ -108,7 +108,7 @@ async function makeTwin({ to, name }: Route, survey: Survey, wishes: Wishes): Pr
     const { metadata: all, ...rest } = emptyTwin(set, plain, classes);
     const { uid: _uid, ownerReferences: _owners, managedFields, ...metadata } = all;
     twin = await setsAt(to, name).create({ ...rest, metadata });
-    // A list that comes with a new object is not taken as it is.
+    // `managedFields` needs a separate write, because it is not stored verbatim on creation.
     const body = { metadata: { managedFields } };
     if (managedFields) await patchSet(to, twin, { body });
   }

@@ -44,7 +44,7 @@ export async function bringObjects(route: Route, survey: Survey, warn: Warn): Pr
     // Helm rewrites a revision when it supersedes it.
     const isHistory = same !== undefined && object.metadata.labels?.['status'] === 'superseded';
     if (isRelease(object) && (isHistory || hasOwnRelease)) continue;
-    // Every namespace has this one, and it gets the pull secrets added.
+    // The default ServiceAccount always exists, and gets the pull secrets added.
     if (same && words !== 'ServiceAccount default') {
       if (differ(same, object)) warn(`${words} differs in ${to.name}, and was left as it is there`);
       continue;
@@ -67,7 +67,7 @@ function differ(one: KubernetesObject, other: KubernetesObject): boolean {
   return !semanticEqual(essence(one), essence(other));
 }
 
-/** With it, the DNS names of members on either side resolve on both. */
+/** Exports the Service, so that the DNS names of members on either side resolve on both. */
 async function exportService({ from, to, name }: Route, survey: Survey, warn: Warn) {
   const service = survey.source.set.spec?.serviceName;
   const isIt = (object: KubernetesObject) =>

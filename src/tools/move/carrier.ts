@@ -1,4 +1,4 @@
-// The copies of the members that are on their way, and how far they have come.
+// Manages the volume copies of the members in transit, and tracks their progress.
 import type { PersistentVolumeClaim } from '../../core/api/generated/types.ts';
 import { isTerminating, nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
 import { compareQuantities, parseQuantity } from '../../core/api/meta/quantity.ts';
@@ -19,7 +19,7 @@ import { otherSide, type Side, COPY_OF, annotationOf } from '../../core/api/ordi
 import type { Site } from './site.ts';
 import { classesAt } from './survey.ts';
 
-/** A pass that is no longer leaves little for the last one. */
+/** After a pass this short, little data is left for the final pass. */
 const SHORT_PASS_MS = 500;
 /** A member may write faster than can be copied. */
 const EARLY_PASSES_MAX = 6;
@@ -42,7 +42,7 @@ export class Carrier {
   state: Progress['copy'] = 'none';
   copiedClaims: string[] = [];
   isTriedOut = false;
-  /** The side that it reads. */
+  /** The side that the copies read from. */
   from: Side | undefined;
   readonly #options: CarrierOptions;
   #copies: Copy[] = [];
@@ -128,7 +128,7 @@ export class Carrier {
     this.isTriedOut = true;
   }
 
-  /** A claim at the other side that has room. */
+  /** Provides a PVC of sufficient size on the destination side. */
   async #provide(
     claim: PersistentVolumeClaim,
     { site, view, to, ordinal }: { site: Site; view: View; to: Side; ordinal: number },
@@ -149,7 +149,7 @@ export class Carrier {
       });
     } else if (compareQuantities(parseQuantity(roomOf(there)), parseQuantity(room)) < 0) {
       const body = { spec: { resources: { requests: { storage: room } } } };
-      // The data may fit all the same.
+      // A failed expansion is only a warning, because the data may still fit.
       await api.patch(name, { type: 'merge', body }).catch((error: unknown) => {
         this.#options.warn(
           `the PVC ${name.name} in ${site.name} could not be expanded: ${errorMessage(error)}`,
@@ -182,17 +182,17 @@ export class Carrier {
     return { sentBytes: sum('sentBytes'), totalBytes: sum('totalBytes'), tookMs };
   }
 
-  /** The members have run on for a while. */
+  /** Requires another early pass, because the members have kept writing for a while. */
   age(): void {
     if (this.state === 'close') this.state = 'open';
   }
 
-  /** A member has run at the source, so a pass that was the last one no longer is. */
+  /** Invalidates the final pass, because a member has run at the source since. */
   doubt(): void {
     if (this.state === 'whole') this.state = 'close';
   }
 
-  /** Returns at once. */
+  /** Discards the copies without waiting for their helper pods. */
   drop(): void {
     this.#closing.push(...this.#copies.map((copy) => copy.close()));
     [this.#copies, this.#earlyMs, this.#lastPasses] = [[], [], 0];
@@ -200,7 +200,7 @@ export class Carrier {
     this.isTriedOut = false;
   }
 
-  /** Resolves when all its pods are gone. */
+  /** Resolves when all helper pods are gone. */
   async close(): Promise<void> {
     this.drop();
     await Promise.all(this.#closing);

@@ -33,8 +33,8 @@ export async function end(sites: Readonly<Record<Side, Site>>, view: View): Prom
   const { home, away, record } = view;
   const left = record.atHome > 0 ? 'away' : 'home';
   const { set: empty } = view[left];
-  // The gate takes over from the placeholders. The set starts behind its last member again, so
-  // that the old manifest cannot tie the PVCs that stay here to new pods.
+  // The scheduling gate replaces the placeholders. The set's ordinals start after its last member
+  // again, so that the old manifest cannot tie the PVCs that stay here to new pods.
   if (!hasMovedGate(empty.spec?.template.spec)) {
     const shape = patchTo(empty, shapeOf(empty.kind, record.own, []));
     const spec = { ...shape, ...gatePatch(empty, true) };
@@ -60,7 +60,7 @@ export async function end(sites: Readonly<Record<Side, Site>>, view: View): Prom
   await changeSet(sites.home, home.set, { annotations });
 }
 
-/** Needs nothing of the other cluster. */
+/** Finishes the move in the original cluster, without access to the other one. */
 export async function endAtHome(site: Site, home: SideView, record: MoveRecord): Promise<void> {
   const { set } = home;
   await release(site, home, record);

@@ -100,7 +100,7 @@ export function helperPodOperations(options: HelperPodOptions): PodOperations {
 }
 
 function helperRequests({ clusterOf, set }: HelperPodOptions) {
-  /** By member. One that has been stopped cannot be asked any more. */
+  /** Cached by member, because the user of a stopped member cannot be queried. */
   const users = new Map<string, ReturnType<typeof runningUserOf>>();
   return ({ claims, from, to }: CopyOrder): Record<Role, HelperRequest> => {
     const findUser = async () => {
@@ -184,7 +184,7 @@ function warnOfOwners(
   warn(`${ownersWarning(isRoot)}: ${listOf(files)}`);
 }
 
-/** The agent comes first on standard input: it is too long for the address of a request. */
+/** The agent's code is sent on stdin, because it is too long for a request URL. */
 function agentScript(role: Role, agent: Buffer, path: string): string {
   const load =
     `const text = Buffer.alloc(${agent.length});` +
@@ -198,7 +198,7 @@ function agentScript(role: Role, agent: Buffer, path: string): string {
 exec node --max-semi-space-size=4 -e '${load}' ${role} ${path}`;
 }
 
-/** Starts both agents; returns what makes a pass. */
+/** Starts both agents, and returns a function that runs one copy pass. */
 function connect(
   ends: { sender: Helper; receiver: Helper; claims: readonly string[]; target: WritablePath },
   options: HelperPodOptions,
@@ -229,7 +229,7 @@ function connect(
   // The next pass gets this error.
   broken.catch(() => {});
   const frames = readFrames(answers);
-  /** Passes on what the receiver has, until it says something else. */
+  /** Forwards the receiver's file listing to the sender, until another kind of message arrives. */
   const answer = async (): Promise<PassResult | undefined> => {
     for (;;) {
       const next = await frames.next();

@@ -1,5 +1,5 @@
-// One command at a time moves a set: it renews a Lease. That is for good manners only. A command
-// that has lost it without knowing is kept from harm by the annotation `ordinal.dev/mover`.
+// An advisory Lease, so that one command at a time moves a set. Safety comes from the annotation
+// `ordinal.dev/mover`, which also stops a command that has lost the Lease unknowingly.
 import type { Lease } from '../../core/api/generated/types.ts';
 import {
   ignoring,
@@ -30,7 +30,7 @@ export const anotherMover = ({ name }: SetName) =>
     action: 'wait until it has finished, or stop it',
   });
 
-/** Returns what releases it. Throws OrdinalError `ORD_MOVE_BUSY`. */
+/** Returns a function that releases the lock. Throws OrdinalError `ORD_MOVE_BUSY`. */
 export async function lock(site: Site, set: SetName, options: LockOptions) {
   const { mover, clock, signal } = options;
   const api = site.client.resource(leases);
@@ -71,7 +71,7 @@ export async function lock(site: Site, set: SetName, options: LockOptions) {
     for (let isLast = false; !isLast;) {
       await sleep(clock, RENEWAL_MS, ending.signal);
       isLast = ending.signal.aborted;
-      // One that failed is made up for by the next; a lease that is left runs out.
+      // The next renewal makes up for a failed one, and an abandoned Lease expires.
       await renew().catch(() => {});
     }
   })();

@@ -1,5 +1,5 @@
-// Takes a set to another cluster: looks at both, does the one next step, and looks again. Nothing
-// that counts is kept in this process, so it may be killed at any moment.
+// Moves a set to another cluster in a loop: read both clusters, then take one step. All essential
+// state is in the clusters, so the process may be killed at any moment.
 import type { PersistentVolumeClaim } from '../../core/api/generated/types.ts';
 import { nameOf, uidOf } from '../../core/api/meta/object.ts';
 import {
@@ -53,9 +53,9 @@ export type MoveEvent =
 export interface MoveOptions extends Work, Wishes {
   readonly operations: PodOperations;
   readonly clock: Clock;
-  /** Differs from that of any other command. */
+  /** A unique ID of this command. */
   readonly mover: string;
-  /** How long one thing is waited for. */
+  /** The timeout of each wait. */
   readonly timeoutMs: number;
   readonly tell: (event: MoveEvent) => void;
 }
@@ -70,7 +70,7 @@ const HOOK_RETRY_MS = 5000;
 /** As in the controller: after this time the member may lead again. */
 const HANDED_OVER_MS = 60_000;
 const COPY_FAILURES_MAX = 3;
-/** For a member that is stopped to start again where it was, when the command fails. */
+/** How long a failing command waits for a stopped member to restart in its original cluster. */
 const GIVING_UP_MS = 15_000;
 /** These do not write to a set, so no resourceVersion stops a command that has been replaced. */
 const UNCONDITIONAL_STEPS = new Set<Step['type']>([
@@ -106,7 +106,7 @@ class Mover {
   readonly #journey: Journey;
   readonly #options: MoveOptions;
   #waiter: Waiter;
-  /** Uids of the sets that have been seen with our name. */
+  /** The UIDs of the sets that were seen with this command's mover ID. */
   readonly #taken = new Set<string>();
   #isFenced = false;
   #handedOver: { uid: string; atMs: number } | undefined;
@@ -189,8 +189,8 @@ class Mover {
   #isOurs = (set: AnySet) => annotationOf(set, MOVER) === this.#options.mover;
 
   /**
-   * True when this command alone can change anything: both sets have its name, and the pods that
-   * copied for others are gone.
+   * Returns true once this command is the only writer: both sets have its mover ID, and the helper
+   * pods of earlier commands are gone.
    */
   async #takeOver({ sites, sets, record }: UnderWay): Promise<boolean> {
     const sides: Side[] = record.isEnding ? ['home'] : ['home', 'away'];
@@ -213,7 +213,7 @@ class Mover {
     return false;
   }
 
-  /** True: there is nothing to do. */
+  /** Returns true if there is nothing left to do. */
   async #advance(situation: UnderWay, mayMove: boolean): Promise<boolean> {
     const { sites, sets, record, goal } = situation;
     for (const loss of record.losses ?? []) this.#losses.add(loss);
@@ -251,7 +251,7 @@ class Mover {
 
   async #carryOut({ sites }: UnderWay, view: View, step: Step): Promise<void> {
     const { carrier } = this;
-    // A pod at the end that is written to may have changed what the copy believes to be there.
+    // A pod at the destination may have changed files that the copy assumes to be there.
     if (step.type === 'shape' || step.type === 'delete-pod') {
       if (step.side !== carrier.from) {
         carrier.drop();
@@ -346,7 +346,8 @@ class Mover {
     if (record.isEnding && record.atHome === 0) await this.#bringObjects(sites, view);
     this.#refusedPlaceholders = [];
     const annotations = { [MOVE]: JSON.stringify(record) };
-    // Before the write, of which we may never hear: a copy is of one passage, and of one stop.
+    // A copy is valid for one transfer and one stop. It is dropped before the write, whose response
+    // may be lost.
     if (type !== 'stop' && type !== 'give') this.carrier.drop();
     try {
       await changeSet(sites.home, view.home.set, { annotations });
@@ -381,7 +382,7 @@ class Mover {
       const pass = await this.carrier.pass(isLast);
       this.#options.tell({ type: 'copied', pods: podNames(view, passage), isLast, ...pass });
     } catch (error) {
-      // What was on its way must not arrive after the next copy has looked at the volume.
+      // In-flight data must not arrive after the next copy has scanned the volume.
       this.carrier.drop();
       this.#isFenced = false;
       this.#waiter.signal.throwIfAborted();
@@ -429,7 +430,7 @@ const hasRequiredAntiAffinity = (set: AnySet) =>
 const podNames = ({ home }: View, { ordinals }: Pick<Passage, 'ordinals'>) =>
   ordinals.map((ordinal) => podNameOf(home.set, ordinal));
 
-/** Of the network or a busy server; not a refusal, nor a mistake of ours. */
+/** Whether the error is transient: from the network or a busy server, not a rejection or a bug. */
 function isPassing(error: unknown): boolean {
   if (error instanceof StatusError) return error.code >= 500 || error.code === 429;
   if (error instanceof OrdinalError) return error.code === 'ORD_CONNECTION';

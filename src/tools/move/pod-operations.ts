@@ -9,7 +9,7 @@ import type { Site } from './site.ts';
 
 export interface CopyEnd {
   readonly site: Site;
-  /** As the set on that side has it. */
+  /** The member as that side's set defines it. */
   readonly member: Member;
   /** False for a member that is offline. */
   readonly isActive: boolean;
@@ -27,14 +27,17 @@ export interface Copy {
   look(claim: PersistentVolumeClaim): Promise<Look>;
   /** Call it before the first pass, with a reason for each PVC of the order. */
   allow(reasons: readonly LossReason[]): void;
-  /** Sends what differs; resolves when that is on the disks. After a failure it is of no use. */
+  /**
+   * Sends the differences, and resolves once they are on disk. After a failure the copy is
+   * unusable.
+   */
   pass(isLast: boolean): Promise<PassResult>;
   /** Nothing is written after the call. Resolves when its pods are gone; never throws. */
   close(): Promise<void>;
 }
 
 export interface PodOperations {
-  /** Ends the copies of all earlier commands. False: one may still write. */
+  /** Ends the copies of all earlier commands. Returns false if one may still write. */
   fence(site: Site): Promise<boolean>;
   /** Asks by dry runs whether both clusters admit the pods. Throws with the server's reason. */
   checkAdmission(order: CopyOrder): Promise<void>;
@@ -42,6 +45,6 @@ export interface PodOperations {
   tryOut(order: CopyOrder): Promise<void>;
   /** Nothing is written before the first pass. */
   open(order: CopyOrder): Promise<Copy>;
-  /** Throws with what it says if it fails. */
+  /** Throws with the hook's output if it fails. */
   runHook(site: Site, run: HookRun): Promise<void>;
 }

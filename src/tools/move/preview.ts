@@ -1,4 +1,4 @@
-// What a move has still to do, without doing any of it.
+// Computes the remaining work of a move without changing anything.
 import { nameOf } from '../../core/api/meta/object.ts';
 import { checkAdmission, refuseObstacles } from './begin.ts';
 import { copyOrderOf } from './copy-order.ts';
@@ -16,12 +16,12 @@ import { situationOf, type Journey } from './situation.ts';
 import { surveyOf } from './survey.ts';
 
 export interface Preview extends Pick<ForecastFacts, 'side' | 'record' | 'ordinals'> {
-  /** As `Service/nginx`: they come first. None when the move is under way. */
+  /** The objects to copy first, such as `Service/nginx`. Empty if the move has begun. */
   readonly objects: readonly string[];
   readonly remarks: readonly string[];
 }
 
-/** Undefined: no member has to move. Throws what the move itself would refuse with. */
+/** Returns undefined if no member has to move. Throws the same refusals as the move itself. */
 export async function preview(
   journey: Journey,
   wishes: Wishes,

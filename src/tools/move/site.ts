@@ -15,7 +15,7 @@ import type { SideView } from './plan/view.ts';
 import { podNameOf, type MoveRecord } from '../../core/api/ordinal/move-record.ts';
 
 export interface Site {
-  /** What people call it: its context. */
+  /** The cluster's kubeconfig context, for messages. */
   readonly name: string;
   readonly client: Client;
 }
@@ -39,8 +39,8 @@ interface SetChange {
 }
 
 /**
- * Changes the set only if it is still as it was read: what was decided on an older one, or by a
- * command that another has taken over from, has no effect.
+ * Updates the set only if it is unchanged since it was read, so that stale decisions and superseded
+ * commands have no effect.
  */
 export async function changeSet(site: Site, set: AnySet, change: SetChange): Promise<AnySet> {
   const { annotations = {}, spec = {}, managedFields = [] } = change;
@@ -50,7 +50,7 @@ export async function changeSet(site: Site, set: AnySet, change: SetChange): Pro
   return await patchSet(site, set, { body });
 }
 
-/** Only its status may differ. */
+/** Whether the two versions differ at most in their status. */
 export const isSameSet = (one: AnySet, other: AnySet) =>
   uidOf(one) === uidOf(other) &&
   one.metadata.generation === other.metadata.generation &&
@@ -92,7 +92,7 @@ export async function deletePod({ client }: Site, pod: Pod): Promise<void> {
   await client.resource(pods).delete(name, { preconditions }).catch(ignoring(isNotFound));
 }
 
-/** While members are stopped it is asked for often, and for no more than they need. */
+/** While members are stopped, this is polled often and reads only their objects. */
 export async function readSide(
   { client }: Site,
   set: AnySet,

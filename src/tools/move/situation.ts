@@ -1,4 +1,4 @@
-// Where a move stands, by its two sets.
+// Determines the state of a move from its two sets.
 import { otherKindHint } from '../backup/objects/set-name.ts';
 import { uidOf } from '../../core/api/meta/object.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
@@ -28,11 +28,11 @@ export type Situation =
   | UnderWay
   /** No member has left, and the set that was to get them is gone. */
   | { readonly type: 'deserted'; readonly set: AnySet; readonly record: MoveRecord }
-  /** `left`: the set at the other end. */
+  /** `left` is the set in the cluster that the members have left. */
   | { readonly type: 'arrived'; readonly set: AnySet; readonly left: AnySet | undefined };
 
 export interface Journey extends Route {
-  /** It was asked for as the way back: that begins no move of a set that has never moved. */
+  /** The user asked to move back, which never starts a move for a set that has not moved. */
   readonly isBack: boolean;
 }
 
@@ -73,7 +73,7 @@ export async function situationOf({ from, to, name, isBack }: Journey): Promise<
   if (target && (isStandIn(source, target) || (isBack && !source))) {
     return { type: 'arrived', set: target, left: source };
   }
-  // The set that it has left may be deleted, also by a move that recreates it.
+  // The set in the previous cluster may have been deleted, even by a move that recreates it.
   const hasCome = annotationOf(source, MOVED_FROM) !== undefined;
   if (source && (!isBack || hasCome)) return { type: 'not-begun', set: source };
   if (isBack && source) {

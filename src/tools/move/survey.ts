@@ -34,7 +34,7 @@ export interface Route {
   readonly name: SetName;
 }
 
-/** Undefined: there is no such kind, or it may not be seen. */
+/** Returns undefined if the kind is not served or is forbidden. */
 async function visible<T extends KubernetesObject>(
   { client }: Site,
   kind: ResourceDefinition<T>,
@@ -71,7 +71,7 @@ export async function surveyOf({ from, to, name }: Route, set: AnySet): Promise<
     ...podReferences({ metadata: {}, spec: spec?.template.spec } as Pod).claims,
   ]);
   const templates = set.spec?.volumeClaimTemplates?.map(nameOf) ?? [];
-  // A template of claims takes the place of a volume of its name.
+  // A claim template replaces a volume of the same name.
   const replaced = (set.spec?.template.spec?.volumes ?? [])
     .filter((volume) => templates.includes(volume.name))
     .map(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName);

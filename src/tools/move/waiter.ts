@@ -1,13 +1,13 @@
-// The pauses of a move between its looks at the clusters, and its time-out.
+// The polling intervals and the timeout of a move.
 import { humanDuration } from '../../core/api/meta/duration.ts';
 import { sleep, steadyMs, type Clock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 
-/** While a member is down, each look counts. */
+/** A short interval, because polling delays add to a member's downtime. */
 const LOOK_MS = 20;
 const STOPPED_LOOK_MS_MAX = 100;
 const LOOK_MS_MAX = 500;
-/** What comes sooner is not worth a word. */
+/** Shorter waits are not reported. */
 const QUIET_WAIT_MS = 3000;
 
 export interface WaiterOptions {
@@ -39,7 +39,8 @@ export class Waiter {
   async pause(what: string, how: { isUrgent?: boolean; pauseMs?: number } = {}): Promise<void> {
     const { clock, timeoutMs, onLongWait, onIdle } = this.#options;
     const nowMs = steadyMs(clock);
-    // Since the last step: a pod that flaps changes what is waited for, and gets nowhere.
+    // The timeout counts from the last step, because a flapping pod changes the wait without any
+    // progress.
     const waiting = (this.#waiting ??= { what, sinceMs: nowMs, isTold: false });
     if (waiting.what !== what) [waiting.what, waiting.isTold] = [what, false];
     const waitedMs = nowMs - waiting.sinceMs;

@@ -90,7 +90,7 @@ class OwnerLookup {
     [this.#client, this.#namespace] = [client, namespace];
   }
 
-  /** An owner that the user may not read is taken to be at work. */
+  /** An owner that the user may not read is assumed to be active. */
   async find(mark: OwnerMark): Promise<Owner | undefined> {
     const { tool, group, kind, name } = mark;
     const definition = (await this.#kindsOf(group)).find((one) => one.kind === kind);

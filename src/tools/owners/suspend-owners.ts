@@ -43,7 +43,7 @@ export async function suspendOwners(
   return suspended;
 }
 
-/** Resumes those that Ordinal has suspended, also in a run that was killed. */
+/** Resumes the owners that Ordinal has suspended, also in a run that was killed. */
 export async function resumeOwners(client: Client, { purpose, owners, report }: Suspension) {
   const left = owners.filter((owner) => isSuspendedFor(owner, purpose));
   for (const owner of left.toReversed()) {

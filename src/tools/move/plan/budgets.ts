@@ -25,26 +25,26 @@ export const works = (pod: Pod | undefined) => !!pod && isRunningReady(pod) && !
 
 type Labels = Readonly<Record<string, string>> | undefined;
 
-/** Those of people that count a pod with these labels. */
+/** The user's own PDBs that select a pod with these labels. */
 export function budgetsFor(set: AnySet, all: readonly PodDisruptionBudget[], labels: Labels) {
   const isOfPeople = (budget: PodDisruptionBudget) =>
     nameOf(budget) !== holdNameOf(set) && controllerOf(budget)?.kind !== set.kind;
   return all.filter((budget) => isOfPeople(budget) && selects(budget, labels));
 }
 
-/** A rule, and how it stands. */
+/** An availability rule with its current counts. */
 export interface Count {
   readonly rule: string;
   readonly needed: number;
   readonly ready: number;
-  /** So many can be ready. */
+  /** The highest possible number of ready pods. */
   readonly most: number;
 }
 
 export interface Counted {
   readonly set: AnySet;
   readonly record: Pick<MoveRecord, 'own'>;
-  /** Of both clusters. */
+  /** The pods of both clusters. */
   readonly pods: readonly Pod[];
   readonly budgets: readonly PodDisruptionBudget[];
 }
@@ -58,7 +58,7 @@ export function countsFor({ set, record, pods, budgets }: Counted, labels: Label
   const isMember = (pod: Pod) => names.has(nameOf(pod));
   const counts = budgetsFor(set, budgets, labels).map((budget): Count => {
     const chosen = pods.filter((pod) => selects(budget, pod.metadata.labels) && !isTerminal(pod));
-    // A member that has no pod just now is missed, if the budget is for all of them.
+    // If the PDB covers all members, those without a pod count as unavailable.
     const isForAll = selects(budget, set.spec?.template.metadata?.labels);
     const most = isForAll
       ? names.size + chosen.filter((pod) => !isMember(pod)).length

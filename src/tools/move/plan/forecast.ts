@@ -25,14 +25,14 @@ export interface MemberForecast {
   readonly isAtRest: boolean;
   readonly handsOver: boolean;
   readonly copySeconds: number;
-  /** Without the time that it takes to stop. */
+  /** The downtime, excluding the time that the member takes to stop. */
   readonly downSeconds: number;
 }
 
 export interface ForecastFacts {
   readonly side: SideView;
   readonly record: Pick<MoveRecord, 'own' | 'shared' | 'isAtOnce'>;
-  /** In the order in which they go. */
+  /** The ordinals in the order in which they move. */
   readonly ordinals: readonly number[];
   /** By claim. */
   readonly usedBytes: ReadonlyMap<string, number>;
@@ -42,7 +42,7 @@ export interface ForecastFacts {
 /** The time to start two pods, and to find the files that are not changing. */
 const COPY_START_SECONDS = 4;
 const LAST_PASS_SECONDS = 1;
-/** For a pod that does not say. */
+/** The assumed start time of a pod whose status does not show one. */
 const START_SECONDS = 10;
 
 export function forecastOf(facts: ForecastFacts): MemberForecast[] {
@@ -74,7 +74,7 @@ export function forecastOf(facts: ForecastFacts): MemberForecast[] {
   });
 }
 
-/** As long as it took the last time. */
+/** The duration of the pod's last start. */
 function startSecondsOf(pod: Pod | undefined): number {
   const ready = findCondition(pod?.status?.conditions, 'Ready');
   const [main] = pod?.status?.containerStatuses ?? [];

@@ -1,4 +1,4 @@
-// What a move makes at the other side: the set without members, claims, and a budget.
+// Builds the objects that a move creates in the target cluster: the empty set, PVCs and a PDB.
 import type {
   PersistentVolumeClaim,
   PodDisruptionBudget,
@@ -27,9 +27,9 @@ import { shapeOf } from './shape.ts';
 type ClaimShape = Pick<PersistentVolumeClaim, 'spec'>;
 
 export interface Classes {
-  /** Those of the target; undefined: not known. */
+  /** The target cluster's StorageClasses, if they are known. */
   readonly known: readonly string[] | undefined;
-  /** For all claims. */
+  /** The class that the user chose for all PVCs. */
   readonly chosen: string | undefined;
 }
 
@@ -40,7 +40,7 @@ function withClass<T extends ClaimShape>(claim: T, { known, chosen }: Classes): 
   return { ...claim, spec: name === undefined ? spec : { ...spec, storageClassName: name } };
 }
 
-/** `portable`: the set without what holds only where it is. */
+/** `portable` is the set without its cluster-specific fields. */
 export function emptyTwin(set: AnySet, portable: AnySet, classes: Classes): AnySet {
   const isHeld = (field: string) => (HELD_FIELDS as readonly string[]).includes(field);
   const rest = Object.entries(set.spec ?? {}).filter(([field]) => !isHeld(field));
@@ -63,7 +63,7 @@ export function emptyTwin(set: AnySet, portable: AnySet, classes: Classes): AnyS
   };
 }
 
-/** What it has room for: volumes grow, and may be larger than they were asked for. */
+/** The PVC's effective size. Its capacity may exceed its request. */
 export function roomOf({ spec, status }: PersistentVolumeClaim): string | number {
   const asked = spec?.resources?.requests?.['storage'] ?? '0';
   const given = status?.capacity?.['storage'] ?? asked;
@@ -85,7 +85,7 @@ export function reasonToOverwrite(
   return isLeftBehind ? { is: 'stored', at: 'the side where the member ran last' } : undefined;
 }
 
-/** As the set there would make it, with room for the data. */
+/** Builds the PVC as the target's set would, but large enough for the data. */
 export function claimFor(
   portable: PersistentVolumeClaim,
   to: { set: AnySet; ordinal: number; room: string | number; original: AnySet; classes: Classes },
@@ -115,7 +115,7 @@ export function claimFor(
   };
 }
 
-/** No member that is ready can be evicted. */
+/** A PDB that prevents the eviction of any ready member. */
 export function drainHold(set: AnySet): PodDisruptionBudget {
   const owner = { apiVersion: set.apiVersion, kind: set.kind, name: nameOf(set), uid: uidOf(set) };
   return {

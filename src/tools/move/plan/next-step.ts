@@ -1,8 +1,7 @@
-// Decides a move: from what both clusters show, the one thing to do next.
-//
-// The record says on which side the data of each member are, and both sets follow it. A member is
-// stopped, its pod is gone, its last difference is copied, and then one write of the record gives
-// it to the other side. Before that write it can start again where it was.
+// Decides the next step of a move from the state of both clusters. `home` is the original cluster
+// and `away` the target. The record says which side has each member's data, and both sets follow
+// it. A member is stopped, its pod disappears, its last changes are copied, and then one write of
+// the record assigns it to the other side. Until that write, it can restart where it was.
 import type { Node, PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { isConditionTrue } from '../../../core/api/meta/conditions.ts';
 import { matches } from '../../../core/api/meta/labels.ts';
@@ -34,7 +33,7 @@ import { secondPods, warnOfDeletedClaims } from './warnings.ts';
 const SIDES = ['home', 'away'] as const;
 const wait = (what: string): Step => ({ type: 'wait', what });
 
-/** `goal` undefined: no member is to move, and none to stay stopped. */
+/** With an undefined `goal`, no member moves, and stopped members are restarted. */
 export function nextStep(view: View, goal: Side | undefined, progress: Progress): Step {
   const step = chooseStep(view, goal, progress);
   assertKeepsData(view, step);
@@ -62,7 +61,8 @@ function chooseStep(view: View, goal: Side | undefined, progress: Progress): Ste
   if (update) return update;
   const left = membersAt(record, otherSide(goal));
   if (left.length === 0) {
-    // What was never well away must not keep the move from being turned back.
+    // A rollback does not wait for availability, because members may never have been healthy at the
+    // target.
     const waiting = goal === 'away' ? untilAvailable(view, goal) : undefined;
     return waiting ?? { type: 'note', record: { ...record, isEnding: true } };
   }
@@ -82,14 +82,14 @@ const podOf = ({ set, pods }: SideView, ordinal: number) =>
 const placeholderOf = ({ set, placeholders }: SideView, ordinal: number) =>
   placeholders.find((pod) => nameOf(pod) === podNameOf(set, ordinal));
 
-/** Its controller has seen the spec: it makes no pod by an older one any more. */
+/** Whether the controller has observed the spec, and so creates no more pods from an older one. */
 const isObserved = ({ metadata, status }: AnySet) =>
   (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0);
 
 const untilObserved = ({ set }: SideView) =>
   isObserved(set) ? undefined : wait(`the controller of ${set.kind}s has seen ${nameOf(set)}`);
 
-/** It is recorded before the pods are stopped, because nothing shows it afterwards. */
+/** Records duplicate pods before they are stopped, because no evidence remains afterwards. */
 function noteSecondPods(view: View): Step | undefined {
   const { record } = view;
   const known = new Set(record.losses);
@@ -98,11 +98,16 @@ function noteSecondPods(view: View): Step | undefined {
   return { type: 'note', record: { ...record, losses: [...known, warning] }, warning };
 }
 
-/** No member can be created at home. One that is still stopping has no placeholder yet. */
+/**
+ * Whether placeholders block all members in the original cluster. A stopping member has none yet.
+ */
 const holdsAllNames = ({ home, record }: View) =>
   membersOf(record).every((ordinal) => placeholderOf(home, ordinal));
 
-/** A set that has too many members comes first; none gets one that the other may still run. */
+/**
+ * Aligns both sets with the record. Removals come first, and no set gets a member that the other
+ * may still run.
+ */
 function followRecord(view: View): Step | undefined {
   const { record } = view;
   const changes = SIDES.flatMap((side) => {
@@ -120,7 +125,8 @@ function followRecord(view: View): Step | undefined {
   const twin = more.map((ordinal) => podOf(other, ordinal)).find((pod) => pod !== undefined);
   const isContested = more.some((ordinal) => askedOf(other.set).includes(ordinal));
   if (isContested) {
-    // Somebody has changed both: the other one first gives up what is not its own.
+    // Both sets were changed externally. The other set first drops the members that are not
+    // assigned to it.
     const own = runningAt(record, otherSide(side)).filter((one) =>
       askedOf(other.set).includes(one),
     );
@@ -139,7 +145,7 @@ function followRecord(view: View): Step | undefined {
   return joined ?? { type: 'shape', side, shape, warning };
 }
 
-/** One that has the name of a member that is to run on its side. */
+/** Finds a placeholder that holds the name of a member which should run on that side. */
 function placeholderInTheWay(view: View): Step | undefined {
   for (const side of SIDES) {
     const running = runningAt(view.record, side);
@@ -173,7 +179,7 @@ function refuseSharing(view: View, { ordinals }: Passage): Step | undefined {
   return { type: 'refuse', message: `${user}, which the move has to copy`, action };
 }
 
-/** One that was started by hand, or by a `kubectl apply`, beside the real one. */
+/** Finds a member's pod on the wrong side, started by hand or by `kubectl apply`. */
 function strayPod(view: View): Step | undefined {
   for (const side of SIDES) {
     const others = membersAt(view.record, otherSide(side));
@@ -183,7 +189,10 @@ function strayPod(view: View): Step | undefined {
   return undefined;
 }
 
-/** An ordered set would wait with it for lower members, which may need just this one. */
+/**
+ * Deletes the pod directly. An ordered set would first wait for lower members, which may depend on
+ * this one.
+ */
 function untilGone(view: View, side: Side, pod: Pod): Step {
   if (isTerminating(pod)) return wait(`pod ${nameOf(pod)} has stopped`);
   return untilObserved(view[side]) ?? { type: 'delete-pod', side, pod };
@@ -200,7 +209,7 @@ function tellJoined({ home, away }: View, starting: readonly number[]): Step | u
   return untilObserved(away) ?? { type: 'tell-joined', members };
 }
 
-/** Neither cluster can count for both, so neither may evict a member. */
+/** Blocks evictions in both clusters, because neither can count the ready members of both. */
 function holdDrains(view: View): Step | undefined {
   const { set, budgets } = view.home;
   const hasBudget = budgetsFor(set, budgets, set.spec?.template.metadata?.labels).length > 0;
@@ -221,12 +230,12 @@ function untilAvailable(view: View, side: Side): Step | undefined {
   const late = running.find((ordinal) => !works(podOf(view[side], ordinal)));
   if (late !== undefined) return wait(`pod ${podNameOf(set, late)} is ready`);
   if (isRollingOut(view[side])) return wait(`the rollout of ${nameOf(set)} has finished`);
-  // By the clock of its own cluster.
+  // Uses the set's status, so that availability is judged by its own cluster's clock.
   const isEarly = (set.status?.availableReplicas ?? 0) < running.length;
   return untilObserved(view[side]) ?? (isEarly ? wait(`${nameOf(set)} is available`) : undefined);
 }
 
-/** The claims of members on their way, as far as there are any. */
+/** The existing PVCs of the members in transit. */
 function claimsOf(view: View, { from, ordinals }: Passage): PersistentVolumeClaim[] {
   const { set, claims } = view[from];
   const names = new Set(ordinals.flatMap((ordinal) => claimNamesOf(set, ordinal, view.record)));
@@ -239,13 +248,14 @@ function copyOf(claims: readonly PersistentVolumeClaim[], progress: Progress): P
   return isComplete ? progress.copy : 'none';
 }
 
-/** While the members run. */
+/** The steps that are taken while the members still run. */
 function prepare(view: View, passage: Passage, progress: Progress): Step {
   const { record } = view;
   const { from, ordinals } = passage;
   const pods = ordinals.flatMap((ordinal) => podOf(view[from], ordinal) ?? []);
   const pod = !record.isAtOnce && works(pods[0]) ? pods[0] : undefined;
-  // One that does not work away goes back at once: that may be what the others wait for.
+  // A member that is unhealthy at the target returns immediately, because the others may be waiting
+  // for it.
   const isOrderly = !record.isAtOnce && (pod !== undefined || from === 'home');
   const hook = pod && handOverOf(view, pod, from);
   const labels = hook ? view[from].set.spec?.template.metadata?.labels : pod?.metadata.labels;
@@ -295,7 +305,7 @@ function untilSpared(view: View, labels: Record<string, string> | undefined): St
   return wait(`${short.needed + 1} pods are ready, not ${short.ready}, for ${short.rule}`);
 }
 
-/** When the members are to stop, or have. */
+/** The steps that are taken while the members stop, and afterwards. */
 function carryOver(view: View, passage: Passage, progress: Progress): Step {
   const { record } = view;
   const { from, ordinals } = passage;
@@ -306,7 +316,7 @@ function carryOver(view: View, passage: Passage, progress: Progress): Step {
   const waiting =
     untilObserved(view[from]) ??
     (silent && wait(`node ${nameOf(silent)} is ready or out of service: its pod may still run`));
-  // From here on no pod can write to the volumes behind the back of the last pass.
+  // From here on, no pod can write to the volumes during the final pass.
   const before = waiting ?? holdNames(view, passage, progress);
   if (before) return before;
   const claims = claimsOf(view, passage);

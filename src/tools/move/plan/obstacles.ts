@@ -1,4 +1,4 @@
-// What speaks against a move, before anything is changed.
+// Finds the obstacles to a move, before anything is changed.
 import type { PersistentVolumeClaim, Pod, Role } from '../../../core/api/generated/types.ts';
 import { controllerOf, isTerminating, nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
@@ -26,9 +26,12 @@ import {
 /** Both clusters before a move. */
 export interface Survey {
   readonly source: SideView;
-  /** What comes along: Services, ConfigMaps, Secrets, accounts, roles and budgets. */
+  /**
+   * The objects that move with the set: Services, ConfigMaps, Secrets, ServiceAccounts, roles and
+   * PDBs.
+   */
   readonly objects: readonly KubernetesObject[];
-  /** Claims that the templates of pods name. */
+  /** The PVCs that the pod templates reference by name. */
   readonly named: readonly string[];
   /** Names of the autoscalers of the set. */
   readonly autoscalers: readonly string[];
@@ -40,17 +43,19 @@ export interface Survey {
     readonly hasNamesake: boolean;
     readonly pods: readonly Pod[];
     readonly claims: readonly PersistentVolumeClaim[];
-    /** Undefined: they may not be seen. */
+    /** The StorageClasses, or undefined if the user may not list them. */
     readonly classes: readonly string[] | undefined;
   };
   /** Both serve the Multi-Cluster Services API. */
   readonly canExport: boolean;
-  /** As far as can be seen, what one exports gets to the other. */
+  /** Whether Services exported by one cluster appear to reach the other. */
   readonly isLinked: boolean;
 }
 
 export interface Wishes {
-  /** Undefined: one by one, unless that is known to do harm. */
+  /**
+   * Moves all members together. By default they move one by one, unless that is known to do harm.
+   */
   readonly isAtOnce?: boolean | undefined;
   readonly storageClass?: string | undefined;
 }
@@ -63,7 +68,7 @@ export interface Obstacle {
 export const isCopyOf = (claim: PersistentVolumeClaim, set: AnySet) =>
   annotationOf(claim, COPY_OF) === uidOf(set);
 
-/** Those that the template names and the target has no other of. */
+/** The PVCs that the pod template references, except those for which the target has its own. */
 export function sharedClaims({ source, target, named }: Survey): string[] {
   const isAnother = (name: string) =>
     target.claims.some((claim) => nameOf(claim) === name && !isCopyOf(claim, source.set));
@@ -204,7 +209,10 @@ function ofPace({ source, objects }: Survey, { isAtOnce }: Wishes): Found[] {
   ];
 }
 
-/** A fenced member has a lease for itself. */
+/**
+ * Whether the role suggests leader election. Leases do not count for a fenced set, which needs them
+ * anyway.
+ */
 function mayElect(object: KubernetesObject, { spec }: AnySet): boolean {
   const locks = ['*', 'configmaps', 'endpoints', ...(spec?.fencing ? [] : ['leases'])];
   const rules = object.kind === 'Role' ? ((object as Role).rules ?? []) : [];

@@ -1,4 +1,5 @@
-// What the spec of each set is while they share their members, and the patch that makes it so.
+// Computes each set's spec while the members are split between the two, and the patch that applies
+// it.
 import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { formatOrdinals } from '../../../core/api/ordinal/ordinal-ranges.ts';
@@ -9,18 +10,16 @@ import {
   type HeldFields,
 } from '../../../core/api/ordinal/move-record.ts';
 
-/** A claim stays, whatever becomes of pod and set: it may have the only data. */
+/** PVCs are always retained, because they may have the only copy of the data. */
 const RETAIN = { whenDeleted: 'Retain', whenScaled: 'Retain' };
 
 /**
- * The fields of a set that runs just these members, which follow each other.
- *
- * A StatefulSet has only them. For an OrdinalSet the others are offline, so they neither leave nor
- * join. It can count neither a quorum nor heirs alone, so the move does; and it updates nothing.
- *
- * Applying the old manifest resets `replicas`, but not `ordinals.start`. An empty StatefulSet
- * therefore starts at its first member if placeholders hold the names (`areNamesHeld`), so that
- * nothing is created. Otherwise it starts behind its last one, so that no member runs twice.
+ * The fields of a set that runs only these consecutive members. A StatefulSet has only them. For an
+ * OrdinalSet the others are offline, so they neither leave nor join. It cannot judge the quorum or
+ * leader candidates alone, so the move does that, and its updates are paused. Applying the old
+ * manifest resets `replicas`, but not `ordinals.start`. An empty StatefulSet therefore starts at
+ * its first member if placeholders hold the names (`areNamesHeld`), so that nothing is created.
+ * Otherwise it starts after its last member, so that no member runs twice.
  */
 export function shapeOf(
   kind: string,
@@ -41,7 +40,7 @@ export function shapeOf(
   return { replicas, ordinals, persistentVolumeClaimRetentionPolicy, paused: true };
 }
 
-/** Servers leave out what is 0, or keep it. */
+/** Normalizes zero values, which some servers omit and others keep. */
 const plain = ({ ordinals, ...rest }: HeldFields) => {
   const { start = 0, removed = [], offline = [] } = ordinals ?? {};
   return { ...rest, ordinals: { start, removed, offline } };

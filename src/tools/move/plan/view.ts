@@ -4,17 +4,17 @@ import type { PodDisruptionBudget } from '../../../core/api/generated/types.ts';
 import type { AnySet, SetHook } from '../../../core/api/ordinal/any-set.ts';
 import type { HeldFields, MoveRecord, Side } from '../../../core/api/ordinal/move-record.ts';
 
-/** What one cluster shows of the namespace. */
+/** One cluster's objects in the set's namespace. */
 export interface SideView {
   /** Read before the pods. */
   readonly set: AnySet;
-  /** While members are stopped: only theirs. */
+  /** While members are stopped, only their pods are listed. */
   readonly pods: readonly Pod[];
-  /** They are not among the pods. */
+  /** The placeholder pods, which `pods` excludes. */
   readonly placeholders: readonly Pod[];
   readonly claims: readonly PersistentVolumeClaim[];
   readonly budgets: readonly PodDisruptionBudget[];
-  /** Those that ran the stopped members, as far as they are there and may be seen. */
+  /** The nodes that ran the stopped members, if they exist and are readable. */
   readonly nodes: readonly Node[];
 }
 
@@ -22,9 +22,9 @@ export interface View extends Readonly<Record<Side, SideView>> {
   readonly record: MoveRecord;
 }
 
-/** What this command has done since the record was last written. A new one does it again. */
+/** This command's progress since the record was last written. A new command repeats that work. */
 export interface Progress {
-  /** `open`: both ends run. `close`: the copy is nearly as the volumes. `whole`: it is. */
+  /** `open`: both helper pods run. `close`: the copy is nearly in sync. `whole`: it is complete. */
   readonly copy: 'none' | 'open' | 'close' | 'whole';
   /** The names of the PVCs that the copy was opened with. */
   readonly copiedClaims: readonly string[];
@@ -38,7 +38,7 @@ export interface Progress {
   readonly refusedPlaceholders?: readonly number[];
 }
 
-/** Members on their way. */
+/** The members in transit. */
 export interface Passage {
   readonly from: Side;
   readonly ordinals: readonly number[];

@@ -1,4 +1,4 @@
-// What would delete the data of a volume.
+// Finds the events, such as an uninstall or a prune, that would delete a volume's data.
 import type { PersistentVolume } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
@@ -16,7 +16,7 @@ import { isRetained } from './storage.ts';
 export interface HeldClaim {
   readonly claim: KubernetesObject;
   readonly persistent: PersistentVolume | undefined;
-  /** The set from whose template it comes. */
+  /** The set whose claim template created the PVC. */
   readonly set: KubernetesObject | undefined;
   /** The custom resources of the database to which it belongs, where they could be read. */
   readonly operators: readonly { readonly object: KubernetesObject | undefined }[];
@@ -62,7 +62,9 @@ export function nodeLoss(persistent: PersistentVolume | undefined): string[] {
   return persistent?.spec?.hostPath ? ['the loss of its node'] : [];
 }
 
-/** The only node that can reach it. Each driver has a label of its own for a node's name. */
+/**
+ * The only node that can reach the volume. Each driver has a label of its own for a node's name.
+ */
 export function nodeOf(persistent: PersistentVolume | undefined): string | undefined {
   const [term, other] = persistent?.spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];
   if (!term || other) return undefined;
@@ -95,14 +97,14 @@ function holdersOf({ claim, set, operators }: HeldClaim, find: FindObject) {
     if (holder !== claim) labels.push(`${holder.kind.toLowerCase()}/${nameOf(holder)}`);
     for (const reference of holder.metadata.ownerReferences ?? []) {
       const owner = find(reference, namespaceOf(claim));
-      // An operator that keeps its PVCs detaches them from the objects between.
+      // An operator that keeps its PVCs detaches them from the intermediate owners.
       const isSpared =
         owner && holder !== claim && holder !== set && takesClaimsAlong(owner) === false;
       if (!owner) labels.push(`${reference.kind.toLowerCase()}/${reference.name}`);
       else if (!isSpared) holders.add(owner);
     }
   }
-  // What a controller creates only inherits the marks of deployers.
+  // A PVC that a controller created only inherits the deployers' labels and annotations.
   const isCreated = (one: KubernetesObject) =>
     one === claim && (set !== undefined || databases.length > 0);
   return { deployed: [...holders].filter((one) => !isCreated(one)), labels };

@@ -1,4 +1,5 @@
-// What Helm, Flux and Argo CD do to an object that they no longer want, by the marks on it.
+// What Helm, Flux and Argo CD do to an object that they no longer want, according to its labels and
+// annotations (its marks).
 import { hookEventsOf } from '../../../core/api/helm-hooks.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 

@@ -1,4 +1,5 @@
-// Reads from an object's labels, annotations and owner references who else keeps it as it is.
+// Finds the tools and operators that manage an object, from its labels, annotations and owner
+// references.
 import { controllerOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { isDetached, operatorLinksOf } from '../../catalog/plan/operated-volumes.ts';
 import { FLUX_KINDS } from './deployers.ts';

@@ -58,7 +58,10 @@ const SWITCHES: Readonly<Record<string, Switch>> = {
 
 /** Flux reverts the changes of kubectl's own field managers, but not those of this one. */
 export const FIELD_MANAGER = 'flux-client-side-apply';
-/** A purpose follows. Its value is the earlier `replicas`, if the owner has any. */
+/**
+ * An annotation prefix that is followed by the purpose. The value is the owner's earlier
+ * `replicas`, if any.
+ */
 const SUSPENDED_FOR = 'suspended-for.ordinal.dev/';
 const NAME_LENGTH_MAX = 63;
 
@@ -164,7 +167,7 @@ function argumentsOf({ resource, group, namespace, name }: Owner, patch: object)
 const suspendArguments = (owner: Owner) =>
   argumentsOf(owner, patchOf(owner, switchOf(owner)!.value));
 
-/** Those of kubectl. */
+/** The kubectl arguments that resume the owner. */
 export function resumeArguments(owner: Owner): string[] {
   const annotations = recordsOf(owner).length > 0 ? removalOf(recordsOf(owner)) : undefined;
   return argumentsOf(owner, patchOf(owner, earlierValue(owner), annotations));

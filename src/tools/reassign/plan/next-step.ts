@@ -1,5 +1,6 @@
-// What giving a volume to another PVC needs next. The progress is kept on the PersistentVolume,
-// whose reclaim policy is Retain from before the old PVC is deleted until the new one is bound.
+// Decides the next step of giving a volume to another PVC. The progress is kept on the
+// PersistentVolume, whose reclaim policy is Retain from before the old PVC is deleted until the new
+// one is bound.
 import type {
   PersistentVolume,
   PersistentVolumeClaim,
@@ -180,7 +181,7 @@ function continuation(
     return refuse(problem, 'set it to Retain, and run this again');
   }
   if (next?.spec?.volumeName && next.spec.volumeName !== nameOf(volume)) return nameTaken(request);
-  // One that a set creates after this binds to the reserved volume by itself.
+  // A PVC that a set creates after this binds to the reserved volume by itself.
   const reason = next && uidOf(next) === unbound && neverBound(next);
   if (reason) {
     return next.metadata.deletionTimestamp
@@ -210,7 +211,7 @@ function continuation(
   return { do: 'restore', patch: patchOf(volume, spec, null) };
 }
 
-/** It applies only to the volume as it was judged. */
+/** The patch applies only to the version of the volume that was inspected. */
 function patchOf({ metadata }: PersistentVolume, spec: object, progress?: string | null): object {
   const annotations = progress === undefined ? {} : { [PROGRESS]: progress };
   return { metadata: { resourceVersion: metadata.resourceVersion, annotations }, spec };
