@@ -56,7 +56,10 @@ export function lintApplications(revisions: Revisions, options: AcceptOptions = 
   };
 }
 
-/** It stays the same while other pull requests are merged, and differs once this one is. */
+/**
+ * A digest of the application's previous version. Merging other pull requests leaves it unchanged,
+ * but merging this one changes it.
+ */
 function versionOf(id: string, { previous = [] }: Revisions): string {
   const old = previous.find((one) => one.id === id);
   const version = JSON.stringify([id, old?.parent, old?.targets?.(), old?.files?.()]);

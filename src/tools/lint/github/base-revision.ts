@@ -10,7 +10,7 @@ export interface WorkflowEvent {
     readonly head: { readonly sha: string };
   };
   readonly merge_group?: { readonly base_sha: string };
-  /** Of a push. */
+  /** For a push: the previous commit. */
   readonly before?: string;
 }
 

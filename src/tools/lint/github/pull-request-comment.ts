@@ -7,7 +7,7 @@ export interface CommentTarget {
   readonly repository: string;
   readonly number: number;
   readonly token: string;
-  /** Tells the comment from those of other steps. */
+  /** Distinguishes this step's comment from those of other steps. */
   readonly key: string;
 }
 
@@ -68,7 +68,7 @@ async function findComment(target: CommentTarget, marker: string): Promise<Comme
   return self ? marked.find(({ user }) => user?.login === self.login) : undefined;
 }
 
-/** Without `creates`, only a comment that exists gets the text. */
+/** Without `creates`, only an existing comment is updated. */
 export async function updateComment(
   target: CommentTarget,
   { text, creates }: { readonly text: string; readonly creates: boolean },

@@ -35,7 +35,9 @@ export const accepts = (entry: Target, { rule, object, from, severity }: Found) 
   (entry.from === undefined || entry.from === from) &&
   (entry.severity !== 'warning' || severity === 'warning');
 
-/** `ordinal audit` applies it too, so an entry for it may be meant for the cluster. */
+/**
+ * Whether `ordinal audit` also applies the rule, so that its entries may be meant for the cluster.
+ */
 export const isAudited = (rule: RuleName) =>
   TRAITS[rule].isStanding || rule === 'pvc-deleted-on-uninstall';
 
@@ -45,7 +47,7 @@ export const recurs = (rule: RuleName) =>
 
 interface Run {
   readonly findings: readonly Finding[];
-  /** Of both versions. */
+  /** The objects of both versions. */
   readonly objects: readonly KubernetesObject[];
   readonly isUpgrade: boolean;
 }

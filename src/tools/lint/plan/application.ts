@@ -9,9 +9,9 @@ import { identityOf, isBuiltIn } from './object-names.ts';
 import { workloadOf, type Workload } from './workload.ts';
 
 export interface Application {
-  /** By `identityOf`, with hooks. */
+  /** The decoded objects, including hooks, by `identityOf`. */
   readonly objects: ReadonlyMap<string, KubernetesObject>;
-  /** The same as they were written, with their nulls. */
+  /** The objects as they were written, with their nulls. */
   readonly manifests: ReadonlyMap<string, KubernetesObject>;
   /** By the `identityOf` of their objects. */
   readonly workloads: ReadonlyMap<string, Workload>;
@@ -62,7 +62,9 @@ export function append<K, T>(lists: Map<K, T[]>, key: K, item: T): void {
   else lists.set(key, [item]);
 }
 
-/** An object of a repository is a part of its application, and of its cluster. */
+/**
+ * Cached, because a repository's object is decoded both for its application and for its cluster.
+ */
 const DECODED_OBJECTS = new WeakMap<KubernetesObject, KubernetesObject>();
 
 /** As the API server reads it: without nulls and unknown fields, and with checked types. */
@@ -93,7 +95,7 @@ function decode(object: KubernetesObject): KubernetesObject {
   return isSet ? withQuorumOf(object, known) : known;
 }
 
-/** Of the fields that a StatefulSet lacks, the rules read this one. */
+/** Keeps `minAvailable`, the only OrdinalSet-specific field that the rules read. */
 function withQuorumOf({ spec }: AnySet, set: AnySet): AnySet {
   const minAvailable = spec?.minAvailable;
   const isValid = typeof minAvailable === 'number' || typeof minAvailable === 'string';

@@ -16,7 +16,9 @@ import { identityOf } from './object-names.ts';
 import type { Renders, RulesOf } from './renders.ts';
 
 export interface Change {
-  /** Empty if nothing is upgraded. Objects that a cluster has are as it has them. */
+  /**
+   * The previous version, or empty if nothing is upgraded. Live objects replace their manifests.
+   */
   readonly before: Application;
   /** The manifests from which `before` came. */
   readonly applied: Application;
@@ -24,9 +26,9 @@ export interface Change {
   readonly deployer: Deployer;
   /** What the deployer does to each object, once the user has got past its refusals. */
   readonly effect: Effect;
-  /** The same for a rollback after that. */
+  /** The effect of a rollback after the upgrade. */
   readonly rollback: () => Effect;
-  /** From which the effect was computed. */
+  /** The input from which `effect` was computed. */
   readonly transition: Transition;
   /** By `identityOf`. Empty without a cluster. */
   readonly live: ReadonlyMap<string, KubernetesObject>;

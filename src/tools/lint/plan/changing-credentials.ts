@@ -20,7 +20,9 @@ export interface ChangingCredential extends Credential {
 /** The scenarios of `ordinal check` that show whether the data survives a new value. */
 export const SECRET_SCENARIOS = ['reinstall', 'gitops'];
 
-/** Those that a render without a cluster changes, in one list for each object that has them. */
+/**
+ * The credentials that change in a render without a cluster, grouped by the object that holds them.
+ */
 export function changingCredentials(change: Change): ChangingCredential[][] {
   const { before, after, renders } = change;
   const { previous, current, repeated, upgraded } = renders;

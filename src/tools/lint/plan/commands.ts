@@ -62,6 +62,6 @@ export function stopCommands({ object, members, deletesClaims }: Workload): Comm
 export function stopEither(old: Workload, next: Workload | undefined): Command[] {
   if (!next) return stopCommands(old);
   const members = [...new Set([...old.members, ...next.members])];
-  // Pods that were orphaned for the upgrade do not go with their set.
+  // Pods that were orphaned for the upgrade are not deleted with their set.
   return stopCommands({ ...next, members, deletesClaims: members.length > 0 });
 }

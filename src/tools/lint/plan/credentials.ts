@@ -65,7 +65,7 @@ export function credentialsOf(application: Application): Map<string, Credential>
         const place = `${identityOf(found.holder)} ${found.key}`;
         const id = `${identityOf(user.object)} ${found.name}`;
         const matters = weightOf(found, container, { user, store });
-        // A store knows better than its clients what their common password means to it.
+        // For a shared password, the store's classification takes precedence over its clients'.
         if (!matters || credentials.has(id) || (!isStore && ofStores.has(place))) continue;
         if (isStore) ofStores.add(place);
         credentials.set(id, { ...found, user, store: isRelated ? store : user, matters });
@@ -85,7 +85,7 @@ function weightOf(
   const is = (pattern: RegExp) => pattern.test(name) || pattern.test(key);
   const isA = (kind: SecretKind) => secretKindOf(name) === kind || secretKindOf(key) === kind;
   if (is(UNRELATED)) return undefined;
-  // What it encrypts may be in a database outside the application.
+  // The encrypted data may be in a database outside the application.
   if (isA('encryption-key')) return 'surely';
   if (store.disks.length === 0)
     return is(MAY_ENCRYPT) && usesDatabase(container) ? 'perhaps' : undefined;

@@ -113,7 +113,7 @@ function mountedInside(main: Directory, server: Server): Directory[] {
   });
 }
 
-/** Those that a backup of the PVCs lacks. A cache has none. */
+/** The data directories that a backup of the PVCs would miss. A cache has none. */
 export function directoriesOffPvc(server: Server): Directory[] {
   if (server.database.mayBeCache && server.workload.disks.length === 0) return [];
   return directoriesOf(server).filter(({ storage }) => storage !== 'pvc');
@@ -149,7 +149,10 @@ function dataDirectoryOf(server: Server, settings: string): Directory | undefine
   return mayBeClient && directory?.volume === undefined ? undefined : directory;
 }
 
-/** Of a server with several backends. Undefined unless the manifests show exactly one. */
+/**
+ * Reads the storage backend of a server that supports several. Undefined unless the manifests show
+ * exactly one.
+ */
 export function backendOf(server: Server, part: 'setting' | 'directory'): string | undefined {
   const pattern = server.database.backends?.[part];
   const found = pattern ? [...settingsText(server).matchAll(pattern)] : [];
@@ -193,7 +196,7 @@ function mayBeRedirected(server: Server, settings: string, usual = ''): boolean 
   });
 }
 
-/** Goes by the names of settings and volumes, and takes the safest place that they allow. */
+/** Guesses from the names of settings and volumes, and picks the safest plausible directory. */
 function likelyDirectoryOf(server: Server): Directory | undefined {
   const { database, container, workload, application } = server;
   const settings = [...dataPathsOf(container, workload, application)].flatMap(([name, path]) =>
@@ -212,7 +215,7 @@ function likelyDirectoryOf(server: Server): Directory | undefined {
   );
 }
 
-/** If no name tells, a volume that was set up at a usual place for data has it. */
+/** The fallback if no name matches: a volume that is mounted at a usual data path. */
 function usualVolumeOf(server: Server): Directory | undefined {
   const { database, container } = server;
   const isUsual = ({ name, mountPath, readOnly }: VolumeMount) =>

@@ -154,7 +154,7 @@ export function variablesOf(container: Container, workload: Workload, applicatio
   return variables;
 }
 
-/** The limit of Linux. It also ends variables that double each other. */
+/** Linux's PATH_MAX. It also stops the exponential expansion of nested variables. */
 const PATH_LENGTH_MAX = 4096;
 
 const dataOf = (name: string | undefined, workload: Workload, application: Application) =>

@@ -1,4 +1,4 @@
-// What follows when the previous chart was rendered with values that it does not read.
+// Handles a previous chart that was rendered with values that it does not read.
 import type { Change } from './change.ts';
 import type { Problem } from './finding.ts';
 
@@ -6,7 +6,7 @@ import type { Problem } from './finding.ts';
 export const doubtsPrevious = ({ renders }: Change) =>
   (renders.unreadValues?.byPrevious.length ?? 0) > 0;
 
-/** No command may rest on a render that is in doubt. */
+/** Removes the commands, which must not rely on a doubtful render. */
 export function withoutCommands(problem: Problem): Problem {
   const { solved: _solved, steps, ...rest } = problem;
   if (!steps.some(({ commands }) => commands)) return problem;

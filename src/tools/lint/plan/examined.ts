@@ -7,14 +7,14 @@ import { runsScript } from './effect/hook-script.ts';
 import { identityOf, isBuiltIn } from './object-names.ts';
 
 export interface Examined {
-  /** In either version. */
+  /** The number of workloads in either version. */
   readonly workloads: number;
   readonly pvcs: number;
-  /** Those whose kind the rules know. */
+  /** The custom resources whose kinds the rules know. */
   readonly customResources: number;
   readonly notExamined: {
     readonly customResources: number;
-    /** Pods mount them, but the manifests do not have them. */
+    /** PVCs that pods mount but the manifests do not define. */
     readonly externalPvcs: number;
     /** Jobs and pods that run as hooks. Their programs can do anything. */
     readonly hooks: number;

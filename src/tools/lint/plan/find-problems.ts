@@ -97,7 +97,7 @@ function problemsOf(
   );
 }
 
-/** These warn in general words of what database-removed says of the same object. */
+/** The general rules that `database-removed` supersedes for the same object. */
 const ABOUT_REMOVAL = new Set<RuleName>(['pvc-deleted', 'data-left-behind']);
 
 function withoutRepetitions(findings: readonly Finding[]): Finding[] {

@@ -59,7 +59,7 @@ export interface Step {
 }
 
 export interface Solution {
-  /** The upgrade needs it besides the user's values. */
+  /** A values file that the upgrade needs in addition to the user's values. */
   readonly valuesFile?: string;
   /** To be taken before a rollback, which would otherwise fail or start without the data. */
   readonly undo?: readonly Step[];
@@ -71,7 +71,10 @@ export interface Problem {
   readonly severity: 'error' | 'warning';
   readonly object: KubernetesObject;
   readonly message: string;
-  /** The image or version that is left. An entry with it accepts no later change. */
+  /**
+   * The image or version before the change. An `accept` entry that names it does not cover later
+   * changes.
+   */
   readonly from?: string | undefined;
   /** The immutable fields that it is about. */
   readonly fields?: readonly FieldChange[];

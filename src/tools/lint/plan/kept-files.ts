@@ -44,7 +44,7 @@ export function heirsOf(change: Change): readonly (readonly Heir[])[] {
   return heirs;
 }
 
-/** Five rules need them. */
+/** Cached, because five rules need the result. */
 const HEIRS = new WeakMap<Change, Heir[][]>();
 
 function findHeirs(change: Change): Heir[][] {

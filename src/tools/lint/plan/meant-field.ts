@@ -9,7 +9,7 @@ interface Level {
   readonly prefix: string;
 }
 
-/** From the spec of a set down to its containers. */
+/** The number of levels from a set's spec down to its containers. */
 const DISTANCE_MAX = 3;
 /** So many types have these that finding one says nothing. */
 const EVERYWHERE = /^(name|namespace|type|kind|apiVersion|status|metadata|spec)$/;

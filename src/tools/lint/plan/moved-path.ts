@@ -67,7 +67,7 @@ function movesOf(old: View, next: View): MovedPath[] {
   const common = [...old.settings].filter(
     ([name, path]) => old.onDisk(path) !== undefined && next.settings.has(name),
   );
-  // Where a setting exists in both versions, it decides about the mount above it.
+  // A path setting that exists in both versions takes precedence over the mount that contains it.
   const undecided = old.mounts
     .map(({ mountPath }) => mountPath)
     .filter((mountPath) => !common.some(([, path]) => isBelow(path, mountPath)));

@@ -13,7 +13,7 @@ export interface Renders {
   readonly previous?: Objects | undefined;
   /** The name of the Helm release. Absent for plain manifests. */
   readonly release?: string | undefined;
-  /** Of the release. */
+  /** The namespace of the release. */
   readonly namespace?: string | undefined;
   readonly helmVersion?: HelmVersion | undefined;
   /** The CRDs in the `crds/` folders of the two charts. The other lists do not have them. */
@@ -27,7 +27,7 @@ export interface Renders {
   readonly upgraded?: Objects | undefined;
   /** Why `upgraded` could not be rendered. */
   readonly refusal?: string | undefined;
-  /** Those objects of both versions that a cluster has, as it has them. */
+  /** The live state of the objects of both versions that exist in the cluster. */
   readonly live?: Objects | undefined;
   /** The `NAMESPACE/NAME` of the PVCs that this cluster has, if they could be listed. */
   readonly liveClaims?: ReadonlySet<string> | undefined;

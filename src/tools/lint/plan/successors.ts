@@ -75,7 +75,7 @@ const mounts: Traits = (_, containers) =>
     volumeMounts.map(({ mountPath }) => `${name} ${mountPath}`),
   );
 const names: Traits = ({ object }) => [nameOf(object)];
-/** Tells `a-redis-master` from `a-redis-replica`, which have the same image. */
+/** Distinguishes `a-redis-master` from `a-redis-replica`, which have the same image. */
 const roles: Traits = (workload, containers) =>
   images(workload, containers).map(
     (image) => `${image} ${nameOf(workload.object).split('-').at(-1)}`,

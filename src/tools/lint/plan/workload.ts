@@ -1,4 +1,4 @@
-// The objects that run pods for good, and the PVCs that these pods mount.
+// The long-running workloads, and the PVCs that these pods mount.
 import type {
   Container,
   LabelSelector,

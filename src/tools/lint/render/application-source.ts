@@ -6,11 +6,11 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 export interface ManifestSource {
   readonly kind: 'manifests';
   readonly objects: readonly KubernetesObject[];
-  /** For the objects that name none. */
+  /** The namespace for objects that specify none. */
   readonly namespace: string;
 }
 
-/** Of the cluster for which a chart is rendered. */
+/** The capabilities of the cluster for which a chart is rendered. */
 export interface Capabilities {
   readonly kubeVersion?: string | undefined;
   /** Besides those of Kubernetes. Each may be a list with commas. */

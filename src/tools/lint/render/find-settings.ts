@@ -1,5 +1,5 @@
 // Finds the values of a chart that make a change to its manifests: it sets a candidate, renders the
-// chart again, and looks. It returns nothing that rendering has not confirmed.
+// chart again, and inspects the result. It returns nothing that rendering has not confirmed.
 import { isJsonObject, type Json, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import {
@@ -16,7 +16,9 @@ import { experimentFor, type ChartValue } from './value-experiments.ts';
 const ATTEMPTS_MAX = 10;
 const CHANGES_MAX = 8;
 
-/** `check` asks before and after its scenarios, and so does its `lint`. */
+/**
+ * Cached, because `check` searches before and after its scenarios, and again for its lint findings.
+ */
 const known = new WeakMap<ChartSource, Map<string, Promise<string[] | undefined>>>();
 
 export async function findSettings(
@@ -80,7 +82,7 @@ function likelihood({ path }: ChartValue, { object }: WantedChange): number {
   return 2 * parts.filter((part) => name.includes(part)).length - parts.length;
 }
 
-/** With those of the subcharts, and those that are only mentioned in a template. */
+/** Includes the values of subcharts, and values that only a template mentions. */
 function valuesOf(chart: ChartFiles): ChartValue[] {
   const values = new Map<string, Json | undefined>();
   for (const [name, subchart] of namedSubcharts(chart)) {

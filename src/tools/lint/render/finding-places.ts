@@ -14,7 +14,7 @@ import { fieldPlace, type WrittenField } from '../plan/field-place.ts';
 
 type Finder = (object: KubernetesObject) => Place | undefined;
 
-/** As much as a file of manifests may have. */
+/** The size limit of a manifest file. */
 const FILE_MIB_MAX = 64;
 
 /**

@@ -9,7 +9,7 @@ import { objectsOfRelease, withNamespaces } from './render-source.ts';
 export interface InstalledRelease {
   /** With hooks. */
   readonly objects: readonly KubernetesObject[];
-  /** Those that the user has given. */
+  /** The values that the user supplied. */
   readonly values: JsonObject;
   readonly revision: number;
   /** It is higher than `revision` after a failed upgrade. */

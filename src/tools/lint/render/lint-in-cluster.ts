@@ -52,14 +52,14 @@ export async function lintRelease(chart: ChartSource, setting: Setting, tools: T
   const read = (path: string) => readPath(cluster.client, path);
   const [upgrade, withoutCluster] = await Promise.all([
     renderRelease(source, { read, revision: lastRevision, definitions }, tools),
-    // It only shows what is generated, and a chart may need its cluster.
+    // This render only detects generated values, and may fail if the chart needs a cluster.
     renderSource(source, tools).catch(() => undefined),
   ]);
   const { objects: upgraded, helmVersion } = upgrade;
   const crds = crdsInUse(folderCrds, upgrade);
   const all = new Map([...previous, ...upgraded].map((one) => [identityOf(one), one]));
   const present = await readPresent(cluster.client, [...all.values()]);
-  // A user who may not read CRDs has them from an administrator.
+  // If the user may not read CRDs, an administrator is assumed to have installed them.
   const presentCrds = await readPresent(cluster.client, crds).catch(ignoring(isForbidden));
   const renders = {
     current: withoutCluster ?? upgraded,

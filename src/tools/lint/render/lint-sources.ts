@@ -16,14 +16,14 @@ import { unreadValuesOf } from './unread-values.ts';
 import { valuePathsOf } from './value-paths.ts';
 
 export interface LintResult extends Judgement {
-  /** Of charts: the new version as the upgrade renders it, and the installed one. */
+  /** For charts: the new version as the upgrade renders it, and the installed one. */
   readonly releases?: readonly RenderedRelease[];
   readonly usesPlainHttp?: boolean | undefined;
   /** The revision of the installed release, if it is known. */
   readonly revision?: number;
 }
 
-/** They take as long to load as helm takes for a small chart, so both happen at once. */
+/** Loading the rules takes as long as rendering a small chart, so both run concurrently. */
 const loadRules = () => import('../lint-objects.ts');
 
 /** `writeFindings` makes a report of the result. */
@@ -120,7 +120,7 @@ export async function renderCharts(
 const hasTimeInName = (object: KubernetesObject) =>
   object.kind !== 'Job' && /(?<!\d)(20\d\d(-?\d\d){5}|1\d{9})(?!\d)/.test(nameOf(object));
 
-/** One render of the new version is enough to go on. */
+/** Returns the error as a value, because one successful render of the new version is enough. */
 function asValue(error: unknown): OrdinalError {
   if (error instanceof OrdinalError) return error;
   throw error;

@@ -24,7 +24,7 @@ interface LookupServer {
   /** A new folder, which has the kubeconfig file. */
   readonly folder: string;
   readonly kubeconfig: string;
-  /** Of the last request. */
+  /** The User-Agent of the last request. */
   userAgent(): string;
 }
 

@@ -1,4 +1,5 @@
-// The words with which printed commands name the user's application, its values and its cluster.
+// The arguments with which printed commands name the user's application, its values and its
+// cluster.
 import { statSync } from 'node:fs';
 import { withoutLogin } from '../../catalog/plan/hide-secrets.ts';
 import type { ClusterOptions } from '../../../core/client/open-cluster.ts';
@@ -13,7 +14,7 @@ import { isUrl } from './values-files.ts';
 
 export type WritingFlags = ApplicationFlags &
   Pick<ClusterOptions, 'kubeconfig' | 'context'> & {
-    /** The application comes from a repository, which is read with the next three. */
+    /** The application comes from a repository, which is read with the next three options. */
     readonly app?: string | undefined;
     readonly since?: string | undefined;
     readonly offline?: boolean | undefined;
@@ -25,9 +26,9 @@ export type WritingFlags = ApplicationFlags &
   };
 
 export interface UpgradeDetails {
-  /** They come after the user's values. */
+  /** Extra values files, which follow the user's values. */
   readonly valuesFiles: readonly string[];
-  /** Of the chart that was examined. */
+  /** The version of the chart that was examined. */
   readonly chartVersion: string | undefined;
   readonly usesPlainHttp: boolean;
 }
@@ -104,7 +105,7 @@ export function manifestWords({ filename, recursive, kustomize }: WritingFlags):
   return [...optionWords({ '-f': filename, '-k': kustomize }), ...(recursive ? ['-R'] : [])];
 }
 
-/** Without passwords, and without pipes, which are gone. `prefix` starts each option. */
+/** Omits passwords, and pipes, which cannot be read again. `prefix` starts each option. */
 export function valueWords(given: ValueFlags, flags: WritingFlags, prefix = '--'): string[] {
   const { values, set, setString, setFile } = given;
   const isShown = (setting: string) => !isHidden(setting, given, flags);

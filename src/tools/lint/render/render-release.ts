@@ -15,13 +15,13 @@ import { chartArguments, runHelm } from './run-helm.ts';
 export interface RenderedRelease {
   /** With hooks, but without tests and `crds/`. */
   readonly objects: KubernetesObject[];
-  /** From which they were read. */
+  /** The rendered text from which `objects` was parsed. */
   readonly text: string;
   /** The template of each object, such as `templates/db.yaml`, by its `identityOf`. */
   readonly templates: () => ReadonlyMap<string, string>;
   /** All templates that have rendered something. */
   readonly usedTemplates: readonly string[];
-  /** Those that the user gives, merged. */
+  /** The user's values, merged. */
   readonly values: JsonObject;
   readonly chartVersion: string | undefined;
   readonly helmVersion: Renders['helmVersion'];
@@ -29,7 +29,7 @@ export interface RenderedRelease {
 
 interface Cluster {
   readonly read: ApiReader;
-  /** Of the installed release. Absent for an installation. */
+  /** The revision of the installed release. Absent for an installation. */
   readonly revision?: number;
   /** The CRDs that tell which custom kinds have no namespace. */
   readonly definitions?: readonly KubernetesObject[];
@@ -92,7 +92,7 @@ const VARIABLES = {
   // With this driver Helm does not ask the server about each object, so it needs no CRDs.
   HELM_DRIVER: 'memory',
   HELM_MEMORY_DRIVER_DATA: RELEASES_FILE,
-  // No folder can be made below a file. A cache of discovery would never be used again, and
+  // Pointing at a file disables the discovery cache. That cache would never be used again, and
   // writing and deleting it takes a tenth of the whole run.
   KUBECACHEDIR: RELEASES_FILE,
 };

@@ -16,7 +16,7 @@ export function unreadValuesOf(
   const [old, next] = [readerOf(previous), readerOf(current)];
   const named = (test: (path: Path) => boolean) => paths.filter(test).map((path) => path.join('.'));
   const added = isShared ? named((path) => next(path) && !old(path)) : [];
-  // If the new chart has given up no value, these are only new, and had no other names.
+  // If the new chart dropped no value, the added values cannot be renamed ones.
   const mayBeRenamed = added.length > 0 && knownPaths(previous).some((path) => !next(path));
   return {
     byPrevious: mayBeRenamed ? added : [],

@@ -65,7 +65,8 @@ function remedyOf(result: LintResult, flags: WritingFlags): Partial<LintReport> 
   // Helm itself has failed to render this upgrade, so the command would probably fail too.
   const isComplete = solved.length === errors.length && result.change.renders.refusal === undefined;
   const upgrade = isComplete ? upgradeCommand(flags, details) : undefined;
-  // While an error blocks the way forward, only commands that need undoing have a way back.
+  // While an error blocks the upgrade, rollback steps are printed only for commands that need
+  // undoing.
   const isBlocked = errors.some((one) => !one.solved && one.accepted === undefined);
   const hasWayBack = !isBlocked || solved.some((one) => one.solved?.undo?.length);
   return {

@@ -27,7 +27,7 @@ export interface WrittenFinding<Rule extends string = RuleName> {
   /** The steps as one text, with each command on a line of its own. */
   readonly fix: string;
   readonly steps: readonly WrittenStep[];
-  /** Of `major-version`: the image or version that is left. */
+  /** For `major-version`: the image or version before the change. */
   readonly from?: string;
   /** The previous version has this warning too. */
   readonly unchanged?: true;
@@ -60,12 +60,15 @@ export interface LintReport {
   readonly resolved?: readonly Pick<WrittenFinding, 'rule' | 'object'>[];
   /** The command that follows these, if they resolve all errors. */
   readonly upgrade?: string;
-  /** The way back to the previous version, after these commands. */
+  /** The steps that roll back to the previous version, after these commands. */
   readonly rollback?: readonly WrittenStep[];
   /** What the commands assume. */
   readonly note?: string;
   readonly examined: Examined;
-  /** Of a repository: those that the change affects, or else all. Of manifests: the unread ones. */
+  /**
+   * For a repository: the affected applications, or else all. For manifests: the declared
+   * applications that were not read.
+   */
   readonly applications?: readonly WrittenApplication[];
   /** The applications were compared with a base revision. */
   readonly compared?: true;
@@ -105,7 +108,7 @@ export function unexaminedText({ reason = '', accepted }: WrittenApplication): s
   return accepted === undefined ? reason : `${reason} (accepted: ${accepted})`;
 }
 
-/** A parent that cannot be rendered takes all its children along. */
+/** Limits repetition: if a parent cannot be rendered, all its children have the same reason. */
 const ALIKE_MAX = 3;
 
 /** For people: many applications with the same reason are one entry. */
@@ -122,7 +125,7 @@ export function foldedUnexamined(report: LintReport): WrittenApplication[] {
 export interface View {
   /** Warnings that the upgrade does not change are only counted. */
   readonly folds?: boolean;
-  /** Each PVC that goes with its application is a finding of its own, as programs need it. */
+  /** Each PVC that is deleted with its application is a finding of its own, as programs need it. */
   readonly listsEach?: boolean;
 }
 
@@ -131,7 +134,10 @@ const unfolded = ({ findings }: LintReport, { folds }: View) =>
 
 const isOfUninstall = ({ rule }: WrittenFinding) => rule === 'pvc-deleted-on-uninstall';
 
-/** Most PVCs go with their application, and a paragraph for each would bury the other findings. */
+/**
+ * Most PVCs are deleted with their application, and a paragraph for each would bury the other
+ * findings.
+ */
 export function shownFindings(report: LintReport, view: View): WrittenFinding[] {
   const shown = unfolded(report, view);
   const alike = shown.filter(isOfUninstall);
@@ -217,7 +223,7 @@ export function summaryOf(report: LintReport, view: View): string {
   const noun = `${compared ? 'changed ' : ''}application${length === 1 ? '' : 's'}`;
   const scope = `examined ${done} of ${length} ${noun}`;
   if (isIncomplete(report)) {
-    // It must not read like a pass.
+    // An incomplete result must not read like a pass.
     const seen = shown.length === 0 ? 'nothing' : found;
     return `The result is incomplete: ${scope}, and found ${seen} in what could be read${rest}. That was ${examinedText(examined)}`;
   }

@@ -31,9 +31,9 @@ export function lintSarif(report: LintReport, places: readonly Place[] = []): st
 
 interface Run {
   readonly tool: string;
-  /** Their descriptions, by name. */
+  /** The descriptions of the rules, by name. */
   readonly rules: Readonly<Record<string, string>>;
-  /** An accepted one has a reason. */
+  /** An accepted finding has a reason. */
   readonly findings: readonly (WrittenFinding<string> & { readonly reason?: string })[];
   /** What was not examined. */
   readonly gaps: readonly { readonly text: string; readonly isAccepted: boolean }[] | undefined;

@@ -32,7 +32,7 @@ function findingLines(finding: WrittenFinding): string[] {
   ];
 }
 
-/** The commands are indented less than those of the way forward, which a script may collect. */
+/** The commands are indented less than those of the upgrade, which a script may collect. */
 const rollbackLines = (steps: readonly WrittenStep[]) => [
   ROLLBACK_TEXT,
   ...steps.flatMap(({ how, commands }) => [`  ← ${how}`, ...commands.map((one) => `    ${one}`)]),

@@ -56,7 +56,7 @@ export async function sourcesOfApplication(
 function chosenPair(name: string, pairs: readonly Pair[]): Pair {
   const namesOf = (pair: Pair) => {
     const { name: own, declaration } = sidesOf(pair).at(-1)?.application ?? {};
-    // The namespace into which it installs is the one that people think of.
+    // Users usually name an Application by its destination namespace.
     const spec = declaration as {
       spec?: { destination?: { namespace?: string }; targetNamespace?: string };
     };

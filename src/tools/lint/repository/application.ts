@@ -17,7 +17,7 @@ type Objects = readonly KubernetesObject[];
 export interface Output {
   /** With their namespaces. */
   readonly objects: Objects;
-  /** Values without a placeholder. Those with one are found by it. */
+  /** The unknown values that have no placeholder. The others are found by their placeholders. */
   readonly unknown?: readonly UnknownValue[] | undefined;
   readonly shadowed?: RenderedApplication['shadowed'];
   /** The names of the variables that are set for it. */
@@ -28,7 +28,10 @@ export interface Output {
 export interface Release extends Pick<RenderedChart, 'versioned' | 'valuesSources'> {
   readonly source: ChartSource;
   readonly chartName: string | undefined;
-  /** Of a chart with both. Unless it `isPulled` by the digest, the version stands in for that. */
+  /**
+   * Set for a chart with both a version and a digest. Unless `isPulled`, it was fetched by version
+   * instead.
+   */
   readonly pin?: { version: string; digest: string; isPulled: boolean } | undefined;
   readonly unknown?: readonly UnknownValue[] | undefined;
   readonly postRender?: ((objects: Objects) => Promise<Objects>) | undefined;
@@ -55,7 +58,9 @@ export interface Application {
   readonly repositories?: readonly string[] | undefined;
   /** The Flux source that it names, if the repository does not have that. */
   readonly missingSource?: string | undefined;
-  /** The folders that it manages. What is in them and is no input is switched off. */
+  /**
+   * The folders that the application manages. Files in them that are not inputs count as disabled.
+   */
   readonly folders?: readonly string[] | undefined;
   /** Its objects may declare applications, although none of its inputs shows that. */
   readonly mayDeclare?: boolean | undefined;
@@ -68,7 +73,7 @@ export interface Application {
   /** `render` gives a `Release`. */
   readonly isRelease?: boolean | undefined;
   readonly render: () => Promise<Output | Release>;
-  /** Of an application whose folder may have charts or remote bases. */
+  /** Renders in another mode. Set if the application's folder may have charts or remote bases. */
   readonly renderAgain?: ((mode: RenderMode) => Promise<Output>) | undefined;
 }
 
@@ -133,7 +138,7 @@ export const declared = (declaration: KubernetesObject, deployer: DeployerName) 
   declaration,
 });
 
-/** An application of which only the reason is known why it cannot be rendered. */
+/** Builds an application that cannot be rendered, and only carries its error. */
 export const unreadable = (
   fields: Omit<Application, 'render' | 'inputs'> & Partial<Pick<Application, 'inputs'>>,
   error: unknown,

@@ -1,4 +1,5 @@
-// Grows the forest of a revision. Only applications that may lead to others are rendered for it.
+// Builds the application trees of a revision. Only applications that may lead to others are
+// rendered for it.
 import { availableParallelism } from 'node:os';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
@@ -153,7 +154,10 @@ function stopGrowth({ nodes }: Root): void {
   }
 }
 
-/** Of a parent that cannot be rendered. A partial render may still patch them. */
+/**
+ * The declarations assumed for a parent that cannot be rendered. A partial render may still patch
+ * them.
+ */
 async function assumedDeclarations(parent: Node, revision: Revision) {
   const { application } = parent;
   const written = application.inputs.flatMap((file) => declarationsIn(file, revision));
@@ -164,7 +168,9 @@ async function assumedDeclarations(parent: Node, revision: Revision) {
   return rendered.length > 0 ? rendered : written;
 }
 
-/** Argo CD reads none in `default`, so whoever applies it names another namespace. */
+/**
+ * Argo CD reads no Applications in `default`, so the manifest must be applied to another namespace.
+ */
 function inItsNamespace(declaration: KubernetesObject): KubernetesObject {
   const source = sourceOf(declaration);
   if (source?.group !== 'argoproj.io' || namespaceOf(declaration) !== 'default') return declaration;

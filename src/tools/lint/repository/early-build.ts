@@ -54,7 +54,7 @@ async function guessApplications(
   try {
     return (await sourceOf(declaration)?.applications(declaration, scope)) ?? [];
   } catch {
-    // It is reported if it turns out to be deployed.
+    // The error is reported later if the application turns out to be deployed.
     return [];
   }
 }

@@ -115,7 +115,7 @@ const isOpen = ({ isExpanded, application }: Node) => !isExpanded && !applicatio
 
 async function fingerprintOf(node: Node, { revision }: Deployment) {
   const { application } = node;
-  // It is deleted with any of these.
+  // The application is deleted with any of its ancestors.
   const above = ancestorsOf(node).map((one) => [one.key, one.application.generator?.metadata.name]);
   const { declaration, generator, destination, inputs } = application;
   const settings = await application.settings?.().catch(errorMessage);
@@ -154,7 +154,7 @@ function dropLeftovers(previous: Deployment, current: Deployment, changed: reado
   }
 }
 
-/** What was taken from files as they are cannot be compared with what was rendered. */
+/** Declarations that were read from raw files cannot be compared with rendered ones. */
 function dropAssumed(pairs: readonly Pair[]): void {
   for (const pair of pairs) {
     const [failed, ...others] = sidesOf(pair).filter(hasFailed);

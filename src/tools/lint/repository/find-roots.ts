@@ -190,7 +190,8 @@ function coverageOf(candidates: ReadonlyMap<string, Candidate>, deployment: Depl
         : application.inputs.flatMap((file) => candidates.get(file) ?? []);
       for (const file of inner.flatMap((one) => (one.isDeclared ? one.inputs : [])))
         reached.add(file);
-      // Nobody applies by hand what Flux was told to leave out, as people do for Argo CD.
+      // A commented-out file is disabled under Flux. Under Argo CD, users often apply such files by
+      // hand.
       const commented = application.deployer === 'flux' ? application.inputs : [];
       for (const file of commented.flatMap((one) => commentedOutIn(one, deployment.revision))) {
         const off = candidates.get(file);

@@ -33,11 +33,13 @@ interface Repair {
   readonly id: string;
   /** Its own files. */
   readonly paths: ReadonlySet<string>;
-  /** Those of the applications that it declares, whose tool has kept deploying them. */
+  /** The files of the applications that it declares, whose tool has kept deploying them. */
   readonly pathsBelow: readonly string[];
 }
 
-/** Each takes as long as a run of `lint`. Only commits that touch the application are tried. */
+/**
+ * Each attempt takes as long as a run of `lint`. Only commits that touch the application are tried.
+ */
 const ATTEMPTS_MAX = 10;
 
 export async function withLastBuilds(first: Comparison, past: Past): Promise<Revisions> {
@@ -125,7 +127,7 @@ function replaced(
   const listed = ({ previous = [], current }: Revisions) => [...previous, ...current];
   const known = new Set(listed(earlier).map(({ id }) => id));
   const all = [...listed(revisions), ...listed(earlier)];
-  // One that is not rendered there either has another name, or has never been deployed.
+  // An application that is not rendered there either has another name, or has never been deployed.
   const isLost = (id: string) => !known.has(id) && revisions.current.some((one) => one.id === id);
   const family = new Set([...ids].filter((id) => !isLost(id)));
   for (const id of family) for (const one of all) if (one.parent === id) family.add(one.id);

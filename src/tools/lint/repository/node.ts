@@ -12,7 +12,7 @@ export interface Root {
   readonly isGuess?: boolean | undefined;
   /** Its file declares its applications, which are otherwise plain ones. */
   readonly isDeclared: boolean;
-  /** All below it, by their `key`. */
+  /** All applications below this root, by `key`. */
   readonly nodes: Map<string, Node>;
 }
 
@@ -22,7 +22,7 @@ export interface Node {
   readonly key: string;
   readonly root: Root;
   readonly parent: Node | undefined;
-  /** An earlier one in its root whose declaration is the same object, with other content. */
+  /** An earlier node in its root whose declaration is the same object, with other content. */
   readonly twin: Node | undefined;
   /** The cluster that gets its objects, as seen from the root. */
   readonly destination: string;
@@ -31,7 +31,7 @@ export interface Node {
   readonly render: () => Promise<Output | Release | OrdinalError>;
   /** Set once `render` has ended. */
   result?: Output | Release | OrdinalError;
-  /** Of one that has failed and is expanded: the objects of its partial render. */
+  /** For an application that has failed and is expanded: the objects of its partial render. */
   ownObjects?: readonly KubernetesObject[] | undefined;
   isExpanded?: boolean;
 }

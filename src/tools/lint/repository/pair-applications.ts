@@ -11,7 +11,7 @@ export interface Deployments {
 
 export interface Pair {
   readonly id: string;
-  /** Empty if the repository has only one. */
+  /** The cluster's name. Empty if the repository has only one cluster. */
   readonly cluster: string;
   previous?: Node;
   current?: Node;

@@ -31,7 +31,7 @@ export interface RepositoryOptions extends Permissions, Capabilities {
 export interface Repository {
   readonly deployments: Deployments;
   readonly changedFiles: readonly string[];
-  /** For sentences. Undefined if there is no commit yet. */
+  /** The base's name in messages. Undefined if there is no commit yet. */
   readonly baseName: string | undefined;
   /** Absent if nothing differs from the base. */
   readonly past?: Past | undefined;

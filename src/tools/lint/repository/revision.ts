@@ -1,4 +1,4 @@
-// One revision of the user's repository, and the way from a URL in it to the files that it means.
+// One revision of the user's repository, and the resolution of its URLs to files.
 import { at, listAt, once, textAt } from './fields.ts';
 import { pathFrom, type FileTree } from './git/file-tree.ts';
 import { commitTree } from './git/read-trees.ts';
@@ -27,7 +27,7 @@ export interface Revision extends RenderMode {
   readonly tree: FileTree;
   readonly index: ManifestIndex;
   readonly workspace: Workspace;
-  /** Of the clone, as `repositoryName` gives them. */
+  /** The clone's remotes, as `repositoryName` gives them. */
   readonly remotes: readonly string[];
   /** Whether the place is in `tree`. Any branch is, because the change will get there. */
   isHere(place: GitPlace): boolean;

@@ -20,7 +20,7 @@ export function targetsOf({ application, destination }: Node, revision: Revision
   ];
 }
 
-/** Those of a vendored subchart are left out, because they change with its version. */
+/** The dependencies of a vendored subchart are left out, because they change with its version. */
 function dependenciesIn(file: string, { tree }: Revision) {
   const outer = pathFrom(posix.dirname(file), '../../Chart.yaml');
   if (posix.basename(file) !== 'Chart.yaml' || tree.isFile(outer)) return [];

@@ -16,7 +16,7 @@ export function isUnused(
   { deployments, changedFiles }: Surroundings,
 ): boolean {
   const nodes = sidesOf(pair);
-  // One that declares applications is the entry point of a cluster.
+  // A kustomization that declares applications is the entry point of a cluster.
   const isPlain = nodes.every((one) => one.application.deployer === 'kubectl' && !one.isBranch);
   const [first, ...rest] = [renders.previous, renders.current].filter((one) => one !== undefined);
   if (!isPlain || !(rest[0] ?? first)?.cannotBeBuilt) return false;

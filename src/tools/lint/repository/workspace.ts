@@ -17,9 +17,9 @@ export interface Permissions {
 }
 
 export interface Workspace extends ToolsWithFolder, Permissions, Capabilities {
-  /** Of the user's repository. */
+  /** The root of the user's repository. */
   readonly root: string;
-  /** Most of the work is the same for both revisions. */
+  /** Cached results, because most of the work is the same for both revisions. */
   readonly results: Map<string, unknown>;
 }
 
@@ -57,7 +57,7 @@ export function cacheFolder(name: string, workspace: Workspace): string {
   }
 }
 
-/** Another run never sees half of the file. */
+/** Writes atomically, so that another run never sees a partial file. */
 export function keepInCache(file: string, content: Buffer | string): void {
   const partial = `${file}.${process.pid}`;
   try {

@@ -42,7 +42,7 @@ export function argoMethod(
   const marks = [wanted, stored].flatMap((one) => listIn(one, SYNC_OPTIONS));
   if (!marks.includes('Force=true')) return APPLY;
   const options = [...marks, ...syncOptionsOf(application)];
-  // Argo CD never replaces these, because their content would go with them.
+  // Argo CD never replaces these, because their content would be deleted with them.
   const isSpared = /^(Namespace|CustomResourceDefinition)$/.test(wanted.kind);
   if (options.includes('Replace=true')) {
     const setting = 'the sync options Force=true and Replace=true';

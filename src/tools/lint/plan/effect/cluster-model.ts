@@ -16,7 +16,10 @@ export interface ClusterOptions {
   readonly rulesOf: RulesOf;
   /** Refused requests count as done, which shows what happens once the user has got past them. */
   readonly passesRefusals: boolean;
-  /** Of the cluster and of the new version, because their changes come in no certain order. */
+  /**
+   * The storage objects of both the cluster and the new version, because changes are applied in no
+   * fixed order.
+   */
   readonly storage: Storage;
 }
 

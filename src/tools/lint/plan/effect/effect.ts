@@ -44,7 +44,7 @@ export function installedObjects(deployer: Deployer, version: Version): Kubernet
   return cluster.objects.filter((object) => !expires(object));
 }
 
-/** The same for a cluster that was read. */
+/** Like `installedObjects`, from the objects of a real cluster. */
 export function liveObjects(expected: readonly KubernetesObject[], renders: Renders) {
   const { live = [], liveClaims } = renders;
   const { objects } = applicationOf(live);
@@ -68,7 +68,7 @@ export function effectsOf(transition: Transition, { passesRefusals }: { passesRe
   let rollback: Effect | undefined;
   return {
     upgrade: effectIn(cluster, to, { installed, storage }),
-    /** Of a rollback after the upgrade. */
+    /** The effect of a rollback after the upgrade. */
     rollback: (): Effect => {
       if (rollback) return rollback;
       const upgraded = new ClusterModel(cluster.objects, options);

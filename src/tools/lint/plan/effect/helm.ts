@@ -144,7 +144,8 @@ function runHooks(
     deleteBy('before-hook-creation', hook);
     const isInTheWay = !appliesHooks(release.helmVersion) && cluster.find(hook) !== undefined;
     if (isInTheWay) cluster.refuse({ is: 'exists', object: hook });
-    // Over an object of the release, it removes what only that had, such as a keeping annotation.
+    // Applying a hook over a release object removes the old manifest's fields, such as a keep
+    // annotation.
     else if (nameOf(hook) !== '') cluster.apply(hook, old?.get(identityOf(hook)));
     if (cluster.hasFailed) return;
     if (!event.endsWith('-install')) runHookScript(hook, to.application, cluster);

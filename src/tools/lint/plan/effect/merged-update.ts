@@ -1,4 +1,5 @@
-// What the API server gets, and what it says, when a deployer updates an object.
+// Computes the object that the API server receives for a deployer's update, and whether it rejects
+// it.
 import { DEFAULT_VERSION } from '../../../../core/api/emulated-version.ts';
 import type {
   PersistentVolumeClaim,
@@ -32,7 +33,7 @@ export interface Versions {
   /** The manifest that was applied before. Its fields are removed if `wanted` lacks them. */
   readonly original: KubernetesObject;
   readonly wanted: KubernetesObject;
-  /** As a cluster has it if it has a UID, and otherwise the manifest from which it came. */
+  /** The live object if it has a UID, and otherwise the manifest that created it. */
   readonly stored: KubernetesObject;
 }
 

@@ -30,7 +30,7 @@ export type Cause =
   | { readonly is: 'hook'; readonly by?: string }
   /** The script of the hook `of` seems to delete it. Only a run could show that for certain. */
   | { readonly is: 'script'; readonly of: KubernetesObject }
-  /** It goes with `of`, which is its Namespace, its CRD or its owner. */
+  /** It is deleted with `of`, which is its Namespace, its CRD or its owner. */
   | { readonly is: 'dependent'; readonly of: KubernetesObject }
   /** The set `of` loses the member, and its retention policy deletes the PVC. */
   | { readonly is: 'scaled'; readonly of: KubernetesObject };
@@ -41,9 +41,9 @@ export interface Outcome {
   readonly object: KubernetesObject;
   /** Why it is deleted. */
   readonly cause?: Cause | undefined;
-  /** Of a PVC that is deleted: the PersistentVolume that keeps its data. */
+  /** For a PVC that is deleted: the PersistentVolume that keeps its data. */
   readonly retained?: KubernetesObject;
-  /** Of an update. */
+  /** For an update: the versions that are merged. */
   readonly versions?: Versions;
 }
 

@@ -16,11 +16,11 @@ import type { ControllerName } from './rendered-application.ts';
 
 export interface Case {
   readonly finding: Finding;
-  /** Of the whole cluster. */
+  /** The change of the whole cluster. */
   readonly change: Change;
   /** The application under which it is reported. */
   readonly pair: Pair;
-  /** If it is about a deletion: the one from which the others follow. */
+  /** For a finding about a deletion: the root deletion that causes the others. */
   readonly deletion: Outcome | undefined;
   readonly removal: Removal | undefined;
   /** The immutable fields whose change causes it. */
@@ -56,7 +56,10 @@ const OWN_KINDS = Object.values({
   flux: /^(\w+\.toolkit\.fluxcd\.io|fluxcd\.controlplane\.io)\//,
 } satisfies Record<ControllerName, RegExp>);
 
-/** An object of Argo CD or Flux themselves. What it stands for is judged as an application. */
+/**
+ * Whether the object is an Argo CD or Flux resource. The application that it declares is judged
+ * instead.
+ */
 export const isOfDeployer = ({ apiVersion, kind }: KubernetesObject) =>
   OWN_KINDS.some((pattern) => pattern.test(`${apiVersion} ${kind}`));
 
@@ -86,7 +89,7 @@ export function caseOf(finding: Finding, surroundings: Surroundings): Case | und
   return { finding, change, pair, deletion, removal, fields: fields ?? [] };
 }
 
-/** The object of a case as it is written before and after the change, where it is. */
+/** The manifests of a case's object before and after the change, where they exist. */
 export function manifestsOf({ finding, deletion, change }: Case): KubernetesObject[] {
   const identity = identityOf(deletion?.object ?? finding.object);
   return [change.applied, change.after].flatMap(({ manifests }) => manifests.get(identity) ?? []);

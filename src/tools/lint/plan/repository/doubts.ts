@@ -68,7 +68,7 @@ const onValues: Doubt = (found) => {
   return isOfValues || lineWithValue(found) ? undefined : dependsOn(names);
 };
 
-/** Many applications bring their own Namespace, and take it along when they leave. */
+/** Many applications define their own Namespace, which is deleted with them. */
 const ownNamespace: Doubt = ({ finding: { rule, object }, change, pair }) => {
   if (rule !== 'namespace-deleted') return undefined;
   const isInside = (one: KubernetesObject) => namespaceOf(one) === nameOf(object);

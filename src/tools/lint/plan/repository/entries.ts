@@ -8,7 +8,7 @@ export interface AcceptOptions {
   readonly accepted?: readonly Acceptance[] | undefined;
   /** The applications that need not be examined. */
   readonly acceptedUnexamined?: readonly UnexaminedAcceptance[] | undefined;
-  /** Paths have left some of the affected applications out. */
+  /** Path arguments have excluded some of the affected applications. */
   readonly isNarrowed?: boolean;
 }
 
@@ -62,7 +62,7 @@ export function unusedInRepository(options: AcceptOptions, { findings, changed, 
     .filter(
       (entry) => !findings.some((one) => accepts(entry, one) && isFor(entry, one.application)),
     )
-    // Only an upgrade shows whether the others of these are needed.
+    // The other recurring rules need an upgrade to show whether their entries are used.
     .filter(({ rule }) => isUpgrade || isAudited(rule) || !recurs(rule))
     .filter((entry) => isUnused(entry, recurs(entry.rule)));
   const ofGaps = acceptedUnexamined.filter((entry) =>

@@ -1,4 +1,4 @@
-// Tells a password that a commit changes from one that differs in each render anyway.
+// Distinguishes a password that a commit changes from one that differs in each render anyway.
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { valuesOf } from '../credentials.ts';

@@ -24,7 +24,7 @@ import { checkSettings } from './settings/check-settings.ts';
 export interface RepositoryFinding extends Finding {
   readonly application: RenderedApplication;
   readonly place: Place | undefined;
-  /** They take the place of the steps. */
+  /** The repository edits that replace the finding's steps. */
   readonly edits: readonly Edit[];
 }
 
@@ -33,7 +33,7 @@ interface Options {
   readonly accepted: readonly Acceptance[];
 }
 
-/** A name without its cluster, or without its namespace, stands for the application in all. */
+/** A name that omits the cluster or namespace matches the application in all of them. */
 export function isNamed({ name, declaration }: RenderedApplication, given: string): boolean {
   const isOfDeclaration = declaration !== undefined && nameOf(declaration) === given;
   return name === given || name.startsWith(`${given} (`) || isOfDeclaration;

@@ -10,7 +10,7 @@ import { keepingMarkOf, versionAdviceOf } from './edits.ts';
 import type { RenderedApplication } from './rendered-application.ts';
 import { fateOnDeletion, fateOnUninstall, engineOf, titleOf } from './tools.ts';
 
-/** Finds the PVCs that go with their application. */
+/** Finds the PVCs that are deleted with their application. */
 export const deletedWithApplication =
   (ownerOf: OwnerOf): Rule =>
   ({ after, renders }) => {

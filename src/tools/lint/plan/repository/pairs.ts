@@ -67,7 +67,9 @@ function inBase(failure: string, old: RenderedApplication | undefined): string {
   return `${text}. It was not compared with an earlier commit either. If the clone is shallow, fetch its history. Otherwise review the change by hand, and accept it`;
 }
 
-/** The ids of those that the base cannot deploy, and that the change repairs or removes. */
+/**
+ * The IDs of the applications that the base cannot deploy, and that the change repairs or removes.
+ */
 export function repairedIn({ previous = [], current }: Revisions): string[] {
   const news = new Map(current.map((one) => [one.id, one]));
   const isRepaired = (old: RenderedApplication) => {

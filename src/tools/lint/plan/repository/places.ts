@@ -187,7 +187,9 @@ export function rootOf(removal: Removal): Removal {
 
 const firstOfParent = ({ parent }: Pair) => parent && changesOf(parent)[0];
 
-/** A generator stays as it is when a folder goes. Then the place is `own`, that of the object. */
+/**
+ * Removing a folder does not change its generator, so the object's own place, `own`, is used then.
+ */
 function endingPlace({ application, parent }: Pair, own: Place | undefined): Place | undefined {
   const declared = declarationPlace(application);
   if (!application.generator) return declared;

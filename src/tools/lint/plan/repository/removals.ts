@@ -40,7 +40,9 @@ export class Removals {
   readonly #pairs: ReadonlyMap<string, Pair>;
   /** The applications that have an object after the change, by its `identityOf`. */
   readonly #holders = new Map<string, Pair[]>();
-  /** The same for those that it declares or generates. */
+  /**
+   * The declared or generated applications, by the `identityOf` of their declaration or generator.
+   */
   readonly #declared = new Map<string, RenderedApplication[]>();
   readonly #endings = new Map<Pair, Ending | undefined>();
 
@@ -92,7 +94,7 @@ export class Removals {
     if (!old.declaration && reason.is === 'ended') return heirs.length > 0 ? undefined : removal;
     const isNear = ({ application }: Pair) => application.cluster === old.cluster;
     const sharer = others.find((one) => isNear(one) && !heirs.includes(one));
-    // Argo CD and Flux delete only what has their own mark of ownership, but Helm does not look.
+    // Argo CD and Flux delete only what has their own mark of ownership, but Helm does not check.
     if (sharer && /argocd|flux/.test(engineOf(old))) {
       const condition = `unless ${titleOf(sharer.application)}, which has it too, was the last to apply it`;
       return { ...removal, condition: removal.condition ?? condition };
@@ -129,7 +131,7 @@ export class Removals {
     // A generator deletes what it owns, even if something else now declares that.
     if (successor?.generator && identityOf(successor.generator) === identityOf(generator))
       return undefined;
-    // A generator that its parent leaves behind goes on as it was.
+    // A generator that its parent does not prune keeps working as before.
     if (parent && written && !has(upgradedObjects(parent), written)) return undefined;
     const stays = written !== undefined || alike(generator) !== undefined;
     return !stays || deletesApplications(generator) ? ended : undefined;

@@ -48,7 +48,7 @@ export interface VersionedChart {
   readonly content: string;
 }
 
-/** What Helm needs to know of a release that it installs itself, as it does not for Argo CD. */
+/** The Helm details of a release that Helm installs itself. Argo CD only renders charts. */
 export interface RenderedChart extends Pick<
   Renders,
   'crds' | 'upgraded' | 'refusal' | 'helmVersion'
@@ -67,7 +67,7 @@ export interface RenderedApplication {
    * application. It has the cluster, and the kind, namespace and name of the declaration.
    */
   readonly id: string;
-  /** For people: `shop/db`. */
+  /** The display name, such as `shop/db`. */
   readonly name: string;
   readonly deployer: DeployerName;
   /** Applications share objects only if this is the same. */
@@ -85,7 +85,7 @@ export interface RenderedApplication {
   readonly parent?: string | undefined;
   /** The `id` of another application whose declaration is the same object of the cluster. */
   readonly twin?: string | undefined;
-  /** Of an application without a parent: a manifest that is still in its previous folder. */
+  /** For an application without a parent: a manifest that is still in its previous folder. */
   readonly leftBehind?: string | undefined;
   /** Where the declaration or its generator is written, or else the main file. */
   readonly place?: Place | undefined;
@@ -95,7 +95,7 @@ export interface RenderedApplication {
   readonly shadowed?: readonly KubernetesObject[] | undefined;
   /** A second render, which shows the values that are generated. */
   readonly repeated?: readonly KubernetesObject[] | undefined;
-  /** Of a HelmRelease, a release of a helmfile, or a chart. */
+  /** Set for a HelmRelease, a release of a helmfile, or a chart. */
   readonly chart?: RenderedChart | undefined;
   readonly unknown?: readonly UnknownValue[] | undefined;
   /** The names of the variables that the repository sets for a Kustomization. */

@@ -52,7 +52,7 @@ export function repositoryDeployer(pairs: readonly Pair[], removals: Removals): 
         .flatMap((pair) => removals.of(pair))
         .toSorted((left, right) => rankOf(left) - rankOf(right));
       for (const removal of all) if (removal.condition === undefined) remove(cluster, removal);
-      // Those with a condition may never come, so they must not hide what the syncs do.
+      // Conditional deletions may never happen, so they must not hide what the syncs do.
       const possible = cluster.copy();
       for (const removal of all) if (removal.condition !== undefined) remove(possible, removal);
       for (const pair of pairs) {
@@ -75,7 +75,7 @@ export function repositoryDeployer(pairs: readonly Pair[], removals: Removals): 
       addDeletions(cluster, possible, to.application);
       return to;
     },
-    // The way back is another commit, which is judged when it is made.
+    // A rollback is another commit, which is judged when it is made.
     rollBack() {},
   };
 }

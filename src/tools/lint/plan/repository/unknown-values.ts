@@ -1,4 +1,4 @@
-// What follows from values that are encrypted, or that only the cluster has.
+// Handles values that are encrypted, or that only the cluster has.
 import type { FieldChange } from '../../../../core/api/meta/changed-fields.ts';
 import { isJsonObject, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { applicationOf } from '../application.ts';

@@ -29,7 +29,7 @@ export function unseenLosses({ previous = [], current }: Revisions): (id: string
   };
 }
 
-/** They are counted, because two sources may name the same release. */
+/** Targets are counted, because two sources may name the same release. */
 function losesTarget(old: RenderedApplication, next: RenderedApplication): boolean {
   const [before, after] = [old.targets?.() ?? [], next.targets?.() ?? []];
   const count = (target: string, list: readonly string[]) =>
@@ -37,7 +37,9 @@ function losesTarget(old: RenderedApplication, next: RenderedApplication): boole
   return before.some((target) => count(target, after) < count(target, before));
 }
 
-/** It stands for what the application may have, and has no mark against deletion. */
+/**
+ * A placeholder PVC for the application's unknown data, without any protection against deletion.
+ */
 const claimOf = ({ id }: RenderedApplication) =>
   ({
     apiVersion: 'v1',

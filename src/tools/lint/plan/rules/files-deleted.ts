@@ -62,7 +62,7 @@ function deletionsIn(pod: Running) {
 
 const ASSIGNMENT = /^[ \t]*(?:export |local )?(\w+)=["']?([^\s"';]+)/gm;
 const RECURSIVE_REMOVAL = /\brm((?:[ \t]+-[\w-]+)+)[ \t]+([^\n;&|]+)/g;
-/** The limit of Linux. It also ends variables that double each other. */
+/** Linux's PATH_MAX. It also stops the exponential expansion of nested variables. */
 const PATH_LENGTH_MAX = 4096;
 
 function removedPaths({ container, workload, application }: Running): string[] {

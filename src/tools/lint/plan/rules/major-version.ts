@@ -65,7 +65,7 @@ function problemOf({ old, next }: Heir): Problem[] {
     { database: source, image: old.container.image },
     { database: target, image: next.container.image },
   );
-  // An application migrates its data with every release, so that is no news.
+  // An application migrates its data with every release, so that is not reported.
   if (!found || (target.application && found.kind === 'one-way')) return [];
   const isTooOld = isBefore(
     versionOf(old.container.image, source),

@@ -41,7 +41,7 @@ const missingObjects: Rule = (change) => {
 
 function isMissing(outcome: Outcome, change: Change): boolean {
   const { action, object } = outcome;
-  // Other rules report a deleted PVC, and what goes with a Namespace.
+  // Other rules report a deleted PVC, and objects that are deleted with a Namespace.
   const isReported =
     object.kind === 'PersistentVolumeClaim' ||
     originOf(outcome, change).object.kind === 'Namespace';

@@ -1,4 +1,4 @@
-// The part of major-version that is about custom resources, where the operator has a say.
+// The part of major-version that is about custom resources, where the operator affects the outcome.
 import { fieldsAt, holds, operatedVersionOf } from '../../../catalog/plan/operated-store.ts';
 import { REJECTS, type Operator, type Reaction } from '../../../catalog/plan/operator.ts';
 import {

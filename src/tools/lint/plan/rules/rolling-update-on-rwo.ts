@@ -24,7 +24,7 @@ export const rollingUpdateOnRwo: Rule = (change) =>
     const how =
       'For this upgrade, stop the old pod first. The upgrade creates the Deployment again:';
     const steps = [lasting, { how, commands: stopCommands(old) }];
-    // In a chart that has always rolled like this, the danger is a standing one.
+    // If the previous version had the same strategy, this upgrade does not introduce the risk.
     const isNew = old.replicas > 0 && contestedClaims(old, before).length === 0;
     return [{ severity: isNew ? 'error' : 'warning', object, message, steps, solved: {} }];
   });

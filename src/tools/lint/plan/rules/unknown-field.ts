@@ -16,7 +16,7 @@ interface Slip {
   readonly path: ValuePath;
   readonly message: string;
   readonly how: string;
-  /** Something known was meant, so it does not come from a newer Kubernetes. */
+  /** A known field or kind was clearly meant, so this is not a feature of a newer Kubernetes. */
   readonly isCertain: boolean;
   /** It fails or costs data even with a deployer that drops unknown fields. */
   readonly isSerious: boolean;
@@ -45,7 +45,7 @@ export const unknownField: Rule = ({ after, applied, deployer, renders }) => {
   });
 };
 
-/** A new item in a list does not make the slips of the later ones new. */
+/** Ignores list indexes, so that inserting an item does not make later items' mistakes look new. */
 const keyOf = ({ path }: Slip) => path.filter((key) => typeof key === 'string').join('.');
 
 function slipsIn(object: KubernetesObject): Slip[] {

@@ -6,7 +6,7 @@ import { decodeUserFile } from '../../../../core/user-files/user-file.ts';
 import { cached } from '../fields.ts';
 
 export interface TreeEntry {
-  /** The same for the same content. */
+  /** Git's object ID, or a marker for an edited file. Equal IDs mean equal content. */
   readonly id: string;
   readonly type: 'file' | 'link' | 'submodule';
   readonly isExecutable?: boolean;
@@ -34,7 +34,7 @@ export interface FileTree {
   missing(path: string): Error;
 }
 
-/** As in Linux. */
+/** Linux's limit for nested symbolic links. */
 const LINKS_MAX = 40;
 /** Links between folders can multiply a few files without end. */
 const LISTED_MAX = 500_000;

@@ -2,7 +2,7 @@
 import { runGit, type Git } from './run-git.ts';
 
 export interface HistoryStep {
-  /** What the branch was before. */
+  /** The branch's previous commit. */
   readonly parent: string;
   readonly files: readonly string[];
 }

@@ -11,7 +11,7 @@ import { commitOf, runGit } from './run-git.ts';
 
 /** Other forms would read a folder of this machine, or start one of git's helper programs. */
 const NETWORK_URL = /^((https?|ssh|git):\/\/\w|\w[\w.-]*@\w[\w.-]*:)/;
-/** A hook sets them for the user's repository. */
+/** The variables that a git hook sets for the user's repository. */
 const OF_ONE_REPOSITORY = /^GIT_(DIR|WORK_TREE|INDEX_FILE|COMMON_DIR|OBJECT_DIRECTORY|PREFIX)$/;
 
 /** A commit or a version, as opposed to a branch. */

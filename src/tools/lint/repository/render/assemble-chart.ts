@@ -17,10 +17,10 @@ export type ChartPlace = RemoteChart | { readonly tree: FileTree; readonly path:
 
 export interface AssembledChart {
   readonly folder: string;
-  /** In Chart.yaml. */
+  /** The name in Chart.yaml. */
   readonly name: string | undefined;
   readonly hasSchemas: boolean;
-  /** Of its files. */
+  /** The paths of the chart's files. */
   readonly paths: readonly string[];
   /** Reads a file of the chart. */
   readonly text: (path: string) => string | undefined;

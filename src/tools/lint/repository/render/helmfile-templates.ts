@@ -35,7 +35,7 @@ const FORBIDDEN = /(?<![\w.$])(exec|envExec|tpl|readDir\w*|isFile|isDir|getHostB
 
 const encoded = (text: string) => `(b64dec "${Buffer.from(text).toString('base64')}")`;
 
-/** Evaluates those that are asked for in the same turn of the event loop with one run. */
+/** Evaluates the templates that are asked for in the same turn of the event loop with one run. */
 export async function evaluateHelmfileTemplate(template: HelmfileTemplate, revision: Revision) {
   const { tree, workspace } = revision;
   if (!template.text.includes('{{')) return template.text;
@@ -121,7 +121,7 @@ function batched(template: HelmfileTemplate, revision: Revision): Promise<string
   return shared(workspace, `helmfile ${digestOf(jsonText(template))}`, async () => {
     const batch = BATCHES.get(workspace) ?? newBatch(revision);
     const index = batch.templates.push(template) - 1;
-    // After a failure, each template runs alone, which shows whose it is.
+    // After a failure, each template runs alone, which shows which one failed.
     const result = (await batch.results)?.[index];
     return result ?? (await inTurn(workspace, () => run([template], revision)))[0] ?? '';
   });

@@ -9,7 +9,7 @@ interface Build {
   readonly folder: string;
   /** A digest of all files that the program gets. */
   readonly key: string;
-  /** Of the program. Without one, nothing is kept. */
+  /** The program's version. Without it, nothing is cached. */
   readonly version: Promise<string | undefined>;
   readonly run: () => Promise<string>;
 }

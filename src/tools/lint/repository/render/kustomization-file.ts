@@ -109,7 +109,7 @@ export function mapReferences(content: JsonObject, replace: Replace): JsonObject
   return Object.fromEntries(Object.entries(content).map(([f, value]) => [f, mapField(f, value)]));
 }
 
-/** The same for a patch, a generator, or the configuration of a built-in plugin. */
+/** Replaces the references in a patch, a generator, or the configuration of a built-in plugin. */
 export function mapPaths(object: Json, replace: Replace): Json {
   if (!isJsonObject(object)) return object;
   const withKey = (entry: string) => {

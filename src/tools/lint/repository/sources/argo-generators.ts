@@ -1,4 +1,4 @@
-// The generators of an ApplicationSet: each gives a list of parameters for its template.
+// The generators of an ApplicationSet: each produces a list of parameters for its template.
 import { posix } from 'node:path';
 import { isJsonObject, type Json, type JsonObject } from '../../../../core/api/meta/object.ts';
 import { buildError, inputError } from '../../render/application-source.ts';
@@ -203,7 +203,10 @@ function pathParameters(
   return { path: folder, ...flattened(names, 'path'), ...numbered };
 }
 
-/** What is found for the clusters of the repository need not be all for one Argo CD. */
+/**
+ * Fails only if nothing is unknown, because the repository's clusters may belong to several Argo CD
+ * instances.
+ */
 function refuse(problem: string, { gaps }: GeneratorContext): void {
   if (gaps.size === 0) throw buildError(`${problem}, which Argo CD refuses`);
 }
@@ -215,7 +218,8 @@ async function matrix(fields: JsonObject, context: GeneratorContext) {
   }
   const combined: Generated[] = [];
   const outer = await generate(first, context);
-  // The second may use the parameters of the first. Its `values` are filled with its own.
+  // The second generator may use the parameters of the first. Its `values` are filled with its own
+  // parameters.
   const name = nameOfGenerator(second);
   const { values = {}, ...rest } = mappingAt(second, name);
   const filled = await context.fill(

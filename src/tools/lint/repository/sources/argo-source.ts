@@ -11,7 +11,7 @@ export interface ArgoSource {
   /** All sources of the Application. */
   readonly all: readonly JsonObject[];
   readonly application: KubernetesObject;
-  /** Of the destination. */
+  /** The destination namespace. */
   readonly namespace: string;
   readonly scope: Scope;
 }

@@ -13,7 +13,7 @@ import { readMapping } from '../render/assemble-chart.ts';
 import { placeOf, type ArgoSource } from './argo-source.ts';
 
 const TOOLS = ['kustomize', 'helm', 'directory', 'plugin'];
-/** They only change what other options do. */
+/** Options that only modify other options. */
 const MODIFIERS = /^(force|label|commonAnnotationsEnvsubst$)/;
 
 /** Go cannot tell these from a field that is absent. */
@@ -24,7 +24,10 @@ export const isZero = (value: Json): boolean =>
       ? value.length === 0
       : !value;
 
-/** Argo CD does this to `spec.source`, so that they choose no tool, but not to `spec.sources`. */
+/**
+ * Argo CD drops empty options from `spec.source`, so that they select no tool, but not from
+ * `spec.sources`.
+ */
 export function withoutEmptyOptions(fields: JsonObject): JsonObject {
   const isEmpty = (tool: string) =>
     !at(fields, tool, 'valuesObject') &&

@@ -44,7 +44,7 @@ function matching(pattern: string, files: Own): string[] {
     .sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
 }
 
-/** Those that are in this revision. `isChartHere` says whether the chart is. */
+/** The values files that are in this revision. `isChartHere` says whether the chart is. */
 export function valuesInputs(source: ArgoSource, { isChartHere }: { isChartHere: boolean }) {
   const { fields, scope } = source;
   const parameters = mappingsAt(fields, 'helm', 'fileParameters').map(

@@ -63,7 +63,9 @@ export interface SourcePlace {
   readonly identity: unknown;
   readonly branches?: readonly string[];
   readonly repositories?: readonly string[];
-  /** For sentences. It is taken for this repository, but no file has it. */
+  /**
+   * The source's name for messages, if no file defines it and it is assumed to be this repository.
+   */
   readonly missing?: string | undefined;
   tree(): Promise<FileTree>;
 }

@@ -43,7 +43,8 @@ export async function valuesOf(declaration: KubernetesObject, scope: Scope) {
     if (path !== undefined) {
       const value =
         text ?? placeholderFor(`${key} in ${where}`, `${where} ${key}`, scope.workspace);
-      // As in Flux, a mapping that only `inline` has is shared. Only there does a setting beat it.
+      // As in Flux, a mapping that only `inline` has is shared. Only there does a setting override
+      // inline values.
       values = merged(values, inline);
       const isKeptIn = mark(values, path, `the value of targetPath ${settings.length}`);
       settings.push({ ...settingOf(path, value, entry['literal'] === true), isKeptIn });

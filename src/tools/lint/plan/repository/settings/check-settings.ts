@@ -1,4 +1,4 @@
-// What follows from the settings of the applications, and does not show in their objects.
+// Runs the checks of deployment settings whose effects do not show in the rendered objects.
 import { unreadValues } from '../changed-values.ts';
 import { isJudged, type Pair } from '../pairs.ts';
 import { declaredTwice, shadowedDeclaration } from './declared-twice.ts';

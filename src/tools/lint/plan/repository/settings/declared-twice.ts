@@ -43,7 +43,7 @@ export function declaredTwice(pairs: readonly Pair[]): SettingCheck {
   };
 }
 
-/** Both are in one Application, which deploys only the last. */
+/** Finds two declarations of the same name in one Application, which deploys only the last. */
 export const shadowedDeclaration: SettingCheck = (pair) => {
   const { old, next } = pair;
   const known = new Set(old?.shadowed?.map(identityOf));
