@@ -101,7 +101,7 @@ import * as workload from './table/workload-tables.ts';
 export interface ServedKind extends KindBehaviour {
   readonly resource: ResourceDefinition;
   readonly rules: KindRules;
-  /** Its columns; absent: name and age. */
+  /** The kind's table columns. The default is name and age. */
   readonly table?: KindTable<KubernetesObject>;
 }
 

@@ -193,7 +193,8 @@ export function limitsOf({ resources }: Container): ContainerLimits {
 }
 
 /**
- * Throws ContainerStartError (CreateContainerConfigError) if the pod asks for what can't be had.
+ * Throws ContainerStartError (CreateContainerConfigError) if the pod's configuration cannot be
+ * satisfied.
  */
 export async function containerConfig(input: ContainerConfigInput): Promise<ContainerConfig> {
   const { container, attempt, user, image, terminationMessageFile } = input;

@@ -68,7 +68,7 @@ const HOST_USERS_IGNORED =
   '`hostUsers: false` has no effect: root in this pod is root on the machine, because ' +
   'the machine does not support ID-mapped mounts. If a non-root user starts the server, ' +
   'root in a pod is never root on the machine.';
-/** Volumes made of API objects follow them this quickly. */
+/** The refresh interval of volumes that are projected from API objects. */
 const VOLUME_REFRESH_MS = 60_000;
 /** A postStart hook has no deadline of its own in the API; this one only frees a stuck agent. */
 const POST_START_TIMEOUT_MS = 2 ** 31 - 1;
@@ -370,7 +370,7 @@ export class PodRunner {
   }
 }
 
-/** As many as the runtime rotates through. */
+/** Matches the number of log files that the runtime rotates through. */
 const ROTATED_LOGS_MAX = 10;
 
 async function removeLogs(logPath: string): Promise<void> {

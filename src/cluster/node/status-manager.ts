@@ -37,7 +37,7 @@ interface Task {
   running: boolean;
   /** The timer of a delayed status write. */
   delay: Timer | undefined;
-  /** Newest object that a write of ours returned. */
+  /** The newest pod that a status write returned. */
   known: Pod | undefined;
   /** The object is gone, or has another uid: nothing more to write. */
   over: boolean;

@@ -29,7 +29,7 @@ export function showWait(text: string): void {
   process.stderr.write(`${terminalLine(text)}\n`);
 }
 
-/** With the cause of a failure, so that it is known even if the check is interrupted later. */
+/** Prints the cause of a failure, so that it is known even if the check is interrupted later. */
 export function showResult({ name, result, seconds, failures }: ScenarioResult): void {
   const causes = failures.map(({ message }) => ` ${message}`).join('');
   showMilestone(`${name}: ${result} (${seconds}s)${causes}`);

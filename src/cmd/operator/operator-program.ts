@@ -31,7 +31,7 @@ export async function runOperator(operator: OperatorDefinition): Promise<never> 
     .addCommand(manifestsCommand(operator))
     .addCommand(chartCommand(operator))
     .addCommand(imageCommand(operator));
-  // Timers of ours don't keep a process alive.
+  // The system clock's timers do not keep the process alive.
   setInterval(() => {}, 2 ** 30);
   try {
     await program.parseAsync();

@@ -18,7 +18,7 @@ const USUAL_NAMESPACES: Readonly<Record<string, string>> = {
 };
 
 export interface FoundOwners {
-  /** Those that own the others come first. */
+  /** Outer owners come before the owners that they manage. */
   readonly owners: readonly Owner[];
   /** Marks that name something which this cluster does not have. It may run in another cluster. */
   readonly absent: readonly OwnerMark[];

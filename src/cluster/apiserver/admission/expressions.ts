@@ -140,7 +140,7 @@ function variableIn(scope: ExpressionScope, name: string, text: string): unknown
   }
 }
 
-/** A value of CEL as JSON. Throws ExpressionError for what JSON doesn't have. */
+/** Converts a CEL value to JSON. Throws ExpressionError if JSON cannot represent it. */
 export function jsonOfCel(value: unknown): Json {
   if (typeof value === 'bigint') return integerOf(String(value));
   if (value === null || ['string', 'number', 'boolean'].includes(typeof value)) {

@@ -17,7 +17,7 @@ export function limitDefaults(request: AdmissionRequest): void {
   for (const range of rangesFor(request)) applyLimitDefaults(range, pod);
 }
 
-/** After validation. Throws 403 for what is out of bounds. */
+/** Runs after validation. Throws 403 if a resource is outside the LimitRange. */
 export function limitBounds(request: AdmissionRequest): void {
   const pod = podOf(request);
   const claim = requestOn<PersistentVolumeClaim>(

@@ -111,7 +111,7 @@ export function defaultPolicy(): DefaultPolicy {
 
 /** A role as it is written in the text. */
 interface WrittenRole {
-  /** With the namespace in front, where there is one. */
+  /** Prefixed with the namespace, if there is one. */
   readonly name: string;
   readonly gatheredInto: string | undefined;
   readonly gathers: string | undefined;

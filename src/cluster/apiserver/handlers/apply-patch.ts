@@ -75,7 +75,7 @@ function applied(
   }
 }
 
-/** Throws 400 for another kind, and 500 for what its type does not allow. */
+/** Throws 400 for another kind, and 500 if the object does not match its schema. */
 function checkConfiguration(
   config: JsonObject,
   { management, resource }: { management: FieldManagement; resource: ResourceDefinition },

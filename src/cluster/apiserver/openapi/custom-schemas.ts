@@ -29,7 +29,7 @@ export function customSchema(resource: CustomResource, docs: TypeDocs): Schema {
   };
 }
 
-/** By which fields its objects can be selected, if any. */
+/** The selectable fields of the custom resource, if any. */
 export function selectable({ custom }: CustomResource): Schema {
   const fields = custom.selectable.map((fieldPath) => ({ fieldPath }));
   return fields.length > 0 ? { 'x-kubernetes-selectable-fields': fields } : {};

@@ -25,7 +25,7 @@ export interface Ensured<T extends KubernetesObject> {
   readonly improve: Improve<T>;
 }
 
-/** Creates the object, or improves the one that is there. */
+/** Creates the object, or updates the existing one. */
 export async function ensureStored<T extends KubernetesObject>(
   { store, clock, random }: EnsureOptions,
   { resource, object, improve }: Ensured<T>,

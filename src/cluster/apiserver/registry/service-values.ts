@@ -24,7 +24,7 @@ function valuesOf(entry: StoredEntry | undefined): string[] {
 /** Tells whether a stored Service has a value now. The store is read when it is first asked. */
 export function storedServiceValues(store: Store): (value: string) => boolean {
   const prefix = collectionPrefix(services, '');
-  /** How often each value is there: ports of two protocols may share one. */
+  /** A count for each value, because ports of two protocols may share a number. */
   let counts: Map<string, number> | undefined;
 
   const follow = () => {

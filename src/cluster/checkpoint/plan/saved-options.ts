@@ -1,7 +1,10 @@
 // Which options of `ordinal up` belong to a checkpoint, and which to the cluster that starts from
 // it.
 
-/** They describe the cluster. Its name, ports, logs and runtime depend on where it runs. */
+/**
+ * The options that a checkpoint saves. A cluster's name, ports, logs and runtime depend on where it
+ * runs.
+ */
 const SAVED = [
   'nodes',
   'layout',

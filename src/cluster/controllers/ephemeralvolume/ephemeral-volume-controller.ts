@@ -75,7 +75,7 @@ function hasEphemeralVolume({ spec }: Pod): boolean {
   return spec?.volumes?.some(({ ephemeral }) => ephemeral !== undefined) === true;
 }
 
-/** A claim that is deleted is made again, as long as its pod is there. */
+/** A deleted PVC is recreated as long as its pod exists. */
 function podsOfClaim(claim: PersistentVolumeClaim): string[] {
   const owner = controllerOf(claim);
   return owner?.kind === 'Pod' ? [`${namespaceOf(claim)}/${owner.name}`] : [];

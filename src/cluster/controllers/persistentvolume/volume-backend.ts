@@ -26,8 +26,9 @@ export interface VolumeBackend {
    */
   create(volume: PersistentVolume, origin?: VolumeOrigin): Promise<MadeVolume>;
   /**
-   * Gives a volume of ours the size `storage` (SS-874). False: its file system has to wait until
-   * no pod uses it. Throws GrowthRefusedError with the volume as it was, or another Error.
+   * Expands a local volume to `storage` (SS-874). Returns false if its file system can grow only
+   * once no pod uses it. Throws GrowthRefusedError, which leaves the volume unchanged, or another
+   * Error.
    */
   grow(volume: PersistentVolume, storage: string): Promise<boolean>;
   /** Removes the data of a released volume (SS-869); nothing to remove is fine. Throws Error. */

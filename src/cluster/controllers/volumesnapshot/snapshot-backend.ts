@@ -19,7 +19,9 @@ export interface TakenSnapshots {
 }
 
 export interface SnapshotBackend {
-  /** Takes snapshots of one moment; those that are there already stay as they are. Throws Error. */
+  /**
+   * Takes point-in-time snapshots of all sources, and keeps any that already exist. Throws Error.
+   */
   take(sources: readonly SnapshotSource[], options?: SnapshotOptions): Promise<TakenSnapshots>;
   /** Succeeds also if the snapshot does not exist. */
   delete(handle: string): Promise<void>;

@@ -102,7 +102,7 @@ function answer(reply: DialReply, socket?: Socket): void {
   process.send?.(reply, socket, {}, () => {});
 }
 
-/** Of several addresses tried for a name, the failure of the first. */
+/** If several addresses were tried for a name, reports the first failure. */
 function failureOf(error: Error): DialFailure {
   const first: unknown = error instanceof AggregateError ? error.errors[0] : error;
   const cause = first instanceof Error ? first : error;

@@ -38,9 +38,7 @@ interface Kept {
   readonly link: Link;
   readonly tunnel: Tunnel;
   readonly number: number;
-  /**
-   * As the other cluster has reported them; the network may be what it reported to our last server.
-   */
+  /** Reported by the other cluster. The network may date from before this server's start. */
   podNetwork: PeerNews['podNetwork'];
   told?: PeerNews['exports'];
   /** The addresses under which those pods are known here. */

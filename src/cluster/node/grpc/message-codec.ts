@@ -11,7 +11,7 @@ import {
 /** A field by its number. */
 export interface Field<T> {
   readonly number: number;
-  /** With the tag; empty for what is left out of a message. */
+  /** Includes the field tag. Returns no bytes for a value that is omitted from the message. */
   encode(value: T): Buffer;
   /** `previous` is the value from earlier occurrences of the field. */
   decode(value: WireValue, previous: T | undefined): T;

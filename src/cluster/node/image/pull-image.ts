@@ -21,7 +21,7 @@ export interface PullImageOptions {
   readonly onWarning: (text: string) => void;
 }
 
-/** Throws ImagePullError, or OrdinalError for what the store refuses. */
+/** Throws ImagePullError, or OrdinalError if the store rejects the image. */
 export async function pullImage(options: PullImageOptions): Promise<StoredImage> {
   const { image, store, client, keyring, platform, signal, onProgress, onWarning } = options;
   const reference = parseImageReference(image);

@@ -16,7 +16,7 @@ export interface Grant {
 }
 
 export interface GrantView {
-  /** As the API has it. */
+  /** The pod as stored in the API. */
   readonly pod: Pod;
   /** Its last reported status. */
   readonly status: PodStatus;

@@ -138,7 +138,7 @@ export interface ContainerConfig {
   readonly tty: boolean;
   /** The container whose PID namespace to join, unless the pod shares one. */
   readonly targetId?: string | undefined;
-  /** `SIGINT`, or as images have it: `SIGRTMIN+3`, `QUIT`, `15`; SIGTERM when absent. */
+  /** `SIGINT`, or in an image's notation: `SIGRTMIN+3`, `QUIT`, `15`; SIGTERM when absent. */
   readonly stopSignal?: string | undefined;
   /**
    * Where the log in CRI format goes (`<RFC 3339 nano> stdout F <line>`); rotated files get `.1`,

@@ -26,7 +26,7 @@ export class PatternError extends Error {
 const compiled = new Map<string, Pattern>();
 const COMPILED_MAX = 1_000;
 
-/** The compiled pattern. Throws PatternError, and Error before the engine is there. */
+/** The compiled pattern. Throws PatternError, and Error if the regex engine is not loaded yet. */
 export function compilePattern(text: string): Pattern {
   const known = compiled.get(text);
   if (known) return known;

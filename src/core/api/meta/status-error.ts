@@ -148,7 +148,7 @@ export function forbidden(resource: GroupResource, name: string, why: string): S
   return statusError('Forbidden', `${what} is forbidden: ${why}`, { details });
 }
 
-/** API-319: 400 for what cannot be read. */
+/** API-319: 400 for a malformed request. */
 export function badRequest(message: string): StatusError {
   return statusError('BadRequest', message);
 }

@@ -10,7 +10,10 @@ import { parseRanges, rangeWith } from './ordinal-ranges.ts';
 export const MOVE = 'ordinal.dev/move';
 /** On both sets: the command that may write. Another takes over by changing it on both. */
 export const MOVER = 'ordinal.dev/mover';
-/** On a set without members: the UID of the set that has them, and a hash of that set's spec. */
+/**
+ * On a set without members: the UID of the set that runs the members, and a hash of that set's
+ * spec.
+ */
 export const STANDS_FOR = 'ordinal.dev/stands-for';
 /** On a moved set: the context that it came from. */
 export const MOVED_FROM = 'ordinal.dev/moved-from';

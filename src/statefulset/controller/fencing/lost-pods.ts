@@ -59,7 +59,7 @@ export class LostPods {
     let lease = await client.resource(leases).get(name).catch(ignoring(isNotFound));
     const before = this.#seen.get(keyOf(pod));
     const hasChanged = before?.uid === uid && before.version !== versionOf(lease);
-    // Its kubelet is dead, but its network is not: the guard would renew the lease for ever.
+    // The pod's kubelet is dead, but its network is not: the guard would renew the lease for ever.
     if (hasChanged && holderOf(lease) === uid) {
       lease = await this.#reassign(lease, { holder: revokedFrom(uid), leaseSeconds });
     }

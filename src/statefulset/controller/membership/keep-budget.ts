@@ -97,7 +97,7 @@ async function keep(set: AnySet, wanted: Wanted, context: BudgetContext): Promis
     else if (cached && isBudgetOf(set, cached)) await dropBudget(cached, context);
     return undefined;
   } catch (error) {
-    // Its status is written by another controller at any time, and the cache may be behind.
+    // The PDB's status is written by another controller at any time, and the cache may be behind.
     const isRace = isConflict(error) || isNotFound(error) || isAlreadyExists(error);
     if (isRace) return new TransientError(errorMessage(error), { cause: error });
     context.events.budgetFailed(wanted.name, error);

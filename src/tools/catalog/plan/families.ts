@@ -28,7 +28,9 @@ export function directoryOf(image: string | undefined, database: Database): stri
   return directory(versionOf(image, database)?.[0] ?? 0);
 }
 
-/** The volume that the image declares for the files. Undefined unless its name and tag tell. */
+/**
+ * The volume that the image declares for the files. Undefined unless its name and tag identify it.
+ */
 export function imageVolumeOf(image: string | undefined, database: Database): string | undefined {
   const volume = familyOf(image, database) === 'official' ? database.files?.volume : undefined;
   if (typeof volume !== 'function') return volume;
@@ -43,7 +45,7 @@ export const isAlpine = (image: string | undefined) => parseImage(image).tag.inc
 
 const BITNAMI_USER = 1001;
 
-/** The user that owns the files of a container. Undefined if only its image could tell. */
+/** The user that owns the files of a container. Undefined if that requires inspecting the image. */
 export function ownerOfFiles(
   image: string | undefined,
   database: Database | undefined,

@@ -18,7 +18,7 @@ const NEWEST_TAG = /^((latest|stable|alpine|bookworm|trixie|management|apache|fp
 
 export const parseVersion = (text: string): Version => text.split('.').map(Number);
 
-/** Undefined if the image does not tell. */
+/** Returns undefined if the image's name and tag show no version. */
 export function versionOf(image: string | undefined, { versions }: Database): Version | undefined {
   const { name, tag } = parseImage(image);
   const found = (versions?.patterns ?? [START_OF_TAG]).map((one) => one.exec(`${name}:${tag}`));

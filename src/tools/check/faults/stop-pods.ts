@@ -60,7 +60,7 @@ async function deleteMember(run: Run, { pod, group }: Member): Promise<void> {
   run.record({ kind: 'stopped', pod: nameOf(pod), group, graceSeconds, killed, isDeaf, lines });
 }
 
-/** As the replacement of a node pool does, it keeps all members away until the last has stopped. */
+/** Keeps all members down until the last has stopped, as the replacement of a node pool does. */
 export const stopAll: Fault = async (run, { members, begin }) => {
   const { namespace } = run.application.cluster;
   const release = await (namespace === undefined ? cordonAll(run) : forbidPods(run, namespace));

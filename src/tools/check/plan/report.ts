@@ -63,7 +63,7 @@ export interface Finding {
   readonly evidence: readonly string[];
   /** The database that it is about. */
   readonly database?: string;
-  /** The object that it is about, such as `statefulset/db`, where no database tells. */
+  /** The affected object, such as `statefulset/db`, if `database` does not identify it. */
   readonly object?: string;
   /** No fault has caused it. */
   readonly isOlderThanFaults?: true;
@@ -237,7 +237,7 @@ export type LintFinding = Readonly<
 export interface CheckReport {
   /** The groups of pods that were checked, such as `statefulset/db`. */
   readonly sets: readonly string[];
-  /** Those of `sets` that are no store, so that none of their data was verified. */
+  /** The entries of `sets` that are not stores, so none of their data was verified. */
   readonly stateless?: readonly string[];
   readonly stores: readonly CheckedStore[];
   readonly hasWorkload: boolean;

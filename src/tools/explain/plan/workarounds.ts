@@ -105,7 +105,8 @@ export function catchUpStep(live: AnySet, wanted: AnySet, pods: readonly Pod[]):
     currentRevision !== updateRevision &&
     pods.length > 0 &&
     pods.every((pod) => revisionOf(pod) === updateRevision);
-  // With the same template, the controller finds all pods updated and advances it anyway.
+  // With the same template, the controller finds all pods updated and advances `currentRevision`
+  // anyway.
   const isNewer = changedFields(live, wanted).some(({ field }) =>
     field.startsWith('spec.template'),
   );

@@ -87,7 +87,10 @@ export const scriptsOnFiles = (running: Running): string =>
     .flatMap(({ container, workload, application }) => textsOf(container, workload, application))
     .join('\n');
 
-/** By its image, or else by a variable that only one database has, such as PGDATA. */
+/**
+ * Identifies the database by its image, or else by a variable that only one database has, such as
+ * PGDATA.
+ */
 export function databaseIn({ container, workload, application }: Running) {
   const variables = variablesOf(container, workload, application);
   return (

@@ -11,7 +11,7 @@ interface Level {
 
 /** The number of levels from a set's spec down to its containers. */
 const DISTANCE_MAX = 3;
-/** So many types have these that finding one says nothing. */
+/** Fields that are too common for a match to be meaningful. */
 const EVERYWHERE = /^(name|namespace|type|kind|apiVersion|status|metadata|spec)$/;
 
 /** The path of the known field, such as `spec.containers[].volumeMounts`. */

@@ -10,7 +10,10 @@ import {
 export const labelOf = (object: KubernetesObject) =>
   `${object.kind.toLowerCase()}/${nameOf(object)}`;
 
-/** The same in all versions of a kind. Built-in kinds have moved between groups. */
+/**
+ * A key that ignores the API version and, for built-in kinds, the group, which has changed over
+ * time.
+ */
 export function identityOf(object: KubernetesObject): string {
   const group = isBuiltIn(object) ? '' : `.${object.apiVersion.split('/')[0]}`;
   return `${object.kind}${group}/${namespaceOf(object)}/${nameOf(object)}`;

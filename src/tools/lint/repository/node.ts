@@ -7,7 +7,7 @@ import type { Revision } from './revision.ts';
 
 export interface Root {
   readonly file: string;
-  /** Of a file that stands for several installations. */
+  /** Names the installation, if the file describes several. */
   readonly variant?: string | undefined;
   readonly isGuess?: boolean | undefined;
   /** Its file declares its applications, which are otherwise plain ones. */

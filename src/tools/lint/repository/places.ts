@@ -39,7 +39,7 @@ export function placeOf(node: Node, revision: Revision): Place {
   return { file: revision.tree.realPath(file) ?? file, line };
 }
 
-/** Its own files, that of its declaration, and those that its parent has for it. */
+/** An application's own files, the file of its declaration, and its parent's files for it. */
 export function pathsOf(node: Node, revision: Revision): string[] {
   const { file } = placeOf(node, revision);
   const ofParent = node.parent?.application.inputs ?? [];

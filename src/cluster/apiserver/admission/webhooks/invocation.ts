@@ -18,7 +18,7 @@ export interface ConfiguredHook {
   readonly hook: MutatingWebhook;
   /** Name of the object that configures it. */
   readonly configuration: string;
-  /** Its place among all webhooks of its kind. */
+  /** The webhook's index among all webhooks of its kind. */
   readonly index: number;
 }
 

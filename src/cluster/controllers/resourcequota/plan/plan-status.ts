@@ -6,7 +6,7 @@ import { sumUsage } from '../../../../core/api/quota/sum-usage.ts';
 import type { CountedObjects } from '../../../../core/api/quota/sum-usage.ts';
 import type { ResourceDefinition } from '../../../../core/api/resource-definition.ts';
 
-/** Those of `resources` whose objects the quota counts. */
+/** The resources whose objects the quota counts. */
 export function trackedResources(
   { spec }: ResourceQuota,
   resources: readonly ResourceDefinition[],

@@ -151,7 +151,7 @@ function refusals(virtual: readonly string[]): string[] {
   return [`${asked} meta l4proto tcp reject with tcp reset`, `${asked} reject`];
 }
 
-/** There are endpoints, but none on the client's node. */
+/** The rules for a client whose node has no endpoint, while other nodes do. */
 function silentRules(port: PortTraffic): string[] {
   if (!port.near || port.targets.length === 0) return [];
   return port.inside.map((frontend) => `${isAsked(port, frontend)} drop`);

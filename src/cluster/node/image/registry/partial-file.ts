@@ -23,7 +23,7 @@ export interface PartialFile {
 
 const READ_BYTES = 1024 * 1024;
 
-/** Throws OrdinalError `ORD_IMAGE_FILE` for what disks refuse, here and in all methods. */
+/** This function and all methods throw OrdinalError `ORD_IMAGE_FILE` on disk errors. */
 export async function openPartialFile(
   file: string,
   { digest, size, signal }: { digest: string; size: number; signal: AbortSignal },

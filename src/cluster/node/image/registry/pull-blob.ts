@@ -83,7 +83,7 @@ function linkSource(
   };
 }
 
-/** The image is there, so this is not "no such image". */
+/** The image exists, so a missing blob must not be reported as "no such image". */
 function lostBlob({ digest }: Descriptor, cause: RegistryFailure): RegistryFailure {
   return invalid(`a part of the image is missing, ${digest}: ${cause.message}`, {
     advice: 'Push the image again, or use another tag.',

@@ -9,7 +9,7 @@ export function isDigest(text: string): boolean {
   return DIGEST.test(text);
 }
 
-/** The name of a file or directory for what has this digest. */
+/** Converts a digest to a file or directory name. */
 export function digestName(digest: string): string {
   if (isDigest(digest)) return digest.replace(':', '-');
   throw new OrdinalError('ORD_IMAGE_DIGEST', `${JSON.stringify(digest)} is not a valid digest`, {

@@ -6,7 +6,7 @@ import { damaged } from '../../../../core/archive/tar-entry.ts';
 
 export interface PullOptions<Descriptor extends { readonly digest: string }> {
   readonly into: Pick<ImageImport, 'addLayer' | 'blobFile' | 'dropBlob' | 'hasLayer'>;
-  /** As the manifest has them, lowest first. */
+  /** The layers in manifest order, lowest first. */
   readonly layers: readonly Descriptor[];
   /** `rootfs.diff_ids` of the configuration. */
   readonly diffIds: readonly string[];

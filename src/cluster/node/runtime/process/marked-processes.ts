@@ -1,5 +1,6 @@
 // Finds processes by a variable in their environment. Root without CAP_SYS_PTRACE, as in an
-// ordinary container, may not read that of other users' processes: it asks as these users.
+// ordinary container, may not read the environment of other users' processes, so it reads it as
+// those users.
 import { spawnSync } from 'node:child_process';
 import { readFileSync, statSync } from 'node:fs';
 import { systemErrorCode } from '../../../../core/base/errors.ts';
@@ -24,7 +25,10 @@ export function markedPids(mark: string): number[] {
 const environmentFile = (pid: number) => `/proc/${pid}/environ`;
 const isRefusal = (error: unknown) => ['EACCES', 'EPERM'].includes(systemErrorCode(error) ?? '');
 
-/** `uid:gid`; undefined when it is gone, or root's like those that hide from everybody. */
+/**
+ * The process's `uid:gid`. Undefined if it has exited or appears as root's, as non-dumpable
+ * processes do.
+ */
 function ownerOf(pid: number): string | undefined {
   const { uid = 0, gid = 0 } = statSync(`/proc/${pid}`, { throwIfNoEntry: false }) ?? {};
   return uid === 0 ? undefined : `${uid}:${gid}`;

@@ -1,5 +1,5 @@
-// Plain processes have the machine's host name and DNS. Two small programs in front of their PATH
-// answer as the pod's own would, for scripts that ask who they are and where others are.
+// Plain processes have the machine's host name and DNS. Replacements for `hostname` and `getent` at
+// the front of their PATH give scripts the pod's host name and the cluster's DNS instead.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { shellQuote } from '../../../../core/base/pure/shell-words.ts';
@@ -13,7 +13,7 @@ export interface PodNames {
   readonly searches: readonly string[];
 }
 
-/** Below the directory of the runtimes: `address:port` of the cluster's DNS while it runs. */
+/** The file that has the `address:port` of the cluster's DNS while it runs. */
 export const dnsFile = (runtimeDirectory: string): string => join(runtimeDirectory, 'dns');
 
 /** $0 is the address of the DNS, $1 the domains; then the names. Prints as `getent hosts` does. */
@@ -35,7 +35,7 @@ resolver.setServers([server]);
   }
 })();`;
 
-/** Writes the programs into `dir`, which is made; `dns` is the path of the dnsFile(). */
+/** Creates `dir` and writes the programs into it. `dns` is the path from `dnsFile()`. */
 export function writePodPrograms(dir: string, names: PodNames, dns: string): void {
   mkdirSync(dir, { recursive: true, mode: 0o755 });
   const write = (name: string, script: string) =>

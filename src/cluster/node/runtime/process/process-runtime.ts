@@ -117,7 +117,7 @@ function processDriver(options: ProcessRuntimeOptions): RuntimeDriver {
     },
     programConfig,
     killContainer: (container, init) => killAll(container, init),
-    // All of the machine's programs share one localhost; those of the pod have its address.
+    // Dials the pod's address, because localhost is shared by all programs of the machine.
     dial: ({ ip }, port) => connectTo(ip, port),
     sweepContainer: (container) => killAll(container, undefined),
     cleanUpContainer: async () => {},
@@ -159,7 +159,7 @@ function prepare(
   return { ...planProcess(abilities, told), enter, program, sweep: undefined };
 }
 
-/** In a container's directory: goes before what its PATH has. */
+/** The folder in a container's directory that is prepended to its PATH. */
 const PROGRAMS = 'programs';
 
 function programConfig(
@@ -213,7 +213,9 @@ function killAll(container: ContainerRecord, init: ProcessIdentity | undefined):
   }
 }
 
-/** The container's processes: those under its first one, and those that carry its mark. */
+/**
+ * The container's processes: its first process, the descendants, and all with its marker variable.
+ */
 function treeOf(container: ContainerRecord, init: ProcessIdentity | undefined): number[] {
   const marked = markedPids(`${MARKER}=${container.id}`);
   const below = init && isAlive(init) ? [init.pid, ...descendantPids(init.pid)] : [];

@@ -2,13 +2,13 @@
 // the paths in a container's arguments, variables and working directory are translated.
 import type { ContainerConfig } from '../runtime.ts';
 
-/** Whoever writes it does the work himself. */
+/** A container that mentions this variable handles its paths itself, so none is translated. */
 const ROOT_VARIABLE = 'ORDINAL_ROOT';
 
-/** In front of a path that begins there, in any shell, script or list. */
+/** Matches the delimiter before the start of a path in a command, script or list. */
 const BEFORE = String.raw`(?<=^|[\s"'\`=:,;(<>|&{[])`;
 const AFTER = String.raw`(?=$|[/\s"'\`:,;)<>|&}\]])`;
-/** A path with other characters would need quotes, and nobody knows whose. */
+/** Other characters would need quoting, whose syntax depends on the unknown program. */
 const PLAIN_PATH = /^[\w./@+-]+$/;
 
 type Invocation = Pick<ContainerConfig, 'argv' | 'env' | 'mounts'> & {
@@ -17,7 +17,7 @@ type Invocation = Pick<ContainerConfig, 'argv' | 'env' | 'mounts'> & {
 
 const escapePattern = (text: string) => text.replace(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`);
 
-/** `argv` may be that of a further program of the container. */
+/** `argv` may also be that of another command that runs in the container. */
 export function withVolumePaths<Config extends Invocation>(config: Config, root: string): Config {
   const { argv, env, workingDir, mounts } = config;
   const texts = [...argv, ...env.map(({ value }) => value)];

@@ -32,7 +32,7 @@ const PRIVATE_DIRECTORIES: Readonly<Record<string, number>> = {
   '/home': 0o755,
   '/root': 0o700,
 };
-/** The same for every container, mounted later. */
+/** Mounted later, in the same way for every container. */
 const KERNEL_DIRECTORIES = ['/proc', '/sys', '/dev'];
 /** No use to a container, and often slow or removable. */
 const OTHER_DIRECTORIES = ['/boot', '/media', '/mnt', '/lost+found', '/snap'];

@@ -111,7 +111,7 @@ export function childrenOf(node: CelNode): readonly CelNode[] {
   }
 }
 
-/** `a.b.c` as text; undefined for what is not only names. */
+/** `a.b.c` as text; undefined unless the expression consists only of names. */
 export function qualifiedName(node: CelNode): string | undefined {
   if (node.kind === 'ident') return node.name;
   if (node.kind !== 'select' || node.isTest) return undefined;

@@ -206,8 +206,8 @@ function isDeeper(value: Json, levels: number): boolean {
 
 /**
  * `document` with the operations applied. The input is not changed and may be frozen. Throws
- * StatusError: 400 for what is no list of operations, 413 for too many, 422 for one that fails or
- * costs too much.
+ * StatusError: 400 if the patch is not a list of operations, 413 for too many, 422 for one that
+ * fails or costs too much.
  */
 export function applyJsonPatch(document: Json, patch: Json): Json {
   const steps = readSteps(patch);

@@ -104,7 +104,7 @@ function obstacleOf(set: AnySet, status: AnySetStatus, failure: string | undefin
       message: lasting ?? `not all members are up to date and ready yet; ${SEE_WHY}`,
     };
   const { count, indexOf } = desiredOrdinals(set);
-  // With the strategy Recreate, `Progressing` does not report it.
+  // With the strategy Recreate, `Progressing` does not report a leaving member.
   if (ordinalsIn(parseOrdinals(status.leavingMembers)).some((ordinal) => indexOf(ordinal) >= 0)) {
     return { reason: 'Leaving', message: `a member is still leaving; ${SEE_WHY}` };
   }

@@ -8,7 +8,7 @@ import type { Snapshot, Wait } from '../snapshot.ts';
 
 const groupOf = ({ spec }: AnySet) => spec?.updateStrategy?.rollingUpdate?.group;
 
-/** The same for all sets of a group; undefined: the set is in none. */
+/** The key of the set's rollout group, if it is in one. */
 export function groupKeyOf(set: AnySet): string | undefined {
   const group = groupOf(set);
   return group && `${namespaceOf(set)}/${group.name}`;

@@ -54,7 +54,7 @@ const EXTRA = 'apps.ordinal.dev/extra';
 
 export const isExtra = ({ metadata }: Pod) => metadata.annotations?.[EXTRA] !== undefined;
 
-/** The same stages, in which pods beyond the replicas that `asked` has are marked. */
+/** Annotates the new pods that are beyond the replicas of `asked`. */
 export function markExtra(asked: AnySet, stages: readonly Stage[]): Stage[] {
   const { indexOf } = desiredOrdinals(asked);
   const marked = (action: Action): Action => {

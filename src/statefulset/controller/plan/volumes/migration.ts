@@ -143,7 +143,7 @@ function migrationWait(podName: string, { claim }: ClaimMigration): Wait {
 export interface Reservations {
   readonly tasks: Task[];
   readonly waits: Wait[];
-  /** Those of the updates that need no more preparation. */
+  /** The update tasks that need no more preparation. */
   readonly updates: Task[];
 }
 

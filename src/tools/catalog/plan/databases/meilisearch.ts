@@ -23,7 +23,7 @@ export const MEILISEARCH: Database = {
     passwordSetting: /^(MEILI_MASTER_KEY|master-key)$/,
     http: {
       headers: { Authorization: 'Bearer $PASSWORD' },
-      // The answer says that the task is in the queue, which is on disk.
+      // The response means that the task is in the queue, which is on disk.
       write: {
         request: 'POST /indexes/ordinal-check/documents?primaryKey=id',
         body: '[{"id":$ID}]',

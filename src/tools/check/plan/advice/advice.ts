@@ -26,7 +26,7 @@ export const advising = (fix: string, wish: Wish, group: GroupLayout | undefined
   wanted: group && { ...wish, object: group.object },
 });
 
-/** By its image, or else by the protocol that it speaks. */
+/** Identifies a group's database by its image, or else by its protocol. */
 export function databaseIn(
   group: GroupLayout | undefined,
   { layout }: History,

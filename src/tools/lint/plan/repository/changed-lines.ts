@@ -3,7 +3,10 @@ import type { Place, SourceFile } from './rendered-application.ts';
 
 export interface ChangedLine extends Place {
   readonly text: string;
-  /** Only the base has it. `line` is then where it was taken out, if the file still exists. */
+  /**
+   * The line exists only in the base. `line` is then where it was removed, if the file still
+   * exists.
+   */
   readonly isRemoved: boolean;
 }
 

@@ -23,7 +23,7 @@ export interface FileTree {
   submoduleOf(path: string): string | undefined;
   /** The paths of the files and folders in a folder, sorted. */
   list(folder: string): string[];
-  /** Also those in subfolders, and links that lead nowhere. */
+  /** Lists files recursively, including dangling links. */
   filesUnder(folder: string): string[];
   /** Differs between two revisions if reading the path gives something else. */
   idOf(path: string): string;

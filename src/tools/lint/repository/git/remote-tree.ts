@@ -18,7 +18,7 @@ const OF_ONE_REPOSITORY = /^GIT_(DIR|WORK_TREE|INDEX_FILE|COMMON_DIR|OBJECT_DIRE
 export const isPinned = (revision: string) =>
   /^[\da-f]{7,64}$|^refs\/tags\/|^v\d+(\.\d+)?$|(^|[-/])v?\d+\.\d+\.\d+/.test(revision);
 
-/** The same for all ways to write the URL of a repository. */
+/** Normalizes the different spellings of a repository's URL. */
 export const repositoryName = (url: string) =>
   url
     .toLowerCase()

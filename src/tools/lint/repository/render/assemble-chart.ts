@@ -152,7 +152,7 @@ async function filesOf(
   return files;
 }
 
-/** With the versions of the lock file, as long as that belongs to the same requirements. */
+/** Uses the lock file's versions, as long as it matches the chart's requirements. */
 function missingDependencies(files: ChartFiles, path: string, rebuilds: boolean): RemoteChart[] {
   const mapping = (file: string) =>
     readMapping(`${path}/${file}`, files.get(file)?.toString() ?? '');

@@ -9,7 +9,7 @@ import { shared, writeFolder, type Workspace } from '../workspace.ts';
 /** Functions that Helm lacks, by their names. Each is a template that gets the last argument. */
 export type Functions = Readonly<Record<string, string>>;
 
-/** Of the Flux Operator. */
+/** The template functions of the Flux Operator. */
 const FLUX_FUNCTIONS: Functions = {
   slugify: '{{ regexReplaceAll "[^a-z0-9]+" (lower .) "-" | trunc 63 | trimAll "-" }}',
 };

@@ -52,7 +52,7 @@ export function helmTemplate(
   { workspace, isRepeat = false }: Revision,
 ): Promise<string> {
   const flags = [...(hasCrds ? ['--include-crds'] : []), ...(hasHooks ? [] : ['--no-hooks'])];
-  // The same content has the same path, so this covers the chart and its values.
+  // Paths depend on content, so this key covers the chart and its values.
   const key = `template ${jsonText([source, flags, isRepeat])}`;
   return shared(workspace, key, () => templateChart(source, flags, workspace));
 }
