@@ -1,10 +1,10 @@
 // Finds a form of the helper pod that the cluster admits, by server-side dry runs.
-import type { PodTemplateSpec } from '../api/generated/types.ts';
+import type { LimitRange, PodTemplateSpec } from '../api/generated/types.ts';
 import type { KubernetesObject } from '../api/meta/object.ts';
 import { ignoring, isAlreadyExists, isHidden, StatusError } from '../api/meta/status-error.ts';
 import { limitRanges, resourceQuotas } from '../api/other-resources.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
-import { pods, serviceAccounts } from '../api/resources.ts';
+import { pods, serviceAccounts, namespaces } from '../api/resources.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
 import { helperPod, type HelperPodRequest, type HelperSettings } from './plan/helper-pod.ts';
@@ -17,12 +17,23 @@ export interface Admission extends HelperPodRequest {
   readonly name: string;
   /** The pod runs with this ServiceAccount if it exists, for a cloud's workload identity. */
   readonly account?: string;
+  /** Why the Job controller could not create the pod as root, although a dry run had passed. */
+  readonly rootRefusal?: Error | undefined;
   /** Called only if root is refused and the API does not show the member's user and group. */
   readonly findUser?: (() => Promise<UserIds | undefined>) | undefined;
 }
 
 /** A reader that has to guess its user does no harm: it reports the files that it cannot read. */
 const NOBODY = 65_534;
+/** OpenShift runs the pods of a namespace as the first user of this range, such as `20000/10000`. */
+const UID_RANGE = 'openshift.io/sa.scc.uid-range';
+/** GKE Autopilot demands this of a pod with anti-affinity, and has no LimitRange that shows it. */
+const ANTI_AFFINITY_MINIMUM: LimitRange = {
+  apiVersion: 'v1',
+  kind: 'LimitRange',
+  metadata: {},
+  spec: { limits: [{ type: 'Pod', min: { cpu: '500m' } }] },
+};
 
 /**
  * Root keeps every owner and reads every file, so it is tried first. Where root is forbidden the
@@ -30,13 +41,21 @@ const NOBODY = 65_534;
  */
 export async function admitHelper(client: Client, request: Admission): Promise<PodTemplateSpec> {
   const settings = await readSettings(client, request);
-  const asRoot = helperPod(request, { ...settings, user: 'root' });
-  const rootRefusal = await refusalOf(client, asRoot, request);
+  const dryRun = async (user: HelperSettings['user'], ...more: LimitRange[]) => {
+    const ranges = [...settings.limitRanges, ...more];
+    const pod = helperPod(request, { ...settings, limitRanges: ranges, user });
+    return { pod, refusal: await refusalOf(client, pod, request) };
+  };
+  const tryAs = async (user: HelperSettings['user']) => {
+    const first = await dryRun(user);
+    const needsCpu = /cpu.*anti.?affinity|anti.?affinity.*cpu/is.test(first.refusal?.message ?? '');
+    return needsCpu ? await dryRun(user, ANTI_AFFINITY_MINIMUM) : first;
+  };
+  const { pod: asRoot, refusal: rootRefusal = request.rootRefusal } = await tryAs('root');
   if (!rootRefusal) return asRoot;
 
-  const user = await memberUser(request);
-  const asMember = helperPod(request, { ...settings, user: { ...user, uid: user.uid || NOBODY } });
-  const refusal = await refusalOf(client, asMember, request);
+  const user = await memberUser(client, request);
+  const { pod: asMember, refusal } = await tryAs({ ...user, uid: user.uid || NOBODY });
   if (refusal) throw refused(request, refusal);
   const writes = request.volumes.some(({ path, readOnly }) => path !== undefined && !readOnly);
   if (user.uid || !writes) return asMember;
@@ -44,12 +63,21 @@ export async function admitHelper(client: Client, request: Admission): Promise<P
   throw refused(request, rootRefusal, action);
 }
 
-async function memberUser({ member, findUser }: Admission): Promise<UserIds> {
+async function memberUser(
+  client: Client,
+  { namespace, member, findUser }: Admission,
+): Promise<UserIds> {
   const known = userOf(member);
   if (known.uid !== undefined && known.gid !== undefined) return known;
   const found = await findUser?.();
-  const uid = known.uid ?? found?.uid;
+  // The files in a backup may belong to the user that another namespace had assigned.
+  const uid = known.uid ?? (await assignedUser(client, namespace)) ?? found?.uid;
   return { uid, gid: known.gid ?? (found?.uid === uid ? found?.gid : undefined) };
+}
+
+async function assignedUser(client: Client, name: string): Promise<number | undefined> {
+  const found = await client.resource(namespaces).get({ name }).catch(ignoring(isHidden));
+  return Number.parseInt(found?.metadata.annotations?.[UID_RANGE] ?? '', 10) || undefined;
 }
 
 /** What the caller may not read is left out: the dry run still has the last word. */
@@ -95,7 +123,7 @@ export async function refusalOf(
   }
 }
 
-function refused({ namespace, member }: Admission, cause: StatusError, action?: string) {
+function refused({ namespace, member }: Admission, cause: Error, action?: string) {
   const message = `namespace ${namespace} refuses the helper pod for ${member.name}: ${cause.message}`;
   return new OrdinalError('ORD_HELPER_POD', message, { cause, ...(action && { action }) });
 }

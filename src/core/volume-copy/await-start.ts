@@ -1,6 +1,6 @@
 // Waits until the container of a helper's Job runs, and reports within seconds why it does not.
-import type { Event, Pod } from '../api/generated/types.ts';
-import { nameOf, uidOf } from '../api/meta/object.ts';
+import type { Event, OwnerReference, Pod } from '../api/generated/types.ts';
+import { nameOf, uidOf, controllerOf, isTerminating } from '../api/meta/object.ts';
 import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
 import { configMaps, events, nodes, persistentVolumeClaims, pods } from '../api/resources.ts';
 import { steadyMs, systemClock } from '../base/clock.ts';
@@ -10,6 +10,9 @@ import { OUTAGE_MS_MAX } from '../client/outage.ts';
 import { untilSeen } from '../client/until-seen.ts';
 import { progressOf, waitsForKubelet } from './plan/pod-progress.ts';
 import { timeoutOf, type Work } from './work.ts';
+import { claimNames } from '../api/core/volume/claims-of-pod.ts';
+import { BACKUP_MANAGER } from './leased-job.ts';
+import { SecondMountRefused } from './second-mount.ts';
 
 /** Holds the pod until its PVCs exist: they are created after the Job, which owns them. */
 export const CLAIMS_GATE = 'ordinal.dev/claims';
@@ -18,10 +21,12 @@ export const CLAIMS_GATE = 'ordinal.dev/claims';
 const UNSCHEDULABLE_MS_MAX = 6000;
 const EVENTS_EVERY_MS = 2000;
 const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
+/** CSI prescribes the code FailedPrecondition for a second mount, but few drivers use it. */
+const IN_USE = /already (mounted|published)|in use|busy|FailedPrecondition/i;
 
 export interface AwaitedHelper {
   readonly namespace: string;
-  readonly job: string;
+  readonly job: Pick<OwnerReference, 'name' | 'uid'>;
   readonly container: string;
   readonly claims: readonly string[];
   /** For messages. */
@@ -61,7 +66,7 @@ class HelperWatch {
 
   async look(): Promise<Pod | undefined> {
     const { namespace, job, container } = this.#helper;
-    const labelSelector = `batch.kubernetes.io/job-name=${job}`;
+    const labelSelector = `batch.kubernetes.io/job-name=${job.name}`;
     const [pod] = (await this.#client.resource(pods).list({ namespace, labelSelector })).items;
     if (pod) {
       await this.#removeGate(pod);
@@ -116,11 +121,31 @@ class HelperWatch {
       if (reason === 'BackoffLimitExceeded' && !pod) throw this.#failure('failed before it ran');
       if (reason === 'FailedScheduling' || reason === 'FailedCreate') continue;
       this.obstacle = `${reason}: ${message}`;
+      if (reason === 'FailedMount' && IN_USE.test(message))
+        await this.#refuseSecondMount(pod, message);
       if (message.includes('PVC is not bound')) await this.#selectNode(pod?.spec?.nodeName);
       // The API server learns a moment later that the node may read the pod's PVCs.
       if (message.includes('no relationship found')) continue;
       this.#report(`is still waiting: ${this.obstacle}`);
     }
+  }
+
+  /** The mount of a pod that has just stopped, or of another helper, ends by itself. */
+  async #refuseSecondMount(own: Pod | undefined, cause: string): Promise<void> {
+    const { namespace, claims } = this.#helper;
+    const user = (await this.#client.resource(pods).list({ namespace })).items
+      .filter(
+        (pod) =>
+          pod.spec?.nodeName &&
+          !isTerminating(pod) &&
+          /^(Pending|Running)$/.test(pod.status?.phase ?? ''),
+      )
+      .filter(
+        (pod) =>
+          uidOf(pod) !== uidOf(own ?? {}) && !controllerOf(pod)?.name.startsWith(BACKUP_MANAGER),
+      )
+      .find((pod) => claimNames(pod).some((claim) => claims.includes(claim)));
+    if (user) throw new SecondMountRefused(user, cause);
   }
 
   /**
@@ -149,8 +174,7 @@ class HelperWatch {
     const unbound = found.filter((claim) => claim?.status?.phase !== 'Bound');
     const uids = new Set([pod, ...unbound].flatMap((object) => (object ? uidOf(object) : [])));
     return (list?.items ?? []).filter(
-      ({ involvedObject: { kind, name, uid = '' } }) =>
-        (kind === 'Job' && name === job) || uids.has(uid),
+      ({ involvedObject: { uid = '' } }) => uid === job.uid || uids.has(uid),
     );
   }
 

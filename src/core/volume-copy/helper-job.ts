@@ -18,6 +18,7 @@ import { createLeasedJob, newJobName, type LeasedJob } from './leased-job.ts';
 import { dropMemberLabels } from './member-labels.ts';
 import { DEFAULT_HELPER_IMAGE, type HelperVolume } from './plan/helper-pod.ts';
 import type { Work } from './work.ts';
+import { refusalOfJob } from './job-refusal.ts';
 
 export interface HelperRequest extends Omit<Admission, 'name' | 'container'> {
   /** Of the Job. Default: a new one. */
@@ -110,6 +111,12 @@ export async function createHelper(
   const template = { metadata, spec: gated };
   const job = await createLeasedJob(client, { namespace, name, template, labels, owner }, work);
   void loadWebSocket();
+  const isRoot = spec?.securityContext?.runAsUser === 0;
+  const rootRefusal = isRoot && (await refusalOfJob(client, { namespace, owner: job.owner }, work));
+  if (rootRefusal) {
+    await job.remove();
+    return await createHelper(cluster, { ...request, rootRefusal }, work);
+  }
   let pod: Pod | undefined;
   let shell: HelperShell | undefined;
   const shellUntil = (signals: AbortSignal[]): Shell => ({
@@ -120,7 +127,12 @@ export async function createHelper(
     async start() {
       const claims = request.volumes.map(({ claim }) => claim);
       const isPinned = request.placement === 'beside-member' && !!member.pod?.spec?.nodeName;
-      const awaited = { namespace, job: name, container: HELPER_CONTAINER, member: member.name };
+      const awaited = {
+        namespace,
+        job: job.owner,
+        container: HELPER_CONTAINER,
+        member: member.name,
+      };
       pod = await awaitHelper(client, { ...awaited, claims, isPinned }, work);
       shell = new HelperShell(cluster, pod, work);
     },

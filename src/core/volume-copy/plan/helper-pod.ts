@@ -12,6 +12,11 @@ import { helperResources, type NamespaceLimits } from './helper-resources.ts';
 import { dataContainerOf, type Member, type UserIds } from './member.ts';
 import { PLACED_AS_MEMBER, placementOf, schedulingLabelsOf } from './placement.ts';
 import { termAgainstSuccessor, type Placement } from './placement.ts';
+import {
+  AZURE_IDENTITY_LABELS,
+  NO_MESH_ANNOTATIONS,
+  NO_MESH_LABELS,
+} from '../../api/ordinal/addon-marks.ts';
 
 /** Has GNU tar, gzip, the core utilities and Node.js, for amd64 and arm64. */
 export const DEFAULT_HELPER_IMAGE = 'docker.io/library/node:22-bookworm-slim';
@@ -50,15 +55,6 @@ export interface HelperSettings extends NamespaceLimits {
   readonly serviceAccountName?: string | undefined;
 }
 
-/** The helper needs no service of the mesh. It also works where a mesh ignores these. */
-const NO_MESH_LABELS = {
-  'sidecar.istio.io/inject': 'false',
-  'kuma.io/sidecar-injection': 'disabled',
-};
-const NO_MESH_ANNOTATIONS = {
-  'linkerd.io/inject': 'disabled',
-  'consul.hashicorp.com/connect-inject': 'false',
-};
 const DO_NOT_EVICT = {
   'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false',
   'karpenter.sh/do-not-disrupt': 'true',
@@ -71,7 +67,12 @@ export function helperPod(request: HelperPodRequest, settings: HelperSettings): 
   const pullSecretNames = new Set(pullSecrets.map(({ name }) => name));
   return {
     metadata: {
-      labels: { ...temporaryLabelsOf(request), ...NO_MESH_LABELS, ...request.labels },
+      labels: {
+        ...temporaryLabelsOf(request),
+        ...NO_MESH_LABELS,
+        ...(settings.serviceAccountName && AZURE_IDENTITY_LABELS),
+        ...request.labels,
+      },
       annotations: { ...NO_MESH_ANNOTATIONS, ...DO_NOT_EVICT },
     },
     spec: {
@@ -85,12 +86,25 @@ export function helperPod(request: HelperPodRequest, settings: HelperSettings): 
       readinessGates: [NEVER_READY],
       terminationGracePeriodSeconds: 1,
       containers: [containerOf(request, settings)],
-      volumes: volumes.map(({ name, claim, readOnly = false }) => ({
-        name,
-        persistentVolumeClaim: { claimName: claim, readOnly },
+      volumes: volumes.map((volume) => ({
+        name: volume.name,
+        persistentVolumeClaim: {
+          claimName: volume.claim,
+          readOnly: isReadOnlyForDriver(volume, member),
+        },
       })),
     },
   };
+}
+
+/**
+ * Some drivers mount the device once for each pod, and Linux refuses to do that in two modes. The
+ * helper therefore asks for the member's mode, and only its volumeMount is always read-only.
+ */
+function isReadOnlyForDriver({ claim, readOnly, isRaw }: HelperVolume, member: Member): boolean {
+  const { volumes = [] } = member.pod?.spec ?? member.template.spec ?? {};
+  const own = volumes.find((one) => one.persistentVolumeClaim?.claimName === claim);
+  return !!readOnly && !!(isRaw || own?.persistentVolumeClaim?.readOnly);
 }
 
 /** The labels that the pod needs only until it, and its fellow helpers, are scheduled. */
@@ -141,7 +155,12 @@ function podSecurityOf(
   user: HelperSettings['user'],
 ): PodSpec['securityContext'] {
   const own = (member.pod?.spec ?? member.template.spec)?.securityContext ?? {};
-  const common = { seccompProfile: { type: 'RuntimeDefault' }, seLinuxOptions: own.seLinuxOptions };
+  const common = {
+    seccompProfile: { type: 'RuntimeDefault' },
+    seLinuxOptions: own.seLinuxOptions,
+    // Admission may add an fsGroup, as it does on OpenShift.
+    fsGroupChangePolicy: 'OnRootMismatch',
+  };
   if (user === 'root') return { ...common, runAsUser: 0, runAsGroup: 0 };
   const { fsGroup, supplementalGroups = [] } = own;
   // With fsGroup the kubelet changes owners and modes, which must not happen under a running
@@ -149,7 +168,7 @@ function podSecurityOf(
   const writes = volumes.some(({ path, readOnly }) => path !== undefined && !readOnly);
   const groups =
     writes && fsGroup !== undefined
-      ? { fsGroup, fsGroupChangePolicy: 'OnRootMismatch', supplementalGroups }
+      ? { fsGroup, supplementalGroups }
       : {
           supplementalGroups: [...supplementalGroups, ...(fsGroup === undefined ? [] : [fsGroup])],
         };

@@ -7,7 +7,7 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { mountAll, withHelper } from '../../../core/volume-copy/helper-job.ts';
 import type { HelperRequest, Shell } from '../../../core/volume-copy/helper-job.ts';
-import { isForOnePod } from '../../../core/volume-copy/plan/helper-pod.ts';
+import { trySecondMount } from '../../../core/volume-copy/second-mount.ts';
 import { runningUserOf } from '../../../core/volume-copy/running-user.ts';
 import { HelperLost } from '../../../core/volume-copy/start-again.ts';
 import type { Work } from '../../../core/volume-copy/work.ts';
@@ -38,10 +38,12 @@ function readerOf(cluster: OpenCluster, { member, claims, output }: Copying): He
 /** This may take hours, so its helper pod does not keep a pod from starting. */
 export async function copyAhead(cluster: OpenCluster, copying: Copying, work: Work): Promise<void> {
   const { member, claims, output } = copying;
-  if (!output.volumes.copyAhead || !member.pod || claims.some(isForOnePod)) return;
-  await withHelper(cluster, { request: readerOf(cluster, copying), work }, async (helper) => {
-    await output.volumes.copyAhead?.(helper, { claims }, work);
-  });
+  if (!output.volumes.copyAhead || !member.pod) return;
+  await trySecondMount(claims, () =>
+    withHelper(cluster, { request: readerOf(cluster, copying), work }, async (helper) => {
+      await output.volumes.copyAhead?.(helper, { claims }, work);
+    }),
+  );
 }
 
 export async function copyStopped(
@@ -56,20 +58,19 @@ export async function copyStopped(
     await stoppable.stop();
     return !(await warnOfWriters(cluster, copying, work));
   };
-  // Such a volume can be mounted only after the member has stopped, by a second helper.
-  const isExclusive = claims.some(isForOnePod);
-  const blocker = { ...reader, blocks: stoppable.blocks, ...(isExclusive && { volumes: [] }) };
-  const stopAndWrite = async (helper: Shell) => {
+  // An exclusive volume can be mounted only after the member has stopped, by a second helper.
+  const stopAndWrite = async (helper: Shell, isExclusive: boolean) => {
     if (output.volumes.stopAndWrite && !isExclusive)
       return await output.volumes.stopAndWrite(helper, { claims, stop }, work);
     const isStopped = await stop();
     const write = (shell: Shell) => output.volumes.write(shell, { claims, isStopped }, work);
     await (isExclusive ? withHelper(cluster, { request: reader, work }, write) : write(helper));
   };
-  const copy = async () => {
+  const copy = async ({ isExclusive }: { isExclusive: boolean }) => {
+    const blocker = { ...reader, blocks: stoppable.blocks, ...(isExclusive && { volumes: [] }) };
     await withHelper(cluster, { request: blocker, work }, async (helper) => {
       await output.volumes.check(helper, claims, work);
-      await stopAndWrite(helper);
+      await stopAndWrite(helper, isExclusive);
       await stoppable.checkStillStopped();
       await helper.end();
       await stoppable.wake();
@@ -77,7 +78,10 @@ export async function copyStopped(
   };
   await withHooks(cluster, { claims, hooks: copying.hooks, stopsPods: true, work }, async () => {
     try {
-      await stoppable.whileMarked(copy);
+      await stoppable.whileMarked(async () => {
+        if (!(await trySecondMount(claims, () => copy({ isExclusive: false }))))
+          await copy({ isExclusive: true });
+      });
     } finally {
       // The next attempt has to find the application as this one did.
       const reason: unknown = work.signal.reason;
@@ -148,7 +152,11 @@ export async function copyDeployment(
     return await withHooks(cluster, { claims, hooks, work }, () => copyIfQuiet(helper));
   };
   const request = readerOf(cluster, copying);
-  if (!claims.some(isForOnePod) && (await withHelper(cluster, { request, work }, copyLive))) {
+  let isCopied = false;
+  await trySecondMount(claims, async () => {
+    isCopied = await withHelper(cluster, { request, work }, copyLive);
+  });
+  if (isCopied) {
     await warnOfWriters(cluster, copying, work);
     return;
   }

@@ -167,7 +167,11 @@ async function plannedBlocker(client: Client, workload: ClaimWorkload, work: Wor
   const { priorityClassName } = template.spec ?? {};
   const spec = { containers: [], ...member.template.spec, priorityClassName };
   const request = { namespace, member: { ...member, template: { spec } }, volumes: [] };
-  const helper = await planHelper(client, { ...request, placement: 'near-member' }, work);
+  const helper = await planHelper(
+    client,
+    { ...request, placement: 'near-member', blocks: selector },
+    work,
+  );
   const labels = { [MANAGED_BY]: BACKUP_MANAGER };
   return blockerPod(helper, { namespace, name: blockerNameOf(workload), selector, labels });
 }

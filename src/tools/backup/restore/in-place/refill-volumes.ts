@@ -10,7 +10,7 @@ import {
   withHelper,
 } from '../../../../core/volume-copy/helper-job.ts';
 import type { Helper, HelperRequest, Shell } from '../../../../core/volume-copy/helper-job.ts';
-import { isForOnePod } from '../../../../core/volume-copy/plan/helper-pod.ts';
+import { trySecondMount } from '../../../../core/volume-copy/second-mount.ts';
 import type { Work } from '../../../../core/volume-copy/work.ts';
 import type { LossReason } from '../../../../core/volume-guard/plan/reason.ts';
 import { mountsOf } from '../../objects/claim-users.ts';
@@ -73,10 +73,15 @@ export class Refill {
 
   /** Checks all that can be checked while the member runs. */
   async prepare(): Promise<void> {
+    if (await trySecondMount(this.mounted, () => this.#prepare({ isExclusive: false }))) return;
+    await this.close();
+    await this.#prepare({ isExclusive: true });
+  }
+
+  /** An exclusive volume can be mounted only after the member has stopped. */
+  async #prepare({ isExclusive }: { isExclusive: boolean }): Promise<void> {
     const { cluster, backup, target, job } = this.#options;
     const request = { ...helperFor(target, backup), ...(job && { owner: job.owner }) };
-    // Such a volume can be mounted only after the member has stopped.
-    const isExclusive = this.mounted.some(isForOnePod);
     const unmounted = target.volumes.filter(({ loss }) => isExclusive || loss);
     const { reader } = backup;
     const inHelper = reader.isFetchedByHelper ? unmounted : [];

@@ -1,0 +1,37 @@
+// Some drivers, such as those of OpenEBS for LVM and ZFS, mount a ReadWriteOnce volume for only one
+// pod. Nothing but an attempt shows that. Such a volume is then treated as ReadWriteOncePod.
+import type { PersistentVolumeClaim, Pod } from '../api/generated/types.ts';
+import { keyOf } from '../api/meta/object.ts';
+import { OrdinalError } from '../base/errors.ts';
+import { isForOnePod } from './plan/helper-pod.ts';
+
+export class SecondMountRefused extends OrdinalError {
+  constructor(user: Pod, cause: string) {
+    const message = `the storage driver does not mount a volume for a helper pod while pod ${keyOf(user)} uses it: ${cause}`;
+    super('ORD_HELPER_POD', message, {
+      action: 'stop that pod first; a backup with --allow-downtime stops sets and Deployments',
+    });
+  }
+}
+
+const refused = new WeakSet<PersistentVolumeClaim>();
+
+/** True if the PVC is known to allow no helper beside its member. */
+export const isExclusive = (claim: PersistentVolumeClaim) =>
+  isForOnePod(claim) || refused.has(claim);
+
+/** `use` begins by mounting the PVCs beside their member. Returns false if that is impossible. */
+export async function trySecondMount(
+  claims: readonly PersistentVolumeClaim[],
+  use: () => Promise<unknown>,
+): Promise<boolean> {
+  if (claims.some(isExclusive)) return false;
+  try {
+    await use();
+    return true;
+  } catch (error) {
+    if (!(error instanceof SecondMountRefused)) throw error;
+    for (const claim of claims) refused.add(claim);
+    return false;
+  }
+}
