@@ -26,6 +26,18 @@ const CONNECT_MS_MAX = 1000;
 /** Network plugins apply a policy within a few seconds. */
 const POLICY_MS_MAX = 15_000;
 
+const dnsPorts = (port: number) => ['UDP', 'TCP'].map((protocol) => ({ protocol, port }));
+/** A policy sees the port of the DNS pods, which on OpenShift is not that of their Service. */
+const DNS_RULES: NetworkPolicyEgressRule[] = [
+  { ports: dnsPorts(53) },
+  {
+    to: [
+      { namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'openshift-dns' } } },
+    ],
+    ports: dnsPorts(5353),
+  },
+];
+
 export interface Isolation {
   readonly scratch: Scratch;
   /** The probes run where this member may run. */
@@ -43,7 +55,6 @@ export async function isolate(
 ): Promise<void> {
   const { name: namespace, owner } = scratch;
   const inside = { matchExpressions: [{ key: OUTSIDE, operator: 'NotIn', values: [owner.uid] }] };
-  const dns = { ports: ['UDP', 'TCP'].map((protocol) => ({ protocol, port: 53 })) };
   const api = apiUsers.length > 0 ? await apiServerRules(client) : [];
   const policy: NetworkPolicy = {
     apiVersion: 'networking.k8s.io/v1',
@@ -53,7 +64,7 @@ export async function isolate(
       podSelector: inside,
       policyTypes: ['Ingress', 'Egress'],
       ingress: [{ from: [{ podSelector: inside }] }],
-      egress: [{ to: [{ podSelector: inside }] }, dns],
+      egress: [{ to: [{ podSelector: inside }] }, ...DNS_RULES],
     },
   };
   await client.resource(networkPolicies).create(policy);

@@ -4,7 +4,12 @@ import type {
   OwnerReference,
   PersistentVolumeClaim,
 } from '../../../core/api/generated/types.ts';
-import { isTerminating, nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import {
+  isTerminating,
+  nameOf,
+  uidOf,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
 import {
   ignoring,
   isAlreadyExists,
@@ -72,6 +77,8 @@ const OPTIONAL_KINDS: readonly ResourceDefinition[] = [
   cronJobs,
   jobs,
 ];
+/** Addons such as Istio keep some of these in every namespace, so each is deleted only once. */
+const RETURNING_KINDS: readonly ResourceDefinition[] = [configMaps, secrets, networkPolicies];
 
 export interface ScratchRequest {
   readonly name: string;
@@ -213,17 +220,19 @@ async function emptyNamespace(client: Client, request: ScratchRequest, work: Wor
       throw new OrdinalError('ORD_VERIFY_INCONCLUSIVE', message);
     }
     let left: KubernetesObject[] = [];
+    let deleted: Set<string> | undefined;
     const look = async () => {
       left = [];
       for (const kind of kinds as ResourceDefinition[]) {
         const isAbsent = OPTIONAL_KINDS.includes(kind) ? isHidden : isNotFound;
         const list = await client.resource(kind).list(selection).catch(ignoring(isAbsent));
-        const items = (list?.items ?? []).filter(
-          (one) => ![LOCK, 'kube-root-ca.crt'].includes(nameOf(one)),
-        );
+        const items = (list?.items ?? [])
+          .filter((one) => ![LOCK, 'kube-root-ca.crt'].includes(nameOf(one)))
+          .filter((one) => !deleted || !RETURNING_KINDS.includes(kind) || deleted.has(uidOf(one)));
         for (const object of items) await remove(client, { kind, object }, work);
         left.push(...items);
       }
+      deleted ??= new Set(left.map(uidOf));
       return left.length === 0 || undefined;
     };
     const reason = () => `${left.map(titleOf).join(', ')} must be deleted`;
