@@ -21,7 +21,7 @@ import type { HelperCall, HelperRestic } from './helper-restic.ts';
 import type { Variables } from './helper-variables.ts';
 import { derivedHost, tagsOf } from './leftovers.ts';
 import { complaintsOf, EXIT, listSnapshots, outlastingLocks } from './outcome.ts';
-import { messageOf, succeeded, summaryOf } from './outcome.ts';
+import { succeeded, summaryOf } from './outcome.ts';
 import { forgetLeftovers, storedSnapshots, type ResticStore } from './restic-store.ts';
 import { parseSurvey, surveyScript, type Survey } from './survey.ts';
 
@@ -159,7 +159,8 @@ export class ResticWriter implements VolumeWriter {
     // Both ways read the parent's directories into the cache while the member still runs.
     if (survey.doubtful.length === 0) {
       const { stdout } = await restic(['stats', '--no-lock', last.id]);
-      const isPresent = messageOf(stdout.toString())?.['snapshots_count'] === 1;
+      // restic 0.19.0 prints lines of progress beside the JSON.
+      const isPresent = /"snapshots_count":1\b/.test(stdout.toString());
       return { survey, parent: isPresent ? last.id : undefined };
     }
     const host = derivedHost(this.#wanted.backup, nameSuffix(systemRandom));

@@ -46,7 +46,7 @@ export const MONGODB: Database = {
     digits: 2,
     opens: 'prepared',
     series: ['3.4', '3.6', '4.0', '4.2', '4.4', '5.0', '6.0', '7.0', '8.0'],
-    latest: '8.2',
+    latest: '8.3',
     advice: `Before each step, set featureCompatibilityVersion to the running series. ${STEPWISE}`,
   },
   files: {
