@@ -157,7 +157,8 @@ test('what a helper pod gets reaches no other backup, and is in no argument', as
   const repositories = new Repositories(stage.base, stage.environment, stage.work);
   await repositories.open();
   const access = { client: stage.cluster.client, namespace: 'shop', owner: 'shop' };
-  const { RESTIC_REPOSITORY: _, ...given } = await helperVariables(repositories, access);
+  const { RESTIC_REPOSITORY: _, ...given } = (await helperVariables(repositories, access))
+    .variables;
   const limited = await bucketWith(given);
   expect(await limited.has(`${count}/volumes-shop/config`)).toBe(true);
   for (const other of [`${count}/`, `${count}/volumes-shop-2/`]) {

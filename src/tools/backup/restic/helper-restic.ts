@@ -8,8 +8,9 @@ import { outputOf, type HelperNeeds, type Shell } from '../../../core/volume-cop
 import { timeoutOf, type Work } from '../../../core/volume-copy/work.ts';
 import { OWN_ACCESS, RESTIC_IMAGE, RESTIC_LABELS } from '../plan/restic-names.ts';
 import { gatedScript } from './gate.ts';
-import { FILE_VARIABLES, helperVariables } from './helper-variables.ts';
-import type { Access, Variables } from './helper-variables.ts';
+import { FILE_VARIABLES, type Variables } from './file-variables.ts';
+import { expiryError, HelperKeys } from './helper-keys.ts';
+import { helperVariables, proxyVariables, type Access } from './helper-variables.ts';
 import { checkVersion, complaintsOf, EXIT, lineReader, messageOf } from './outcome.ts';
 import { outlastingLocks, succeeded } from './outcome.ts';
 import type { Repositories } from './repositories.ts';
@@ -21,6 +22,12 @@ const MEMORY_LIMIT = '2Gi';
 const HEAP_LIMIT = '1GiB';
 /** A NetworkPolicy drops packets, and restic would keep trying for 15 minutes. */
 const PROBE_SECONDS = 15;
+/** Some tunnels to the kubelet cut a stream that has no output for five minutes, despite pings. */
+const HEARTBEAT = `while sleep 60 2>/dev/null; do echo >&2; done >/dev/null &
+trap "kill $!" EXIT`;
+/** These may outlast temporary keys. Except for `dump`, a second run builds on the first. */
+const TRANSFERS = ['backup', 'restore', 'dump'];
+const RUNS_MAX = 24;
 const SYSTEM_PATH = '/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin';
 const PROGRAMS = ['awk', 'find', 'grep', 'stat', 'sync', 'tail', 'timeout', 'mktemp'];
 const CHOOSE_IMAGE = `set ORDINAL_RESTIC_IMAGE to a copy of ${RESTIC_IMAGE}; on the embedded cluster, install restic in /usr/local/bin`;
@@ -72,14 +79,33 @@ function resticScript(variables: Variables, words: readonly string[], call: Help
     ...patterns.map((one, at) => `${without(patterns.slice(0, at))} | grep -E ${one} | tail -n 10`),
     `${without(patterns)} | tail -n 20`,
   ];
-  return `${settings.join('\n')}
+  return `${call.outputTo || call.gate ? HEARTBEAT : ''}
+${settings.join('\n')}
 export RESTIC_CACHE_DIR=/tmp/ordinal-restic-$(id -u) RESTIC_PROGRESS_FPS=0.5 GOMAXPROCS=2 GOMEMLIMIT=${HEAP_LIMIT}
 cd ${call.directory ?? '/'} && errors=$(mktemp) || exit
 ${call.gate ? gatedScript(call.gate, command) : command}
 code=$?; { ${report.join('; ')}; } >&2; rm "$errors"; exit $code`;
 }
 
-export function helperRestic(shell: Shell, variables: Variables, work: Work): HelperRestic {
+/** With expired keys, restic would keep trying for 15 minutes, so it is ended and run again. */
+export function helperRestic(shell: Shell, keys: HelperKeys, work: Work): HelperRestic {
+  return async (words, call = {}) => {
+    const transfer = words.find((word) => TRANSFERS.includes(word));
+    for (let runs = 1; ; runs++) {
+      const restic = resticWith(shell, await keys.current(), work);
+      if (!transfer || keys.remainingMs === Infinity) return await restic(words, call);
+      const seconds = Math.max(Math.ceil(keys.remainingMs / 1000), 1);
+      const outcome = await restic(words, { ...call, seconds });
+      if (outcome.exitCode === 0 || keys.remainingMs > 0) return outcome;
+      if (transfer === 'dump' || runs === RUNS_MAX)
+        throw expiryError('have expired before it had transferred the whole volume');
+      await keys.require();
+      work.warn('the temporary storage credentials have expired; restic continues with new ones');
+    }
+  };
+}
+
+function resticWith(shell: Shell, variables: Variables, work: Work): HelperRestic {
   return async (words, call = {}) => {
     const script = resticScript(variables, words, call);
     const { what } = call;
@@ -100,21 +126,32 @@ export function helperRestic(shell: Shell, variables: Variables, work: Work): He
 }
 
 /**
- * Checks that the pod can open the repository, and returns its variables. A pod that `writes` gets
+ * Checks that the pod can open the repository, and returns its keys. A pod that `writes` gets
  * a repository if there is none, and waits for a prune to end. Throws OrdinalError `ORD_RESTIC`.
  */
 export async function connectHelper(
   repositories: Repositories,
   { shell, writes, ...access }: Access & { readonly shell: Shell; readonly writes: boolean },
   work: Work,
-): Promise<Variables> {
+): Promise<HelperKeys> {
   // The pods of the embedded cluster run this machine's programs, but have a PATH of their own.
   const { PATH: own } = repositories.environment;
   const path =
     own && (await isOrdinalCluster(access.client)) ? { PATH: `${SYSTEM_PATH}:${own}` } : {};
   await checkImage(shell, path);
-  const variables: Variables = { ...(await helperVariables(repositories, access)), ...path };
-  const restic = helperRestic(shell, variables, work);
+  const { variables, advice } = await helperVariables(repositories, access);
+  const keys = new HelperKeys(
+    variables,
+    async () => (await helperVariables(repositories, access)).variables,
+  );
+  const hint = () => repositories.hintFor(access.owner, 'namespace');
+  Object.assign(keys.settings, path, hint());
+  await keys.require();
+  if (keys.undatedToken)
+    work.warn(
+      `${keys.undatedToken} cannot be renewed, and its end is not known; make sure that it outlasts this command`,
+    );
+  const restic = helperRestic(shell, keys, work);
   const listing = ['key', 'list', ...(writes ? [] : ['--no-lock'])];
   const probe = () => restic(listing, { seconds: PROBE_SECONDS });
   const isAnswer = ({ exitCode }: ExecOutcome) =>
@@ -128,9 +165,16 @@ export async function connectHelper(
     );
     outcome = await probe();
   }
+  // The proxy of this machine comes last, because pods often cannot reach it.
+  const proxy = proxyVariables(repositories);
+  if (!isAnswer(outcome) && proxy) {
+    Object.assign(keys.settings, proxy);
+    const proxied = await probe();
+    if (isAnswer(proxied)) outcome = proxied;
+  }
   const isNew = outcome.exitCode === EXIT.noRepository;
   if (isNew ? writes : outcome.exitCode === EXIT.wrongPassword) {
-    await repositories.admit(access.owner, { isNew });
+    await repositories.admit(access.owner, { isNew }).catch(withDepthAdvice(repositories.base));
     outcome = await probe();
   }
   if (outcome.exitCode === EXIT.locked) {
@@ -139,13 +183,23 @@ export async function connectHelper(
   }
   if (outcome.exitCode === 0) {
     repositories.noteKeys(access.owner, outcome.stdout);
-    return { ...variables, ...repositories.hintFor(access.owner, 'namespace') };
+    Object.assign(keys.settings, hint());
+    return keys;
   }
   const label = Object.entries(RESTIC_LABELS).flat().join('=');
   const message = `a helper pod in namespace ${access.namespace} cannot open ${variables['RESTIC_REPOSITORY']}: ${complaintsOf(outcome)}`;
-  const action = `if a NetworkPolicy is in the way, allow egress from pods with the label ${label}; if pods know the storage by another address, set ORDINAL_RESTIC_IN_PODS; otherwise check the Secret ${OWN_ACCESS}`;
+  const action = `if a NetworkPolicy is in the way, allow egress from pods with the label ${label}; if pods know the storage by another address, set ORDINAL_RESTIC_IN_PODS; otherwise ${advice}`;
   throw new OrdinalError('ORD_RESTIC', message, { action });
 }
+
+/** Other servers of that protocol, and a prefix that a proxy removes, allow such a location. */
+const withDepthAdvice = (base: string) => (cause: unknown) => {
+  if (!(cause instanceof OrdinalError) || !/^rest:https?:\/\/[^/]+\/[^/]+\/[^/]/.test(base))
+    throw cause;
+  const action =
+    'rest-server allows two path levels, and the volumes need one of them; use a location such as rest:https://HOST/NAME';
+  throw new OrdinalError('ORD_RESTIC', cause.message, { action, cause });
+};
 
 async function checkImage(shell: Shell, { PATH }: { readonly PATH?: string }): Promise<void> {
   const script = `${PATH ? `PATH=${shellQuote(PATH)}` : ''}

@@ -1,34 +1,31 @@
 // Decides what a helper pod gets to reach the repository of one namespace. Whoever controls its
 // namespace can read all of that.
-import { readFile } from 'node:fs/promises';
 import { ignoring, isHidden } from '../../../core/api/meta/status-error.ts';
 import { secrets, serviceAccounts } from '../../../core/api/resources.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
 import { OWN_ACCESS, RESTIC } from '../plan/restic-names.ts';
-import { s3Settings } from '../storage/s3/s3-settings.ts';
+import { s3Settings, type Keys } from '../storage/s3/s3-settings.ts';
 import { limitedKeys } from './limited-keys.ts';
 import { bucketOf, parseLocation, volumeRepository } from './location.ts';
 import type { Repositories } from './repositories.ts';
-
-export type Variables = Readonly<Record<string, string>>;
-
-/** For restic, these name a file. Here they have its content. */
-export const FILE_VARIABLES = ['RESTIC_CACERT', 'GOOGLE_APPLICATION_CREDENTIALS'];
+import { withContents, type Variables } from './file-variables.ts';
 
 const SETTINGS =
   /^(AWS_(DEFAULT_)?REGION|AZURE_(ACCOUNT_NAME|ENDPOINT_SUFFIX)|GOOGLE_PROJECT_ID|RESTIC_(CACERT|COMPRESSION|PACK_SIZE|READ_CONCURRENCY))$/;
 /** By the backend that they are for. */
 const CREDENTIALS: Readonly<Record<string, RegExp>> = {
-  s3: /^AWS_(ACCESS_KEY_ID|SECRET_ACCESS_KEY|SESSION_TOKEN)$/,
+  s3: /^AWS_(ACCESS_KEY_ID|SECRET_ACCESS_KEY|SESSION_TOKEN|CREDENTIAL_EXPIRATION)$/,
   azure: /^AZURE_(ACCOUNT_(KEY|SAS)|CLIENT_(ID|SECRET)|TENANT_ID)$/,
   gs: /^GOOGLE_(APPLICATION_CREDENTIALS|ACCESS_TOKEN)$/,
   b2: /^B2_ACCOUNT_(ID|KEY)$/,
   swift: /^(OS|ST)_[A-Z_]+$/,
   rest: /^RESTIC_REST_(USERNAME|PASSWORD)$/,
 };
-const PROXIES = /^(HTTPS?|NO)_PROXY$/;
+/** They accompany credentials, and are passed on only with those. */
+const COMPANIONS = /^RESTIC_(TLS_CLIENT_CERT|AWS_ASSUME_ROLE_[A-Z_]+)$/;
+const PROXIES = /^(HTTPS?|NO)_PROXY$/i;
 
 export interface Access {
   readonly client: Client;
@@ -38,29 +35,47 @@ export interface Access {
   readonly owner: string;
 }
 
+export interface HelperVariables {
+  readonly variables: Variables;
+  /** Where the credentials are from, and what to do if the storage refuses them. */
+  readonly advice: string;
+}
+
+type Location = Pick<Repositories, 'base' | 'environment' | 'work' | 'keyOf'>;
+
 /** Throws OrdinalError `ORD_RESTIC` rather than pass on credentials that reach other backups. */
 export async function helperVariables(
-  repositories: Repositories,
+  location: Location,
   access: Access,
-): Promise<Variables> {
-  const { base, environment } = repositories;
+): Promise<HelperVariables> {
+  const { base, environment } = location;
   const inPods = environment['ORDINAL_RESTIC_IN_PODS'];
-  return {
-    ...(await withFiles(picked(environment, SETTINGS))),
-    ...(await credentialsFor(repositories, access)),
+  const { variables: credentials, advice } = await credentialsFor(location, access);
+  const variables = {
+    ...(await withContents(picked(environment, SETTINGS))),
+    // A command that runs in a pod has the same network as its helpers.
+    ...(environment['KUBERNETES_SERVICE_HOST'] && proxyVariables(location)),
+    ...credentials,
+    RESTIC_PASSWORD: location.keyOf(access.owner),
     RESTIC_REPOSITORY: volumeRepository(
       inPods ? parseLocation(RESTIC + inPods.replace(RESTIC, '')).base : base,
       access.owner,
     ),
-    RESTIC_PASSWORD: repositories.keyOf(access.owner),
-    ...repositories.hintFor(access.owner, 'namespace'),
   };
+  return { variables, advice };
+}
+
+/** Undefined if this machine has no proxy, or one with a password that is not to be shared. */
+export function proxyVariables({ environment, work }: Location): Variables | undefined {
+  const addresses = Object.values(picked(environment, /^HTTPS?_PROXY$/i));
+  const isSecret = addresses.some((one) => one.includes('@')) && !work.shareCredentials;
+  return addresses.length === 0 || isSecret ? undefined : picked(environment, PROXIES);
 }
 
 async function credentialsFor(
-  { base, environment, work }: Repositories,
+  { base, environment, work }: Location,
   { client, namespace, owner }: Access,
-): Promise<Variables> {
+): Promise<HelperVariables> {
   const credentials = CREDENTIALS[base.split(':')[0]!]!;
   const unlessHidden = ignoring(isHidden);
   for (const one of new Set([owner, namespace])) {
@@ -70,21 +85,49 @@ async function credentialsFor(
     const values = Object.entries(secret.data ?? {}).map(
       ([key, value]) => [key, Buffer.from(value, 'base64').toString().trim()] as const,
     );
-    return picked(Object.fromEntries(values), credentials, SETTINGS, PROXIES);
+    const variables = picked(
+      Object.fromEntries(values),
+      credentials,
+      COMPANIONS,
+      SETTINGS,
+      PROXIES,
+    );
+    return { variables, advice: `check the Secret ${OWN_ACCESS} in namespace ${one}` };
   }
-  const account = { namespace, name: OWN_ACCESS };
-  if (await client.resource(serviceAccounts).get(account).catch(unlessHidden)) return {};
+  const account = await client
+    .resource(serviceAccounts)
+    .get({ namespace, name: OWN_ACCESS })
+    .catch(unlessHidden);
+  const ofAccount = `check that the storage trusts the ServiceAccount ${namespace}/${OWN_ACCESS} of this cluster, or use keys with --share-credentials`;
+  if (account && !work.shareCredentials) return { variables: {}, advice: ofAccount };
   const prefix = bucketOf(volumeRepository(base, owner));
   const s3 = prefix && (await s3Settings(environment).catch(() => undefined));
   const keys = s3 && { ...(await s3.credentials()), region: s3.region };
-  const own = keys ? variablesOf(keys) : await withFiles(picked(environment, credentials));
+  const own = { ...picked(environment, credentials), ...(keys && variablesOf(keys)) };
+  const companions = work.shareCredentials
+    ? await withContents(picked(environment, COMPANIONS))
+    : {};
   // Without any, this machine has an identity of its own, and the nodes may have one too.
-  if (work.shareCredentials || Object.keys(own).length === 0) return own;
+  if (Object.keys(own).every((name) => /^AZURE_(CLIENT|TENANT)_ID$/.test(name))) {
+    const ofNode = `create the ServiceAccount ${OWN_ACCESS} with a workload identity in namespace ${namespace}, because this command has no keys that it could pass on`;
+    return account
+      ? { variables: companions, advice: ofAccount }
+      : { variables: { ...own, ...companions }, advice: ofNode };
+  }
+  if (work.shareCredentials) {
+    const variables = { ...(await withContents(own)), ...companions };
+    return { variables, advice: 'check that your credentials reach that repository' };
+  }
   if (!prefix || !keys) throw notShared(namespace, 'they cannot be limited to its repository');
-  const limited = await limitedKeys(prefix, { keys, environment }).catch((error: unknown) => {
+  const tls = await withContents(picked(environment, /^RESTIC_(CACERT|TLS_CLIENT_CERT)$/));
+  const limited = await limitedKeys(prefix, {
+    keys,
+    environment: { ...environment, ...tls },
+  }).catch((error: unknown) => {
     throw notShared(namespace, `the storage has issued no limited ones (${errorMessage(error)})`);
   });
-  return variablesOf(limited);
+  const advice = `a client certificate or a role to assume needs the Secret ${OWN_ACCESS} or --share-credentials`;
+  return { variables: variablesOf(limited), advice };
 }
 
 function notShared(namespace: string, reason: string): OrdinalError {
@@ -93,10 +136,11 @@ function notShared(namespace: string, reason: string): OrdinalError {
   return new OrdinalError('ORD_RESTIC', message, { action });
 }
 
-const variablesOf = (keys: Awaited<ReturnType<typeof limitedKeys>>): Variables => ({
+const variablesOf = (keys: Keys): Variables => ({
   AWS_ACCESS_KEY_ID: keys.accessKeyId,
   AWS_SECRET_ACCESS_KEY: keys.secretAccessKey,
   ...(keys.sessionToken && { AWS_SESSION_TOKEN: keys.sessionToken }),
+  ...(keys.expiration && { AWS_CREDENTIAL_EXPIRATION: keys.expiration.toISOString() }),
 });
 
 function picked(environment: Environment, ...patterns: RegExp[]): Variables {
@@ -104,11 +148,4 @@ function picked(environment: Environment, ...patterns: RegExp[]): Variables {
     value && patterns.some((pattern) => pattern.test(name)) ? [[name, value] as const] : [],
   );
   return Object.fromEntries(entries);
-}
-
-async function withFiles(variables: Variables): Promise<Variables> {
-  const result = { ...variables };
-  for (const name of FILE_VARIABLES.filter((one) => one in variables))
-    result[name] = await readFile(variables[name]!, 'utf8');
-  return result;
 }

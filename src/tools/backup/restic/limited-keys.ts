@@ -1,11 +1,13 @@
 // Asks the security token service for temporary S3 keys that reach only one repository.
+import { rootCertificates } from 'node:tls';
 import { systemClock } from '../../../core/base/clock.ts';
 import { createDispatcher, valuesOf } from '../storage/s3/s3-client.ts';
 import { readUpTo } from '../storage/bounded-read.ts';
 import { encodeS3, signS3, type S3Credentials } from '../storage/s3/s3-signature.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
+import type { Keys } from '../storage/s3/s3-settings.ts';
 
-/** The longest time that every service grants. The next attempt builds on a longer backup. */
+/** The longest time that every service grants. */
 const VALID_SECONDS = 12 * 3600;
 const REQUEST_MS_MAX = 30_000;
 const RESPONSE_BYTES_MAX = 2 ** 20;
@@ -27,11 +29,18 @@ function policyFor({ bucket, prefix }: Prefix, partition: string) {
   return { Version: '2012-10-17', Statement };
 }
 
-/** Throws an Error with the service's reason. */
+const partitionOf = (place: string) =>
+  place.includes('.com.cn') ? 'aws-cn' : place.includes('us-gov-') ? 'aws-us-gov' : 'aws';
+
+function tlsOf({ RESTIC_CACERT: ca, RESTIC_TLS_CLIENT_CERT: own }: Environment) {
+  return { ...(ca && { ca: [...rootCertificates, ca] }), ...(own && { cert: own, key: own }) };
+}
+
+/** `environment` has the contents of restic's files. Throws an Error with the service's reason. */
 export async function limitedKeys(
   wanted: Prefix,
   { keys, environment }: { keys: S3Credentials; environment: Environment },
-): Promise<Omit<S3Credentials, 'region'>> {
+): Promise<Keys> {
   const amazon = /\.(amazonaws\.com(\.cn)?)$/.exec(wanted.endpoint);
   const own = amazon ? `https://sts.${keys.region}.${amazon[1]}` : wanted.endpoint;
   const url = new URL(environment['AWS_ENDPOINT_URL_STS'] || own);
@@ -40,13 +49,15 @@ export async function limitedKeys(
     ...(amazon ? { Action: 'GetFederationToken', Name: 'ordinal' } : { Action: 'AssumeRole' }),
     Version: '2011-06-15',
     DurationSeconds: `${VALID_SECONDS}`,
-    Policy: JSON.stringify(policyFor(wanted, amazon?.[2] ? 'aws-cn' : 'aws')),
+    Policy: JSON.stringify(
+      policyFor(wanted, amazon ? partitionOf(`${wanted.endpoint}.${keys.region}`) : 'aws'),
+    ),
   };
   const form = Object.entries(parameters).map(([name, value]) => `${name}=${encodeS3(value)}`);
   const [method, body] = ['POST', Buffer.from(form.join('&'))] as const;
   const type = { 'content-type': 'application/x-www-form-urlencoded' };
   const request = { method, url, headers: type, body, service: 'sts' };
-  const dispatcher = await createDispatcher(url, environment);
+  const dispatcher = await createDispatcher(url, environment, tlsOf(environment));
   try {
     const response = await dispatcher.request({
       origin: url.origin,
@@ -57,14 +68,20 @@ export async function limitedKeys(
       signal: AbortSignal.timeout(REQUEST_MS_MAX),
     });
     const xml = (await readUpTo(response.body, RESPONSE_BYTES_MAX))?.toString() ?? '';
-    const [accessKeyId, secretAccessKey, sessionToken, message] = [
+    const [accessKeyId, secretAccessKey, sessionToken, end, message] = [
       'AccessKeyId',
       'SecretAccessKey',
       'SessionToken',
+      'Expiration',
       'Message',
     ].map((name) => valuesOf(xml, name)[0]);
     if (accessKeyId && secretAccessKey && sessionToken)
-      return { accessKeyId, secretAccessKey, sessionToken };
+      return {
+        accessKeyId,
+        secretAccessKey,
+        sessionToken,
+        expiration: end ? new Date(end) : undefined,
+      };
     throw new Error(message?.slice(0, 300) ?? `HTTP status ${response.statusCode}`);
   } finally {
     await dispatcher.destroy();

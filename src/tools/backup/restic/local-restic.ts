@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process';
 import { systemErrorCode } from '../../../core/base/errors.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
 import type { ExecOutcome } from '../../../core/client/exec.ts';
+import { withFiles } from './file-variables.ts';
 
 export interface LocalCall {
   readonly environment: Environment;
@@ -20,7 +21,10 @@ export const [TIMED_OUT, NOT_FOUND] = [124, 127];
 const STDOUT_BYTES_MAX = 2 ** 30;
 const STDERR_BYTES_MAX = 16_384;
 
-export async function runRestic(words: readonly string[], call: LocalCall): Promise<ExecOutcome> {
+export const runRestic = (words: readonly string[], call: LocalCall) =>
+  withFiles(call.environment, (environment) => run(words, { ...call, environment }));
+
+async function run(words: readonly string[], call: LocalCall): Promise<ExecOutcome> {
   const { environment, signal, stdin, onStdout, timeoutMs } = call;
   signal.throwIfAborted();
   const child = spawn('restic', ['--json', ...words], { env: environment, windowsHide: true });

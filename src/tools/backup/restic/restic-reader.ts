@@ -14,11 +14,13 @@ import { damaged, type BackupInfo, type VolumeFiles } from '../format/backup-for
 import { RAW_FILE, type ResticSnapshot } from '../format/restic-snapshot.ts';
 import type { Destination, VolumeReader, VolumeTarget } from '../format/volume-data.ts';
 import { connectHelper, helperNeeds, helperRestic, type HelperRestic } from './helper-restic.ts';
+import type { HelperKeys } from './helper-keys.ts';
 import { listSnapshots, succeeded } from './outcome.ts';
 import { isDamaged, readingAll } from './repositories.ts';
 import { visitSnapshot } from './restic-files.ts';
 import type { ResticStore } from './restic-store.ts';
 import { restoreOutcomeOf, EXPECTED_ERRORS } from './restore-errors.ts';
+import { steadyMs, systemClock } from '../../../core/base/clock.ts';
 
 /** Throws unless restic has succeeded: `ORD_BACKUP_DAMAGED` if the data is the cause. */
 type Judge = (outcome: ExecOutcome, volume: VolumeFiles, what: string) => Promise<void>;
@@ -53,27 +55,33 @@ export function resticReader(
     async open({ client, namespace, shell, volumes }, work) {
       const owner = volumes[0]?.namespace ?? namespace;
       const access = { client, namespace, owner, shell, writes: false };
-      const variables = await connectHelper(repositories, access, work);
-      const resticIn = (one: Shell) => helperRestic(one, variables, work);
-      return targetOf({ shell, resticIn, snapshotOf, judge }, work);
+      const keys = await connectHelper(repositories, access, work);
+      const resticIn = (one: Shell) => helperRestic(one, keys, work);
+      return targetOf({ shell, keys, resticIn, snapshotOf, judge }, work);
     },
   };
 }
 
 interface Connection {
   readonly shell: Shell;
+  readonly keys: HelperKeys;
   readonly resticIn: (shell: Shell) => HelperRestic;
   readonly snapshotOf: (volume: VolumeFiles) => ResticSnapshot;
   readonly judge: Judge;
 }
 
+/** Storing the present data and writing the new data each take about as long as one reading. */
+const REPLACEMENT_READS = 2;
+
 function targetOf(connection: Connection, work: Work): VolumeTarget {
   const { shell, resticIn, snapshotOf, judge } = connection;
   const check = async (volume: VolumeFiles) => {
+    const startMs = steadyMs(systemClock);
     const outcome = await resticIn(shell)(readingAll(snapshotOf(volume).id), {
       outputTo: '/dev/null',
     });
     await judge(outcome, volume, `read PVC ${volume.claim}`);
+    await connection.keys.require((steadyMs(systemClock) - startMs) * REPLACEMENT_READS);
   };
   return {
     check,

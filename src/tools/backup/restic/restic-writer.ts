@@ -18,7 +18,7 @@ import { excludedPaths } from '../objects/exclusions.ts';
 import { behindGate } from './gate.ts';
 import { connectHelper, helperNeeds, helperRestic, runScript } from './helper-restic.ts';
 import type { HelperCall, HelperRestic } from './helper-restic.ts';
-import type { Variables } from './helper-variables.ts';
+import type { HelperKeys } from './helper-keys.ts';
 import { derivedHost, tagsOf } from './leftovers.ts';
 import { complaintsOf, EXIT, listSnapshots, outlastingLocks } from './outcome.ts';
 import { succeeded, summaryOf } from './outcome.ts';
@@ -62,7 +62,7 @@ export class ResticWriter implements VolumeWriter {
   readonly helper: HelperNeeds;
   readonly #store: ResticStore;
   readonly #wanted: NewBackup;
-  readonly #connections = new WeakMap<Shell, Promise<Variables>>();
+  readonly #connections = new WeakMap<Shell, Promise<HelperKeys>>();
   /** These two are by `namespace/name`. */
   readonly #lastPasses = new Map<string, ResticSnapshot>();
   readonly #written = new Map<string, ResticSnapshot>();

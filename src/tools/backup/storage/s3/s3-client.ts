@@ -1,4 +1,5 @@
 // The few requests of S3 that backups need, tried again where the server or the network fails.
+import type { SecureContextOptions } from 'node:tls';
 import { createHash } from 'node:crypto';
 import { unescape } from 'node:querystring';
 import { Agent, type Dispatcher } from 'undici';
@@ -299,8 +300,12 @@ function regionIn({ code, body, headers }: Answer): string | undefined {
   return /^[a-z0-9][a-z0-9-]{0,40}$/.exec(named ?? '')?.[0];
 }
 
-export async function createDispatcher(url: URL, environment: Environment): Promise<Dispatcher> {
-  const connect = { timeout: CONNECT_TIMEOUT_MS };
+export async function createDispatcher(
+  url: URL,
+  environment: Environment,
+  tls: SecureContextOptions = {},
+): Promise<Dispatcher> {
+  const connect = { ...tls, timeout: CONNECT_TIMEOUT_MS };
   const proxy = proxyFor(url, environment);
   if (!proxy) return new Agent({ connect });
   const { createProxyAgent } = await import('../../../../core/client/connection/proxy-agent.ts');

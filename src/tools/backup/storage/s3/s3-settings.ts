@@ -6,8 +6,8 @@ import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import type { Environment } from '../../../../core/client/connection/proxy.ts';
 import type { S3Credentials } from './s3-signature.ts';
 
-type Keys = Omit<S3Credentials, 'region'>;
-type Provider = () => Promise<Keys & { readonly expiration?: Date | undefined }>;
+export type Keys = Omit<S3Credentials, 'region'> & { readonly expiration?: Date | undefined };
+type Provider = () => Promise<Keys>;
 
 export interface S3Settings {
   readonly region: string;

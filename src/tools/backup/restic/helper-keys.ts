@@ -1,0 +1,69 @@
+// Keeps the variables of a helper pod valid. restic reads them only when it starts, so temporary
+// keys are renewed before it does.
+import { humanDuration } from '../../../core/api/meta/duration.ts';
+import { systemClock, type Clock } from '../../../core/base/clock.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import type { Variables } from './file-variables.ts';
+
+/** Keys are renewed after this share of their lifetime, so that each run has most of it. */
+const RENEWAL_SHARE = 0.1;
+/** AWS issues no keys for less than 15 minutes, so keys with less than this are about to end. */
+const LIFETIME_MS_MIN = 10 * 60_000;
+
+/** Infinity if the variables do not show it. */
+function expiryMsOf(variables: Variables): number {
+  const ofAzure = new URLSearchParams(variables['AZURE_ACCOUNT_SAS']).get('se');
+  return Date.parse(variables['AWS_CREDENTIAL_EXPIRATION'] ?? ofAzure ?? '') || Infinity;
+}
+
+export class HelperKeys {
+  /** Variables that are no credentials, and take precedence. */
+  readonly settings: Record<string, string> = {};
+  readonly #obtain: () => Promise<Variables>;
+  readonly #clock: Clock;
+  #variables: Variables;
+  #lifetimeMs: number;
+
+  constructor(first: Variables, obtain: () => Promise<Variables>, clock: Clock = systemClock) {
+    [this.#variables, this.#obtain, this.#clock] = [first, obtain, clock];
+    this.#lifetimeMs = this.remainingMs;
+  }
+
+  get remainingMs(): number {
+    return expiryMsOf(this.#variables) - this.#clock.now();
+  }
+
+  /** The name of a variable that has a temporary token whose end is not known. */
+  get undatedToken(): string | undefined {
+    if (this.remainingMs < Infinity) return undefined;
+    return ['AWS_SESSION_TOKEN', 'GOOGLE_ACCESS_TOKEN'].find((name) => this.#variables[name]);
+  }
+
+  async current(): Promise<Variables> {
+    if (this.remainingMs < this.#lifetimeMs * (1 - RENEWAL_SHARE)) {
+      try {
+        this.#variables = await this.#obtain();
+        this.#lifetimeMs = this.remainingMs;
+      } catch (error) {
+        if (this.remainingMs <= 0) throw error;
+      }
+    }
+    return { ...this.#variables, ...this.settings };
+  }
+
+  /** Throws OrdinalError `ORD_RESTIC` unless there are keys for work of this duration. */
+  async require(durationMs = 0): Promise<void> {
+    await this.current();
+    const neededMs = Math.max(durationMs, LIFETIME_MS_MIN);
+    if (this.remainingMs >= neededMs) return;
+    const end =
+      this.remainingMs > 0 ? `expire in ${humanDuration(this.remainingMs)}` : 'have expired';
+    throw expiryError(`${end}, and the work needs them for ${humanDuration(neededMs)}`);
+  }
+}
+
+export const expiryError = (fault: string) =>
+  new OrdinalError('ORD_RESTIC', `the storage credentials of the helper pod ${fault}`, {
+    action:
+      'use credentials that last longer, or a workload identity on the ServiceAccount ordinal-restic',
+  });
