@@ -28,6 +28,7 @@ export interface RestoreCommandOptions
     SourceOptions,
     Pick<RestoreOptions, 'newName' | 'newNamespace' | 'ordinal' | 'image' | 'ignorePlacement'>,
     Pick<RestoreOptions, 'inPlace' | 'allowFailed' | 'suspend' | 'storageClass'>,
+    Pick<RestoreOptions, 'excludeNamespace' | 'excludeKind'>,
     PreviousOptions {
   readonly abort?: boolean;
   readonly dryRun?: boolean;

@@ -6,6 +6,7 @@ import {
   addClusterOptions,
   addHelperOptions,
   nonEmpty,
+  repeatable,
   wholeNumber,
   addDryRunOption,
   outputOption,
@@ -31,6 +32,8 @@ const RESTORE_OPTIONS = [
   'ignorePlacement',
   'suspend',
   'storageClass',
+  'excludeNamespace',
+  'excludeKind',
   'dryRun',
   'abort',
 ];
@@ -102,7 +105,21 @@ function addRestoreOptions(command: Command): void {
       '--new-name <name>',
       'give a PVC, or a set and the objects named after it, another name',
     )
-    .option('--storage-class <name>', 'create the PVCs with this storage class', nonEmpty)
+    .option(
+      '--storage-class <[old=]new>',
+      'create the PVCs of the class old, or all PVCs, with the class new; can be repeated',
+      repeatable,
+    )
+    .option(
+      '--exclude-namespace <name>',
+      'do not restore this namespace; can be repeated',
+      repeatable,
+    )
+    .option(
+      '--exclude-kind <kind>',
+      'do not restore objects of this kind, such as CronJob or certificates.cert-manager.io; can be repeated',
+      repeatable,
+    )
     .addOption(identityOption())
     .option('--new-namespace <name>', 'restore into another namespace')
     .option(

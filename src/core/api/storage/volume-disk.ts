@@ -52,3 +52,12 @@ export const WORLD_WRITABLE = 'ordinal.dev/world-writable';
 
 export const isWorldWritable = ({ metadata }: { metadata: ObjectMeta }): boolean =>
   metadata.annotations?.[WORLD_WRITABLE] === 'true';
+
+/**
+ * The host path provisioners of other local clusters, which we serve because manifests name them.
+ */
+export const LOCAL_ALIASES = [
+  'k8s.io/minikube-hostpath',
+  'rancher.io/local-path',
+  'docker.io/hostpath',
+];

@@ -26,6 +26,7 @@ import { CLAIM_SUBJECT, otherKindHint, type SetName } from '../objects/set-name.
 import { isMemberClaim, isSet } from '../objects/set-objects.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
 import { EXCLUDE, isExcluded } from '../plan/excluded-claims.ts';
+import { finishedJobNotes, isFinishedJob } from '../objects/stored-jobs.ts';
 
 /** Annotations that `ordinal move` writes on the sets at both ends. */
 const MOVE = 'ordinal.dev/move';
@@ -82,6 +83,7 @@ export async function backupObjects(
     notes: [
       ...read.notes,
       ...rollouts.notes,
+      ...finishedJobNotes(select([...objects, ...read.objects.filter(isFinishedJob)])),
       ...divided.map(dividedNote),
       ...read.objects.flatMap(volumeNote),
       ...objects.filter(isClaim).flatMap(exclusionNote),

@@ -128,7 +128,7 @@ export function accountOfToken(object: KubernetesObject): string | undefined {
 }
 
 /** A pod or Job that has finished would run again. */
-function isOver(object: KubernetesObject): boolean {
+export function isOver(object: KubernetesObject): boolean {
   const { status } = object as Job & Pod;
   if (groupKindOf(object) === '/Pod') return /^(Succeeded|Failed)$/.test(status?.phase ?? '');
   const ends = ['Complete', 'Failed'];

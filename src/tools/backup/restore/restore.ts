@@ -1,6 +1,6 @@
 // Restores what a backup has and the cluster lacks, or the data of a running set or of one member.
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
-import { keyOf, nameOf } from '../../../core/api/meta/object.ts';
+import { keyOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { hasKeptData } from '../../../core/api/ordinal/restore-marks.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
@@ -17,7 +17,7 @@ import { warnOfMissingRelease } from './objects/release-hint.ts';
 import { replaceData } from './in-place/replace-data.ts';
 import { checkStillThere } from './claims/claim-identity.ts';
 import { reportOwners } from './report-owners.ts';
-import { withStorageClass } from './claims/restore-class.ts';
+import { fitStorage } from './claims/fit-storage.ts';
 import { restoreInPlace } from './in-place/restore-in-place.ts';
 import { missingMembers, restoreMember } from './in-place/restore-member.ts';
 import { restoreObjects } from './objects/restore-objects.ts';
@@ -26,12 +26,14 @@ import { CLAIM_SUBJECT, otherSubject, type SetName } from '../objects/set-name.t
 import { isSet, memberClaimParts } from '../objects/set-objects.ts';
 import { startingAgain } from '../../../core/volume-copy/start-again.ts';
 import { awaitOperators, readOperated } from './operators/await-operators.ts';
+import { withoutExcluded, type Exclusions } from './objects/excluded-objects.ts';
+import { finishedJobsOf } from '../objects/stored-jobs.ts';
 
-export interface RestoreOptions extends ReplaceOptions {
+export interface RestoreOptions extends ReplaceOptions, Exclusions {
   readonly newName?: string | undefined;
   readonly newNamespace?: string | undefined;
-  /** The class of the PVCs that are created, and of the claim templates of their sets. */
-  readonly storageClass?: string | undefined;
+  /** For the PVCs and claim templates that are created: `OLD=NEW`, or a class for all others. */
+  readonly storageClass?: string | readonly string[] | undefined;
   /** Replace the data of the running application. */
   readonly inPlace?: boolean | undefined;
   /** Fill volumes on any node, for a cluster that cannot meet the members' own constraints. */
@@ -110,15 +112,21 @@ export async function openForRestore(cluster: OpenCluster, options: RestoreOptio
   const work = workOf(options);
   refuseMemberElsewhere(options);
   const isOriginal = options.newName === undefined && options.newNamespace === undefined;
-  const { backup, set } = await openBackup(cluster, { ...options, mayContinue: isOriginal });
+  const { backup: whole, set } = await openBackup(cluster, { ...options, mayContinue: isOriginal });
+  const backup = { ...whole, objects: withoutExcluded(whole.objects, options, work.warn) };
   warnOfGaps(backup, set, work);
   if (isOriginal) await reportOwners(cluster.client, { backup, set }, work);
   if (isOriginal && options.ordinal === undefined)
     await warnOfFewerMembers(cluster.client, { backup, subject: set, options }, work);
-  return {
-    set,
-    backup: await withStorageClass(cluster.client, backup, { ...options, set, ...work }),
-  };
+  if (options.inPlace || options.ordinal !== undefined) return { set, backup };
+  warnOfFinishedJobs(backup, set, work);
+  return { set, backup: await fitStorage(cluster.client, backup, { ...options, set, ...work }) };
+}
+
+function warnOfFinishedJobs({ info, objects }: ReadBackup, set: SetName | undefined, work: Work) {
+  const near = new Set((set ? [set.namespace] : objects.map(namespaceOf)).map(finishedJobsOf));
+  for (const { what, reason } of info.notes ?? [])
+    if (near.has(what)) work.warn(`${what}: ${reason}`);
 }
 
 async function restoreMissing(
@@ -187,6 +195,15 @@ function refuseMemberElsewhere(options: RestoreOptions): void {
   if ((inPlace || ordinal !== undefined) && otherSubject(set ?? '', '')?.kind === CLAIM_SUBJECT) {
     const message = 'a single PVC is restored only if it is missing, or as a copy with --new-name';
     const action = 'to replace its data, name the workload that uses it instead';
+    throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
+  }
+  if (
+    (inPlace || ordinal !== undefined) &&
+    (options.excludeKind?.length || options.excludeNamespace?.length)
+  ) {
+    const message =
+      '--exclude-kind and --exclude-namespace cannot be used with --in-place or --ordinal';
+    const action = 'name the application whose data you want to replace';
     throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
   }
   if (inPlace && (!isOfOriginal || ordinal !== undefined)) {

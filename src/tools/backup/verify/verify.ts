@@ -17,7 +17,7 @@ import { CLAIM_SUBJECT, otherSubject, setKeyOf, type SetName } from '../objects/
 import { isSet } from '../objects/set-objects.ts';
 import { groupOf } from '../objects/stored-objects.ts';
 import { weakProofOf } from '../restore/await-working.ts';
-import { withStorageClass } from '../restore/claims/restore-class.ts';
+import { fitStorage } from '../restore/claims/fit-storage.ts';
 import { selectObjects } from '../restore/objects/restore-selection.ts';
 import { openBackup, warnOfGaps, type BackupSource } from '../restore/open-backup.ts';
 import { removeOld } from '../retention/remove-old.ts';
@@ -151,12 +151,14 @@ async function examine(
 ): Promise<void> {
   const { backup, original, findings, newNamespace: namespace = newScratchName() } = options;
   const { report } = findings;
-  const inClass = await withStorageClass(cluster.client, backup, {
-    ...work,
-    storageClass: options.storageClass,
-    set: original,
-    warn: () => {},
-  });
+  const inClass =
+    options.storageClass === undefined
+      ? backup
+      : await fitStorage(cluster.client, backup, {
+          storageClass: options.storageClass,
+          set: original,
+          warn: () => {},
+        });
   const selected = selectObjects(inClass, { set: original, newNamespace: namespace });
   const parts = trialParts(selected, original, options.runIn);
   report.notExamined =

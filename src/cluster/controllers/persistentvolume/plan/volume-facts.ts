@@ -1,17 +1,12 @@
 // Annotations and predicates that binding, provisioning and reclaiming share.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { LOCAL_PROVISIONER } from '../../../../core/api/storage/volume-disk.ts';
+import { LOCAL_PROVISIONER, LOCAL_ALIASES } from '../../../../core/api/storage/volume-disk.ts';
 
 export const BIND_COMPLETED = 'pv.kubernetes.io/bind-completed';
 export const BOUND_BY_CONTROLLER = 'pv.kubernetes.io/bound-by-controller';
 export const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
 export const BETA_STORAGE_PROVISIONER = 'volume.beta.kubernetes.io/storage-provisioner';
-
-/**
- * The host path provisioners of other local clusters, which we serve because manifests name them.
- */
-const LOCAL_ALIASES = ['k8s.io/minikube-hostpath', 'rancher.io/local-path', 'docker.io/hostpath'];
 
 export function isLocalProvisioner(provisioner: string): boolean {
   return provisioner === LOCAL_PROVISIONER || LOCAL_ALIASES.includes(provisioner);

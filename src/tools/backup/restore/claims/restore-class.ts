@@ -20,18 +20,13 @@ import { listAll } from '../../../../core/client/list-all.ts';
 import type { Work } from '../../../../core/volume-copy/work.ts';
 import { listVolumes } from '../../../../core/volume-guard/guard.ts';
 import { reserveCommand } from '../../../../core/volume-guard/plan/look.ts';
-import type { ReadBackup } from '../../format/read-backup.ts';
-import { subjectObjects } from '../../objects/named-objects.ts';
-import { withMetadata } from '../../objects/renamed-objects.ts';
-import type { SetName } from '../../objects/set-name.ts';
 import { groupKindOf, isClaim, titleOf } from '../../objects/stored-objects.ts';
 import type { Wanted } from '../objects/restore-selection.ts';
 import { isSet } from '../../objects/set-objects.ts';
 import { ownVolumeOf, namedVolumeOf } from '../plan/own-volume.ts';
+import { defaultAmong, NO_PROVISIONER } from '../plan/cluster-storage.ts';
 
 type ClaimSpec = NonNullable<PersistentVolumeClaim['spec']>;
-
-const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
 
 /** Undefined if the user may not read the class. */
 export async function provisions(client: Client, name: string): Promise<boolean | undefined> {
@@ -103,47 +98,6 @@ function isOffered({ metadata, spec, status }: PersistentVolume, claim: Persiste
   return (spec?.storageClassName ?? '') === storageClassName && isSelected;
 }
 
-/** The backup as it would be if its PVCs had this class. Throws if the class does not exist. */
-export async function withStorageClass(
-  client: Client,
-  backup: ReadBackup,
-  {
-    storageClass: name,
-    set,
-    warn,
-  }: Work & { storageClass?: string | undefined; set: SetName | undefined },
-): Promise<ReadBackup> {
-  if (name === undefined) return backup;
-  const isRestored = (one: KubernetesObject) =>
-    groupKindOf(one) === 'storage.k8s.io/StorageClass' && nameOf(one) === name;
-  const chosen = set ? subjectObjects(backup.objects, set) : backup.objects;
-  if (!chosen.some(isRestored) && !(await isUsable(client, name))) {
-    const action = 'choose one from `kubectl get storageclasses`';
-    throw new OrdinalError('ORD_RESTORE', `the storage class "${name}" does not exist`, { action });
-  }
-  const sets = chosen.filter(isSet);
-  const claimWithClass = <T extends { spec?: ClaimSpec | undefined }>(claim: T): T => {
-    const { selector: _selector, ...spec } = claim.spec ?? {};
-    return { ...claim, spec: { ...spec, storageClassName: name } };
-  };
-  const change = (object: KubernetesObject): KubernetesObject => {
-    if (isClaim(object)) return claimWithClass(withMetadata(object, {}) as PersistentVolumeClaim);
-    if (sets.some((one) => isControlledBy(one, object))) {
-      return classesIn(object).reduce((one, old) => withClass(one, old, name), object);
-    }
-    if (!isSet(object) || !object.spec?.volumeClaimTemplates?.length) return object;
-    warn(
-      `if ${titleOf(object)} is created, its claim templates get the storage class "${name}"; change your manifests too`,
-    );
-    const volumeClaimTemplates = object.spec.volumeClaimTemplates.map(claimWithClass);
-    return { ...object, spec: { ...object.spec, volumeClaimTemplates } } as KubernetesObject;
-  };
-  return {
-    ...backup,
-    objects: backup.objects.map((one) => (chosen.includes(one) ? change(one) : one)),
-  };
-}
-
 /** Sets and their operators' objects get the default class in place of one that does not exist. */
 export async function withExistingClasses(
   client: Client,
@@ -204,15 +158,7 @@ async function isUsable(client: Client, name: string): Promise<boolean> {
   return (await listVolumes(client))?.some(isInUse) ?? false;
 }
 
-/** Of several default classes, Kubernetes takes the newest. */
 export async function defaultClassOf(client: Client): Promise<string | undefined> {
   const list = await client.resource(storageClasses).list().catch(ignoring(isForbidden));
-  const createdOf = ({ metadata }: KubernetesObject) => metadata.creationTimestamp ?? '';
-  return list?.items
-    .filter(
-      ({ metadata }) =>
-        metadata.annotations?.['storageclass.kubernetes.io/is-default-class'] === 'true',
-    )
-    .toSorted((one, other) => createdOf(one).localeCompare(createdOf(other)))
-    .at(-1)?.metadata.name;
+  return defaultAmong(list?.items ?? [])?.metadata.name;
 }

@@ -4,7 +4,12 @@ import type {
   OwnerReference,
   PersistentVolumeClaim,
 } from '../../../../core/api/generated/types.ts';
-import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import {
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+  keyOf,
+} from '../../../../core/api/meta/object.ts';
 import { ignoring, isNotFound, StatusError } from '../../../../core/api/meta/status-error.ts';
 import { RESTORING } from '../../../../core/api/ordinal/restore-marks.ts';
 import { namespaces, persistentVolumeClaims } from '../../../../core/api/resources.ts';
@@ -29,6 +34,7 @@ import { restoreSteps } from './restore-order.ts';
 import { RestoreQueue } from './restore-queue.ts';
 import type { Wanted } from './restore-selection.ts';
 import { forOperators } from '../operators/for-operators.ts';
+import { listOf } from '../../../../core/volume-copy/plan/tar-messages.ts';
 
 export interface ObjectsRestore extends BlockerOptions {
   readonly backup: ReadBackup;
@@ -180,11 +186,19 @@ function reportOmissions(
 ): void {
   for (const { object, skipped, caveat } of all) {
     if (caveat && created.has(object)) warn(`${titleOf(object)} was created, but ${caveat}`);
-    if (skipped && skipped.by !== 'operator') {
+    if (skipped?.by === 'machine') continue;
+    if (skipped && (skipped.by !== 'operator' || object.kind === 'Job')) {
       warn(`${titleOf(object)} is not created here: ${skipped.reason}`);
     } else if (!skipped && isSet(object) && object.spec?.clusters) {
       warn(`${titleOf(object)}: its members in other clusters start when their PVCs are restored`);
     }
+  }
+  const ofMachines = all.filter((one) => one.skipped?.by === 'machine').map((one) => one.object);
+  for (const kind of new Set(ofMachines.map((one) => one.kind))) {
+    const keys = listOf(ofMachines.filter((one) => one.kind === kind).map(keyOf));
+    warn(
+      `left out, because they belong to nodes, pods or disks of the original cluster: ${kind} ${keys}`,
+    );
   }
   if (differing.size === 0) return;
   const names = [...differing].map(titleOf).join(', ');

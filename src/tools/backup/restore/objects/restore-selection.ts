@@ -31,6 +31,8 @@ import {
 } from '../../objects/set-name.ts';
 import { isRevision, isSet } from '../../objects/set-objects.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
+import { suspendedJob } from '../../objects/stored-jobs.ts';
+import { machineObjects } from './machine-objects.ts';
 
 export interface Choice {
   readonly set: SetName | undefined;
@@ -55,9 +57,14 @@ export interface Wanted {
 }
 
 export interface Skipped {
-  readonly by: 'operator' | 'home' | 'new-volume' | 'helm' | 'action';
+  readonly by: 'operator' | 'home' | 'new-volume' | 'helm' | 'action' | 'machine';
   readonly reason: string;
 }
+
+const OF_MACHINE: Skipped = {
+  by: 'machine',
+  reason: 'it belongs to a node, pod or disk of the original cluster',
+};
 
 /** Throws OrdinalError `ORD_BACKUP_WHAT` or `ORD_RESTORE_NAME`. */
 export function selectObjects(backup: ReadBackup, choice: Choice): Wanted[] {
@@ -90,11 +97,15 @@ export function selectObjects(backup: ReadBackup, choice: Choice): Wanted[] {
   const objects = rename(versions.map(({ wanted }) => wanted));
   const earlier = rename(versions.map((one) => ('earlier' in one && one.earlier) || one.wanted));
   const data = dataOf(backup);
+  const ofMachines = machineObjects(backup.objects);
   const wanted = originals.map((original, index) => ({
     object: awaitingOtherClusters(objects[index]!),
+    ...suspendedJob(objects[index]!),
     volume: isClaim(original) ? data.get(keyOf(original)) : undefined,
     earlier: 'earlier' in versions[index]! ? (earlier[index] as AnySet) : undefined,
-    skipped: skippedCopy(original, objects[index]!) ?? skippedOf(original, { backup, owner, data }),
+    skipped: ofMachines.has(original)
+      ? OF_MACHINE
+      : (skippedCopy(original, objects[index]!) ?? skippedOf(original, { backup, owner, data })),
     obstacle: obstacleOf(original, backup),
   }));
   assertKeepsData(originals, wanted);

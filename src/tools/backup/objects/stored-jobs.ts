@@ -1,0 +1,39 @@
+// A restore never runs a Job again by itself, and names the Jobs that this concerns. Pure.
+import type { Job } from '../../../core/api/generated/types.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { shellWord } from '../../../core/base/pure/shell-words.ts';
+import type { LeftOut } from '../format/backup-format.ts';
+import { byNamespace } from './claim-users.ts';
+import { groupKindOf, isOfBackup, isOver, isRecreated } from './stored-objects.ts';
+
+/** A namespace may keep thousands, and the description of a backup is read every hour. */
+const NAMES_MAX = 50;
+
+const isJob = (object: KubernetesObject): object is Job => groupKindOf(object) === 'batch/Job';
+
+/** Nobody waits for one of a CronJob by its name. */
+export const isFinishedJob = (object: KubernetesObject) =>
+  isJob(object) && isOver(object) && !isRecreated(object) && !isOfBackup(object);
+
+export const finishedJobsOf = (namespace: string) => `finished Jobs of namespace ${namespace}`;
+
+export function finishedJobNotes(objects: readonly KubernetesObject[]): LeftOut[] {
+  return byNamespace(objects.filter(isFinishedJob)).map((jobs) => {
+    const names = jobs.slice(0, NAMES_MAX).map(nameOf).join(', ');
+    const more = jobs.length > NAMES_MAX ? ` and ${jobs.length - NAMES_MAX} more` : '';
+    const reason = `a restore does not create ${names}${more}, which would run again; if a pod waits for such a Job, apply it yourself`;
+    return { what: finishedJobsOf(namespaceOf(jobs[0]!)), reason };
+  });
+}
+
+/** Undefined unless the object is a Job that would start. */
+export function suspendedJob(
+  object: KubernetesObject,
+): { object: Job; caveat: string } | undefined {
+  if (!isJob(object) || !object.spec || object.spec.suspend) return undefined;
+  const job = `${shellWord(nameOf(object))} -n ${shellWord(namespaceOf(object))}`;
+  return {
+    object: { ...object, spec: { ...object.spec, suspend: true } },
+    caveat: `it is suspended, because it may have done its work since the backup; to run it again: kubectl patch job ${job} -p '{"spec":{"suspend":false}}'`,
+  };
+}

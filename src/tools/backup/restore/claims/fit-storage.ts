@@ -1,0 +1,170 @@
+// Fits the objects of a backup to the storage of this cluster, before anything is created.
+import type { StorageClass } from '../../../../core/api/generated/types.ts';
+import { keyOf, nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { ignoring, isHidden } from '../../../../core/api/meta/status-error.ts';
+import { csiDrivers, csiNodes, ingressClasses } from '../../../../core/api/other-resources.ts';
+import type { ResourceDefinition } from '../../../../core/api/resource-definition.ts';
+import {
+  nodes,
+  persistentVolumeClaims,
+  persistentVolumes,
+  storageClasses,
+} from '../../../../core/api/resources.ts';
+import { volumeSnapshotClasses } from '../../../../core/api/snapshot/snapshot-resources.ts';
+import { isOnNoNode } from '../../../../core/api/storage/lost-volume.ts';
+import { OrdinalError } from '../../../../core/base/errors.ts';
+import type { Client } from '../../../../core/client/client.ts';
+import { listAll } from '../../../../core/client/list-all.ts';
+import type { Work } from '../../../../core/volume-copy/work.ts';
+import type { ReadBackup } from '../../format/read-backup.ts';
+import { subjectObjects } from '../../objects/named-objects.ts';
+import type { SetName } from '../../objects/set-name.ts';
+import { groupKindOf, isClaim, isVolume, titleOf } from '../../objects/stored-objects.ts';
+import { defaultAmong, defaultMarksOf, type ClusterStorage } from '../plan/cluster-storage.ts';
+import { namedVolumeOf } from '../plan/own-volume.ts';
+import { planClasses } from '../plan/plan-classes.ts';
+import { parseClassMapping, withMappedClasses, type ClassMapping } from './class-mapping.ts';
+
+interface Fitting extends Pick<Work, 'warn'> {
+  readonly storageClass?: string | readonly string[] | undefined;
+  readonly set: SetName | undefined;
+}
+
+const isOf =
+  ({ group, kind }: ResourceDefinition) =>
+  (object: KubernetesObject) =>
+    groupKindOf(object) === `${group}/${kind}`;
+
+/** Undefined if the user may not read them. */
+const visible = async <T extends KubernetesObject>(client: Client, kind: ResourceDefinition<T>) =>
+  (await listAll(client.resource(kind), {}).catch(ignoring(isHidden)))?.items;
+
+/** Throws OrdinalError `ORD_RESTORE` if a PVC would wait for a volume that cannot come. */
+export async function fitStorage(
+  client: Client,
+  backup: ReadBackup,
+  { storageClass, set, warn }: Fitting,
+): Promise<ReadBackup> {
+  const mapping = parseClassMapping(storageClass);
+  const own = set ? subjectObjects(backup.objects, set) : backup.objects;
+  for (const [old, name] of mapping) {
+    if (old && own.every((one) => withMappedClasses(one, new Map([[old, name]])) === one))
+      warn(
+        `--storage-class ${old}=${name} has no effect, because nothing that is restored has the class "${old}"`,
+      );
+  }
+  const { unusable, fallbacks } = await checkClasses(client, { backup, own, mapping }, warn);
+  const demoted = await secondDefaults(
+    client,
+    own.filter((one) => !unusable.has(one)),
+  );
+  const fit = (object: KubernetesObject) => {
+    if (demoted.includes(object)) {
+      warn(`${titleOf(object)} does not become the default, because the cluster has another one`);
+      return withoutDefaultMark(object);
+    }
+    const chosen = withMappedClasses(object, mapping);
+    // Such a PVC gets the default class only if its own volume turns out to be unavailable.
+    const fitted =
+      isClaim(chosen) && namedVolumeOf(chosen) ? chosen : withMappedClasses(chosen, fallbacks);
+    if (fitted !== object && !isClaim(object))
+      warn(
+        `if ${titleOf(object)} is created, its claim templates get the new storage class; change your manifests too`,
+      );
+    return fitted;
+  };
+  const changed = new Map(own.map((one) => [one, fit(one)]));
+  const objects = backup.objects.filter((one) => !unusable.has(one));
+  return { ...backup, objects: objects.map((one) => changed.get(one) ?? one) };
+}
+
+async function checkClasses(
+  client: Client,
+  {
+    backup,
+    own,
+    mapping,
+  }: { backup: ReadBackup; own: readonly KubernetesObject[]; mapping: ClassMapping },
+  warn: Work['warn'],
+): Promise<{ unusable: ReadonlySet<KubernetesObject>; fallbacks: ClassMapping }> {
+  const storage = await readStorage(client);
+  if (!storage) return { unusable: new Set(), fallbacks: new Map() };
+  const withData = new Set(backup.volumes.map(({ namespace, claim }) => `${namespace}/${claim}`));
+  // A user who cannot see the volumes may have asked an administrator to prepare some.
+  const claims = storage.seesVolumes ? own.filter((one) => withData.has(keyOf(one))) : [];
+  const needs = {
+    claims: claims.map((one) => withMappedClasses(one, mapping)).filter(isClaim),
+    stored: own.filter(isOf(storageClasses)) as StorageClass[],
+    chosen: [...mapping.values()],
+    trusted: [...mapping.values()].filter((name) => mapping.get(name) === name),
+  };
+  const { driverless, fallbacks, problems } = planClasses(needs, storage);
+  if (problems.length > 0) {
+    const action =
+      'choose from `kubectl get storageclasses` with --storage-class OLD=NEW, or install the driver; if it is installed, OLD=OLD skips that check';
+    throw new OrdinalError('ORD_RESTORE', problems.join('; '), { action });
+  }
+  for (const one of driverless) {
+    const other = mapping.get(nameOf(one)) ?? mapping.get(undefined) ?? fallbacks.get(nameOf(one));
+    warn(
+      `${titleOf(one)} is not created, because its driver ${one.provisioner} is not installed${other ? `; its PVCs get the class "${other}"` : ''}`,
+    );
+  }
+  // With its CSIDriver object, the next run would take such a driver for installed.
+  const registrations = own
+    .filter(isOf(csiDrivers))
+    .filter((one) => driverless.some(({ provisioner }) => provisioner === nameOf(one)));
+  for (const one of registrations)
+    warn(`${titleOf(one)} is not created; installing the driver creates it`);
+  const local = own.filter(isVolume).filter(({ spec }) => spec?.nodeAffinity);
+  const machines = (local.length > 0 && (await visible(client, nodes))) || [];
+  const stranded = local.filter((one) => isOnNoNode(one, machines));
+  for (const one of stranded)
+    warn(`${titleOf(one)} is not created, because no node here can reach it`);
+  return { unusable: new Set([...driverless, ...registrations, ...stranded]), fallbacks };
+}
+
+async function readStorage(
+  client: Client,
+): Promise<(ClusterStorage & { seesVolumes: boolean }) | undefined> {
+  const classes = await visible(client, storageClasses);
+  if (!classes) return undefined;
+  const volumes = await visible(client, persistentVolumes);
+  // A node pool that is scaled to zero has no CSINodes, and some drivers have no CSIDriver.
+  const [declared, onNodes] = [await visible(client, csiDrivers), await visible(client, csiNodes)];
+  const running = onNodes?.flatMap(({ spec }) => spec?.drivers ?? []).map(({ name }) => name);
+  const claims = (await visible(client, persistentVolumeClaims)) ?? [];
+  return {
+    classes,
+    volumes: volumes ?? [],
+    seesVolumes: !!volumes,
+    drivers: declared && running && [...declared.map(nameOf), ...running],
+    claims: new Set(claims.map(keyOf)),
+  };
+}
+
+/** Each driver has its own default VolumeSnapshotClass. */
+async function secondDefaults(client: Client, objects: readonly KubernetesObject[]) {
+  const driverOf = (object: KubernetesObject) => (object as { driver?: string }).driver;
+  const second: KubernetesObject[] = [];
+  for (const kind of [
+    storageClasses,
+    volumeSnapshotClasses,
+    ingressClasses,
+  ] as ResourceDefinition[]) {
+    const stored = objects.filter(isOf(kind)).filter((one) => defaultMarksOf(one).length > 0);
+    const live = (stored.length > 0 && (await visible(client, kind))) || [];
+    for (const one of stored) {
+      const isRival = (other: KubernetesObject) => driverOf(other) === driverOf(one);
+      const first = defaultAmong(live.filter(isRival)) ?? defaultAmong(stored.filter(isRival));
+      if (nameOf(first ?? one) !== nameOf(one)) second.push(one);
+    }
+  }
+  return second;
+}
+
+function withoutDefaultMark(object: KubernetesObject): KubernetesObject {
+  const annotations = { ...object.metadata.annotations };
+  for (const key of defaultMarksOf(object)) annotations[key] = 'false';
+  return { ...object, metadata: { ...object.metadata, annotations } };
+}

@@ -1,0 +1,69 @@
+// `--exclude-namespace` and `--exclude-kind` of a restore. Pure.
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { OrdinalError } from '../../../../core/base/errors.ts';
+import { groupKindOf, groupOf, isVolume, titleOf } from '../../objects/stored-objects.ts';
+
+export interface Exclusions {
+  readonly excludeNamespace?: readonly string[] | undefined;
+  /** `Certificate`, `certificates` or `certificates.cert-manager.io`. */
+  readonly excludeKind?: readonly string[] | undefined;
+}
+
+/** Throws OrdinalError `ORD_BACKUP_WHAT` for a name that matches nothing, as a misspelt one. */
+export function withoutExcluded(
+  objects: readonly KubernetesObject[],
+  { excludeNamespace = [], excludeKind = [] }: Exclusions,
+  warn: (message: string) => void,
+): KubernetesObject[] {
+  const excluded = new Set<KubernetesObject>();
+  const exclude = (what: string, found: readonly KubernetesObject[]) => {
+    if (found.length === 0) {
+      const action = 'check the name; --dry-run shows the namespaces and kinds of the backup';
+      throw new OrdinalError('ORD_BACKUP_WHAT', `the backup has no ${what} to exclude`, { action });
+    }
+    for (const one of found) excluded.add(one);
+  };
+  for (const name of excludeNamespace) {
+    const isItself = (one: KubernetesObject) =>
+      groupKindOf(one) === '/Namespace' && nameOf(one) === name;
+    exclude(
+      `namespace ${name}`,
+      objects.filter((one) => namespaceOf(one) === name || isItself(one)),
+    );
+    for (const one of objects.filter((object) => namespacesBehind(object).includes(name))) {
+      warn(`${titleOf(one)} is not created, because it depends on the excluded namespace ${name}`);
+      excluded.add(one);
+    }
+  }
+  for (const word of excludeKind) {
+    const found = objects.filter((one) => isOfKind(one, word));
+    exclude(`kind ${word}`, found);
+    if (groupKindOf(found[0]!) === '/PersistentVolumeClaim')
+      warn(
+        'PVCs are excluded, so no data is restored, and sets without PVCs start on empty volumes',
+      );
+  }
+  return objects.filter((one) => !excluded.has(one));
+}
+
+function isOfKind(object: KubernetesObject, word: string): boolean {
+  const [name = '', ...group] = word.toLowerCase().split('.');
+  const kind = object.kind.toLowerCase();
+  const spellings = [kind, `${kind}s`, `${kind}es`, kind.replace(/y$/, 'ies')];
+  return spellings.includes(name) && (group.length === 0 || group.join('.') === groupOf(object));
+}
+
+interface Served {
+  readonly service?: { readonly namespace?: string };
+}
+
+/** A webhook or an APIService without its server would make requests fail in the whole cluster. */
+function namespacesBehind(object: KubernetesObject): (string | undefined)[] {
+  if (isVolume(object)) return [object.spec?.claimRef?.namespace];
+  if (!/^(admission|api)registration\.k8s\.io$/.test(groupOf(object))) return [];
+  const { spec, webhooks = [] } = object as {
+    spec?: Served;
+    webhooks?: { clientConfig?: Served }[];
+  };
+  return [spec, ...webhooks.map((one) => one.clientConfig)].map((one) => one?.service?.namespace);
+}

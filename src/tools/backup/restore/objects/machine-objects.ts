@@ -1,0 +1,42 @@
+// What addons record about the nodes, pods and disks of a cluster. In another cluster, such objects
+// would launch machines, lock nodes out, or describe disks that do not exist. Pure.
+import { keyOf, uidOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { groupKindOf, groupOf, isClaim } from '../../objects/stored-objects.ts';
+
+/** By their groups. They do not always have a Node as their owner. */
+const MACHINE_KINDS = new Map([
+  ['karpenter.sh', /^(NodeClaim|Machine)$/],
+  ['machine.openshift.io', /^Machine$/],
+  ['cilium.io', /^Cilium(Node|Endpoint|EndpointSlice|Identity)$/],
+  ['crd.projectcalico.org', /^(BlockAffinity|IPAMBlock|IPAMHandle)$/],
+  ['k3s.cattle.io', /^ETCDSnapshotFile$/],
+  ['longhorn.io', /^(Node|Volume|VolumeAttachment|Engine|Replica|Snapshot|Orphan|\w+Manager)$/],
+  ['local.openebs.io', /^LVM(Node|Volume|Snapshot)$/],
+  ['zfs.openebs.io', /^ZFS(Node|Volume|Snapshot)$/],
+]);
+const MACHINE_SECRETS = /^kube-system\/(.+\.node-password\.(k3s|rke2)|(k3s|rke2)-serving)$/;
+
+/** Also what they own. A PVC is data, and a pod that is restored itself keeps its dependents. */
+export function machineObjects(objects: readonly KubernetesObject[]): Set<KubernetesObject> {
+  const stored = new Set(objects.map(uidOf));
+  const ofMachines = new Set<string>();
+  const isOfMachine = (object: KubernetesObject) => {
+    if (isClaim(object)) return false;
+    if (MACHINE_KINDS.get(groupOf(object))?.test(object.kind)) return true;
+    if (groupKindOf(object) === '/Secret' && MACHINE_SECRETS.test(keyOf(object))) return true;
+    const { ownerReferences: owners = [] } = object.metadata;
+    return (
+      owners.length > 0 &&
+      owners.every(
+        (one) =>
+          ofMachines.has(one.uid) ||
+          (/^\/(Node|Pod)$/.test(groupKindOf(one)) && !stored.has(one.uid)),
+      )
+    );
+  };
+  for (;;) {
+    const found = objects.filter(isOfMachine);
+    if (found.every((one) => ofMachines.has(uidOf(one)))) return new Set(found);
+    for (const one of found) ofMachines.add(uidOf(one));
+  }
+}
