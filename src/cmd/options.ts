@@ -82,6 +82,13 @@ export function engineOption(description: string): Option {
   return new Option('--in <engine>', description).choices(['docker', 'podman']).env('ORDINAL_IN');
 }
 
+export function openshiftOption(): Option {
+  return new Option(
+    '--openshift',
+    'set no user or group IDs in pods, because the cluster assigns them',
+  );
+}
+
 export function baseImageOption(): Option {
   return new Option(
     '--base-image <name>',

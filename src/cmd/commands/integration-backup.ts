@@ -2,7 +2,7 @@
 import { Command, Option } from 'commander';
 import type { BackupSchedule } from '../../operator/integrations/backup-schedule-plan.ts';
 import { isRestic, RESTIC_IMAGE } from '../../tools/backup/plan/restic-names.ts';
-import { duration, nonEmpty } from '../options.ts';
+import { duration, nonEmpty, openshiftOption } from '../options.ts';
 import {
   addRetentionOptions,
   allowDowntimeOption,
@@ -41,7 +41,7 @@ export function backupScheduleCommand(print: (...objects: object[]) => Promise<v
       durationText,
       '26h',
     );
-  addAccessOptions(command)
+  addPodOptions(addAccessOptions(command))
     .addOption(allowDowntimeOption())
     .option('--without-snapshots', 'stop one member at a time to copy its volumes')
     .option(
@@ -62,12 +62,6 @@ export function backupScheduleCommand(print: (...objects: object[]) => Promise<v
     )
     .addOption(runInOption())
     .option('--without-isolation', 'start the copy even if it could reach the original')
-    .addOption(
-      new Option('--pod-security <level>', 'Pod Security level of the scratch namespace').choices([
-        'baseline',
-        'restricted',
-      ]),
-    )
     .option(
       '--delete-retained',
       'let the Jobs change PersistentVolumes and VolumeSnapshotContents, for classes with the policy Retain',
@@ -88,7 +82,7 @@ function addAccessOptions(command: Command): Command {
   return command
     .option(
       '--s3-secret <name>',
-      'Secret whose keys are the AWS_… variables for the bucket',
+      'Secret whose keys are the AWS_… variables for the bucket; each key is also the file /s3/KEY',
       nonEmpty,
     )
     .option(
@@ -98,13 +92,28 @@ function addAccessOptions(command: Command): Command {
     )
     .option(
       '--restic-secret <name>',
-      "Secret whose keys are RESTIC_PASSWORD and the variables for restic's storage",
+      "Secret whose keys are RESTIC_PASSWORD and the variables for restic's storage; for a file, such as the CA certificate in RESTIC_CACERT, the key has its content",
       nonEmpty,
     )
     .option('--restic-image <image>', 'image with restic and a shell', nonEmpty, RESTIC_IMAGE)
     .addOption(shareCredentialsOption())
     .option('--pull-secret <name>', 'pull secret for the image', nonEmpty)
     .option('--helper-image <image>', 'image of the helper pods', nonEmpty);
+}
+
+function addPodOptions(command: Command): Command {
+  const level =
+    'Pod Security level of the scratch namespace (default with --all-namespaces: baseline)';
+  return command
+    .addOption(
+      new Option('--pod-security <level>', level).choices(['privileged', 'baseline', 'restricted']),
+    )
+    .addOption(openshiftOption())
+    .option(
+      '--timeout <duration>',
+      'how long a backup or a verification waits for any single step (default: 10m, and 24h for a snapshot)',
+      durationText,
+    );
 }
 
 async function objectsFor(target: string, set: string | undefined, options: Options) {
@@ -136,7 +145,7 @@ function flagsOf(options: Options): BackupSchedule['flags'] {
     backup: given('withoutSnapshots', 'allowDowntime', 'before', 'after'),
     verify: given('run', 'runIn', 'withoutIsolation'),
     retention: [recent, ...(retention.length > 0 ? retention : DEFAULT_RETENTION)],
-    helper: given('helperImage', 'shareCredentials').map((flag) =>
+    helper: given('helperImage', 'shareCredentials', 'timeout').map((flag) =>
       flag.replace('--helper-image', '--image'),
     ),
   };

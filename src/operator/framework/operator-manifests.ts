@@ -22,6 +22,8 @@ export interface ManifestOptions {
   readonly namespaces?: readonly string[];
   /** How many stand by; one of them works. Default 2. */
   readonly replicas?: number;
+  /** Sets no user or group ID, for a cluster that assigns them. */
+  readonly openshift?: boolean | undefined;
   /** Of the container; default: those of `runOperator`. */
   readonly args?: readonly string[];
   /** Default: `operator`. */
@@ -155,8 +157,7 @@ function deployment(operator: OperatorDefinition, options: ManifestOptions): Man
   };
   const securityContext = {
     runAsNonRoot: true,
-    runAsUser: NOBODY,
-    runAsGroup: NOBODY,
+    ...(!options.openshift && { runAsUser: NOBODY, runAsGroup: NOBODY }),
     seccompProfile: { type: 'RuntimeDefault' },
   };
   const pod = { serviceAccountName: name, securityContext, containers: [container] };

@@ -23,9 +23,10 @@ const KINDS_SCHEMA = { type: 'array', minItems: 1, uniqueItems: true, items: { e
 
 /** The files of the chart, by their paths. */
 export function controllerChart(options: InstallOptions): Record<string, string> {
-  const all = objectsFor(ALL_KINDS);
+  const place = { ...CHART_PLACE, openshift: options.openshift };
+  const all = objectsFor(ALL_KINDS, place);
   const operators = operatorsOf(options).map((name) => {
-    const objects = databaseOperatorObjects(name, CHART_PLACE);
+    const objects = databaseOperatorObjects(name, place);
     return [
       name,
       { objects: objects.map((one) => (outlivesController(one) ? keptByHelm(one) : one)) },
@@ -51,8 +52,8 @@ export function controllerChart(options: InstallOptions): Record<string, string>
   });
 }
 
-function objectsFor(kinds: readonly SetKindName[]): KubernetesObject[] {
-  return controllerObjects(kinds, CHART_PLACE, chartAction('join "," .Values.kinds'));
+function objectsFor(kinds: readonly SetKindName[], place = CHART_PLACE): KubernetesObject[] {
+  return controllerObjects(kinds, place, chartAction('join "," .Values.kinds'));
 }
 
 const isPermissions = (object: KubernetesObject) =>

@@ -15,7 +15,7 @@ import { deleteProtection, PROTECTED_LABEL } from './delete-protection.ts';
 import { LEASE_PERMISSIONS, type SetKindName } from './permissions.ts';
 import { CONTROLLER_NAME, setController } from './set-controller.ts';
 
-export interface InstallOptions {
+export interface InstallOptions extends Pick<ManifestOptions, 'openshift'> {
   readonly image: string;
   readonly namespace: string;
   readonly kinds: readonly SetKindName[];
@@ -23,7 +23,7 @@ export interface InstallOptions {
   readonly with?: readonly OperatorName[];
 }
 
-type Place = Pick<ManifestOptions, 'image' | 'namespace' | 'replicas'>;
+type Place = Pick<ManifestOptions, 'image' | 'namespace' | 'replicas' | 'openshift'>;
 
 /** In an order in which they can be applied. Throws OrdinalError `ORD_INSTALL`. */
 export function installationObjects(options: InstallOptions): KubernetesObject[] {

@@ -1,5 +1,10 @@
 // One CronJob of a backup schedule.
 import type { SchedulePlan } from './backup-schedule-plan.ts';
+import {
+  AZURE_IDENTITY_LABELS,
+  NO_MESH_ANNOTATIONS,
+  NO_MESH_LABELS,
+} from '../../core/api/ordinal/addon-marks.ts';
 
 /** The controller's image has no restic, so each pod copies it from restic's own image. */
 const COPY_RESTIC =
@@ -11,6 +16,19 @@ const RESTIC_VARIABLES = {
   SSL_CERT_FILE: '/restic/ca-certificates.crt',
   GOMAXPROCS: '2',
 };
+
+/** Where a policy overrides the opt-out, a native sidecar still ends with the Job. */
+const NATIVE_SIDECARS = {
+  'sidecar.istio.io/nativeSidecar': 'true',
+  'config.alpha.linkerd.io/proxy-enable-native-sidecar': 'true',
+};
+/** A Job that hangs is ended after this share of its period, so that the next one can start. */
+const DEADLINE_SHARE = 0.85;
+
+const podMetadataOf = ({ target }: SchedulePlan) => ({
+  labels: { ...NO_MESH_LABELS, ...(target.startsWith('restic:azure:') && AZURE_IDENTITY_LABELS) },
+  annotations: { ...NO_MESH_ANNOTATIONS, ...NATIVE_SIDECARS },
+});
 
 /** Kubernetes would expand `$(NAME)`, and turn `$$` into `$`. */
 const literal = (word: string) => word.replaceAll(/\$(?=[$(])/g, () => '$$');
@@ -25,6 +43,7 @@ export function cronJobOf(
   const volumes = [
     ...(claim ? [{ name: 'backups', persistentVolumeClaim: { claimName: claim } }] : []),
     ...(keySecret ? [{ name: 'keys', secret: { secretName: keySecret } }] : []),
+    ...(plan.s3Secret ? [{ name: 's3', secret: { secretName: plan.s3Secret } }] : []),
     ...(resticImage ? [{ name: 'restic', emptyDir: {} }] : []),
   ];
   const common = {
@@ -53,8 +72,7 @@ export function cronJobOf(
     terminationGracePeriodSeconds: 120,
     securityContext: {
       runAsNonRoot: true,
-      runAsUser: 65_534,
-      fsGroup: 65_534,
+      ...(!plan.openshift && { runAsUser: 65_534, fsGroup: 65_534 }),
       fsGroupChangePolicy: 'OnRootMismatch',
       seccompProfile: { type: 'RuntimeDefault' },
     },
@@ -62,8 +80,10 @@ export function cronJobOf(
     containers: containers.slice(-1),
     volumes,
   };
+  const activeDeadlineSeconds = Math.round(plan.periodSeconds * DEADLINE_SHARE);
+  const template = { metadata: podMetadataOf(plan), spec: pod };
   // A retry would take another backup.
-  const jobTemplate = { spec: { backoffLimit: 0, template: { spec: pod } } };
+  const jobTemplate = { spec: { backoffLimit: 0, activeDeadlineSeconds, template } };
   const spec = { schedule, concurrencyPolicy: 'Forbid', jobTemplate };
   return { apiVersion: 'batch/v1', kind: 'CronJob', metadata: { name, namespace }, spec };
 }

@@ -50,7 +50,7 @@ const RETAINED_RULES = [
 ];
 
 export function permissionsOf(plan: SchedulePlan): object[] {
-  const { namespace, scratch, pullSecret, podSecurity } = plan;
+  const { namespace, scratch, pullSecret } = plan;
   const [name, apiVersion] = [`${plan.name}-backup`, `${RBAC}/v1`];
   const [metadata, wide] = [
     { name, namespace },
@@ -68,6 +68,8 @@ export function permissionsOf(plan: SchedulePlan): object[] {
   ];
   const isOfCluster = plan.set === undefined;
   const recording = { ...rule('batch', 'cronjobs', ['patch']), resourceNames: [name] };
+  // The workloads of all tenants run in the scratch namespace of a cluster.
+  const podSecurity = plan.podSecurity ?? (isOfCluster ? 'baseline' : undefined);
   const labels = {
     [SCRATCH_LABEL]: 'true',
     ...(podSecurity && { 'pod-security.kubernetes.io/enforce': podSecurity }),

@@ -22,12 +22,15 @@ export interface BackupSchedule {
   readonly keySecret?: string | undefined;
   readonly pullSecret?: string | undefined;
   readonly podSecurity?: string | undefined;
+  /** The cluster assigns the user IDs of pods. */
+  readonly openshift?: boolean | undefined;
   readonly deleteRetained?: boolean | undefined;
 }
 
 /** The alert finds the CronJobs that check the age by this ending. */
 export const AGE_CHECK = '-backup-age';
 export const [VERIFYING, PRUNING] = ['-backup-verify', '-backup-prune'];
+export const HOUR_SECONDS = 3600;
 const CRON_JOB_NAME_MAX = 52;
 const NAMESPACE_NAME_MAX = 63;
 
@@ -67,7 +70,8 @@ export function planOf(wanted: BackupSchedule) {
     throw refusal(`the names that follow from ${set} are too long`, 'use `ordinal example backup`');
   }
   const location = claim === undefined ? target : '/backups/scheduled/';
-  return { ...wanted, namespace, name, claim, location, scratch, isWide, secrets };
+  const periodSeconds = Math.max(wanted.maxAgeMs / 1000, HOUR_SECONDS);
+  return { ...wanted, namespace, name, claim, location, scratch, isWide, secrets, periodSeconds };
 }
 
 function checkCombination({ set, flags, resticImage, resticSecret, keySecret }: BackupSchedule) {

@@ -2,12 +2,12 @@
 // permissions, CronJobs that take and verify the backups, and one that fails when they stop.
 import { cronJobOf } from './backup-cron-job.ts';
 import { permissionsOf } from './backup-permissions.ts';
-import { AGE_CHECK, planOf, PRUNING, VERIFYING } from './backup-schedule-plan.ts';
+import { AGE_CHECK, HOUR_SECONDS, planOf, PRUNING, VERIFYING } from './backup-schedule-plan.ts';
 import type { BackupSchedule, SchedulePlan } from './backup-schedule-plan.ts';
 
 /** Both are well apart from the default time of the backup, and from each other. */
 const [VERIFY_AT, PRUNE_AT] = ['30 12 * * *', '30 20 * * *'];
-const DAY_SECONDS = 24 * 3600;
+const DAY_SECONDS = 24 * HOUR_SECONDS;
 
 /** Throws OrdinalError `ORD_INTEGRATION`. */
 export function backupScheduleObjects(wanted: BackupSchedule): object[] {
@@ -18,12 +18,26 @@ export function backupScheduleObjects(wanted: BackupSchedule): object[] {
   return [
     ...permissionsOf(plan),
     cronJobOf(plan, `${name}-backup`, jobs.backup),
-    cronJobOf({ ...plan, schedule: '17 * * * *', keySecret: undefined }, name + AGE_CHECK, checks),
+    cronJobOf(
+      { ...plan, schedule: '17 * * * *', periodSeconds: HOUR_SECONDS, keySecret: undefined },
+      name + AGE_CHECK,
+      checks,
+    ),
     ...(jobs.verify
-      ? [cronJobOf({ ...plan, schedule: VERIFY_AT }, name + VERIFYING, jobs.verify)]
+      ? [
+          cronJobOf(
+            { ...plan, schedule: VERIFY_AT, periodSeconds: DAY_SECONDS },
+            name + VERIFYING,
+            jobs.verify,
+          ),
+        ]
       : []),
     ...(plan.resticImage
-      ? [cronJobOf({ ...plan, schedule: PRUNE_AT }, name + PRUNING, { prune })]
+      ? [
+          cronJobOf({ ...plan, schedule: PRUNE_AT, periodSeconds: DAY_SECONDS }, name + PRUNING, {
+            prune,
+          }),
+        ]
       : []),
   ];
 }

@@ -162,6 +162,12 @@ function remedyOf(pod: Pod, status: ContainerStatus, facts: Facts): { opens: str
     const how = 'raise resources.limits.memory, or reduce the memory that the application uses';
     return { opens: `${how}; see the logs:` };
   }
+  const running = pod.status?.containerStatuses?.find(({ state }) => state?.running);
+  if (ended?.exitCode === 0 && running && /Never|OnFailure/.test(pod.spec?.restartPolicy ?? '')) {
+    return {
+      opens: `it has finished, but container ${running.name} keeps the pod running; if a service mesh has injected that one, turn the injection off for this pod, or use a native sidecar; see the logs:`,
+    };
+  }
   const said = outputOf(pod, status, facts);
   const outside = OUTSIDE.find(([pattern]) => pattern.test(said));
   if (outside) return { opens: outside[1](() => suspectedClaims(pod, said, facts)) };
