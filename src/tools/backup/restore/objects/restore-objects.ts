@@ -159,10 +159,12 @@ async function createNamespaces(
     if (name === '' || known.includes(name)) continue;
     const isOriginal = backup.objects.some((object) => namespaceOf(object) === name);
     const labels = isOriginal ? storedLabelsOf(backup, name) : undefined;
+    // On OpenShift, these have the user IDs to which the files belong.
+    const { annotations } = storedNamespace(backup, name)?.metadata ?? {};
     const object = {
       apiVersion: 'v1',
       kind: 'Namespace',
-      metadata: { name, ...(labels && { labels }) },
+      metadata: { name, ...(labels && { labels, annotations }) },
     };
     const isRefusal = (error: unknown) => error instanceof StatusError && error.code !== 401;
     const created = await client.resource(namespaces).create(object).catch(ignoring(isRefusal));
@@ -174,9 +176,12 @@ async function createNamespaces(
   }
 }
 
-function storedLabelsOf({ objects, namespace }: ReadBackup, name: string) {
-  const stored = objects.find((one) => groupKindOf(one) === '/Namespace' && nameOf(one) === name);
-  return stored ? storedLabels(stored.metadata.labels ?? {}) : namespace?.labels;
+const storedNamespace = ({ objects }: ReadBackup, name: string) =>
+  objects.find((one) => groupKindOf(one) === '/Namespace' && nameOf(one) === name);
+
+function storedLabelsOf(backup: ReadBackup, name: string) {
+  const stored = storedNamespace(backup, name);
+  return stored ? storedLabels(stored.metadata.labels ?? {}) : backup.namespace?.labels;
 }
 
 function reportOmissions(
