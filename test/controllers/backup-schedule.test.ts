@@ -189,3 +189,18 @@ test('the schedule keeps the last 48 hours, whatever else it keeps', async () =>
   const policy = ['--keep-within=48h', '--keep=3'];
   expect(stdout.match(/--keep\S*/g)).toEqual([...policy, ...policy]);
 });
+
+test('each Job opts out of meshes, ends before the next one is due, and fits the platform', async () => {
+  const words =
+    'integration backup restic:azure:c:/ -A --image=i --restic-secret=r --openshift --timeout=2m';
+  const { stdout } = await ordinal(words.split(' '));
+  const hours = [...stdout.matchAll(/activeDeadlineSeconds: (\d+)/g)].map(
+    ([, n]) => Number(n) / 3600,
+  );
+  expect(hours).toEqual([22.1, 0.85, 20.4, 20.4]);
+  for (const mark of [/sidecar.istio.io\/inject/g, /azure.workload.identity\/use/g])
+    expect(stdout.match(mark)).toHaveLength(4);
+  expect(stdout.match(/--timeout=2m/g)).toHaveLength(2);
+  expect(stdout).toContain('pod-security.kubernetes.io/enforce: baseline');
+  expect(stdout).not.toMatch(/runAsUser|fsGroup:/);
+});

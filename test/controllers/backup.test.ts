@@ -12,8 +12,8 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, expect, test } from 'vitest';
 import { backup, openCluster, restore } from '../../src/index.ts';
-import { resourceQuotas } from '../../src/core/api/other-resources.ts';
-import { clusterRoles, configMaps, secrets } from '../../src/core/api/resources.ts';
+import { resourceQuotas, jobs } from '../../src/core/api/other-resources.ts';
+import { clusterRoles, configMaps, secrets, storageClasses } from '../../src/core/api/resources.ts';
 import { services, statefulSets } from '../../src/core/api/resources.ts';
 import { sha256 } from '../../src/tools/backup/format/backup-format.ts';
 import { previewRestore } from '../../src/tools/backup/restore/restore-preview.ts';
@@ -174,4 +174,89 @@ test('a set that is restored without its Helm release names the release', async 
   expect(await warningsOf(ofSet, 'sts/db')).toMatch(/--install.* back up release\/shop/);
   expect(await warningsOf(ofRelease, 'sts/db')).toContain('restore release/shop from');
   expect(await warningsOf(ofRelease, 'release/shop')).toBe('');
+});
+
+/** A backup of a cluster that had these objects, each as `apiVersion`, `kind` and the rest. */
+function foreignBackup(objects: readonly string[]): string {
+  const folder = join(mkdtempSync(join(to, 'foreign-')), '20260101T000000.000Z-all');
+  const yaml = objects.map((one) =>
+    one.replace(/(\S+) (\S+) (.*)/, '---\n{apiVersion: $1, kind: $2, $3}\n'),
+  );
+  const files = Object.entries({ 'backup.yaml': 'format: 1\n', 'objects.yaml': yaml.join('') });
+  mkdirSync(folder);
+  for (const [name, text] of files) {
+    writeFileSync(join(folder, name), text);
+    appendFileSync(join(folder, 'SHA256SUMS'), `${sha256(text)}  ${name}\n`);
+  }
+  return folder;
+}
+
+const IS_DEFAULT = 'annotations: {storageclass.kubernetes.io/is-default-class: "true"}';
+const FOREIGN_OBJECTS = [
+  `storage.k8s.io/v1 StorageClass metadata: {name: old, uid: a}, provisioner: disk.old.example`,
+  `storage.k8s.io/v1 StorageClass metadata: {name: second, uid: b, ${IS_DEFAULT}}, provisioner: ordinal.dev/local`,
+  'v1 PersistentVolumeClaim metadata: {namespace: default, name: lost, uid: c}, spec: {storageClassName: old}',
+  'v1 PersistentVolumeClaim metadata: {namespace: default, name: mapped, uid: d}, spec: {storageClassName: nfs}',
+  'v1 Secret metadata: {namespace: default, name: of-node, uid: e, ownerReferences: [{apiVersion: v1, kind: Node, name: old, uid: x}]}',
+  'karpenter.sh/v1 NodeClaim metadata: {name: machine, uid: f}',
+  'networking.k8s.io/v1 NetworkPolicy metadata: {namespace: default, name: policy, uid: g}',
+  'v1 Service metadata: {namespace: addon, name: hook, uid: h}',
+  'admissionregistration.k8s.io/v1 ValidatingWebhookConfiguration metadata: {name: hook, uid: i}, webhooks: [{clientConfig: {service: {namespace: addon}}}]',
+];
+
+test('a restore fits the classes to this cluster, and omits old machines and what is excluded', async () => {
+  const annotations = { 'storageclass.kubernetes.io/is-default-class': 'true' };
+  await cluster.create(storageClasses, {
+    metadata: { name: 'local', annotations },
+    provisioner: 'ordinal.dev/local',
+  });
+  const [open, from] = [
+    openCluster({ kubeconfig: cluster.kubeconfig }),
+    foreignBackup(FOREIGN_OBJECTS),
+  ];
+  const options = {
+    storageClass: ['nfs=second'],
+    excludeNamespace: ['addon'],
+    excludeKind: ['networkpolicies'],
+  };
+  const { objects } = await previewRestore(open, { from, ...options });
+  expect(
+    objects.filter(({ action }) => action !== 'skip').map(({ object }) => object),
+  ).toMatchObject([
+    {
+      metadata: {
+        name: 'second',
+        annotations: { 'storageclass.kubernetes.io/is-default-class': 'false' },
+      },
+    },
+    { metadata: { name: 'lost' }, spec: { storageClassName: 'local' } },
+    { metadata: { name: 'mapped' }, spec: { storageClassName: 'second' } },
+  ]);
+  for (const [wrong, message] of [
+    [{ storageClass: 'old' }, 'needs the driver disk.old.example'],
+    [{ storageClass: ['nfs=a', 'nfs=b'] }, 'contradicts'],
+    [{ storageClass: 'nfs=' }, 'is not valid'],
+    [{ excludeKind: ['Servise'] }, 'no kind Servise'],
+    [{ excludeNamespace: ['adon'] }, 'no namespace adon'],
+  ] as const)
+    await expect(restore(open, { from, ...wrong })).rejects.toThrow(message);
+});
+
+test('a running Job is restored suspended, a finished one is not, and both are named', async () => {
+  const namespace = await cluster.namespace('jobs');
+  const template = { spec: { restartPolicy: 'Never', containers: [{ name: 'c', image: 'i' }] } };
+  for (const [name, completions] of Object.entries({ billing: 1, migrate: 0 }))
+    await cluster.create(jobs, { metadata: { namespace, name }, spec: { completions, template } });
+  const end = async () =>
+    (await cluster.get(jobs, { namespace, name: 'migrate' }))?.status?.completionTime;
+  await expect.poll(end, { timeout: 20_000 }).toBeDefined();
+  const [open, set] = [openCluster({ kubeconfig: cluster.kubeconfig }), `namespace/${namespace}`];
+  await backup(open, { to, set });
+  const [newNamespace, warnings] = [await cluster.namespace('jobs'), [] as string[]];
+  await restore(open, { from: to, set, newNamespace, warn: (text) => warnings.push(text) });
+  const { items } = await cluster.client.resource(jobs).list({ namespace: newNamespace });
+  expect(items).toMatchObject([{ metadata: { name: 'billing' }, spec: { suspend: true } }]);
+  expect(warnings.join()).toMatch(
+    /does not create migrate.*billing was created, but it is suspended/,
+  );
 });

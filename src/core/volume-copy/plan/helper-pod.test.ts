@@ -134,3 +134,17 @@ describe('progress', () => {
     );
   });
 });
+
+it.each([false, true])(
+  "a reader asks the driver for the member's mode: readOnly %s",
+  (readOnly) => {
+    const own = [{ name: 'v', persistentVolumeClaim: { claimName: 'files', readOnly } }];
+    const member = { name: 'web', template: { spec: { containers: [], volumes: own } } };
+    const { spec } = build({
+      member,
+      volumes: [{ name: 'v', claim: 'files', path: '/v', readOnly: true }],
+    });
+    expect(spec?.volumes).toEqual(own);
+    expect(spec?.containers[0]?.volumeMounts?.[0]?.readOnly).toBe(true);
+  },
+);

@@ -1,0 +1,48 @@
+import { expect, test } from 'vitest';
+import type { Pod } from '../api/generated/types.ts';
+import { statusError } from '../api/meta/status-error.ts';
+import type { Client } from '../client/client.ts';
+import { admitHelper, type Admission } from './admission.ts';
+
+const cpuOf = ({ spec }: Pick<Pod, 'spec'>) => spec?.containers[0]?.resources?.requests?.['cpu'];
+
+/** It assigns users as OpenShift does, and has Autopilot's minimum. */
+const api = {
+  list: async () => ({ items: [] }),
+  get: async () => ({ metadata: { annotations: { 'openshift.io/sa.scc.uid-range': '20000/10' } } }),
+  async create(pod: Pod) {
+    if (!pod.spec?.affinity?.podAntiAffinity || cpuOf(pod) === '500m') return;
+    throw statusError(
+      'BadRequest',
+      "cpu requests '10m' is lower than the Autopilot minimum required of '500m' for using pod anti affinity",
+    );
+  },
+};
+
+const admit = (more: Partial<Admission>) =>
+  admitHelper({ resource: () => api } as unknown as Client, {
+    namespace: 'shop',
+    name: 'helper',
+    member: { name: 'db-0', template: {} },
+    placement: 'beside-member',
+    volumes: [{ name: 'v', claim: 'data', path: '/v' }],
+    container: { name: 'volumes', image: 'tools', command: ['sh'] },
+    ...more,
+  });
+
+test('a helper requests more CPU only if its anti-affinity is refused otherwise', async () => {
+  expect([await admit({}), await admit({ blocks: {} })].map(cpuOf)).toEqual(['10m', '500m']);
+});
+
+test('if its Job may not run as root, a helper runs as the user that the namespace assigns', async () => {
+  const { spec } = await admit({
+    rootRefusal: new Error('forbidden'),
+    findUser: async () => ({ uid: 7 }),
+  });
+  expect(spec?.securityContext?.runAsUser).toBe(20_000);
+});
+
+test("a helper with an account of its own asks for Azure's identity", async () => {
+  const { metadata } = await admit({ account: 'ordinal-restic' });
+  expect(metadata?.labels?.['azure.workload.identity/use']).toBe('true');
+});
