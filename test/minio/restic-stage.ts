@@ -61,6 +61,7 @@ export class ResticStage {
     const env = { ...this.environment, RESTIC_REPOSITORY: this.base + below, ...variables };
     return spawnSync('restic', ['--no-cache', ...words], {
       env,
+      cwd: this.root,
       encoding: 'utf8',
       timeout: 30_000,
       input: '',

@@ -252,6 +252,59 @@ test('damaged data is found before a volume is changed', async () => {
   expect(stage.sh('cat large')).toBe('newer\n');
 });
 
+test.for(['lost', 'corrupt'])(
+  'no backup relies on a %s pack that prune has found, and the guide repairs it',
+  async (fault) => {
+    const stage = newStage();
+    const sum = stage.sh('head -c 3000000 /dev/urandom >large; md5sum large');
+    await stage.backUp();
+    const bucket = await bucketWith({});
+    const { key, bytes } = (await bucket.list(`${count}/volumes-shop/data/`)).find(
+      (one) => one.bytes > 1e6,
+    )!;
+    if (fault === 'lost') await bucket.delete(key);
+    else await bucket.put(key, (await bucket.get(key, bytes))!.subarray(0, -1).fill(0, 1000, 2000));
+    const prune = async () =>
+      (await pruneBackups(await stage.open(), {}, stage.work)).repositories?.at(-1);
+    expect(await prune()).toMatchObject({ isDamaged: true });
+    await expect(stage.backUp()).rejects.toThrow('volumes-shop is damaged');
+
+    const run = (...words: string[]) => expect(stage.restic('/volumes-shop', words).status).toBe(0);
+    run('repair', 'index');
+    const { stderr } = stage.restic('/volumes-shop', ['check', '--read-data']);
+    const packs = /restic repair packs ([0-9a-f ]+)/.exec(stderr)?.[1]?.trim().split(' ');
+    if (packs) run('repair', 'packs', ...packs);
+    await stage.backUp();
+    expect(await prune()).toEqual({ repository: `${stage.base}/volumes-shop`, share: '1/1' });
+    expect(stage.restic('', ['snapshots']).stdout).not.toContain('damaged');
+    stage.sh('rm large');
+    await stage.restoreInPlace();
+    expect(stage.sh('md5sum large')).toBe(sum);
+  },
+);
+
+test('a changed password is reported until it opens all repositories', async () => {
+  const stage = newStage();
+  stage.sh('echo text >file; echo second >../new-password');
+  await stage.backUp();
+  const old = { RESTIC_PASSWORD: 'made-up' };
+  const change = (below: string) =>
+    expect(
+      stage.restic(below, ['key', 'passwd', '--new-password-file', 'new-password'], old).status,
+    ).toBe(0);
+  change('');
+  stage.environment['RESTIC_PASSWORD'] = 'second';
+  await stage.backUp();
+  expect(stage.warnings.splice(0)).toEqual([
+    expect.stringContaining(`your password does not open ${stage.base}/volumes-shop`),
+  ]);
+  change('/volumes-shop');
+  await stage.backUp();
+  expect(stage.warnings).toEqual([]);
+  expect(stage.restic('/volumes-shop', ['dump', 'latest', '/file']).stdout).toBe('text\n');
+  expect(stage.restic('/volumes-shop', ['snapshots'], old).status).toBe(12);
+});
+
 test('files are listed and extracted without a cluster', async () => {
   const stage = newStage();
   stage.sh(FILL);

@@ -26,6 +26,7 @@ import type { Scenario } from './scenario.ts';
 import { etcdRestoreSequences, etcdSequences } from './sequences/etcd.ts';
 import type { Run } from './suite.ts';
 import { twoClusterScenarios } from './two-clusters.ts';
+import { unhealthyBackupScenarios } from './unhealthy-backups.ts';
 import { updateScenarios } from './updates.ts';
 import { verificationScenarios } from './verification.ts';
 import { volumeScenarios } from './volumes.ts';
@@ -61,6 +62,7 @@ const written: readonly Scenario[] = [
   ...adviceScenarios,
   ...etcdSequences,
   ...etcdRestoreSequences,
+  ...unhealthyBackupScenarios,
 ];
 
 export const scenarios: readonly Scenario[] = [

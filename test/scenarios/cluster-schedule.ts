@@ -73,7 +73,8 @@ export const clusterScheduleScenario: Scenario = {
         expect(await run('backup-verify')).toMatch(
           new RegExp(`^1/ .*namespace ${one.name}\n.*verified `, 's'),
         );
-      expect(await run('backup-age')).toMatch(/^1\/ /);
+      for (const check of ['age', 'verified'])
+        expect(await run(`backup-${check}`)).toMatch(/^1\/ /);
       expect(await run('backup-prune')).toMatch(
         /^1\/ .*-other: share \d+\/30 of the data is intact/s,
       );

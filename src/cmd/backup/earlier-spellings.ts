@@ -25,7 +25,9 @@ export function commandFor(options: EarlierOptions) {
   const { extractTo: to } = options;
   refuseStrayOptions(options);
   if (options.list) return printBackups;
-  if (options.releaseHold) return release;
+  // This spelling has always ignored -n.
+  if (options.releaseHold)
+    return (from: string) => release(from, undefined, { ...options, namespace: undefined });
   if (options.verify) return verify;
   if (options.listFiles) return printFiles;
   if (to) return (from: string, set: string | undefined) => extract(from, set, { ...options, to });

@@ -1,15 +1,30 @@
 // `ordinal backup list`: prints the backups of a source, and checks their age.
 import { formatBytes } from '../../core/api/meta/byte-size.ts';
-import { failureOf, isPartial } from '../../tools/backup/format/backup-description.ts';
-import { scopeOf } from '../../tools/backup/format/backup-format.ts';
+import {
+  failureOf,
+  isPartial,
+  type DescribedBackup,
+  isVerified,
+} from '../../tools/backup/format/backup-description.ts';
+import { scopeOf, namespaceIn, namespaceScope } from '../../tools/backup/format/backup-format.ts';
 import { listBackups, type ListedBackup } from '../../tools/backup/format/read-backup.ts';
+import { viewsWith, namespacesIn } from '../../tools/backup/format/scope-view.ts';
 import type { Break } from '../../tools/backup/format/volume-record.ts';
-import { staleBackups } from '../../tools/backup/retention/backup-age.ts';
-import { heldBackups, lossText, releaseCommand } from '../../tools/backup/retention/holds.ts';
+import {
+  staleBackups,
+  unverifiedBackups,
+  type AgeLimit,
+} from '../../tools/backup/retention/backup-age.ts';
+import {
+  heldBackups,
+  lossText,
+  releaseCommand,
+  restoreAdvice,
+} from '../../tools/backup/retention/holds.ts';
 import { failureText } from '../../tools/backup/retention/last-backup.ts';
 import { overdueBackups } from '../../tools/backup/retention/overdue-backups.ts';
 import { hasRules, type RetentionPolicy } from '../../tools/backup/retention/retention.ts';
-import { scopeFilter } from '../../tools/backup/retention/scope-filter.ts';
+import { selectListed } from '../../tools/backup/retention/select-listed.ts';
 import { openPlace } from '../../tools/backup/storage/open-place.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
@@ -22,6 +37,8 @@ export interface ListOptions
   extends Pick<ClusterOptions, 'namespace'>, OutputOption, RetentionPolicy {
   readonly maxAge?: number;
   readonly verified?: boolean;
+  readonly allNamespaces?: boolean | undefined;
+  readonly excludeNamespace?: readonly string[] | undefined;
 }
 
 /** Needs no cluster. With a set: its own backups, and those that contain it. */
@@ -30,79 +47,138 @@ export async function printBackups(
   set: string | undefined,
   options: ListOptions,
 ): Promise<void> {
-  const { namespace, maxAge: maxAgeMs, verified } = options;
+  const { maxAge: maxAgeMs, verified } = options;
   if (maxAgeMs === undefined && (verified || hasRules(options))) {
     const message = '`backup list` takes --verified and the --keep options only with --max-age';
     const action = 'add --max-age, or delete backups with `ordinal backup prune`';
     throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
   }
   const { place, backup } = await openPlace(from, process.env);
-  const isOfSet = scopeFilter(set, namespace);
-  const scopesOf = ({ name, info }: ListedBackup) =>
-    [scopeOf(name), ...(set === undefined ? [] : (info?.covers ?? []))].filter(isOfSet);
   const all = await listBackups(place);
   const held = heldBackups(all);
-  const backups = all.filter((one) =>
-    backup === undefined
-      ? scopeOf(one.name) === 'all' || scopesOf(one).length > 0
-      : one.name === backup,
-  );
+  const named = all.filter(({ name }) => name === (backup ?? name));
+  const { backups, judged, scopes } = selectListed(named, { ...options, set });
   if (backups.length === 0) {
-    const message = `there is no backup${set === undefined ? '' : ` of ${set}`} in ${from}`;
-    throw new OrdinalError('ORD_BACKUP_MISSING', message);
+    const subject =
+      set ??
+      (options.allNamespaces
+        ? 'the cluster'
+        : options.namespace && `namespace ${options.namespace}`);
+    throw new OrdinalError(
+      'ORD_BACKUP_MISSING',
+      `there is no backup${subject ? ` of ${subject}` : ''} in ${from}`,
+    );
   }
   const summaries: Summary[] = [];
   for (const one of backups) {
     const isArchived = one.isArchived === true || (await place.isArchived?.(one.name)) === true;
     summaries.push(summaryOf({ ...one, isArchived }, held));
   }
-  if (options.output === 'json') printJson({ backups: summaries });
+  const isAsked = (namespace: string) =>
+    (set ?? options.namespace) === undefined || scopes.includes(namespaceScope(namespace));
+  const namespaces = namespacesIn(named)
+    .filter(isAsked)
+    .map((one) => namespaceSummary(one, named));
+  if (options.output === 'json')
+    printJson({ backups: summaries, ...(namespaces.length > 0 && { namespaces }) });
   else {
     const header = ['NAME', 'CREATED', 'CONTENTS', 'SIZE', 'STATE', 'VERIFICATION'];
     print(textTable([header, ...summaries.map(rowOf)]));
+    printNamespaces(namespaces);
     for (const one of backups) {
       for (const { what, reason } of one.info?.leftOut ?? [])
         print(`${one.name} lacks ${what}: ${reason}\n`);
       if (failureOf(one)) print(`${failureText(one)}\n`);
     }
-    printHolds(backups, held);
+    printHolds(backups, held, scopes);
   }
-  if (maxAgeMs === undefined) return;
-  const named = [...new Set(backups.flatMap(scopesOf))].filter((scope) => scope !== 'all');
-  const scopes = named.length > 0 ? named : ['all'];
-  const limit = { nowMs: systemClock.now(), maxAgeMs, scopes, verified, all };
+  if (maxAgeMs !== undefined)
+    await checkAge(judged, { nowMs: systemClock.now(), maxAgeMs, scopes, verified, all }, options);
+}
+
+async function checkAge(
+  backups: readonly DescribedBackup[],
+  limit: AgeLimit,
+  policy: RetentionPolicy,
+) {
   const stale = staleBackups(backups, limit);
-  const overdue = await overdueBackups(place, backups, { ...limit, policy: options });
+  const overdue = await overdueBackups(backups, { ...limit, policy });
   if (overdue.length > 0) {
     stale.push(
       `retention has not deleted ${listOf(overdue)}; if the bucket locks objects, set --keep-within to at least that period`,
     );
   }
-  if (stale.length === 0) return;
+  const unverified = limit.verified ? unverifiedBackups(backups, limit) : [];
+  if (stale.length > 0) {
+    const action =
+      'check the Jobs that take and verify the backups; after a break, restore the earlier data or release its backup';
+    throw new OrdinalError('ORD_BACKUP_STALE', [...stale, ...unverified].join('; '), { action });
+  }
+  if (unverified.length === 0) return;
   const action =
-    'check the Jobs that take and verify the backups; after a break, restore the earlier data or release its backup';
-  throw new OrdinalError('ORD_BACKUP_STALE', stale.join('; '), { action });
+    'read the log of the last verification; it cannot isolate its copy in a cluster that does not enforce NetworkPolicies';
+  throw new OrdinalError(
+    'ORD_BACKUP_STALE',
+    `the backups are recent, but ${unverified.join('; ')}`,
+    { action },
+  );
 }
 
+function namespaceSummary(namespace: string, backups: readonly DescribedBackup[]) {
+  const views = viewsWith(backups, namespaceScope(namespace));
+  const newest = backups.findLast(({ name }) => scopeOf(name) === 'all')!;
+  const view = views.find(({ name }) => name === newest.name);
+  const absence = newest.info?.excluded?.includes(namespace) ? 'excluded' : 'absent';
+  return {
+    namespace,
+    state: view ? (failureOf(view) ? 'failed' : stateOf(view)) : absence,
+    lastComplete: views.findLast(({ info }) => info && !info.previous && !isPartial(info))?.name,
+    lastVerified: views.findLast(isVerified)?.name,
+  };
+}
+
+function printNamespaces(namespaces: readonly ReturnType<typeof namespaceSummary>[]): void {
+  if (namespaces.length === 0) return;
+  const rows = namespaces.map((one) => [
+    one.namespace,
+    one.state,
+    one.lastComplete ?? 'none',
+    one.lastVerified ?? 'none',
+  ]);
+  print(
+    `\n${textTable([['NAMESPACE', 'IN THE LAST BACKUP', 'LAST COMPLETE', 'LAST VERIFIED'], ...rows])}`,
+  );
+}
+
+type Holds = ReadonlyMap<string, readonly Break[]>;
+
 /** Prints the holds of the listed backups, and of other backups that precede a break in them. */
-function printHolds(backups: readonly ListedBackup[], held: ReadonlyMap<string, Break>): void {
+function printHolds(
+  backups: readonly ListedBackup[],
+  held: Holds,
+  scopes: readonly string[],
+): void {
   const names = new Set(backups.map(({ name }) => name));
-  for (const [name, hold] of held) {
-    if (!names.has(name) && !names.has(hold.after)) continue;
-    const advice =
-      hold.state === 'settled'
-        ? 'The data has been restored or has returned since. If you no longer need this backup, run'
-        : `To get its data back, restore SOURCE/${name} with --in-place; if that data is no longer needed, run`;
-    print(
-      `${name} is held, because there is a break before ${hold.after}: ${lossText(hold)}. ${advice} ${releaseCommand(name)}\n`,
-    );
+  const isAsked = ({ group }: Break) =>
+    scopes.some((scope) => scope === 'all' || namespaceIn(scope) === namespaceIn(group));
+  for (const [name, holds] of held) {
+    for (const hold of holds.filter(isAsked)) {
+      if (!names.has(name) && !names.has(hold.after)) continue;
+      const advice =
+        hold.state === 'settled'
+          ? 'The data has been restored or has returned since. If you no longer need this backup, run'
+          : `To get its data back, ${restoreAdvice(name, hold)}; if that data is no longer needed, run`;
+      print(
+        `${name} is held, because there is a break before ${hold.after}: ${lossText(hold)}. ${advice} ${releaseCommand(name, hold)}\n`,
+      );
+    }
   }
 }
 
 /** One backup, as `--output json` prints it. */
 type Summary = ReturnType<typeof summaryOf>;
 
-function summaryOf(backup: ListedBackup, held: ReadonlyMap<string, Break>) {
+function summaryOf(backup: ListedBackup, held: Holds) {
   const { name, info, size, isArchived, verifications = [] } = backup;
   const verified = verifications.length > 0 ? 'passed' : 'none';
   return {
@@ -121,7 +197,7 @@ function summaryOf(backup: ListedBackup, held: ReadonlyMap<string, Break>) {
   };
 }
 
-function stateOf({ info, isArchived }: ListedBackup): string {
+function stateOf({ info, isArchived }: DescribedBackup): string {
   if (!info) return isArchived ? 'archived' : 'damaged';
   if (info.previous) return 'replaced data';
   return isPartial(info) ? 'partial' : 'complete';

@@ -2,6 +2,7 @@
 import { OrdinalError } from '../../core/base/errors.ts';
 import { listOf } from '../../core/volume-copy/plan/tar-messages.ts';
 import { workOf } from '../../core/volume-copy/work.ts';
+import { repairAdvice } from '../../tools/backup/restic/damage-marks.ts';
 import { type PruneOptions, pruneBackups } from '../../tools/backup/retention/prune-backups.ts';
 import { releaseHold } from '../../tools/backup/retention/release-hold.ts';
 import { openPlace } from '../../tools/backup/storage/open-place.ts';
@@ -41,15 +42,28 @@ export async function prune(
   const failed = result.repositories?.filter(({ failure }) => failure !== undefined) ?? [];
   if (failed.length > 0) {
     const message = `${listOf(failed.map(({ repository }) => repository))} could not be checked and pruned`;
-    throw new OrdinalError('ORD_RESTIC', message, { action: 'run `restic check` on each of them' });
+    const damaged = failed.find(({ isDamaged }) => isDamaged);
+    const action = damaged
+      ? repairAdvice(damaged.repository)
+      : 'run `restic check` on each of them';
+    throw new OrdinalError('ORD_RESTIC', message, { action });
   }
   if (result.refused.length === 0) return;
   const action = 'check the permissions and the object lock of the bucket';
   throw new OrdinalError('ORD_S3', `${listOf(result.refused)} could not be deleted`, { action });
 }
 
-export async function release(from: string, _set: unknown, { output }: OutputOption) {
-  const released = await releaseHold(await openPlace(from, process.env));
-  if (output === 'json') printJson({ released });
+export async function release(
+  from: string,
+  _set: unknown,
+  { output, namespace }: OutputOption & Pick<PruneOptions, 'namespace'>,
+) {
+  const result = await releaseHold(await openPlace(from, process.env), namespace);
+  const { released, stillHeldFor } = result;
+  if (output === 'json') printJson(result);
+  else if (stillHeldFor)
+    print(
+      `released ${released} for namespace ${namespace}; it is still held for ${listOf(stillHeldFor)}\n`,
+    );
   else print(`released ${released}; --keep may now delete it\n`);
 }

@@ -1,5 +1,6 @@
 // `ordinal restore`: prints what was restored, or what would be.
 import { keyOf } from '../../core/api/meta/object.ts';
+import { listOf } from '../../core/volume-copy/plan/tar-messages.ts';
 import type {
   PreviousOptions,
   ReplacedData,
@@ -77,12 +78,15 @@ export async function restoreFrom(
     throw new OrdinalError('ORD_RESTORE_NOTHING', message, { action });
   }
   if (options.output === 'json') return printJson({ ...result, replaced });
+  const older = result.olderBackups
+    ? `, and some namespaces from ${listOf(result.olderBackups)}`
+    : '';
   const existing = kept === 0 ? '' : `; ${kept} already existed`;
   const what =
     member === undefined
-      ? `${made} objects and ${counted(volumes, 'volume')}`
+      ? `${counted(made, 'object')} and ${counted(volumes, 'volume')}`
       : `the data of ${member}${made === 0 ? '' : ` and ${counted(made, 'missing object')}`}`;
-  print(`restored ${what} from backup ${backup}${existing}\n${undoText()}`);
+  print(`restored ${what} from backup ${backup}${older}${existing}\n${undoText()}`);
   if (result.toApplyAgain.length === 0) return;
   print(
     'The namespace also had these, which were not restored. Apply them again, with the Secrets and permissions that they need:\n',

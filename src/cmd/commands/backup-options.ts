@@ -29,6 +29,16 @@ export const allowDowntimeOption = () =>
     'use snapshots where the storage has them, and stop pods to copy the other volumes',
   );
 
+export const excludeNamespaceOption = (effect: string) =>
+  new Option('--exclude-namespace <name>', `${effect}; can be repeated`).argParser(
+    (name, earlier: string[] | undefined) => {
+      if (/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(name)) return [...(earlier ?? []), name];
+      throw new InvalidArgumentError(
+        'must be the name of one namespace; repeat the option for more',
+      );
+    },
+  );
+
 export const minReadyOption = () =>
   durationOption(
     '--min-ready',

@@ -28,6 +28,7 @@ import {
   runInOption,
   shareCredentialsOption,
   allowFailedOption,
+  excludeNamespaceOption,
 } from './backup-options.ts';
 
 const LOCATION_HELP = 'a target of `ordinal backup`';
@@ -36,7 +37,9 @@ const SUBCOMMANDS: Readonly<Record<BackupVerb, (command: Command) => Command>> =
   list: (command) =>
     addRetentionChecks(addSelection(command, LOCATION_HELP))
       .description('list the backups in a folder, a file, a bucket or a restic repository')
+      .option('-A, --all-namespaces', 'only the backups of the whole cluster')
       .addOption(maxAgeOption())
+      .addOption(excludeNamespaceOption('with --max-age, do not check this namespace'))
       .option('--verified', 'with --max-age, count only backups that have passed a verification')
       .action(run(async () => (await import('../backup/list-backups.ts')).printBackups)),
   verify: (command) =>
@@ -54,6 +57,7 @@ const SUBCOMMANDS: Readonly<Record<BackupVerb, (command: Command) => Command>> =
         'give the copy this storage class, even if that uses up hand-written volumes',
         nonEmpty,
       )
+      .addOption(excludeNamespaceOption('with --all-namespaces, skip this namespace'))
       .addOption(runInOption())
       .addOption(shareCredentialsOption())
       .addOption(minReadyOption())
@@ -72,6 +76,11 @@ const SUBCOMMANDS: Readonly<Record<BackupVerb, (command: Command) => Command>> =
     command
       .description('let retention delete a backup that is held because data was lost after it')
       .argument('<backup>', `${LOCATION_HELP}, followed by / and the name of the backup`)
+      .option(
+        '-n, --namespace <name>',
+        'end only the holds for this namespace (default: all)',
+        nonEmpty,
+      )
       .action(run(async () => (await import('../backup/prune.ts')).release)),
   prune: (command) =>
     addDryRunOption(

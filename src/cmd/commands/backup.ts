@@ -13,6 +13,7 @@ import {
   addRetentionOptions,
   allowDowntimeOption,
   shareCredentialsOption,
+  excludeNamespaceOption,
 } from './backup-options.ts';
 import { addSubcommands, folderNamedLikeVerb } from './backup-subcommands.ts';
 
@@ -26,6 +27,7 @@ export function backupCommand(words: readonly string[] = []): Command {
   addSubcommands(command, folderNamedLikeVerb(words));
   addHelperOptions(addClusterOptions(command))
     .option('-A, --all-namespaces', 'back up the whole cluster, with the Secrets of all namespaces')
+    .addOption(excludeNamespaceOption('leave this namespace out of the backup of the cluster'))
     .option(
       '--without-snapshots',
       'stop one member at a time to copy its volumes, for clusters without volume snapshots',

@@ -8,6 +8,7 @@ import {
   allowDowntimeOption,
   runInOption,
   shareCredentialsOption,
+  excludeNamespaceOption,
 } from './backup-options.ts';
 
 type Options = Omit<BackupSchedule, 'target' | 'set' | 'flags'> & Readonly<Record<string, unknown>>;
@@ -42,6 +43,7 @@ export function backupScheduleCommand(print: (...objects: object[]) => Promise<v
       '26h',
     );
   addPodOptions(addAccessOptions(command))
+    .addOption(excludeNamespaceOption('neither back up nor check this namespace'))
     .addOption(allowDowntimeOption())
     .option('--without-snapshots', 'stop one member at a time to copy its volumes')
     .option(

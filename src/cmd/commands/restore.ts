@@ -21,6 +21,7 @@ import {
   pathOption,
   shareCredentialsOption,
   addVerificationOptions,
+  excludeNamespaceOption,
 } from './backup-options.ts';
 
 /** As in Kubernetes: an int32. */
@@ -46,6 +47,10 @@ export function restoreCommand(): Command {
     .argument('[source]', SOURCE_HELP)
     .argument('[set]', `pvc/data, ${SUBJECTS} (default: everything in the backup)`);
   addRestoreOptions(addHelperOptions(addClusterOptions(command)));
+  command.option(
+    '-A, --all-namespaces',
+    'restore the whole cluster, even if the newest backup is that of one application',
+  );
   command.addOption(shareCredentialsOption());
   addDryRunOption(command, 'show what would be created or overwritten, and change nothing');
   command.addOption(
@@ -61,6 +66,8 @@ export function restoreCommand(): Command {
       async (source: string | undefined, set: string | undefined, options: EarlierOptions) => {
         if (source === undefined && !options.abort)
           command.error("error: missing required argument 'source'");
+        if (options.allNamespaces && set !== undefined)
+          command.error(`error: --all-namespaces cannot be used with ${set}`);
         const { commandFor } = await import('../backup/earlier-spellings.ts');
         const { explainForbidden } = await import('../forbidden.ts');
         await commandFor(options)(source ?? '', set, options).catch(explainForbidden);
@@ -110,11 +117,7 @@ function addRestoreOptions(command: Command): void {
       'create the PVCs of the class old, or all PVCs, with the class new; can be repeated',
       repeatable,
     )
-    .option(
-      '--exclude-namespace <name>',
-      'do not restore this namespace; can be repeated',
-      repeatable,
-    )
+    .addOption(excludeNamespaceOption('do not restore this namespace'))
     .option(
       '--exclude-kind <kind>',
       'do not restore objects of this kind, such as CronJob or certificates.cert-manager.io; can be repeated',

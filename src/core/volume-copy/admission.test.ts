@@ -31,7 +31,7 @@ const admit = (more: Partial<Admission>) =>
   });
 
 test('a helper requests more CPU only if its anti-affinity is refused otherwise', async () => {
-  expect([await admit({}), await admit({ blocks: {} })].map(cpuOf)).toEqual(['10m', '500m']);
+  expect([await admit({}), await admit({ blocks: [{}] })].map(cpuOf)).toEqual(['10m', '500m']);
 });
 
 test('if its Job may not run as root, a helper runs as the user that the namespace assigns', async () => {

@@ -25,7 +25,7 @@ export interface Admission extends HelperPodRequest {
 
 /** A reader that has to guess its user does no harm: it reports the files that it cannot read. */
 const NOBODY = 65_534;
-/** OpenShift runs the pods of a namespace as the first user of this range, such as `20000/10000`. */
+/** OpenShift runs a namespace's pods as the first user of this range, such as `20000/10000`. */
 const UID_RANGE = 'openshift.io/sa.scc.uid-range';
 /** GKE Autopilot demands this of a pod with anti-affinity, and has no LimitRange that shows it. */
 const ANTI_AFFINITY_MINIMUM: LimitRange = {

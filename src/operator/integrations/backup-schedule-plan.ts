@@ -6,6 +6,7 @@ export interface BackupSchedule {
   readonly target: string;
   /** `sts/web`, as `ordinal backup` takes it. Undefined: the whole cluster. */
   readonly set: string | undefined;
+  readonly excludeNamespace?: readonly string[] | undefined;
   readonly namespace: string;
   readonly image: string;
   readonly schedule: string;
@@ -30,6 +31,7 @@ export interface BackupSchedule {
 /** The alert finds the CronJobs that check the age by this ending. */
 export const AGE_CHECK = '-backup-age';
 export const [VERIFYING, PRUNING] = ['-backup-verify', '-backup-prune'];
+export const VERIFIED_CHECK = '-backup-verified';
 export const HOUR_SECONDS = 3600;
 const CRON_JOB_NAME_MAX = 52;
 const NAMESPACE_NAME_MAX = 63;
@@ -74,7 +76,16 @@ export function planOf(wanted: BackupSchedule) {
   return { ...wanted, namespace, name, claim, location, scratch, isWide, secrets, periodSeconds };
 }
 
-function checkCombination({ set, flags, resticImage, resticSecret, keySecret }: BackupSchedule) {
+function checkCombination({
+  set,
+  flags,
+  resticImage,
+  resticSecret,
+  keySecret,
+  excludeNamespace,
+}: BackupSchedule) {
+  if (set !== undefined && excludeNamespace)
+    throw refusal(`--exclude-namespace cannot be used with ${set}`, 'use it with --all-namespaces');
   if (resticImage && !resticSecret)
     throw refusal('restic needs a password', 'add --restic-secret, with the key RESTIC_PASSWORD');
   if (resticImage ? keySecret : resticSecret) {

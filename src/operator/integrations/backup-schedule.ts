@@ -2,11 +2,18 @@
 // permissions, CronJobs that take and verify the backups, and one that fails when they stop.
 import { cronJobOf } from './backup-cron-job.ts';
 import { permissionsOf } from './backup-permissions.ts';
-import { AGE_CHECK, HOUR_SECONDS, planOf, PRUNING, VERIFYING } from './backup-schedule-plan.ts';
+import {
+  AGE_CHECK,
+  HOUR_SECONDS,
+  planOf,
+  PRUNING,
+  VERIFYING,
+  VERIFIED_CHECK,
+} from './backup-schedule-plan.ts';
 import type { BackupSchedule, SchedulePlan } from './backup-schedule-plan.ts';
 
-/** Both are well apart from the default time of the backup, and from each other. */
-const [VERIFY_AT, PRUNE_AT] = ['30 12 * * *', '30 20 * * *'];
+/** These are well apart from the default time of the backup, and from each other. */
+const [VERIFY_AT, CHECK_VERIFIED_AT, PRUNE_AT] = ['30 12 * * *', '30 18 * * *', '30 20 * * *'];
 const DAY_SECONDS = 24 * HOUR_SECONDS;
 
 /** Throws OrdinalError `ORD_INTEGRATION`. */
@@ -15,6 +22,10 @@ export function backupScheduleObjects(wanted: BackupSchedule): object[] {
   const { name, set, location, namespace } = plan;
   const { checks, ...jobs } = set === undefined ? ofCluster(plan) : ofApplication(plan, set);
   const prune = ['backup', 'prune', location, ...(set ? [`--namespace=${namespace}`] : [])];
+  const daily = (ending: string, schedule: string, steps: Steps | undefined) =>
+    steps
+      ? [cronJobOf({ ...plan, schedule, periodSeconds: DAY_SECONDS }, name + ending, steps)]
+      : [];
   return [
     ...permissionsOf(plan),
     cronJobOf(plan, `${name}-backup`, jobs.backup),
@@ -23,22 +34,9 @@ export function backupScheduleObjects(wanted: BackupSchedule): object[] {
       name + AGE_CHECK,
       checks,
     ),
-    ...(jobs.verify
-      ? [
-          cronJobOf(
-            { ...plan, schedule: VERIFY_AT, periodSeconds: DAY_SECONDS },
-            name + VERIFYING,
-            jobs.verify,
-          ),
-        ]
-      : []),
-    ...(plan.resticImage
-      ? [
-          cronJobOf({ ...plan, schedule: PRUNE_AT, periodSeconds: DAY_SECONDS }, name + PRUNING, {
-            prune,
-          }),
-        ]
-      : []),
+    ...daily(VERIFYING, VERIFY_AT, jobs.verify),
+    ...daily(VERIFIED_CHECK, CHECK_VERIFIED_AT, jobs.verified),
+    ...daily(PRUNING, PRUNE_AT, plan.resticImage ? { prune } : undefined),
   ];
 }
 
@@ -48,6 +46,8 @@ interface Jobs {
   readonly backup: Steps;
   readonly verify?: Steps;
   readonly checks: Steps;
+  /** Apart from `checks`, so that a cluster that cannot verify does not hide stopped backups. */
+  readonly verified?: Steps;
 }
 
 function commandsOf({ flags, keySecret, scratch }: SchedulePlan, about: readonly string[]) {
@@ -77,12 +77,14 @@ function ofApplication(plan: SchedulePlan, set: string): Jobs {
 /** An application that fails must not stop the verification and the retention of the others. */
 function ofCluster(plan: SchedulePlan): Jobs {
   const { location, name, namespace, scratch, maxAge, flags } = plan;
-  const { backup, verify } = commandsOf(plan, [location, '--all-namespaces']);
+  const excluded = plan.excludeNamespace?.map((one) => `--exclude-namespace=${one}`) ?? [];
+  const about = [location, '--all-namespaces', ...excluded];
+  const { backup, verify } = commandsOf(plan, about);
   backup.push(`--namespace=${namespace}`, `--cronjob=${name}-backup`, ...flags.retention);
-  const list = ['backup', 'list', location];
+  const list = ['backup', 'list', ...about];
   const check = [...list, `--max-age=${maxAge}`, ...flags.retention];
   if (!scratch) return { backup: { backup }, checks: { check } };
   // The verification may come up to a day after the backup.
   const verified = [...list, `--max-age=${plan.maxAgeMs / 1000 + DAY_SECONDS}s`, '--verified'];
-  return { backup: { backup }, verify: { verify }, checks: { check, verified } };
+  return { backup: { backup }, verify: { verify }, checks: { check }, verified: { verified } };
 }

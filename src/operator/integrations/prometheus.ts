@@ -2,7 +2,7 @@
 // The metrics are those of set-metrics.ts and object-gauges.ts.
 import { OPERATOR_NAMES } from '../../core/api/ordinal/operator-names.ts';
 import { CONTROLLER_NAME } from '../install/set-controller.ts';
-import { AGE_CHECK, PRUNING, VERIFYING } from './backup-schedule-plan.ts';
+import { AGE_CHECK, PRUNING, VERIFYING, VERIFIED_CHECK } from './backup-schedule-plan.ts';
 
 /** Every replica of the controller reports every set. */
 const bySet = (expression: string, ...more: string[]) =>
@@ -27,7 +27,7 @@ const LAST_AGE_CHECK = ['status_last_successful_time', 'created']
 const FAILED_BACKUP_JOB = [
   `${perCronJob('status_last_schedule_time')} and ${perCronJob('status_active')} == 0`,
   `and (label_replace(${perCronJob(`created{cronjob=~".+${AGE_CHECK}"}`)}, "cronjob", "$1", "cronjob", "(.+)-age")`,
-  `or ${perCronJob(`created{cronjob=~".+(${VERIFYING}|${PRUNING})"}`)})`,
+  `or ${perCronJob(`created{cronjob=~".+(${VERIFYING}|${VERIFIED_CHECK}|${PRUNING})"}`)})`,
   `unless ${perCronJob('status_last_successful_time')} >= ${perCronJob('status_last_schedule_time')}`,
 ].join(' ');
 

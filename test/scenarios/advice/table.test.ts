@@ -45,7 +45,7 @@ const ONLY_SHOW = [
 ];
 
 /** The scenarios of `restore` and `move` have them. */
-const OF_OTHER_COMMANDS = ['RestoreBlocker', 'Moved'];
+const OF_OTHER_COMMANDS = ['RestoreBlocker', 'StoppedForBackup', 'Moved'];
 
 function reasonsIn(file: string): string[] {
   const url = new URL(`../../../src/tools/explain/plan/${file}.ts`, import.meta.url);

@@ -4,11 +4,15 @@ import type { Pod } from '../generated/types.ts';
 import { matches, selectorFromObject } from '../meta/labels.ts';
 
 export const BLOCKER = 'ordinal.dev/blocker';
+/**
+ * The helper pod of a backup blocks stopped pods in the same way. The value is the backup's name.
+ */
+export const STOPS_FOR_BACKUP = 'ordinal.dev/stops-for-backup';
 
 export const isBlocker = ({ metadata }: Pod) => metadata.labels?.[BLOCKER] !== undefined;
 
 export function blockerSelects({ spec }: Pod, { metadata }: Pod): boolean {
-  const [term] =
+  const terms =
     spec?.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
-  return !!term && matches(selectorFromObject(term.labelSelector), metadata.labels);
+  return terms.some((term) => matches(selectorFromObject(term.labelSelector), metadata.labels));
 }

@@ -40,8 +40,9 @@ export interface HelperPodRequest {
   readonly volumes: readonly HelperVolume[];
   readonly container: Required<Pick<Container, 'name' | 'image' | 'command'>>;
   readonly labels?: Readonly<Record<string, string>> | undefined;
+  readonly annotations?: Readonly<Record<string, string>> | undefined;
   /** The next pods with these labels cannot be scheduled while this helper runs. */
-  readonly blocks?: LabelSelector | undefined;
+  readonly blocks?: readonly LabelSelector[] | undefined;
   readonly memoryLimit?: string | undefined;
   /** How many helpers run in the namespace at the same time. Default: 1. */
   readonly count?: number | undefined;
@@ -73,7 +74,7 @@ export function helperPod(request: HelperPodRequest, settings: HelperSettings): 
         ...(settings.serviceAccountName && AZURE_IDENTITY_LABELS),
         ...request.labels,
       },
-      annotations: { ...NO_MESH_ANNOTATIONS, ...DO_NOT_EVICT },
+      annotations: { ...NO_MESH_ANNOTATIONS, ...DO_NOT_EVICT, ...request.annotations },
     },
     spec: {
       ...withBlocking(placementOf(member, placement), request),
@@ -118,7 +119,7 @@ export function temporaryLabelsOf({
 
 function withBlocking(spec: Partial<PodSpec>, request: HelperPodRequest): Partial<PodSpec> {
   if (!request.blocks) return spec;
-  const required = [termAgainstSuccessor(request.blocks)];
+  const required = request.blocks.map(termAgainstSuccessor);
   const podAntiAffinity = { requiredDuringSchedulingIgnoredDuringExecution: required };
   return { ...spec, affinity: { ...spec.affinity, podAntiAffinity } };
 }

@@ -6,16 +6,19 @@ import {
   nameOf,
   namespaceOf,
   type KubernetesObject,
+  uidOf,
 } from '../../../core/api/meta/object.ts';
 import { StatusError } from '../../../core/api/meta/status-error.ts';
+import { persistentVolumeClaims } from '../../../core/api/resources.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
+import { listAll } from '../../../core/client/list-all.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { Work } from '../../../core/volume-copy/work.ts';
 import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
 import { begunWriting } from '../plan/unfinished-restore.ts';
 import { unfinishedIn } from '../unfinished/read-unfinished.ts';
 import { backUpFromSnapshots, type NamespaceBackup } from './backup-snapshots.ts';
-import { backUpWithoutSnapshots } from './backup-stopped.ts';
+import { backUpWithoutSnapshots, REPAIR_MEMBER } from './backup-stopped.ts';
 import { copyInUse } from './copy-directly.ts';
 import { claimsBeside } from './plan-copies.ts';
 import { discardVolumes } from './write-volumes.ts';
@@ -42,13 +45,11 @@ const VOLUME_ERRORS = [
 
 export interface ClaimsBackup extends Pick<
   NamespaceBackup,
-  'objects' | 'output' | 'mayOmit' | 'hooks'
+  'objects' | 'output' | 'mayOmit' | 'hooks' | 'continuesAfterFailure'
 > {
   readonly withoutSnapshots: boolean;
   /** Stop the pods whose volumes cannot have snapshots. */
   readonly allowDowntime: boolean;
-  /** False for the backup of one set, which is of no use without the set's data. */
-  readonly continuesAfterFailure: boolean;
 }
 
 /** Returns the reason for each PVC, by `namespace/name`, whose data is not in the backup. */
@@ -101,13 +102,39 @@ export async function backUpClaims(
     await discardVolumes(output, again);
     await copy(again);
   }
+  await dropUnconfirmed(cluster, { claims: readable, output, onFailure });
   return missing;
+}
+
+/** Takes back the volumes whose stored data is not known to be theirs and readable. */
+async function dropUnconfirmed(
+  { client }: OpenCluster,
+  { claims, output, onFailure }: Pick<NamespaceBackup, 'claims' | 'output' | 'onFailure'>,
+): Promise<void> {
+  for (const near of byNamespace(claims.filter((one) => output.measures.has(keyOf(one))))) {
+    const namespace = namespaceOf(near[0]!);
+    const { items } = await listAll(client.resource(persistentVolumeClaims), { namespace });
+    for (const claim of near) {
+      try {
+        // Snapshots and helper pods find a PVC by its name, so they may have read another volume.
+        if (items.some((one) => nameOf(one) === nameOf(claim) && uidOf(one) !== uidOf(claim))) {
+          const message = `PVC ${keyOf(claim)} was replaced during the backup`;
+          throw new OrdinalError('ORD_VOLUME_DATA', message, { action: 'run the backup again' });
+        }
+        await output.volumes.confirm?.(keyOf(claim));
+      } catch (error) {
+        onFailure([claim], error);
+        await discardVolumes(output, [claim]);
+      }
+    }
+  }
 }
 
 /** After a hook has failed, only its author knows whether it may run again. */
 const isLasting = (error: unknown) =>
   error instanceof OrdinalError &&
-  (error.code === 'ORD_BACKUP_HOOK' || error.action === WITHOUT_SNAPSHOTS);
+  (error.code === 'ORD_BACKUP_HOOK' ||
+    [WITHOUT_SNAPSHOTS, REPAIR_MEMBER].includes(error.action ?? ''));
 
 function hasValidExclusions(claim: PersistentVolumeClaim, onFailure: OnFailure): boolean {
   try {

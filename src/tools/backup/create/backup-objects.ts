@@ -6,6 +6,7 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { DividedSet, LeftOut } from '../format/backup-format.ts';
 import { isClaimOfActiveMember } from '../objects/claim-users.ts';
+import { homeNamespaceOf } from '../objects/home-namespace.ts';
 import {
   groupKindOf,
   isClaim,
@@ -35,19 +36,23 @@ const STANDS_FOR = 'ordinal.dev/stands-for';
 
 export interface BackupObjects extends Reading {
   readonly divided: readonly DividedSet[];
+  /** The excluded namespaces that exist. */
+  readonly excluded: readonly string[];
 }
 
 /** Throws OrdinalError `ORD_BACKUP_WHAT` or `ORD_BACKUP_MOVED` if the named set is not here. */
 export async function backupObjects(
   cluster: OpenCluster,
   named: SetName | undefined,
+  excluded: readonly string[] = [],
 ): Promise<BackupObjects> {
   if (named?.kind === CLAIM_SUBJECT) {
     const action = 'name its workload or its namespace, as in deploy/web or namespace/shop';
     throw new OrdinalError('ORD_BACKUP_WHAT', 'a PVC cannot be backed up by itself', { action });
   }
   const read = await readFor(cluster, named);
-  const candidates = storable(read.objects);
+  const included = read.objects.filter((one) => !excluded.includes(homeNamespaceOf(one)));
+  const candidates = storable(included);
   const select = (objects: KubernetesObject[]) =>
     named ? subjectObjects(objects, named) : objects;
   const allSets = select(candidates).filter(isSet);
@@ -79,13 +84,14 @@ export async function backupObjects(
   const divided = sets.filter((set) => set.kind === 'OrdinalSet' && isDivided(set));
   return {
     objects,
+    excluded: excluded.filter((name) => read.objects.some((one) => namespaceOf(one) === name)),
     leftOut: [...read.leftOut, ...movedSets, ...rollouts.leftOut],
     notes: [
       ...read.notes,
       ...rollouts.notes,
-      ...finishedJobNotes(select([...objects, ...read.objects.filter(isFinishedJob)])),
+      ...finishedJobNotes(select([...objects, ...included.filter(isFinishedJob)])),
       ...divided.map(dividedNote),
-      ...read.objects.flatMap(volumeNote),
+      ...included.flatMap(volumeNote),
       ...objects.filter(isClaim).flatMap(exclusionNote),
     ],
     divided: divided.flatMap((set) => {

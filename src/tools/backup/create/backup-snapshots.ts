@@ -30,6 +30,8 @@ import { planSnapshots, takeSnapshots, type ClaimSnapshot } from './snapshots.ts
 import type { OnFailure } from './snapshots.ts';
 
 export interface NamespaceBackup {
+  /** False for the backup of one set, which is of no use without the set's data. */
+  readonly continuesAfterFailure: boolean;
   readonly claims: readonly PersistentVolumeClaim[];
   /** All objects of the backup. */
   readonly objects: readonly KubernetesObject[];

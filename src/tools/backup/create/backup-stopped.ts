@@ -3,22 +3,32 @@
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { namespaceOf } from '../../../core/api/meta/object.ts';
 import { sleep, systemClock } from '../../../core/base/clock.ts';
-import { OrdinalError } from '../../../core/base/errors.ts';
+import { OrdinalError, errorMessage } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { Work } from '../../../core/volume-copy/work.ts';
 import { claimUsers, type ClaimUser } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
 import type { NamespaceBackup } from './backup-snapshots.ts';
-import { copyAhead, copyDeployment, copyInUse, copyStopped } from './copy-directly.ts';
+import { copyAhead, copyDeployment, copyInUse, copyStopped, copyIfQuiet } from './copy-directly.ts';
 import { followLeadership, LeaderChanged, type Leadership } from './leadership.ts';
-import { applicationsOf, inCopyOrder, warningsOf, type Application } from './plan-copies.ts';
-import { refuseUnstoppable } from './plan-stop.ts';
-import { stoppableDeployment } from './stop-deployment.ts';
-import { stoppableMember } from './stop-member.ts';
+import {
+  applicationsOf,
+  inCopyOrder,
+  warningsOf,
+  type Application,
+  type SetMember,
+} from './plan-copies.ts';
+import { refuseUnstoppable, works } from './plan-stop.ts';
+import { stoppableDeployments } from './stop-deployment.ts';
+import { stoppableMember, awaitOtherMembers } from './stop-member.ts';
 import { discardVolumes } from './write-volumes.ts';
 
 /** Each attempt stops the members again, so an application that keeps electing is left alone. */
 const ATTEMPTS_MAX = 2;
+/** A second attempt at once would only stop the other members again. */
+export const REPAIR_MEMBER = 'run `ordinal why` for the unready member, or use snapshots';
+/** With an unready member, these errors say nothing about the others, as when its node is lost. */
+const OF_ONE_MEMBER = ['ORD_HELPER_POD', 'ORD_TIMEOUT', 'ORD_BACKUP_STOP'];
 
 export async function backUpWithoutSnapshots(
   cluster: OpenCluster,
@@ -46,7 +56,7 @@ export async function backUpWithoutSnapshots(
   for (const application of stoppable)
     await orFail(claimsOf(application), copyApplication(cluster, { application, backup }, work));
   const copyOther = async (user: ClaimUser) => {
-    const deployment = await stoppableDeployment(cluster, { ...user, objects }, work);
+    const deployment = await stoppableDeployments(cluster, { ...user, objects }, work);
     const copying = { ...user, output, hooks };
     if (deployment) await copyDeployment(cluster, { ...copying, stoppable: deployment }, work);
     else await copyInUse(cluster, copying, work);
@@ -103,27 +113,74 @@ async function copyApplication(cluster: OpenCluster, wanted: ApplicationBackup, 
   }
 }
 
-async function copyMembers(
-  cluster: OpenCluster,
-  { application, backup, leadership }: ApplicationBackup & { readonly leadership: Leadership },
-  work: Work,
-): Promise<void> {
-  const { output, hooks } = backup;
-  for (const { set, claims, member } of inCopyOrder(application.members, leadership.leaders)) {
-    if (output.volumes.copyAhead) {
-      for (const user of await currentUsers(cluster, backup, claims))
-        await copyAhead(cluster, { ...user, output, hooks }, work);
-    }
-    const leads = leadership.leaders.includes(member.name);
-    // The follower that has just returned may have to take over.
-    if (leads) await sleep(systemClock, (set.spec?.minReadySeconds ?? 0) * 1000, work.signal);
-    work.signal.throwIfAborted();
-    await leadership.isUnchanged();
-    // Members move while the others are copied.
-    for (const user of await currentUsers(cluster, backup, claims)) {
-      const stoppable = stoppableMember(cluster, { ...user, set, leadership }, work);
-      await copyStopped(cluster, { ...user, output, hooks, stoppable }, work);
+type MembersBackup = ApplicationBackup & { readonly leadership: Leadership };
+
+/** Because of an unready member, the volumes of one member cannot be stored. */
+class MemberLeftOut extends OrdinalError {
+  constructor(message: string) {
+    super('ORD_BACKUP_STOP', message, { action: REPAIR_MEMBER });
+  }
+}
+
+async function copyMembers(cluster: OpenCluster, wanted: MembersBackup, work: Work): Promise<void> {
+  const { application, backup, leadership } = wanted;
+  const leftOut = new Map<SetMember, MemberLeftOut>();
+  for (const user of inCopyOrder(application.members, leadership.leaders)) {
+    try {
+      await copyMember(cluster, { ...wanted, user }, work);
+    } catch (error) {
+      const { pod } = user.member;
+      const isOfUnready =
+        !(pod && works(pod)) && error instanceof OrdinalError && OF_ONE_MEMBER.includes(error.code);
+      if (!backup.continuesAfterFailure || !(isOfUnready || error instanceof MemberLeftOut))
+        throw error;
+      leftOut.set(user, new MemberLeftOut(errorMessage(error)));
     }
   }
   await leadership.isUnchanged();
+  for (const [{ claims }, error] of leftOut) {
+    backup.onFailure(claims, error);
+    await discardVolumes(backup.output, claims);
+  }
+}
+
+async function copyMember(
+  cluster: OpenCluster,
+  {
+    user: { set, claims, member },
+    backup,
+    leadership,
+  }: MembersBackup & { readonly user: SetMember },
+  work: Work,
+): Promise<void> {
+  const { output, hooks } = backup;
+  // Members move while the others are copied.
+  const current = async () => {
+    const users = await currentUsers(cluster, backup, claims);
+    const now = users.find((one) => one.member.name === member.name)!;
+    return { ...now, claims, set, output, hooks, leadership };
+  };
+  const unready = await awaitOtherMembers(cluster, await current(), work);
+  if (unready.length > 0) {
+    const obstacle = `${member.name} cannot be stopped until ${unready.join(', ')} is ready`;
+    if (await copyIfQuiet(cluster, await current(), work))
+      return work.warn(
+        `${obstacle}, so it was copied while it ran; none of its files changed meanwhile`,
+      );
+    // The backup of one set is of no use without this member, so it goes on waiting.
+    if (backup.continuesAfterFailure)
+      throw new MemberLeftOut(`${obstacle}, and its volumes cannot be copied while it writes`);
+  }
+  if (output.volumes.copyAhead) await copyAhead(cluster, await current(), work);
+  const leads = leadership.leaders.includes(member.name);
+  // The follower that has just returned may have to take over.
+  if (leads) await sleep(systemClock, (set.spec?.minReadySeconds ?? 0) * 1000, work.signal);
+  work.signal.throwIfAborted();
+  await leadership.isUnchanged();
+  const copying = await current();
+  await copyStopped(
+    cluster,
+    { ...copying, stoppable: stoppableMember(cluster, copying, work) },
+    work,
+  );
 }

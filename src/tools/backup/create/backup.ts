@@ -5,6 +5,7 @@ import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
 import { patientCluster } from '../../../core/client/patient-cluster.ts';
 import { workOf, type Work } from '../../../core/volume-copy/work.ts';
+import { hasGapIn } from '../format/gaps.ts';
 import { backUpClaims } from './backup-claims.ts';
 import type { LeftOut } from '../format/backup-format.ts';
 import { backupObjects } from './backup-objects.ts';
@@ -16,7 +17,6 @@ import { explainFullTarget } from '../storage/full-target.ts';
 import { openPlace } from '../storage/open-place.ts';
 import type { BackupOutput } from './part-writer.ts';
 import type { BackupHooks } from './plan-hooks.ts';
-import { refuseReplacedClaims } from './record-history.ts';
 import type { RetentionPolicy } from '../retention/retention.ts';
 import { isSetName, readSubject, setKeyOf } from '../objects/set-name.ts';
 import { coveredScopes } from '../objects/named-objects.ts';
@@ -32,6 +32,8 @@ export interface BackupOptions
   readonly to: string;
   /** `sts/web`, `mongodb/shop`, `deploy/web`, `release/shop` or `ns/shop`. Default: everything. */
   readonly set?: string | undefined;
+  /** The namespaces to leave out of the backup of a whole cluster. */
+  readonly excludeNamespace?: readonly string[] | undefined;
   /** Stop one member at a time to copy its volumes, instead of taking snapshots. */
   readonly withoutSnapshots?: boolean | undefined;
   /** Do so only where a volume cannot have snapshots. */
@@ -56,6 +58,10 @@ export interface BackupResult {
 
 /** Throws OrdinalError, and then leaves nothing behind. A partial backup does not throw. */
 export async function backup(given: OpenCluster, options: BackupOptions): Promise<BackupResult> {
+  if (options.set !== undefined && options.excludeNamespace?.length) {
+    const message = `--exclude-namespace is for the whole cluster, and cannot be used with ${options.set}`;
+    throw new OrdinalError('ORD_BACKUP_WHAT', message, { action: 'remove one of the two' });
+  }
   const work = withoutRepeatedWarnings(workOf(options));
   const cluster = patientCluster(given, workOf(options));
   return await startingAgain(work, (attempt) => backUpOnce(cluster, options, attempt));
@@ -70,12 +76,18 @@ async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: Wo
       'name the folder or bucket that contains it; a new backup gets a name of its own';
     throw new OrdinalError('ORD_BACKUP_NAME', `${target} is the name of a backup`, { action });
   }
-  const { objects, notes, divided, ...read } = withoutCredentials(
-    await backupObjects(cluster, set),
+  const { objects, notes, divided, excluded, ...read } = withoutCredentials(
+    await backupObjects(cluster, set, options.excludeNamespace),
     options,
   );
   for (const { what, reason } of notes) work.warn(`${what}: ${reason}`);
   for (const warning of restoreHookWarnings(objects)) work.warn(warning);
+  for (const name of options.excludeNamespace ?? [])
+    work.warn(
+      excluded.includes(name)
+        ? `namespace ${name} is excluded`
+        : `there is no namespace ${name} to exclude`,
+    );
   const startMs = steadyMs(systemClock);
   let [leftOut, stored]: [LeftOut[], string[]] = [[], []];
   const collect = async (output: BackupOutput, mayOmit: boolean): Promise<BackupContent> => {
@@ -93,16 +105,15 @@ async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: Wo
       hooks: options,
     };
     const missing = await backUpClaims(cluster, claims, work);
-    await refuseReplacedClaims(cluster.client, objects);
     const unread = [...missing].map(([key, reason]) => ({ what: `data of PVC ${key}`, reason }));
     leftOut = [...read.leftOut, ...unread, ...output.gaps.values()];
-    const isStored = (key: string) =>
-      output.measures.has(key) && !output.gaps.has(key) && !missing.has(key);
+    const isStored = (key: string) => output.measures.has(key) && !hasGapIn({ leftOut }, key);
     stored = objects.filter((one) => isClaim(one) && isStored(keyOf(one))).map(uidOf);
     for (const { what, reason } of leftOut) work.warn(`left out: ${what}: ${reason}`);
     const details = {
       ...(notes.length > 0 && { notes }),
       ...(missing.size > 0 && { claimsWithoutData: [...missing.keys()] }),
+      ...(excluded.length > 0 && { excluded }),
       ...(divided.length > 0 && { divided }),
       ...(set &&
         !isSetName(set) &&

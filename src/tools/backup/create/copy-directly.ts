@@ -2,7 +2,9 @@
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { keyOf, namespaceOf, isTerminating } from '../../../core/api/meta/object.ts';
+import { STOPS_FOR_BACKUP } from '../../../core/api/ordinal/restore-blocker.ts';
 import { persistentVolumeClaims } from '../../../core/api/resources.ts';
+import { steadyMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { mountAll, withHelper } from '../../../core/volume-copy/helper-job.ts';
@@ -53,9 +55,10 @@ export async function copyStopped(
 ): Promise<void> {
   const { claims, output } = copying;
   const reader = readerOf(cluster, copying);
+  let stoppedMs: number | undefined;
   const stop = async () => {
-    await refuseDoomedClaims(cluster, copying);
-    await stoppable.stop();
+    for (const pod of stoppable.pods) await refuseDoomedClaims(cluster, pod);
+    await stoppable.stop(() => (stoppedMs ??= steadyMs(systemClock)));
     return !(await warnOfWriters(cluster, copying, work));
   };
   // An exclusive volume can be mounted only after the member has stopped, by a second helper.
@@ -67,7 +70,12 @@ export async function copyStopped(
     await (isExclusive ? withHelper(cluster, { request: reader, work }, write) : write(helper));
   };
   const copy = async ({ isExclusive }: { isExclusive: boolean }) => {
-    const blocker = { ...reader, blocks: stoppable.blocks, ...(isExclusive && { volumes: [] }) };
+    const blocker = {
+      ...reader,
+      blocks: stoppable.blocks,
+      annotations: { [STOPS_FOR_BACKUP]: output.backup },
+      ...(isExclusive && { volumes: [] }),
+    };
     await withHelper(cluster, { request: blocker, work }, async (helper) => {
       await output.volumes.check(helper, claims, work);
       await stopAndWrite(helper, isExclusive);
@@ -88,15 +96,15 @@ export async function copyStopped(
       if (reason instanceof HelperLost) await stoppable.awaitReturn(reason.signal);
     }
     await stoppable.awaitReturn();
+    if (stoppedMs === undefined) return;
+    work.warn(
+      `the backup stopped ${stoppable.title} for ${((steadyMs(systemClock) - stoppedMs) / 1000).toFixed(1)} s`,
+    );
   });
 }
 
 /** A Terminating PVC has its data only until its pod stops. */
-async function refuseDoomedClaims(
-  { client }: OpenCluster,
-  { member: { pod } }: Copying,
-): Promise<void> {
-  if (!pod) return;
+async function refuseDoomedClaims({ client }: OpenCluster, pod: Pod): Promise<void> {
   for (const name of claimNames(pod)) {
     const claim = await client
       .resource(persistentVolumeClaims)
@@ -127,7 +135,7 @@ export async function copyInUse(cluster: OpenCluster, copying: Copying, work: Wo
 }
 
 const KEEPS_CHANGING =
-  'its files changed while they were copied (use snapshots, let --allow-downtime stop its Deployment, or exclude those files)';
+  'its files changed while they were copied (use snapshots, or exclude those files; --allow-downtime stops its writers only if all of them are Deployments without a nodeName)';
 
 /** Stops the pods only if their files keep changing. */
 export async function copyDeployment(
@@ -135,8 +143,18 @@ export async function copyDeployment(
   copying: Copying & { readonly stoppable: Stoppable },
   work: Work,
 ): Promise<void> {
+  if (await copyIfQuiet(cluster, copying, work)) await warnOfWriters(cluster, copying, work);
+  else await copyStopped(cluster, copying, work);
+}
+
+/** Copies the volumes of running pods. Returns false, and stores nothing, if a file has changed. */
+export async function copyIfQuiet(
+  cluster: OpenCluster,
+  copying: Copying,
+  work: Work,
+): Promise<boolean> {
   const { claims, output, hooks } = copying;
-  const copyIfQuiet = async (helper: Shell) => {
+  const writeWatched = async (helper: Shell) => {
     const hasChanged = await watchChanges(helper, claims);
     if (await hasChanged()) return false;
     try {
@@ -149,19 +167,15 @@ export async function copyDeployment(
   };
   const copyLive = async (helper: Shell) => {
     await output.volumes.copyAhead?.(helper, { claims }, work);
-    return await withHooks(cluster, { claims, hooks, work }, () => copyIfQuiet(helper));
+    return await withHooks(cluster, { claims, hooks, work }, () => writeWatched(helper));
   };
   const request = readerOf(cluster, copying);
   let isCopied = false;
   await trySecondMount(claims, async () => {
     isCopied = await withHelper(cluster, { request, work }, copyLive);
   });
-  if (isCopied) {
-    await warnOfWriters(cluster, copying, work);
-    return;
-  }
-  await discardVolumes(output, claims);
-  await copyStopped(cluster, copying, work);
+  if (!isCopied) await discardVolumes(output, claims);
+  return isCopied;
 }
 
 /** Returns true if there is one. */

@@ -19,6 +19,8 @@ import type { IdleWork } from './idle-work.ts';
 const WRITES_MAX = 4;
 
 export interface BackupOutput extends PartWriterOptions {
+  /** The name of the new backup. */
+  readonly backup: string;
   readonly volumes: VolumeWriter;
 }
 

@@ -4,7 +4,7 @@ import { controllerOf, keyOf, namespaceOf } from '../../../core/api/meta/object.
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import type { ClaimUser } from '../objects/claim-users.ts';
 
-type SetMember = ClaimUser & { readonly set: AnySet };
+export type SetMember = ClaimUser & { readonly set: AnySet };
 
 /** A set, or all sets of an operator's object: some operators create a set for each member. */
 export interface Application {

@@ -1,5 +1,11 @@
 // Decides whether a member may be stopped for a backup without snapshots. Pure.
-import type { Pod, PodDisruptionBudget } from '../../../core/api/generated/types.ts';
+import type {
+  Pod,
+  PodDisruptionBudget,
+  PersistentVolumeClaim,
+  PodTemplateSpec,
+  Deployment,
+} from '../../../core/api/generated/types.ts';
 import { matches } from '../../../core/api/meta/labels.ts';
 import { isControlledBy, keyOf, nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
@@ -9,9 +15,46 @@ import type { Member } from '../../../core/volume-copy/plan/member.ts';
 import { isRunningReady, isTerminating } from '../../../core/workload/plan/pod-state.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import { quorumSize } from '../../../core/api/meta/share.ts';
+import { MIN_READY_MS } from '../../../core/workload/plan/working-pods.ts';
 import { activeOrdinalsOf } from '../objects/claim-users.ts';
 
 export const works = (pod: Pod) => isRunningReady(pod) && !isTerminating(pod);
+
+/** Without a readiness probe, a pod in a crash loop is ready for a moment after each restart. */
+export const worksSteadily = (pod: Pod, nowMs: number) =>
+  works(pod) &&
+  !pod.status?.containerStatuses?.some(
+    ({ restartCount, state }) =>
+      restartCount > 1 && nowMs - Date.parse(state?.running?.startedAt ?? '') < MIN_READY_MS,
+  );
+
+export function selects({ spec }: Deployment | PodDisruptionBudget, { metadata }: Pod): boolean {
+  const selector = parsedSelector(spec?.selector);
+  return selector !== undefined && matches(selector, metadata.labels);
+}
+
+export const forbidsStopping = (budget: PodDisruptionBudget, pods: readonly Pod[]) =>
+  pods.filter((pod) => works(pod) && selects(budget, pod)).length >
+  (budget.status?.disruptionsAllowed ?? 0);
+
+/** False if the pod mounts none of the PVCs, or mounts them read-only. */
+export function writesTo(
+  claims: readonly PersistentVolumeClaim[],
+  { spec }: PodTemplateSpec,
+): boolean {
+  const names = (spec?.volumes ?? [])
+    .filter(
+      ({ persistentVolumeClaim: used }) =>
+        !used?.readOnly && claims.some((one) => nameOf(one) === used?.claimName),
+    )
+    .map(({ name }) => name);
+  return [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])]
+    .flatMap(({ volumeMounts = [], volumeDevices = [] }) => [
+      ...volumeMounts.filter(({ readOnly }) => !readOnly),
+      ...volumeDevices,
+    ])
+    .some(({ name }) => names.includes(name));
+}
 
 export function leads({ spec }: AnySet, { metadata }: Pod): boolean {
   const selector = parsedSelector(spec?.leader?.selector);
@@ -56,14 +99,23 @@ export interface StopVerdict {
   readonly areOthersReady: boolean;
 }
 
-export function stopVerdict({ set, pod, isLeader, pods, budgets }: StopView): StopVerdict {
-  const others = activeOrdinalsOf(set)
-    .map((ordinal) => `${nameOf(set)}-${ordinal}`)
-    .filter((name) => name !== nameOf(pod));
+/** The other members that should run, and those of them that are not ready. */
+function othersOf({ set, pod, pods }: StopView) {
+  const all = activeOrdinalsOf(set).map((ordinal) => `${nameOf(set)}-${ordinal}`);
+  const others = all.filter((name) => name !== nameOf(pod));
   const ready = new Set(pods.filter(works).map(nameOf));
   const unready = others.filter((name) => !ready.has(name));
-  const readyCount = others.length - unready.length;
+  const unreadyBefore = unready.filter((name) => all.indexOf(name) < all.indexOf(nameOf(pod)));
+  return { unready, unreadyBefore, readyCount: others.length - unready.length };
+}
+
+export function stopVerdict(view: StopView): StopVerdict {
+  const { set, pod, isLeader, budgets } = view;
+  const { unready, unreadyBefore, readyCount } = othersOf(view);
   const verdict = { areOthersReady: unready.length === 0 };
+  // An ordered set would not create the pod again.
+  if (unreadyBefore.length > 0 && set.spec?.podManagementPolicy !== 'Parallel')
+    return { ...verdict, obstacle: `${unreadyBefore.join(', ')} must be ready first` };
   if (!works(pod)) return { ...verdict, obstacle: undefined };
   const { minAvailable } = set.spec ?? {};
   const needed = quorumSize(minAvailable, ordinalsOf(set).length);
@@ -71,14 +123,7 @@ export function stopVerdict({ set, pod, isLeader, pods, budgets }: StopView): St
     const obstacle = `minAvailable needs ${needed} other ready members, and there are ${readyCount}`;
     return { ...verdict, obstacle };
   }
-  const hasBudget = budgets.some((budget) => {
-    const selector = parsedSelector(budget.spec?.selector);
-    return (
-      !isControlledBy(budget, set) &&
-      selector !== undefined &&
-      matches(selector, pod.metadata.labels)
-    );
-  });
+  const hasBudget = budgets.some((budget) => !isControlledBy(budget, set) && selects(budget, pod));
   // Without any rule of its own, a set loses one member at a time, as in a rolling update.
   const hasRule = minAvailable !== undefined || hasBudget;
   const isBlocked = unready.length > 0 && (!hasRule || (isLeader && readyCount === 0));
@@ -94,15 +139,36 @@ export function stopVerdict({ set, pod, isLeader, pods, budgets }: StopView): St
  */
 export function isRefusalFinal({ set, pod, pods, budgets }: StopView): boolean {
   return budgets.some((budget) => {
-    const selector = parsedSelector(budget.spec?.selector);
-    const selects = ({ metadata }: Pod) => !!selector && matches(selector, metadata.labels);
     const { status, metadata } = budget;
-    if (!status || !selects(pod) || isControlledBy(budget, set)) return false;
+    if (!status || !selects(budget, pod) || isControlledBy(budget, set)) return false;
     return (
       !status.disruptionsAllowed &&
       status.observedGeneration === metadata.generation &&
       Object.keys(status.disruptedPods ?? {}).length === 0 &&
-      status.currentHealthy === pods.filter(selects).filter(works).length
+      status.currentHealthy === pods.filter((one) => selects(budget, one) && works(one)).length
     );
   });
+}
+
+/** A member that restarts, or that a rollout replaces, is usually back within this time. */
+export const UNREADY_MS_MAX = 120_000;
+
+/** The unready members because of which this one cannot stop, and whether one of them stays so. */
+export function unreadyObstacles(view: StopView, nowMs: number) {
+  const { pod, pods, budgets } = view;
+  const isBlocked =
+    stopVerdict(view).obstacle !== undefined || budgets.some((one) => forbidsStopping(one, [pod]));
+  const names = isBlocked ? othersOf(view).unready : [];
+  const staysUnready = ({ status, metadata }: Pod) => {
+    const since = status?.conditions?.find(({ type }) => type === 'Ready')?.lastTransitionTime;
+    if (
+      status?.containerStatuses?.some(({ state }) => state?.waiting?.reason === 'CrashLoopBackOff')
+    )
+      return true;
+    return (
+      nowMs - Date.parse(metadata.deletionTimestamp ?? since ?? metadata.creationTimestamp ?? '') >
+      UNREADY_MS_MAX
+    );
+  };
+  return { names, isLasting: pods.some((one) => names.includes(nameOf(one)) && staysUnready(one)) };
 }

@@ -1,19 +1,18 @@
-// Stops the pods of a Deployment by evictions. As with a member of a set, the anti-affinity of a
-// helper pod keeps their successors pending, so they return by themselves if the command is killed.
+// Stops the Deployments that write to a PVC, by evictions. The anti-affinity of a helper pod keeps
+// their new pods pending, so they return by themselves if the command is killed.
 import type { Deployment, PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
-import { matches } from '../../../core/api/meta/labels.ts';
-import { controllerOf, keyOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import { controllerOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { podDisruptionBudgets } from '../../../core/api/resources.ts';
 import { steadyMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import { untilSeen } from '../../../core/client/until-seen.ts';
+import { untilSeen, poll } from '../../../core/client/until-seen.ts';
 import { timeoutOf, type Work } from '../../../core/volume-copy/work.ts';
-import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import { namedClaims, podsUsing } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
-import { groupKindOf, isOfBackup } from '../objects/stored-objects.ts';
-import { works } from './plan-stop.ts';
+import { groupKindOf, isOfBackup, titleOf } from '../objects/stored-objects.ts';
+import { works, forbidsStopping, selects, writesTo } from './plan-stop.ts';
 import { markOutgoing, REFUSED_MS_MAX, requestEviction, type Stoppable } from './stop-member.ts';
 
 interface Wanted {
@@ -21,38 +20,54 @@ interface Wanted {
   readonly objects: readonly KubernetesObject[];
 }
 
-/** Undefined unless only the pods of one Deployment use the PVCs, and the scheduler places them. */
-export async function stoppableDeployment(
+function deploymentsToStop({ claims, objects }: Wanted): Deployment[] {
+  const using = objects
+    .filter((one): one is Deployment => groupKindOf(one) === 'apps/Deployment')
+    .filter(
+      (one) =>
+        namespaceOf(one) === namespaceOf(claims[0] ?? {}) && !one.spec?.template.spec?.nodeName,
+    )
+    .filter(({ spec }) => claims.some((one) => namedClaims(spec?.template ?? {}).has(nameOf(one))));
+  const writing = using.filter(({ spec }) => writesTo(claims, spec!.template));
+  // A reader has to stop too if its volume allows no second mount.
+  return writing.length > 0 ? writing : using;
+}
+
+/** Undefined unless only Deployments write to the PVCs, and the scheduler places their pods. */
+export async function stoppableDeployments(
   cluster: OpenCluster,
   { claims, objects }: Wanted,
   work: Work,
 ): Promise<Stoppable | undefined> {
   const namespace = namespaceOf(claims[0] ?? {});
-  const deployment = objects
-    .filter((one): one is Deployment => groupKindOf(one) === 'apps/Deployment')
-    .filter((one) => namespaceOf(one) === namespace)
-    .find(({ spec }) => claims.some((one) => namedClaims(spec?.template ?? {}).has(nameOf(one))));
-  const selector = parsedSelector(deployment?.spec?.selector);
-  if (!deployment?.spec || !selector || deployment.spec.template.spec?.nodeName) return undefined;
-  const isSelected = ({ metadata }: Pod) => matches(selector, metadata.labels);
+  const deployments = deploymentsToStop({ claims, objects });
+  const isSelected = (pod: Pod) => deployments.some((one) => selects(one, pod));
   const isOwn = (pod: Pod) => isSelected(pod) && controllerOf(pod)?.kind === 'ReplicaSet';
   const read = async () =>
     (await listPods(cluster.client, namespace)).filter((one) => !isOfBackup(one));
-  const users = podsUsing(claims, await read());
+  const readUsers = async () =>
+    podsUsing(claims, await read()).filter((pod) => isOwn(pod) || writesTo(claims, pod));
+  const users = await readUsers();
   if (users.length === 0 || !users.every(isOwn)) return undefined;
-  const title = `Deployment ${keyOf(deployment)}`;
+  const title = deployments.map(titleOf).join(' and ');
   const waiting = { signal: work.signal, timeoutMs: timeoutOf(work) };
-  const isStopped = async () => podsUsing(claims, await read()).length === 0 || undefined;
+  const isStopped = async () => (await readUsers()).length === 0 || undefined;
   const wake = () =>
     read()
       .then((all) => wakePending(cluster, all.filter(isOwn)))
       .catch(() => {});
-  let readyCount = 0;
+  const readyCount = (deployment: Deployment, pods: readonly Pod[]) =>
+    Math.min(
+      pods.filter((pod) => isOwn(pod) && works(pod) && selects(deployment, pod)).length,
+      deployment.spec?.replicas ?? 1,
+    );
+  let present: Pod[] = [];
   return {
-    blocks: deployment.spec.selector,
+    title,
+    pods: users,
+    blocks: deployments.map(({ spec }) => spec!.selector),
     async whileMarked(action) {
-      const present = (await read()).filter((pod) => isSelected(pod) && pod.spec?.nodeName);
-      readyCount = present.filter(isOwn).filter(works).length;
+      present = (await read()).filter((pod) => isSelected(pod) && pod.spec?.nodeName);
       try {
         for (const pod of present) await markOutgoing(cluster, pod, true);
         await action();
@@ -62,9 +77,12 @@ export async function stoppableDeployment(
       }
     },
     wake,
-    async stop() {
-      work.warn(`stopping ${title}, because its volumes cannot be copied while it runs`);
-      await evictAll(cluster, { title, pods: podsUsing(claims, await read()).filter(isOwn) }, work);
+    async stop(onStop) {
+      const pods = (await readUsers()).filter(isOwn);
+      await awaitBudgets(cluster, { title, pods }, work);
+      work.warn(`stopping ${title}, because the volumes cannot be copied while they are in use`);
+      onStop();
+      await evictAll(cluster, { title, pods }, work);
       await untilSeen(isStopped, { ...waiting, what: `the pods of ${title} have stopped` });
     },
     async checkStillStopped() {
@@ -73,10 +91,13 @@ export async function stoppableDeployment(
       throw new OrdinalError('ORD_BACKUP_STOP', message, { action: 'run the backup again' });
     },
     async awaitReturn(signal = work.signal) {
-      const wanted = Math.min(readyCount, deployment.spec?.replicas ?? 1);
-      const isBack = async () =>
-        (await read()).filter(isOwn).filter(works).length >= wanted || undefined;
-      await untilSeen(isBack, { ...waiting, signal, what: `${title} is ready again` });
+      const isBack = async () => {
+        const pods = await read();
+        return (
+          deployments.every((one) => readyCount(one, pods) >= readyCount(one, present)) || undefined
+        );
+      };
+      await untilSeen(isBack, { ...waiting, signal, what: `the pods of ${title} are ready again` });
     },
   };
 }
@@ -87,9 +108,35 @@ async function wakePending(cluster: OpenCluster, pods: readonly Pod[]): Promise<
     await requestEviction(cluster, pod, { resourceVersion: pod.metadata.resourceVersion });
 }
 
+interface Evictions {
+  readonly title: string;
+  readonly pods: readonly Pod[];
+}
+
+function cannotStop(title: string, obstacle: string): OrdinalError {
+  const action = 'let its PodDisruptionBudget allow all its pods to be down, or use snapshots';
+  return new OrdinalError('ORD_BACKUP_STOP', `cannot stop ${title}: ${obstacle}`, { action });
+}
+
+/** Otherwise the first pods would be stopped for nothing. */
+async function awaitBudgets({ client }: OpenCluster, { title, pods }: Evictions, { signal }: Work) {
+  if (pods.length < 2) return;
+  const findRefusing = async () => {
+    const { items } = await client
+      .resource(podDisruptionBudgets)
+      .list({ namespace: namespaceOf(pods[0]!) });
+    return items.find((budget) => forbidsStopping(budget, pods));
+  };
+  const { last } = await poll(findRefusing, (budget) => !budget, {
+    signal,
+    timeoutMs: REFUSED_MS_MAX,
+  });
+  if (last) throw cannotStop(title, `the PodDisruptionBudget ${nameOf(last)} does not allow it`);
+}
+
 async function evictAll(
   cluster: OpenCluster,
-  { title, pods }: { readonly title: string; readonly pods: readonly Pod[] },
+  { title, pods }: Evictions,
   work: Work,
 ): Promise<void> {
   for (const pod of pods) {
@@ -100,8 +147,7 @@ async function evictAll(
       const obstacle = isThere ? await requestEviction(cluster, pod) : undefined;
       if (obstacle === undefined) return true;
       if (steadyMs(systemClock) - startMs < REFUSED_MS_MAX) return undefined;
-      const action = 'let its PodDisruptionBudget allow all its pods to be down, or use snapshots';
-      throw new OrdinalError('ORD_BACKUP_STOP', `cannot stop ${title}: ${obstacle}`, { action });
+      throw cannotStop(title, obstacle);
     };
     const what = `pod ${nameOf(pod)} may be stopped`;
     await untilSeen(attempt, { signal: work.signal, timeoutMs: timeoutOf(work), what });

@@ -1,7 +1,7 @@
 // Stops a member by an eviction, within its quorum and PodDisruptionBudgets. The anti-affinity of a
 // helper pod keeps its successor pending, so the member returns by itself if the command is killed.
 import type { LabelSelector, Pod } from '../../../core/api/generated/types.ts';
-import { namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import { namespaceOf, uidOf, nameOf } from '../../../core/api/meta/object.ts';
 import {
   ignoring,
   isConflict,
@@ -16,13 +16,21 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { OUTAGE_MS_MAX } from '../../../core/client/outage.ts';
-import { untilSeen } from '../../../core/client/until-seen.ts';
+import { untilSeen, poll } from '../../../core/client/until-seen.ts';
 import { POD_NAME_LABEL, type Member } from '../../../core/volume-copy/plan/member.ts';
 import { OUTGOING } from '../../../core/volume-copy/plan/placement.ts';
 import { timeoutOf, type Work } from '../../../core/volume-copy/work.ts';
+import { activeOrdinalsOf } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { LeaderChanged, type Leadership } from './leadership.ts';
-import { isRefusalFinal, stopVerdict, works } from './plan-stop.ts';
+import {
+  isRefusalFinal,
+  stopVerdict,
+  works,
+  UNREADY_MS_MAX,
+  unreadyObstacles,
+  worksSteadily,
+} from './plan-stop.ts';
 
 /** Even a refusal that looks final may end, as when an operator changes its budget. */
 export const REFUSED_MS_MAX = 8000;
@@ -37,11 +45,15 @@ interface Stopping {
 }
 
 export interface Stoppable {
+  readonly title: string;
+  /** The pods that will be stopped. */
+  readonly pods: readonly Pod[];
   /** The labels of the pods that must not start during the copy. */
-  readonly blocks: LabelSelector;
+  readonly blocks: readonly LabelSelector[];
   /** The mark exempts the present pods from the helper's anti-affinity. */
   whileMarked(action: () => Promise<void>): Promise<void>;
-  stop(): Promise<void>;
+  /** Calls `onStop` when the downtime begins. */
+  stop(onStop: () => void): Promise<void>;
   checkStillStopped(): Promise<void>;
   /** Lets the pods that the helper has kept pending be scheduled. It never fails. */
   wake(): Promise<void>;
@@ -65,6 +77,8 @@ export function stoppableMember(
 ): Stoppable {
   const api = cluster.client.resource(pods);
   const name = { namespace: namespaceOf(set), name: member.name };
+  const startMs = systemClock.now();
+  const title = `pod ${name.namespace}/${name.name}`;
   const read = async () => await api.get(name).catch(ignoring(isNotFound));
   const isOutgoing = (pod: Pod | undefined) => !!pod && uidOf(pod) === uidOf(member.pod ?? {});
   const waiting = { signal: work.signal, timeoutMs: timeoutOf(work), isEager: true };
@@ -85,7 +99,9 @@ export function stoppableMember(
   };
   const wake = () => wakeSuccessor().catch(() => {});
   return {
-    blocks: { matchLabels: { [POD_NAME_LABEL]: member.name } },
+    title,
+    pods: member.pod ? [member.pod] : [],
+    blocks: [{ matchLabels: { [POD_NAME_LABEL]: member.name } }],
     async whileMarked(action) {
       await mark(true);
       try {
@@ -95,8 +111,12 @@ export function stoppableMember(
         await wake();
       }
     },
-    async stop() {
-      if (member.pod) await evict(cluster, { set, member, leadership }, work);
+    async stop(onStop) {
+      if (member.pod) {
+        await evict(cluster, { set, member, leadership }, work);
+        work.warn(`stopping ${title} to copy its volumes`);
+        onStop();
+      }
       const isGone = async () => (isOutgoing(await read()) ? undefined : true);
       await untilSeen(isGone, { ...waiting, what: `pod ${member.name} has stopped` });
       await checkStillStopped();
@@ -104,7 +124,7 @@ export function stoppableMember(
     checkStillStopped,
     wake,
     async awaitReturn(signal = work.signal) {
-      if (!member.pod || !works(member.pod)) return;
+      if (!member.pod || !worksSteadily(member.pod, startMs)) return;
       let wokenMs = steadyMs(systemClock);
       const isBack = async () => {
         const pod = await read();
@@ -117,6 +137,30 @@ export function stoppableMember(
       await untilSeen(isBack, { ...waiting, signal, what: `pod ${member.name} is ready again` });
     },
   };
+}
+
+/** Waits briefly. Returns the unready members that then still keep this one from stopping. */
+export async function awaitOtherMembers(
+  { client }: OpenCluster,
+  { set, member: { pod }, leadership }: Stopping,
+  work: Work,
+): Promise<string[]> {
+  if (!pod || activeOrdinalsOf(set).length < 2) return [];
+  const [namespace, isLeader] = [namespaceOf(set), leadership.leaders.includes(nameOf(pod))];
+  let isReported = false;
+  const look = async () => {
+    const budgets = (await client.resource(podDisruptionBudgets).list({ namespace })).items;
+    const view = { set, pod, isLeader, budgets, pods: await listPods(client, namespace) };
+    const found = unreadyObstacles(view, systemClock.now());
+    if (found.names.length > 0 && !found.isLasting && !isReported) {
+      isReported = true;
+      work.warn(`waiting to stop ${nameOf(pod)}: ${found.names.join(', ')} must be ready first`);
+    }
+    return found;
+  };
+  const waiting = { signal: work.signal, timeoutMs: Math.min(timeoutOf(work), UNREADY_MS_MAX) };
+  return (await poll(look, ({ names, isLasting }) => names.length === 0 || isLasting, waiting)).last
+    .names;
 }
 
 const isRepelled = (pod: Pod | undefined) =>

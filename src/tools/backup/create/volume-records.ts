@@ -26,11 +26,11 @@ export interface ReadVolumes {
   readonly objects: readonly KubernetesObject[];
   /** By `namespace/name`. */
   readonly measures: ReadonlyMap<string, VolumeMeasure>;
-  /** A partial backup may lack PVCs that exist. */
-  readonly isPartial: boolean;
+  /** Whether the PVC with this `namespace/name` may exist although it is not among the objects. */
+  readonly mayExist: (claim: string) => boolean;
 }
 
-export function volumeRecords({ objects, measures, isPartial }: ReadVolumes): VolumeRecord[] {
+export function volumeRecords({ objects, measures, mayExist }: ReadVolumes): VolumeRecord[] {
   const namespaces = new Set(objects.filter((one) => isClaim(one) || isSet(one)).map(namespaceOf));
   return [...namespaces].flatMap((namespace) => {
     const near = objects.filter((object) => namespaceOf(object) === namespace);
@@ -49,7 +49,9 @@ export function volumeRecords({ objects, measures, isPartial }: ReadVolumes): Vo
       };
     });
     const present = new Set(claims.map(nameOf));
-    const missing = isPartial ? [] : sets.flatMap(claimNamesOf).filter((one) => !present.has(one));
+    const missing = sets
+      .flatMap(claimNamesOf)
+      .filter((one) => !present.has(one) && !mayExist(`${namespace}/${one}`));
     return [
       ...records,
       ...missing.map((name) => ({ ...placeOf(name), ids: [], measure: NO_DATA })),

@@ -54,7 +54,7 @@ export interface BackupContent {
   readonly leftOut: readonly LeftOut[];
   readonly details?: Pick<
     BackupInfo,
-    'notes' | 'claimsWithoutData' | 'divided' | 'setKind' | 'covers' | 'previous'
+    'notes' | 'claimsWithoutData' | 'divided' | 'setKind' | 'covers' | 'previous' | 'excluded'
   >;
   readonly namespace?: NamespaceFacts | undefined;
 }
@@ -112,7 +112,7 @@ export async function writeBackup(
   let info: BackupInfo;
   let related: DescribedBackup[];
   try {
-    const content = await wanted.collect({ ...output, volumes });
+    const content = await wanted.collect({ ...output, volumes, backup: name });
     const stored = await volumes.complete();
     info = { ...describe(content, { created, set, here, encryption }), ...stored };
     related = await describeEarlier();

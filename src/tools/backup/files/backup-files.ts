@@ -7,6 +7,7 @@ import { volumeRecords } from '../create/volume-records.ts';
 import { describeBackups } from '../format/backup-description.ts';
 import { scopeName, scopeOf, type VolumeFiles } from '../format/backup-format.ts';
 import type { DecryptionOptions } from '../format/encryption.ts';
+import { gapsOf } from '../format/gaps.ts';
 import { readBackup, type ReadBackup } from '../format/read-backup.ts';
 import { CLAIM_SUBJECT, otherSubject, setKeyOf } from '../objects/set-name.ts';
 import { openPlace, type OpenPlace } from '../storage/open-place.ts';
@@ -43,7 +44,7 @@ export async function openFiles(source: FileSource, work: Work): Promise<BackupF
   const open = await openPlace(source.from, source.environment ?? {}, work);
   const scope = source.set === undefined ? undefined : await scopeFor(source.set, source, open);
   const backup = await readBackup(open, scope, { ...source, warn: work.warn });
-  for (const { what, reason } of backup.info.leftOut ?? []) {
+  for (const { what, reason } of scope ? gapsOf(backup.info, scope) : (backup.info.leftOut ?? [])) {
     work.warn(`the backup ${backup.name} is partial; it lacks ${what}: ${reason}`);
   }
   const volumes = volumesIn(backup, scope, source.namespace);
@@ -109,7 +110,7 @@ function volumesIn(backup: ReadBackup, scope: string | undefined, namespace: str
   if (scope === scopeOf(name)) return volumes;
   if (scope === undefined)
     return volumes.filter((one) => one.namespace === (namespace ?? one.namespace));
-  const records = volumeRecords({ objects, measures: new Map(), isPartial: true });
+  const records = volumeRecords({ objects, measures: new Map(), mayExist: () => true });
   const claims = new Set(
     records.flatMap(({ claim, scopes }) => (scopes.includes(scope) ? claim : [])),
   );

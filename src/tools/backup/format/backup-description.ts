@@ -1,7 +1,14 @@
 // Reads the files that describe a backup. They are never encrypted.
 import { isJsonObject } from '../../../core/api/meta/object.ts';
 import { parseYaml } from '../../../core/api/meta/parse-yaml.ts';
-import { damaged, INFO_FILE, parseSums, SUMS_FILE, unlessDamaged } from './backup-format.ts';
+import {
+  damaged,
+  INFO_FILE,
+  parseSums,
+  SUMS_FILE,
+  unlessDamaged,
+  RELEASED_NAMESPACES_FILE,
+} from './backup-format.ts';
 import { isArchived, RELEASE_FILE, sha256, type BackupInfo, type Sums } from './backup-format.ts';
 import { scopeOf } from './backup-format.ts';
 import type { BackupPlace } from '../storage/backup-place.ts';
@@ -25,7 +32,12 @@ export interface DescribedBackup {
   readonly verifications?: readonly Verification[];
   /** Somebody has released it, so no break holds it. */
   readonly isReleased?: boolean;
+  /** In the backup of a cluster, the namespaces whose breaks no longer hold it. */
+  readonly releasedNamespaces?: readonly string[];
 }
+
+/** By the digest of backup.yaml. A backup of many volumes reads each description many times. */
+const parsedInfos = new WeakMap<BackupPlace, Map<string, BackupInfo>>();
 
 /** Returns undefined if there is no such backup. Throws OrdinalError `ORD_BACKUP_DAMAGED`. */
 export async function readDescription(
@@ -36,9 +48,12 @@ export async function readDescription(
   if (!sumsFile) return undefined;
   const sums = parseSums(sumsFile.toString(), name);
   const text = await place.read(name, INFO_FILE);
-  if (!text || sha256(text) !== sums.get(INFO_FILE)) throw damaged(name, INFO_FILE);
-  const info = parseInfo(text);
+  const digest = sums.get(INFO_FILE);
+  if (!text || sha256(text) !== digest) throw damaged(name, INFO_FILE);
+  const parsed = parsedInfos.get(place) ?? new Map<string, BackupInfo>();
+  const info = parsed.get(digest) ?? parseInfo(text);
   if (!info) throw damaged(name, INFO_FILE, 'is not a valid description');
+  parsedInfos.set(place, parsed.set(digest, info));
   return { info, sums };
 }
 
@@ -55,8 +70,16 @@ export async function describeBackups(
 }
 
 async function describeBackup(place: BackupPlace, name: string): Promise<DescribedBackup> {
-  const release = await place.read(name, RELEASE_FILE).catch(unlessDamaged);
-  const known = { name, ...(release && { isReleased: true }) };
+  const read = (file: string) => place.read(name, file).catch(unlessDamaged);
+  const [release, namespaces] = await Promise.all([
+    read(RELEASE_FILE),
+    scopeOf(name) === 'all' ? read(RELEASED_NAMESPACES_FILE) : undefined,
+  ]);
+  const known = {
+    name,
+    ...(release && { isReleased: true }),
+    ...(namespaces && { releasedNamespaces: namespaces.toString().match(/\S+/g) ?? [] }),
+  };
   return await Promise.all([readDescription(place, name), readVerifications(place, name)]).then(
     ([description, verifications]) => ({ ...known, info: description?.info, verifications }),
     (error: unknown) => ({ ...known, info: unlessDamaged(error), isArchived: isArchived(error) }),
@@ -65,15 +88,12 @@ async function describeBackup(place: BackupPlace, name: string): Promise<Describ
 
 export const isPartial = ({ leftOut = [] }: BackupInfo) => leftOut.length > 0;
 
-/** The last verification that failed, of this set if one is named. */
-export const failureOf = ({ verifications = [] }: DescribedBackup, scope?: string) =>
-  verifications.findLast((one) => one.failure !== undefined && (scope ?? one.scope) === one.scope);
+/** The last verification that failed. To ask about one application, pass its `viewOf`. */
+export const failureOf = ({ verifications = [] }: DescribedBackup) =>
+  verifications.findLast(({ failure }) => failure !== undefined);
 
-/** It has passed for this scope, or as a whole. A cluster is verified one namespace at a time. */
-export const isVerified = ({ name, verifications = [] }: DescribedBackup, scope: string) =>
-  verifications.some(
-    (one) => !one.failure && (scope === 'all' || [scope, scopeOf(name)].includes(one.scope)),
-  );
+export const isVerified = (backup: DescribedBackup) =>
+  isGood(backup) && !!backup.verifications?.length;
 
 /** A backup to rely on, as far as its description shows. */
 export const isGood = (backup: DescribedBackup) =>

@@ -1,5 +1,5 @@
 // The layout of a backup in every location: a folder of ordinary files, described in
-// docs/reference/backup-storage.md. SHA256SUMS lists all other files and is written last; without
+// docs/reference/backup.md. SHA256SUMS lists all other files and is written last; without
 // it the backup does not count.
 import { createHash } from 'node:crypto';
 import { OrdinalError } from '../../../core/base/errors.ts';
@@ -16,9 +16,11 @@ export const OWNERS_FILE = 'owners.json';
 export const NAMESPACE_FILE = 'namespace.json';
 /** Written after the backup, so SHA256SUMS does not list it. */
 export const VERIFICATION_FILE = 'verification.json';
-/** The same goes for this one. If it exists, no break holds the backup any longer. */
+/** Not listed in SHA256SUMS either. If this file exists, no break holds the backup any longer. */
 export const RELEASE_FILE = 'released.json';
-export const AMENDED_FILES = [VERIFICATION_FILE, RELEASE_FILE];
+/** Lists the namespaces whose holds have ended. Earlier versions ignore it, and keep the backup. */
+export const RELEASED_NAMESPACES_FILE = 'released-namespaces.txt';
+export const AMENDED_FILES = [VERIFICATION_FILE, RELEASE_FILE, RELEASED_NAMESPACES_FILE];
 
 export const FORMAT = 1;
 /** With raw volumes, which earlier versions would leave empty. */
@@ -60,6 +62,12 @@ export interface BackupInfo {
   readonly identity?: ClusterIdentity;
   /** `shop.web`: the workloads in the backup of a Helm release or a namespace. */
   readonly covers?: readonly string[];
+  /**
+   * The scopes of all namespaces and applications that have objects here. Older backups lack it.
+   */
+  readonly contains?: readonly string[];
+  /** The namespaces that existed, and that `--exclude-namespace` has left out. */
+  readonly excluded?: readonly string[];
   /** Present if this is the data that a restore in place has replaced. */
   readonly previous?: PreviousData;
   /** The group and kind of `set`, if it is an operator's object. A set's name may have dots too. */
@@ -112,6 +120,7 @@ export interface DividedSet {
 }
 
 export interface LeftOut {
+  /** gaps.ts reads the name of the missing object from this text. */
   readonly what: string;
   readonly reason: string;
 }
@@ -169,6 +178,11 @@ export function isBackupName(name: string): boolean {
 
 /** What the backup has: `all`, or `shop.web`. */
 export const scopeOf = (name: string) => name.slice(name.indexOf('-') + 1);
+
+export const namespaceScope = (namespace: string) => `${namespace}.namespace.${namespace}`;
+
+/** The namespace of a scope such as `shop.web`, or of a key such as `shop/data`. */
+export const namespaceIn = (scopeOrKey: string) => scopeOrKey.split(/[./]/, 1)[0]!;
 
 export function partFile(
   { namespace, claim, kind, compression }: VolumeName,

@@ -6,7 +6,14 @@ import { objectsOf } from '../../../core/client/manifest-objects.ts';
 import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
 import { describeBackups, readDescription } from './backup-description.ts';
 import type { DescribedBackup, Description } from './backup-description.ts';
-import { damaged, ENCRYPTED, FORMATS, isEncrypted, OBJECTS_FILE } from './backup-format.ts';
+import {
+  damaged,
+  ENCRYPTED,
+  FORMATS,
+  isEncrypted,
+  OBJECTS_FILE,
+  namespaceIn,
+} from './backup-format.ts';
 import {
   NAMESPACE_FILE,
   OWNERS_FILE,
@@ -25,6 +32,7 @@ import { describeRelated } from '../retention/read-history.ts';
 import { failureText, lastBackup, type Preferences } from '../retention/last-backup.ts';
 import { parseNamespaceFacts, type NamespaceFacts } from '../objects/namespace-facts.ts';
 import type { OpenPlace } from '../storage/open-place.ts';
+import { scopeText, viewsWith, viewOf } from './scope-view.ts';
 import { readVerifications } from './verifications.ts';
 import { archiveReader } from './archive-reader.ts';
 import type { VolumeReader } from './volume-data.ts';
@@ -74,7 +82,8 @@ export async function readBackup(
     throw new OrdinalError('ORD_BACKUP_FORMAT', message, { action });
   }
   const verifications = options.isRehearsal ? [] : await readVerifications(place, name);
-  const failure = failureText({ name, info, verifications }, scope);
+  const described = { name, info, verifications };
+  const failure = failureText(scope ? viewOf(described, scope) : described);
   if (failure) options.warn?.(`the backup ${failure}`);
   const read = await readerOf(place, { ...description, name }, options);
   const suffix = isEncrypted(info) ? ENCRYPTED : '';
@@ -178,7 +187,8 @@ export async function listBackups(place: BackupPlace): Promise<ListedBackup[]> {
   return listed;
 }
 
-async function lastName(
+/** For the scope `all`, the caller has to judge the namespaces with `chooseForNamespaces`. */
+export async function lastName(
   place: BackupPlace,
   scope: string | undefined,
   options: ReadOptions,
@@ -197,10 +207,10 @@ async function lastName(
     (info.setKind !== undefined) === isOperated;
   const related = await describeRelated(place, scope ?? 'all', names);
   const near = related.filter(({ name }) => isExact(name) || isWider(name));
-  const candidates = near.filter((one) =>
-    isExact(one.name) ? isOfKind(one) : one.info?.covers?.includes(scope ?? ''),
-  );
-  const namespace = (scope ?? candidates.at(-1)?.info?.set)?.split(/[./]/)[0];
+  const ofKind = near.filter((one) => !isExact(one.name) || isOfKind(one));
+  const candidates = scope === undefined ? ofKind : viewsWith(ofKind, scope);
+  const subject = scope === 'all' ? undefined : (scope ?? candidates.at(-1)?.info?.set);
+  const namespace = subject && namespaceIn(subject);
   const here = client ? await identityOf(client, namespace) : {};
   const origins = candidates.map(({ info }) => originOf(info, here));
   const isClear = origins.includes('own') && origins.at(-1) !== 'unknown';
@@ -209,10 +219,20 @@ async function lastName(
   for (const warning of choice?.warnings ?? []) warn?.(warning);
   if (choice) {
     const chosen = related.find(({ name }) => name === choice.name)!;
+    if (scope === 'all') return choice.name;
+    const later = names.findLast(
+      (name) => scopeOf(name) === 'all' && name > candidates.at(-1)!.name,
+    );
+    if (later && scope)
+      warn?.(
+        `using ${choice.name}, because the newer backup ${later} does not contain ${scopeText(scope)}`,
+      );
     for (const warning of checkBreaks(chosen, related, { ...options, scope })) warn?.(warning);
     const others = [...new Set(names.map(scopeOf))].filter((one) => one !== scopeOf(choice.name));
     if (scope === undefined && scopeOf(choice.name) !== 'all' && others.length > 0) {
-      warn?.(`using ${choice.name}; the backups of ${listOf(others)} are not restored with it`);
+      warn?.(
+        `using ${choice.name}; the backups of ${listOf(others)} are not restored with it${others.includes('all') ? ' (add --all-namespaces for the whole cluster)' : ''}`,
+      );
     }
     return choice.name;
   }
@@ -223,7 +243,7 @@ async function lastName(
     .findLast((other) => other !== scope && setOf(other) === setOf(scope));
   const action =
     namesake && `use -n ${namesake.split('.')[0]} if you mean the set in that namespace`;
-  throw missing(`there is no backup of ${scope}`, action);
+  throw missing(`there is no backup of ${scopeText(scope)}`, action);
 }
 
 function missing(message: string, action = 'see `ordinal backup list SOURCE`'): OrdinalError {

@@ -45,6 +45,8 @@ export interface VolumeWriter {
   /** As `write`, but it first does all that does not need the member to be stopped. */
   stopAndWrite?(shell: Shell, stopping: StoppableClaims, work: Work): Promise<void>;
   discard(claims: Claims): Promise<void>;
+  /** After all writes: throws unless the storage has the volume of the PVC `namespace/name`. */
+  confirm?(claim: string): Promise<void>;
   /** Returns what the description has to record. */
   complete(): Promise<Partial<BackupInfo>>;
 }
@@ -109,6 +111,8 @@ export interface Maintained {
   /** The share of the data that was read, such as `7/30`. */
   readonly share: string;
   readonly failure?: string;
+  /** The check has found errors in the data. */
+  readonly isDamaged?: boolean;
 }
 
 /** A place that has one stores volumes by itself, and not as files of the backup. */

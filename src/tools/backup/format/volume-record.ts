@@ -83,5 +83,10 @@ export const hasValidHistory = ({
   volumes = [],
   breaks = [],
   snapshots = [],
+  contains = [],
+  excluded = [],
 }: Readonly<Record<string, unknown>>) =>
-  isListOf(volumes, isRecord) && isListOf(breaks, isBreak) && isListOf(snapshots, isSnapshot);
+  isListOf(volumes, isRecord) &&
+  isListOf(breaks, isBreak) &&
+  isListOf(snapshots, isSnapshot) &&
+  [contains, excluded].every((list) => isListOf(list, isText));

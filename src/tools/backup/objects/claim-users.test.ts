@@ -79,6 +79,22 @@ describe('stopping db-0', () => {
     expect(verdict(majority, [false, false, true]).obstacle).toBeUndefined();
   });
 
+  it('stops no member that an ordered set would not create again', () => {
+    const pods = [podOf(0, false), podOf(1, true), podOf(2, true)];
+    const obstacleWith = (podManagementPolicy: string) =>
+      stopVerdict({
+        set: setWith({ replicas: 3, minAvailable: 1, podManagementPolicy }),
+        pod: pods[2]!,
+        isLeader: false,
+        pods,
+        budgets: [],
+      }).obstacle;
+    expect(['OrderedReady', 'Parallel'].map(obstacleWith)).toEqual([
+      'db-0 must be ready first',
+      undefined,
+    ]);
+  });
+
   it.each([
     [true, {}],
     [false, { currentHealthy: 1 }],

@@ -1,5 +1,6 @@
 // Which objects a backup stores, and in what form. It omits what the cluster recreates by itself
-// and what describes one particular cluster. The rules are listed in docs/guides/backup.md. Pure.
+// and what describes one particular cluster. The rules are listed in docs/reference/backup.md.
+// Pure.
 import type {
   Job,
   JobCondition,

@@ -12,6 +12,7 @@ export const BACKUP_FLAGS = [
   '--image <name>',
   '--timeout <duration>',
   '-A, --all-namespaces',
+  '--exclude-namespace <name>',
   '--without-snapshots',
   '--allow-downtime',
   '--share-credentials',
@@ -45,6 +46,7 @@ export interface BackupArguments {
     kubeconfig?: string;
     context?: string;
     cronjob?: string;
+    excludeNamespace?: string[];
     before?: string;
     withoutSnapshots?: boolean;
   };
@@ -54,11 +56,13 @@ export interface BackupArguments {
 export function readBackupArguments(words: readonly string[]): BackupArguments | undefined {
   const parser = new Command().exitOverride().configureOutput({ writeErr: () => {} });
   for (const flags of BACKUP_FLAGS) parser.option(flags);
+  const excludeNamespace: string[] = [];
+  parser.on('option:exclude-namespace', (name: string) => excludeNamespace.push(name));
   try {
     const { operands, unknown } = parser.parseOptions([...words]);
     if (unknown.length > 0 || operands.length > 2) return undefined;
     const verb = BACKUP_VERBS.find((one) => one === operands[0]);
-    return { verb, operands, options: parser.opts() };
+    return { verb, operands, options: { ...parser.opts(), excludeNamespace } };
   } catch {
     // An option lacks its value.
     return undefined;

@@ -11,6 +11,7 @@ import {
   SUMS_FILE,
   unlessDamaged,
 } from '../format/backup-format.ts';
+import { readBack, DamageMarks } from './damage-marks.ts';
 import { backupOf, tagsOf } from './leftovers.ts';
 import { outlastingLocks, parseSnapshots, succeeded, summaryOf, type Snapshot } from './outcome.ts';
 import { isDamaged, type Repositories } from './repositories.ts';
@@ -42,6 +43,8 @@ export class Descriptions {
   readonly namespaces = new Set<string>();
   /** False if restic has skipped a snapshot, which may be the description of any backup. */
   isWhole = true;
+  /** Valid after `list`. */
+  readonly damage: DamageMarks;
   readonly #repositories: Repositories;
   readonly #known = new Map<string, Stored['contents']>();
   #listing: Promise<Stored[]> | undefined;
@@ -49,6 +52,7 @@ export class Descriptions {
 
   constructor(repositories: Repositories, { exists }: { readonly exists: boolean }) {
     this.#repositories = repositories;
+    this.damage = new DamageMarks(repositories);
     if (!exists) this.#listing = Promise.resolve([]);
   }
 
@@ -76,14 +80,21 @@ export class Descriptions {
     const index: Index = { namespaces: [...this.namespaces], earlier: Object.fromEntries(earlier) };
     const entries = new Map([...files].map(([file, content]) => [`${backup}/${file}`, content]));
     entries.set(INDEX, Buffer.from(JSON.stringify(index)));
-    const { tag, main, work } = this.#repositories;
+    const { tag, main, base, work } = this.#repositories;
     const restic = outlastingLocks((words) => main(words, { stdin: pack(entries) }), {
       ...work,
       waitMs: timeoutOf(work),
     });
     const words = ['backup', '--stdin', `--stdin-filename=${ARCHIVE}`, ...tagsOf(tag, backup)];
     const summary = summaryOf(succeeded(await restic(words), `store the backup ${backup}`));
-    this.#known.set(String(summary?.['snapshot_id']), contentsOf(entries, backup));
+    const id = String(summary?.['snapshot_id']);
+    if (this.damage.has()) {
+      await readBack(main, base, id).catch(async (error: unknown) => {
+        await restic(['forget', id]);
+        throw error;
+      });
+    }
+    this.#known.set(id, contentsOf(entries, backup));
     this.#listing = undefined;
   }
 
@@ -104,6 +115,7 @@ export class Descriptions {
     const stored: Stored[] = [];
     const listing = await main(['snapshots', '--no-lock']);
     const all = parseSnapshots(listing);
+    this.damage.snapshots = all;
     // restic exits with 0 if it cannot load a snapshot, and only complains.
     if (listing.stderr.length > 0) await this.#noteSkipped(all);
     for (const snapshot of all.filter(({ tags }) => tags?.includes(tag)).toReversed()) {

@@ -4,7 +4,7 @@ import { errorMessage } from '../../../core/base/errors.ts';
 import { timeoutOf } from '../../../core/volume-copy/work.ts';
 import type { Maintained } from '../format/volume-data.ts';
 import { volumeRepository } from './location.ts';
-import { outlastingLocks, succeeded, type Restic } from './outcome.ts';
+import { outlastingLocks, succeeded, summaryOf } from './outcome.ts';
 import { forgetLeftovers, type ResticStore } from './restic-store.ts';
 
 /** Daily runs read all data in so many days. */
@@ -16,29 +16,46 @@ export async function maintain(
   store: ResticStore,
   only: string | undefined,
 ): Promise<Maintained[]> {
-  const { repositories, descriptions } = store;
-  const { base, work } = repositories;
-  const share = `${(Math.floor(systemClock.now() / DAY_MS) % SHARES) + 1}/${SHARES}`;
-  const checkAndPrune = async (local: Restic) => {
-    const restic = outlastingLocks(local, { ...work, waitMs: timeoutOf(work) });
-    // A repository with errors is left as it is, because its unused data may help to repair it.
-    succeeded(await restic(['check', `--read-data-subset=${share}`]), 'confirm that it is intact');
-    succeeded(await restic(['prune']), 'prune it');
-  };
+  await store.descriptions.list();
+  const namespaces = [...store.descriptions.namespaces].filter((one) => one === (only ?? one));
   const results: Maintained[] = [];
-  const attempt = async (repository: string, steps: () => Promise<void>) => {
-    const failure = await steps().catch(errorMessage);
-    work.signal.throwIfAborted();
-    results.push({ repository, share, ...(failure !== undefined && { failure }) });
-  };
-  await descriptions.list();
-  await attempt(base, () => checkAndPrune(repositories.main));
-  for (const namespace of [...descriptions.namespaces].toSorted()) {
-    if (namespace !== (only ?? namespace)) continue;
-    await attempt(volumeRepository(base, namespace), async () => {
-      await forgetLeftovers(store, { namespace, own: new Map() });
-      await checkAndPrune(repositories.volumes(namespace));
-    });
-  }
+  for (const namespace of [undefined, ...namespaces.toSorted()])
+    results.push(await checkAndPrune(store, namespace));
   return results;
+}
+
+/** `namespace` is undefined for the main repository. */
+async function checkAndPrune(
+  store: ResticStore,
+  namespace: string | undefined,
+): Promise<Maintained> {
+  const {
+    repositories,
+    descriptions: { damage },
+  } = store;
+  const { base, main, work } = repositories;
+  const repository = namespace ? volumeRepository(base, namespace) : base;
+  const restic = outlastingLocks(namespace ? repositories.volumes(namespace) : main, {
+    ...work,
+    waitMs: timeoutOf(work),
+  });
+  // Another day's share would not show whether known damage is still there.
+  const share = damage.has(namespace)
+    ? '1/1'
+    : `${(Math.floor(systemClock.now() / DAY_MS) % SHARES) + 1}/${SHARES}`;
+  let isDamaged = false;
+  try {
+    if (namespace) await forgetLeftovers(store, { namespace, own: new Map() });
+    const checked = await restic(['check', `--read-data-subset=${share}`]);
+    isDamaged = Number(summaryOf(checked.stdout)?.['num_errors']) > 0;
+    if (isDamaged) await damage.add(namespace);
+    // A repository with errors is not pruned, because its unused data may help to repair it.
+    succeeded(checked, 'confirm that it is intact');
+    await damage.remove(namespace);
+    succeeded(await restic(['prune']), 'prune it');
+    return { repository, share };
+  } catch (error) {
+    work.signal.throwIfAborted();
+    return { repository, share, failure: errorMessage(error), ...(isDamaged && { isDamaged }) };
+  }
 }

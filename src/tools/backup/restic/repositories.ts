@@ -32,6 +32,7 @@ export class Repositories {
   readonly main: LocalRestic;
   #masterKey: string | undefined;
   readonly #keyIds = new Map<string, Record<KeyHolder, string | undefined>>();
+  readonly #withOtherPassword = new Set<string>();
 
   constructor(base: string, environment: Environment, work: Work) {
     [this.base, this.environment, this.work] = [base, environment, work];
@@ -101,8 +102,15 @@ export class Repositories {
     const admin = this.#restic(address, this.hintFor(namespace, 'administrator'));
     const tenant = this.#restic(address, { RESTIC_PASSWORD: this.keyOf(namespace) });
     return async (words, streams) => {
-      const outcome = await admin(words, streams);
-      return outcome.exitCode === EXIT.wrongPassword ? await tenant(words, streams) : outcome;
+      if (!this.#withOtherPassword.has(namespace)) {
+        const outcome = await admin(words, streams);
+        if (outcome.exitCode !== EXIT.wrongPassword) return outcome;
+        this.#withOtherPassword.add(namespace);
+        this.work.warn(
+          `warning: your password does not open ${address}, so restic alone could not restore these volumes; if you have changed it, run \`restic -r ${address} key passwd\` with the old password`,
+        );
+      }
+      return await tenant(words, streams);
     };
   }
 

@@ -9,18 +9,20 @@ import { pruning, STAGING } from '../../../core/volume-copy/archive-scripts.ts';
 import { mountPathOf, outputOf, successOf } from '../../../core/volume-copy/helper-job.ts';
 import type { HelperNeeds, Shell } from '../../../core/volume-copy/helper-job.ts';
 import { timeoutOf, type Work } from '../../../core/volume-copy/work.ts';
-import { RESTIC_FORMAT, sha256 } from '../format/backup-format.ts';
+import { RESTIC_FORMAT, sha256, namespaceIn } from '../format/backup-format.ts';
 import { isSnapshot, namespaceOfSnapshot, RAW_FILE } from '../format/restic-snapshot.ts';
 import type { ResticSnapshot, Seconds } from '../format/restic-snapshot.ts';
 import type { MountedClaims, StoppableClaims, Tally, VolumeWriter } from '../format/volume-data.ts';
 import { dataKindOf } from '../objects/claim-users.ts';
 import { excludedPaths } from '../objects/exclusions.ts';
+import { readBack } from './damage-marks.ts';
 import { behindGate } from './gate.ts';
 import { connectHelper, helperNeeds, helperRestic, runScript } from './helper-restic.ts';
 import type { HelperCall, HelperRestic } from './helper-restic.ts';
 import type { HelperKeys } from './helper-keys.ts';
 import { derivedHost, tagsOf } from './leftovers.ts';
-import { complaintsOf, EXIT, listSnapshots, outlastingLocks } from './outcome.ts';
+import { volumeRepository } from './location.ts';
+import { complaintsOf, EXIT, listSnapshots, outlastingLocks, type Snapshot } from './outcome.ts';
 import { succeeded, summaryOf } from './outcome.ts';
 import { forgetLeftovers, storedSnapshots, type ResticStore } from './restic-store.ts';
 import { parseSurvey, surveyScript, type Survey } from './survey.ts';
@@ -66,6 +68,9 @@ export class ResticWriter implements VolumeWriter {
   /** These two are by `namespace/name`. */
   readonly #lastPasses = new Map<string, ResticSnapshot>();
   readonly #written = new Map<string, ResticSnapshot>();
+  /** The snapshots of each namespace, as this machine has listed them after the last write. */
+  readonly #listings = new Map<string, Promise<Snapshot[]>>();
+  readonly #confirmed = new Set<string>();
 
   constructor(store: ResticStore, wanted: NewBackup) {
     [this.#store, this.#wanted] = [store, wanted];
@@ -100,24 +105,46 @@ export class ResticWriter implements VolumeWriter {
   }
 
   /** A helper pod may be a tenant's, so its word alone does not count. */
-  async complete() {
+  async confirm(claim: string): Promise<void> {
     const { repositories, descriptions } = this.#store;
-    const snapshots = [...this.#written.values()];
-    for (const namespace of new Set(snapshots.map(namespaceOfSnapshot))) {
-      const present = await listSnapshots(repositories.volumes(namespace));
-      const missing = snapshots.find(
-        (one) => namespaceOfSnapshot(one) === namespace && !present.some(({ id }) => id === one.id),
+    const [id, namespace] = [this.#written.get(claim)?.id, namespaceIn(claim)];
+    if (id === undefined || this.#confirmed.has(id)) return;
+    if (!(await this.#listed(namespace)).some((one) => one.id === id)) {
+      const message = `the snapshot of PVC ${claim} is not below ${repositories.base}`;
+      const action = 'check that helper pods reach the same storage as this machine';
+      throw new OrdinalError('ORD_RESTIC', message, { action });
+    }
+    if (descriptions.damage.has(namespace))
+      await readBack(
+        repositories.volumes(namespace),
+        volumeRepository(repositories.base, namespace),
+        id,
       );
-      if (missing) {
-        const message = `the snapshot of PVC ${missing.claim} is not below ${repositories.base}`;
-        const action = 'check that helper pods reach the same storage as this machine';
-        throw new OrdinalError('ORD_RESTIC', message, { action });
-      }
-      descriptions.namespaces.add(namespace);
+    this.#confirmed.add(id);
+  }
+
+  async complete() {
+    const snapshots = [...this.#written.values()];
+    for (const { claim } of snapshots) await this.confirm(claim);
+    // The passes of volumes that have failed must be pruned too.
+    for (const claim of this.#lastPasses.keys())
+      this.#store.descriptions.namespaces.add(namespaceIn(claim));
+    for (const namespace of new Set(snapshots.map(namespaceOfSnapshot))) {
       const own = new Map([[this.#wanted.backup, snapshots]]);
-      await forgetLeftovers(this.#store, { namespace, own, snapshots: present });
+      await forgetLeftovers(this.#store, {
+        namespace,
+        own,
+        snapshots: await this.#listed(namespace),
+      });
     }
     return { format: RESTIC_FORMAT, snapshots };
+  }
+
+  #listed(namespace: string): Promise<Snapshot[]> {
+    const listing =
+      this.#listings.get(namespace) ?? listSnapshots(this.#store.repositories.volumes(namespace));
+    this.#listings.set(namespace, listing);
+    return listing;
   }
 
   #connect(shell: Shell, claims: readonly PersistentVolumeClaim[], work: Work) {
@@ -144,7 +171,10 @@ export class ResticWriter implements VolumeWriter {
     work: Work,
   ): Promise<Preparation> {
     if (dataKindOf(claim) === 'raw') return {};
-    const stored = [...(await storedSnapshots(this.#store)).values()].flatMap((all) => all ?? []);
+    const isDamaged = this.#store.descriptions.damage.has(namespaceOf(claim));
+    const stored = isDamaged
+      ? []
+      : [...(await storedSnapshots(this.#store)).values()].flatMap((all) => all ?? []);
     const last =
       this.#lastPasses.get(keyOf(claim)) ?? stored.findLast(({ of }) => of === identityOf(claim));
     const outcome = await runScript(shell, surveyScript(path, excluded, last?.doubt));

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { RESTORE_FINALIZER } from '../../../core/api/ordinal/restore-finalizer.ts';
 import { RESTORING } from '../../../core/api/ordinal/restore-marks.ts';
-import { SUMS_FILE } from '../format/backup-format.ts';
+import { INFO_FILE, sha256, SUMS_FILE } from '../format/backup-format.ts';
 import { openBackup } from './open-backup.ts';
 
 test("a tenant's pod cannot choose an older backup for all namespaces", async () => {
@@ -13,13 +13,19 @@ test("a tenant's pod cannot choose an older backup for all namespaces", async ()
   onTestFinished(() => rmSync(from, { recursive: true }));
   for (const name of [older, newest]) {
     mkdirSync(join(from, name));
-    writeFileSync(join(from, name, SUMS_FILE), '');
+    writeFileSync(join(from, name, INFO_FILE), 'format: 1');
+    writeFileSync(join(from, name, SUMS_FILE), `${sha256('format: 1')}  ${INFO_FILE}\n`);
   }
   const pod = {
     metadata: { annotations: { [RESTORING]: older }, finalizers: [RESTORE_FINALIZER] },
     spec: { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] },
   };
-  const client = { resource: () => ({ list: async () => ({ metadata: {}, items: [pod] }) }) };
+  const client = {
+    resource: () => ({
+      get: async () => ({ metadata: {} }),
+      list: async () => ({ metadata: {}, items: [pod] }),
+    }),
+  };
 
   await expect(openBackup({ client } as never, { from, mayContinue: true })).rejects.toThrow(
     `an unfinished restore of ${older}, but the newest backup is ${newest}`,

@@ -7,8 +7,16 @@ import type { Environment } from '../../../core/client/connection/proxy.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { workOf, type Work } from '../../../core/volume-copy/work.ts';
 import { readDescription, type DescribedBackup } from '../format/backup-description.ts';
-import { scopeName, scopeOf, storedVolumes, unlessDamaged } from '../format/backup-format.ts';
+import {
+  scopeName,
+  scopeOf,
+  storedVolumes,
+  unlessDamaged,
+  namespaceScope,
+  namespaceIn,
+} from '../format/backup-format.ts';
 import type { DecryptionOptions } from '../format/encryption.ts';
+import { gapsOf } from '../format/gaps.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
 import { restoreHookWarnings } from '../objects/restore-hooks.ts';
 import { openPlace, type OpenPlace } from '../storage/open-place.ts';
@@ -22,6 +30,7 @@ import {
 } from '../objects/set-name.ts';
 import type { VolumeRecord } from '../format/volume-record.ts';
 import { unfinishedIn } from '../unfinished/read-unfinished.ts';
+import { openClusterBackups } from './open-cluster-backups.ts';
 
 export interface BackupSource extends Partial<Work>, DecryptionOptions {
   /** A target of `backup`, for its latest backup, or one backup in it. */
@@ -32,12 +41,20 @@ export interface BackupSource extends Partial<Work>, DecryptionOptions {
   readonly environment?: Environment;
   /** Take the newest backup even if it has failed its verification. */
   readonly allowFailed?: boolean | undefined;
+  /** Take the last backup of the whole cluster, even if that of an application is newer. */
+  readonly allNamespaces?: boolean | undefined;
 }
 
 export interface OpenBackup {
   readonly place: OpenPlace['place'];
   readonly backup: ReadBackup;
   readonly set: SetName | undefined;
+  /**
+   * The namespaces of a cluster may come from several backups. This divides `backup` into those.
+   */
+  readonly split?: (backup: ReadBackup) => ReadBackup[];
+  /** The namespaces of a cluster for which no backup could be chosen. */
+  readonly refusals?: readonly OrdinalError[];
 }
 
 export async function openBackup(
@@ -46,6 +63,19 @@ export async function openBackup(
 ): Promise<OpenBackup> {
   const set = source.set === undefined ? undefined : await readSubject(source.set, cluster);
   const open = await openPlace(source.from, source.environment ?? {}, workOf(source));
+  if (!set && open.backup === undefined && !source.isRehearsal) {
+    const isCluster =
+      source.allNamespaces || scopeOf((await open.place.list()).at(-1) ?? '') === 'all';
+    const narrow = (backups: readonly DescribedBackup[]) => backupsForThisCluster(cluster, backups);
+    if (isCluster) {
+      const parts = await openClusterBackups(open.place, {
+        ...source,
+        client: cluster.client,
+        narrow,
+      });
+      return { ...parts, set, place: open.place };
+    }
+  }
   const isOfClaim = set?.kind === CLAIM_SUBJECT;
   const scope = set && (await (isOfClaim ? scopeWithClaim(open, set) : scopeIn(open, set)));
   const begun = source.mayContinue ? await begunBackup(cluster, open, { set, scope }) : undefined;
@@ -75,14 +105,10 @@ async function begunBackup(
   if (backup !== undefined) return undefined;
   const names = await place.list();
   const scope = wanted.scope ?? scopeOf(names.at(-1) ?? '');
-  const namespace = scope === 'all' ? '' : (scope.split('.')[0] ?? '');
-  const restores = await unfinishedIn(client, wanted.set?.namespace ?? namespace);
+  const restores = await unfinishedIn(client, wanted.set?.namespace ?? namespaceIn(scope));
   for (const { backup: name, claimNames } of restores) {
     if (!names.includes(name)) continue;
-    if (scopeOf(name) === scope) {
-      if (!wanted.set && scope === 'all') requireNewest(name, names.at(-1)!);
-      return name;
-    }
+    if (scopeOf(name) === scope) return name;
     // A wider backup counts if that restore has begun with a PVC of this subject.
     const { info } = (await readDescription(place, name).catch(unlessDamaged)) ?? {};
     const isWider = scopeOf(name) === 'all' || info?.covers?.includes(scope);
@@ -93,24 +119,20 @@ async function begunBackup(
   return undefined;
 }
 
-/** Any tenant can create such a pod, so it must not choose the backup for all namespaces. */
-function requireNewest(begun: string, newest: string): void {
-  if (begun === newest) return;
-  const message = `a pod records an unfinished restore of ${begun}, but the newest backup is ${newest}`;
-  const action = `name the backup to restore: SOURCE/${begun} or SOURCE/${newest}`;
-  throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
-}
-
 /** What the last backup that has the PVC was taken of. The usual rules then choose among those. */
 async function scopeWithClaim({ place, backup }: OpenPlace, { namespace, name }: SetName) {
-  if (backup !== undefined) return scopeOf(backup);
+  if (backup !== undefined)
+    return scopeOf(backup) === 'all' ? namespaceScope(namespace) : scopeOf(backup);
   const isNear = (one: string) =>
     scopeOf(one) === 'all' || scopeOf(one).startsWith(`${namespace}.`);
   for (const one of (await place.list()).filter(isNear).toReversed()) {
     const description = await readDescription(place, one).catch(unlessDamaged);
     const volumes = description && !description.info.previous ? storedVolumes(description) : [];
-    if (volumes.some((volume) => volume.namespace === namespace && volume.claim === name))
-      return scopeOf(one);
+    if (!volumes.some((volume) => volume.namespace === namespace && volume.claim === name))
+      continue;
+    if (scopeOf(one) !== 'all') return scopeOf(one);
+    const record = description?.info.volumes?.find(({ claim }) => claim === `${namespace}/${name}`);
+    return record?.scopes[0] ?? namespaceScope(namespace);
   }
   const action = 'check the name and -n; see `ordinal backup list SOURCE`';
   throw new OrdinalError(
@@ -167,7 +189,9 @@ async function linkNameOf({ client }: OpenCluster): Promise<string | undefined> 
 
 /** A partial backup is never restored silently. */
 export function warnOfGaps({ name, info }: ReadBackup, set: SetName | undefined, { warn }: Work) {
-  for (const { what, reason } of info.leftOut ?? []) {
+  const scope =
+    set && (set.kind === CLAIM_SUBJECT ? namespaceScope(set.namespace) : scopeName(setKeyOf(set)));
+  for (const { what, reason } of scope ? gapsOf(info, scope) : (info.leftOut ?? [])) {
     warn(`the backup ${name} is partial; it lacks ${what}: ${reason}`);
   }
   for (const { what, reason } of info.notes ?? []) {

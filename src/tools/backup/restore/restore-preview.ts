@@ -14,6 +14,8 @@ import { KindFinder, type ServedKind } from '../../../core/client/kind-finder.ts
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { workOf } from '../../../core/volume-copy/work.ts';
 import { listVolumes } from '../../../core/volume-guard/guard.ts';
+import type { ReadBackup } from '../format/read-backup.ts';
+import type { SetName } from '../objects/set-name.ts';
 import { foreseeSpace, excessOf } from './in-place/foresee-space.ts';
 import { additionsTo, differs } from './objects/existing-objects.ts';
 import { groupKindOf, isClaim, titleOf } from '../objects/stored-objects.ts';
@@ -47,7 +49,7 @@ export async function previewRestore(
   options: RestoreOptions,
 ): Promise<RestorePreview> {
   const work = workOf(options);
-  const { backup, set } = await openForRestore(cluster, options);
+  const { backup, set, parts } = await openForRestore(cluster, options);
   if (set && options.ordinal !== undefined) {
     const { ordinal } = options;
     const { members } = await planMember(cluster, backup, {
@@ -66,6 +68,21 @@ export async function previewRestore(
     );
     return { backup: backup.name, objects: [...members.flatMap(replacedClaims), ...created] };
   }
+  const objects: PlannedObject[] = [];
+  for (const part of parts)
+    objects.push(...(await previewMissing(cluster, { backup: part, set, options })));
+  return { backup: backup.name, objects };
+}
+
+async function previewMissing(
+  cluster: OpenCluster,
+  {
+    backup,
+    set,
+    options,
+  }: { backup: ReadBackup; set: SetName | undefined; options: RestoreOptions },
+): Promise<PlannedObject[]> {
+  const work = workOf(options);
   const all = await withExistingClasses(
     cluster.client,
     forOperators(selectObjects(backup, { ...options, set })),
@@ -91,7 +108,7 @@ export async function previewRestore(
     planned.push({ object, isClusterScoped, ...verdict });
   }
   const namespaces = await newNamespaces(cluster, planned);
-  return { backup: backup.name, objects: [...namespaces, ...withHeldBack(planned)] };
+  return [...namespaces, ...withHeldBack(planned)];
 }
 
 async function verdictOn(

@@ -55,6 +55,8 @@ export interface RestoreResult {
   readonly hasWritten: boolean;
   /** What the namespace had and the backup does not contain, such as `CronJob/backup`. */
   readonly toApplyAgain: readonly string[];
+  /** In the restore of a cluster, the older backups from which some namespaces have come. */
+  readonly olderBackups?: readonly string[];
 }
 
 /**
@@ -78,7 +80,7 @@ async function restoreAsAsked(
   work: Work,
 ): Promise<Unchecked> {
   const { ordinal } = options;
-  const { backup, set } = await openForRestore(cluster, options);
+  const { backup, set, parts, refusals } = await openForRestore(cluster, options);
   const inPlace = {
     backup: backup.name,
     made: 0,
@@ -102,25 +104,58 @@ async function restoreAsAsked(
     );
     return { ...inPlace, claims, member: name };
   }
-  return await startingAgain(work, (attempt) =>
-    restoreMissing(cluster, { backup, set, options }, attempt),
-  );
+  const results: Unchecked[] = [];
+  const failures: OrdinalError[] = [];
+  for (const part of parts) {
+    try {
+      results.push(
+        await startingAgain(work, (attempt) =>
+          restoreMissing(cluster, { backup: part, set, options }, attempt),
+        ),
+      );
+    } catch (error) {
+      if (work.signal.aborted || !(error instanceof OrdinalError)) throw error;
+      // Existing PVCs suggest the wrong cluster, so nothing more is created.
+      if (error.code === 'ORD_RESTORE_EXISTS') throw error;
+      if (failures.push(error) > 1) work.warn(error.message);
+    }
+  }
+  const [failure] = [...failures, ...refusals];
+  if (failure) throw failure;
+  return results.reduce(withOlder);
 }
+
+const withOlder = (sum: Unchecked, older: Unchecked): Unchecked => ({
+  ...sum,
+  made: sum.made + older.made,
+  kept: sum.kept + older.kept,
+  volumes: sum.volumes + older.volumes,
+  hasWritten: sum.hasWritten || older.hasWritten,
+  claims: [...sum.claims, ...older.claims],
+  olderBackups: [...(sum.olderBackups ?? []), older.backup],
+});
 
 /** Checks the options, and reports what the user should know before anything is changed. */
 export async function openForRestore(cluster: OpenCluster, options: RestoreOptions) {
   const work = workOf(options);
   refuseMemberElsewhere(options);
   const isOriginal = options.newName === undefined && options.newNamespace === undefined;
-  const { backup: whole, set } = await openBackup(cluster, { ...options, mayContinue: isOriginal });
+  const {
+    backup: whole,
+    set,
+    split = (one: ReadBackup) => [one],
+    refusals = [],
+  } = await openBackup(cluster, { ...options, mayContinue: isOriginal });
   const backup = { ...whole, objects: withoutExcluded(whole.objects, options, work.warn) };
-  warnOfGaps(backup, set, work);
+  for (const part of split(backup)) warnOfGaps(part, set, work);
   if (isOriginal) await reportOwners(cluster.client, { backup, set }, work);
   if (isOriginal && options.ordinal === undefined)
     await warnOfFewerMembers(cluster.client, { backup, subject: set, options }, work);
-  if (options.inPlace || options.ordinal !== undefined) return { set, backup };
-  warnOfFinishedJobs(backup, set, work);
-  return { set, backup: await fitStorage(cluster.client, backup, { ...options, set, ...work }) };
+  if (options.inPlace || options.ordinal !== undefined)
+    return { set, backup, parts: [backup], refusals };
+  const parts = split(await fitStorage(cluster.client, backup, { ...options, set, ...work }));
+  for (const part of parts) warnOfFinishedJobs(part, set, work);
+  return { set, backup, parts, refusals };
 }
 
 function warnOfFinishedJobs({ info, objects }: ReadBackup, set: SetName | undefined, work: Work) {

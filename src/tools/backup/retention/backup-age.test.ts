@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { staleBackups } from './backup-age.ts';
+import { staleBackups, unverifiedBackups } from './backup-age.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
 
 const HOUR_MS = 3600 * 1000;
@@ -35,7 +35,7 @@ it.for<[string, Partial<DescribedBackup>]>([
 it('with --verified, backups that nobody verifies any more do not count', () => {
   const passed = { ...old, verifications: [{ scope: 'shop.db', time: '' }] };
   const limit = { nowMs: Date.parse('2026-12-21T12:00:00Z'), maxAgeMs: 26 * HOUR_MS };
-  expect(staleBackups([passed, recent], { ...limit, scopes: ['shop.db'], verified: true })).toEqual(
-    ['the last verified backup of shop.db is 2d10h old'],
-  );
+  expect(unverifiedBackups([passed, recent], { ...limit, scopes: ['shop.db'] })).toEqual([
+    'the last verified backup of shop.db is 2d10h old',
+  ]);
 });

@@ -1,12 +1,9 @@
 // `backup list --max-age`: whether each application has a good backup that is recent. Pure.
 import { humanDuration } from '../../../core/api/meta/duration.ts';
-import {
-  failureOf,
-  isPartial,
-  isVerified,
-  type DescribedBackup,
-} from '../format/backup-description.ts';
-import { scopeOf, timeOfName } from '../format/backup-format.ts';
+import { isVerified, type DescribedBackup, isGood } from '../format/backup-description.ts';
+import { timeOfName, namespaceIn, namespaceScope } from '../format/backup-format.ts';
+import { scopeText, viewsWith, namespacesIn, viewOf } from '../format/scope-view.ts';
+import { namespacesWithData } from '../verify/plan/next-namespaces.ts';
 import { breakText, openBreaks } from './holds.ts';
 
 export interface AgeLimit {
@@ -19,31 +16,61 @@ export interface AgeLimit {
   readonly all?: readonly DescribedBackup[];
 }
 
-/** A sentence for each scope whose last good backup is too old, missing or of other data. */
-export function staleBackups(
+const DAY_MS = 24 * 3600 * 1000;
+
+/**
+ * The scopes that the check of a cluster judges. A backup by somebody who could not list everything
+ * does not remove a namespace from them.
+ */
+export function clusterScopes(
   backups: readonly DescribedBackup[],
-  { nowMs, maxAgeMs, scopes, verified, all = backups }: AgeLimit,
+  excluded: readonly string[] = [],
 ): string[] {
+  const complete = backups.findLast((one) => isGood(viewOf(one, 'all')));
+  const namespaces = namespacesIn([complete ?? [], backups.at(-1) ?? []].flat());
+  return ['all', ...namespaces.filter((one) => !excluded.includes(one)).map(namespaceScope)];
+}
+
+/** A sentence for each scope whose last good backup is too old, missing or of other data. */
+export function staleBackups(backups: readonly DescribedBackup[], limit: AgeLimit): string[] {
+  const { nowMs, maxAgeMs, scopes, all = backups } = limit;
+  const ofCluster = scopes.includes('all') ? viewsWith(backups, 'all').findLast(isGood) : undefined;
   return scopes.flatMap((scope) => {
-    const isUsable = (backup: DescribedBackup) => {
-      const { name, info } = backup;
-      const isOwn = scopeOf(name) === scope;
-      const contains = isOwn || scopeOf(name) === 'all' || info?.covers?.includes(scope);
-      if (!contains || !info || info.previous || isPartial(info)) return false;
-      return !failureOf(backup, isOwn ? undefined : scope);
-    };
-    const last = backups.findLast(isUsable);
-    if (!last) return `${scope} has no good backup`;
-    const lost = openBreaks(last, all, scope).find(({ state }) => state === 'total');
+    const [last, subject] = [viewsWith(backups, scope).findLast(isGood), scopeText(scope)];
+    const breaks = last && scope !== 'all' ? openBreaks(last, all, scope) : [];
+    const lost = breaks.find(({ state }) => state === 'total');
     if (lost)
-      return `the last backup of ${scope} does not continue the earlier data: ${breakText(lost, all)}`;
-    const counted = verified
-      ? backups.findLast((one) => isUsable(one) && isVerified(one, scope))
-      : last;
-    if (!counted) return `${scope} has no verified backup`;
-    const ageMs = nowMs - timeOfName(counted.name);
+      return `the last backup of ${subject} does not continue the earlier data: ${breakText(lost, all)}`;
+    // The sentence about the cluster is not repeated for each namespace.
+    if (scope !== 'all' && scopes.includes('all') && last?.name === ofCluster?.name) return [];
+    if (!last) return `${subject} has no good backup`;
+    const ageMs = nowMs - timeOfName(last.name);
     return ageMs > maxAgeMs
-      ? `the last ${verified ? 'verified' : 'good'} backup of ${scope} is ${humanDuration(ageMs)} old`
+      ? `the last good backup of ${subject} is ${humanDuration(ageMs)} old`
       : [];
+  });
+}
+
+/**
+ * A sentence for each scope whose last verified backup is too old or missing. The namespaces of a
+ * cluster take turns, so they get one more day for each namespace that has data.
+ */
+export function unverifiedBackups(
+  backups: readonly DescribedBackup[],
+  { nowMs, maxAgeMs, scopes }: AgeLimit,
+): string[] {
+  const ageOf = ({ name }: DescribedBackup) => nowMs - timeOfName(name);
+  const inTurn = scopes.includes('all') ? namespacesWithData(backups.at(-1) ?? {}) : undefined;
+  return scopes.flatMap((scope) => {
+    const views = viewsWith(backups, scope);
+    const takesTurns = inTurn !== undefined && scope !== 'all';
+    const limitMs = maxAgeMs + (takesTurns ? inTurn.length * DAY_MS : 0);
+    // Earlier versions did not keep the last verified backup of each namespace.
+    const hasHadTurn = views.some((one) => one.info?.contains && ageOf(one) > limitMs);
+    if (takesTurns && !(hasHadTurn && inTurn.includes(namespaceIn(scope)))) return [];
+    const last = views.findLast(isVerified);
+    if (!last) return `${scopeText(scope)} has no verified backup`;
+    if (ageOf(last) <= limitMs) return [];
+    return `the last verified backup of ${scopeText(scope)} is ${humanDuration(ageOf(last))} old`;
   });
 }

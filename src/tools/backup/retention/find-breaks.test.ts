@@ -96,7 +96,7 @@ function backUp({ scope = 'shop.db', workloads, unread, byReleasedVersion }: Opt
       return [keyOf(claim), { ...sizes, compression: 'gz', ...(databases && { databases }) }];
     }),
   );
-  const leftOut = unread ? [{ what: unread, reason: 'no snapshot' }] : [];
+  const leftOut = unread ? [{ what: `data of PVC shop/${unread}`, reason: 'no snapshot' }] : [];
   let info: BackupInfo = { format: 1, created, ordinal: '', identity: { system }, leftOut };
   if (byReleasedVersion) {
     const sizes = [...measures].map(
@@ -107,7 +107,7 @@ function backUp({ scope = 'shop.db', workloads, unread, byReleasedVersion }: Opt
     return name;
   }
   const objects = [...(workloads ?? [setOf('db')]), ...all.map(({ claim }) => claim)];
-  info = { ...info, volumes: volumeRecords({ objects, measures, isPartial: !!unread }) };
+  info = { ...info, volumes: volumeRecords({ objects, measures, mayExist: () => !!unread }) };
   const history = { name, info, earlier: backups };
   const breaks = findBreaks({
     ...history,

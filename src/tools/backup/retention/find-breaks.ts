@@ -4,7 +4,9 @@
 import { isPartial, type DescribedBackup } from '../format/backup-description.ts';
 import { scopeOf, timeOfName, type BackupInfo } from '../format/backup-format.ts';
 import { originOf, recordedIdentity } from '../format/cluster-id.ts';
+import { mayLack } from '../format/gaps.ts';
 import type { Break, Loss, VolumeMeasure, VolumeRecord } from '../format/volume-record.ts';
+import { isReleasedFor } from './holds.ts';
 import {
   continues,
   hasData,
@@ -34,22 +36,23 @@ interface Recorded {
 export function findBreaks(history: History): Break[] {
   const { name, info, earlier } = history;
   const recorded = comparable(history).filter((one) => one.info.volumes);
-  const ofScope = baselinesAmong(
-    recorded.filter((one) => scopeOf(one.name) === scopeOf(name)),
-    info,
-  );
+  const ofScope = recorded.filter((one) => scopeOf(one.name) === scopeOf(name));
   const present = groupsOf(info);
   const groups = new Set([
     ...present.keys(),
     ...ofScope.flatMap((one) => [...groupsOf(one.info).keys()]),
     ...ofScope.flatMap((one) => one.info.breaks ?? []).map(({ group }) => group),
   ]);
-  const canHold = new Set(earlier.filter((one) => !one.isReleased).map((one) => one.name));
   return [...groups].flatMap((group) => {
+    const canHold = new Set(
+      earlier.filter((one) => !isReleasedFor(one, group)).map((one) => one.name),
+    );
     const withGroup = present.has(group)
       ? recorded.filter((one) => groupsOf(one.info).has(group))
       : [];
-    const baselines = [...new Set([...baselinesAmong(withGroup, info), ...ofScope])];
+    const baselines = [
+      ...new Set([withGroup, ofScope].flatMap((some) => baselinesAmong(some, group, info))),
+    ];
     const inherited = baselines
       .flatMap((baseline) => inheritedFrom(baseline, group, history))
       .filter(({ before }) => canHold.has(before));
@@ -71,6 +74,7 @@ export function unrecordedBackups(history: Pick<History, 'name' | 'info' | 'earl
         later.name > name &&
         later.info.volumes &&
         !isPartial(later.info) &&
+        !later.info.excluded &&
         scopeOf(later.name) === scopeOf(history.name) &&
         originOf(later.info, recordedIdentity(history.info)) === 'own',
     );
@@ -87,15 +91,27 @@ function comparable({ info: own, earlier }: Pick<History, 'info' | 'earlier'>): 
 }
 
 /**
- * The last complete backup and the partial ones after it. A cluster that has none of its own may
- * have been rebuilt, so then those of other clusters count.
+ * The backups to compare a group with, the newest first: the last one, and earlier ones for the
+ * PVCs that it may lack. A cluster without backups of its own may have been rebuilt, so then those
+ * of other clusters count.
  */
-function baselinesAmong(backups: readonly Recorded[], own: BackupInfo): Recorded[] {
+function baselinesAmong(backups: readonly Recorded[], group: string, own: BackupInfo): Recorded[] {
   const originOfOne = ({ info }: Recorded) => originOf(info, recordedIdentity(own));
   const hasOwn = backups.some((one) => originOfOne(one) === 'own');
   const line = hasOwn ? backups.filter((one) => originOfOne(one) !== 'other') : backups;
-  const isFirm = (one: Recorded) => !isPartial(one.info) && (!hasOwn || originOfOne(one) === 'own');
-  return line.slice(Math.max(line.findLastIndex(isFirm), 0)).toReversed();
+  const certain = hasOwn ? line.filter((one) => originOfOne(one) === 'own') : line;
+  const chosen = new Set<Recorded | undefined>(line.slice(line.indexOf(certain.at(-1)!)));
+  const claims = new Set(
+    line.flatMap(({ info }) => recordsOf(info, group)).map(({ claim }) => claim),
+  );
+  for (const claim of claims) {
+    const complete = certain.findLast(({ info }) => !mayLack(info, claim));
+    const hasSomeData = ({ name, info }: Recorded) =>
+      name > (complete?.name ?? '') &&
+      recordsOf(info, group).some((one) => one.claim === claim && one.measure);
+    chosen.add(complete).add(line.findLast(hasSomeData));
+  }
+  return line.filter((one) => chosen.has(one)).toReversed();
 }
 
 const groupCache = new WeakMap<BackupInfo, Map<string, VolumeRecord[]>>();
@@ -227,7 +243,7 @@ function whenGone(
   const losses = olds.flatMap(({ claim, measure }): Loss[] =>
     measure && hasData(measure) ? [{ claim, cause: 'gone', measure }] : [],
   );
-  if (losses.length === 0 || isPartial(info)) return [];
+  if (losses.length === 0 || olds.some(({ claim }) => mayLack(info, claim))) return [];
   const scopes = olds[0]?.scopes ?? [];
   const workloads = scopes.filter((scope) => !/^[^.]+\.(namespace|release)\./.test(scope));
   const isSubstitute = (now: VolumeRecord) =>

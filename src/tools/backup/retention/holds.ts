@@ -3,8 +3,9 @@
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
 import { isGood, type DescribedBackup } from '../format/backup-description.ts';
-import { scopeOf } from '../format/backup-format.ts';
+import { scopeOf, namespaceIn } from '../format/backup-format.ts';
 import { originOf, recordedIdentity } from '../format/cluster-id.ts';
+import { viewsWith, scopesIn, viewOf } from '../format/scope-view.ts';
 import type { Break, Loss } from '../format/volume-record.ts';
 
 /** What happened to one PVC, and to several. */
@@ -19,7 +20,22 @@ const CAUSES: Readonly<Record<Loss['cause'], readonly [string, string]>> = {
   unknown: ['may have received other data', 'may have received other data'],
 };
 
-export const releaseCommand = (backup: string) => `\`ordinal backup release SOURCE/${backup}\``;
+export function releaseCommand(backup: string, { group }: Break): string {
+  const namespace = scopeOf(backup) === 'all' ? ` -n ${namespaceIn(group)}` : '';
+  return `\`ordinal backup release SOURCE/${backup}${namespace}\``;
+}
+
+/** Completes the sentence `To get the data back, …`. */
+export function restoreAdvice(backup: string, { group, losses }: Break): string {
+  const part =
+    scopeOf(backup) === 'all' ? `the application or namespace/${namespaceIn(group)} from ` : '';
+  const isGone = part !== '' && losses.every(({ cause }) => cause === 'gone');
+  return `restore ${part}SOURCE/${backup}${isGone ? '' : ' with --in-place'}`;
+}
+
+/** True if no break in this group of PVCs may hold the backup any longer. */
+export const isReleasedFor = ({ isReleased, releasedNamespaces }: DescribedBackup, group: string) =>
+  isReleased === true || releasedNamespaces?.includes(namespaceIn(group)) === true;
 
 /** For example, `PVC shop/data-web-0 has lost most of its data`. */
 export function lossText({ losses }: Break): string {
@@ -33,25 +49,30 @@ export function lossText({ losses }: Break): string {
   return sentences.join(', and ');
 }
 
-/** The backups that retention must keep, each with its reason. `all` has the oldest first. */
-export function heldBackups(all: readonly DescribedBackup[]): Map<string, Break> {
-  const held = new Map<string, Break>();
-  for (const one of all.flatMap(({ info }) => info?.breaks ?? [])) {
-    for (const name of heldFor(one, all)) held.set(name, one);
+/** The backups that retention must keep, each with its breaks. `all` has the oldest first. */
+export function heldBackups(all: readonly DescribedBackup[]): Map<string, Break[]> {
+  const recorded = all.flatMap(({ info }) => info?.breaks ?? []);
+  // Later backups repeat a break, with its current state.
+  const current = new Map(recorded.map((one) => [`${one.before} ${one.group}`, one]));
+  const held = new Map<string, Break[]>();
+  for (const one of current.values()) {
+    for (const name of heldFor(one, all)) held.set(name, [...(held.get(name) ?? []), one]);
   }
   return held;
 }
 
 /** The last backup before the break and, if that is partial or has failed, the last good one. */
-function heldFor({ before }: Break, all: readonly DescribedBackup[]): string[] {
+function heldFor({ before, group, scopes }: Break, all: readonly DescribedBackup[]): string[] {
   const last = all.find(({ name }) => name === before);
-  if (!last || last.isReleased) return [];
+  if (!last || isReleasedFor(last, group)) return [];
   const isOfLine = ({ name, info }: DescribedBackup) =>
     name <= before &&
     scopeOf(name) === scopeOf(before) &&
     (!last.info || originOf(info, recordedIdentity(last.info)) !== 'other');
-  const good = all.findLast((one) => isOfLine(one) && isGood(one));
-  return good && good !== last && !good.isReleased ? [good.name, before] : [before];
+  const scope = scopes.find((one) => scopesIn(last).includes(one)) ?? scopeOf(before);
+  if (isGood(viewOf(last, scope))) return [before];
+  const good = viewsWith(all.filter(isOfLine), scope).findLast(isGood);
+  return good && !isReleasedFor(good, group) ? [good.name, before] : [before];
 }
 
 /** The breaks before `backup` that concern the scope, and that nobody has settled or released. */

@@ -8,8 +8,14 @@ import {
   isPartial,
   type DescribedBackup,
 } from '../format/backup-description.ts';
-import { scopeOf, type BackupInfo, type ClusterIdentity } from '../format/backup-format.ts';
+import {
+  scopeOf,
+  type BackupInfo,
+  type ClusterIdentity,
+  namespaceIn,
+} from '../format/backup-format.ts';
 import { originOf, recordedIdentity } from '../format/cluster-id.ts';
+import { viewOf } from '../format/scope-view.ts';
 
 export interface Choice {
   readonly name: string;
@@ -38,24 +44,26 @@ export function lastBackup(
   preferences: Preferences,
 ): Choice | undefined {
   const { here, scope, allowFailed, isRehearsal } = preferences;
-  const backups = all.filter(({ info }) => !info?.previous);
+  const backups = all
+    .filter(({ info }) => !info?.previous)
+    .map((one) => viewOf(one, scope ?? scopeOf(one.name)));
   const isOwn = ({ info }: DescribedBackup) => originOf(info, here) === 'own';
   const hasOwn = backups.some(isOwn);
   const eligible = hasOwn ? backups.filter((one) => isOwn(one) || !one.info) : backups;
   const newest = eligible.at(-1);
   if (!newest) return undefined;
-  const hasFailed = (one: DescribedBackup) => !allowFailed && !!failureOf(one, scope);
+  const hasFailed = (one: DescribedBackup) => !allowFailed && !!failureOf(one);
   // An older backup of another set is no substitute.
   const isAlike = ({ name }: DescribedBackup) => !!scope || scopeOf(name) === scopeOf(newest.name);
   const last = eligible.findLast((one) => !hasFailed(one) && isAlike(one));
-  if (!last) throw allFailed(newest, scope);
+  if (!last) throw allFailed(newest);
   const complete = eligible.findLast(isGood);
   if (!last.info) throw unreadable(last, complete);
   if (!hasOwn) refuseSeveralClusters(backups);
   const newer = backups.filter((one) => one.name > last.name && isAlike(one));
   const warnings = newer
     .filter((one) => eligible.includes(one))
-    .map((one) => `${failureText(one, scope)}; using the older backup ${last.name}`);
+    .map((one) => `${failureText(one)}; using the older backup ${last.name}`);
   const strangers = newer.filter((one) => !eligible.includes(one));
   const doubtful = strangers.findLast(
     (one) => originOf(one.info, here) === 'unknown' && !hasFailed(one),
@@ -79,15 +87,18 @@ export function lastBackup(
 }
 
 /** Undefined unless the backup has failed its verification. */
-export function failureText(backup: DescribedBackup, scope?: string): string | undefined {
-  const found = failureOf(backup, scope);
+export function failureText(backup: DescribedBackup): string | undefined {
+  const found = failureOf(backup);
   if (!found) return undefined;
-  const where = scopeOf(backup.name) === 'all' ? ` in namespace ${found.scope.split('.')[0]}` : '';
+  const where =
+    scopeOf(backup.name) === 'all' && found.scope !== 'all'
+      ? ` in namespace ${namespaceIn(found.scope)}`
+      : '';
   return `${backup.name} failed its verification${where} at ${found.time}: ${found.failure}`;
 }
 
-function allFailed(newest: DescribedBackup, scope: string | undefined): OrdinalError {
-  const message = `no backup is usable: ${failureText(newest, scope)}`;
+function allFailed(newest: DescribedBackup): OrdinalError {
+  const message = `no backup is usable: ${failureText(newest)}`;
   const action = 'verify it again, or add --allow-failed to restore it anyway';
   return new OrdinalError('ORD_BACKUP_FAILED', message, { action });
 }

@@ -1,40 +1,40 @@
 // `backup list --max-age` with --keep options: finds the backups that retention has left behind.
-import { workOf } from '../../../core/volume-copy/work.ts';
 import { isGood, isVerified, type DescribedBackup } from '../format/backup-description.ts';
 import { scopeOf, timeOfName } from '../format/backup-format.ts';
 import { recordedIdentity } from '../format/cluster-id.ts';
-import type { BackupPlace } from '../storage/backup-place.ts';
+import { viewOf } from '../format/scope-view.ts';
 import type { AgeLimit } from './backup-age.ts';
-import { removeOld } from './remove-old.ts';
-import type { RetentionPolicy } from './retention.ts';
+import { planRemoval } from './plan-removal.ts';
+import { type RetentionPolicy, hasRules } from './retention.ts';
 
 /**
- * Those that had already expired `maxAgeMs` ago. A later backup does not count, because it may have
- * been taken by hand, or its Job may still be running.
+ * Returns the backups that had already expired `maxAgeMs` ago. A later backup does not count,
+ * because it may have been taken by hand, or its Job may still be running.
  */
 export async function overdueBackups(
-  place: BackupPlace,
   backups: readonly DescribedBackup[],
-  { nowMs, maxAgeMs, scopes, verified, policy }: AgeLimit & { readonly policy: RetentionPolicy },
+  {
+    nowMs,
+    maxAgeMs,
+    scopes,
+    verified,
+    policy,
+    all = backups,
+  }: AgeLimit & { readonly policy: RetentionPolicy },
 ): Promise<string[]> {
-  const overdue = new Set<string>();
-  const due = backups.filter((one) => isGood(one) && nowMs - timeOfName(one.name) > maxAgeMs);
+  const overdue: string[] = [];
+  const due = backups.filter(({ name }) => hasRules(policy) && nowMs - timeOfName(name) > maxAgeMs);
   for (const scope of scopes) {
-    const last = due.findLast(
-      (one) => scopeOf(one.name) === scope && (!verified || isVerified(one, scope)),
+    const own = due.filter(({ name }) => scopeOf(name) === scope).map((one) => viewOf(one, scope));
+    const { name, info } = own.findLast(verified ? isVerified : isGood) ?? {};
+    if (!name || !info) continue;
+    const { removable } = await planRemoval(
+      { name, info, here: recordedIdentity(info), policy },
+      // An hourly check must not read volumes.
+      { related: all, nowMs, isIntact: async () => undefined },
     );
-    if (!last?.info) continue;
-    const retention = {
-      name: last.name,
-      info: last.info,
-      here: recordedIdentity(last.info),
-      policy,
-    };
-    const { deleted } = await removeOld(place, { ...retention, isDryRun: true }, workOf({}));
-    for (const name of deleted) overdue.add(name);
+    // Replaced data expires by the clock, and so between two runs.
+    overdue.push(...removable.filter((one) => !one.info?.previous).map((one) => one.name));
   }
-  // Replaced data expires by the clock, and so between two runs.
-  return backups
-    .filter(({ name, info }) => overdue.has(name) && !info?.previous)
-    .map(({ name }) => name);
+  return overdue;
 }

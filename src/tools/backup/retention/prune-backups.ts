@@ -5,9 +5,11 @@ import type { Work } from '../../../core/volume-copy/work.ts';
 import { describeBackups, isGood } from '../format/backup-description.ts';
 import { type BackupInfo, scopeOf } from '../format/backup-format.ts';
 import { recordedIdentity } from '../format/cluster-id.ts';
+import { viewOf } from '../format/scope-view.ts';
 import { otherSubject, setKeyOf } from '../objects/set-name.ts';
 import type { OpenPlace } from '../storage/open-place.ts';
-import { isOfSameLine, isIntact, removeOld } from './remove-old.ts';
+import { isOfSameLine } from './plan-removal.ts';
+import { isIntact, removeOld } from './remove-old.ts';
 import { type RetentionPolicy, hasRules } from './retention.ts';
 import { scopeFilter } from './scope-filter.ts';
 
@@ -31,10 +33,11 @@ export async function pruneBackups(
   const [deleted, refused] = [new Set<string>(), new Set<string>()];
   const done: BackupInfo[] = [];
   const described = hasRules(options) ? await describeBackups(place, names) : [];
-  for (const { name, info } of described.filter(isGood).toReversed()) {
+  const good = described.filter((one) => isGood(viewOf(one, scopeOf(one.name))));
+  for (const { name, info } of good.toReversed()) {
     if (!info || done.some((own) => isOfSameLine(info, own, recordedIdentity(own)))) continue;
     // No backup was just written, so nothing else shows that the one that stays can be read.
-    if (!(await isIntact(place, name, work.signal))) {
+    if (!(await isIntact(place, { backup: name }, work.signal))) {
       work.warn(`the backup ${name} is damaged, so it does not count`);
       continue;
     }
@@ -52,7 +55,8 @@ export async function pruneBackups(
   };
 }
 
-function selectedNames(all: readonly string[], { set, namespace }: PruneOptions): string[] {
+function selectedNames(all: readonly string[], options: PruneOptions): string[] {
+  const { set, namespace } = options;
   const isListed = scopeFilter(set, namespace);
   // A listing of `sts/db` may show `mongodb/db` too, but a deletion has to be exact.
   const other = set && otherSubject(set, '');
@@ -61,7 +65,11 @@ function selectedNames(all: readonly string[], { set, namespace }: PruneOptions)
     : set?.replace(/^(sts|statefulsets?|oset|ordinalsets?)(\.[^/]+)?\//, '').replace('/', '.');
   const isWanted = (scope: string) =>
     isListed(scope) && (!exact || scope.slice(scope.indexOf('.') + 1) === exact);
-  const names = all.filter((name) => isWanted(scopeOf(name)));
+  // Without a rule, only the repository of the namespace is maintained, which a cluster uses too.
+  const takesClusters = set === undefined && !hasRules(options);
+  const names = all.filter(
+    (name) => isWanted(scopeOf(name)) || (takesClusters && scopeOf(name) === 'all'),
+  );
   if (names.length === 0) {
     const action = 'see `ordinal backup list SOURCE`';
     throw new OrdinalError(

@@ -1,13 +1,29 @@
 // `backup release`: lets retention delete the last backup before a break.
 import { systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
-import { RELEASE_FILE, scopeOf } from '../format/backup-format.ts';
+import {
+  RELEASE_FILE,
+  scopeOf,
+  RELEASED_NAMESPACES_FILE,
+  namespaceIn,
+} from '../format/backup-format.ts';
 import type { OpenPlace } from '../storage/open-place.ts';
 import { heldBackups } from './holds.ts';
 import { describeRelated } from './read-history.ts';
 
-/** Deletes nothing. Returns the name of the backup. Throws OrdinalError unless it is held. */
-export async function releaseHold({ place, backup }: OpenPlace): Promise<string> {
+interface Release {
+  readonly released: string;
+  /** The other namespaces whose breaks hold the backup. */
+  readonly stillHeldFor?: readonly string[];
+}
+
+/**
+ * Ends the holds of one namespace, or all. Deletes nothing. Throws OrdinalError unless it is held.
+ */
+export async function releaseHold(
+  { place, backup }: OpenPlace,
+  namespace?: string,
+): Promise<Release> {
   const action = '`ordinal backup list SOURCE` shows which backups are held';
   if (backup === undefined) {
     const message = '`backup release` needs the name of a backup at the end of the source';
@@ -18,11 +34,23 @@ export async function releaseHold({ place, backup }: OpenPlace): Promise<string>
   if (!found) {
     throw new OrdinalError('ORD_BACKUP_MISSING', `the backup ${backup} does not exist`, { action });
   }
-  if (found.isReleased) return backup;
-  if (!heldBackups(all).has(backup)) {
-    throw new OrdinalError('ORD_BACKUP_WHAT', `the backup ${backup} is not held`, { action });
+  const { isReleased, releasedNamespaces = [] } = found;
+  const holders = new Set(
+    heldBackups(all)
+      .get(backup)
+      ?.map(({ group }) => namespaceIn(group)),
+  );
+  const others = [...holders].filter((one) => one !== (namespace ?? one));
+  const result = { released: backup, ...(others.length > 0 && { stillHeldFor: others }) };
+  if (isReleased || releasedNamespaces.includes(namespace ?? '')) return result;
+  if (holders.size === others.length) {
+    const message = `the backup ${backup} is not held${namespace ? ` for namespace ${namespace}` : ''}`;
+    throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
   }
-  const time = new Date(systemClock.now()).toISOString();
-  await place.amend(backup, RELEASE_FILE, Buffer.from(`${JSON.stringify({ time })}\n`));
-  return backup;
+  const [file, lines] =
+    namespace && scopeOf(backup) === 'all'
+      ? [RELEASED_NAMESPACES_FILE, [...releasedNamespaces, namespace]]
+      : [RELEASE_FILE, [JSON.stringify({ time: new Date(systemClock.now()).toISOString() })]];
+  await place.amend(backup, file, Buffer.from(`${lines.join('\n')}\n`));
+  return result;
 }

@@ -54,7 +54,7 @@ test('an application that keeps failing costs the cluster neither its history no
   });
   const stored = of('0920', { volumes: [{ claim: 'shop/data', measure: {} }] });
   const partial = {
-    leftOut: [{}],
+    leftOut: [{ what: 'data of PVC shop/data' }],
     claimsWithoutData: ['shop/data'],
     volumes: [{ claim: 'shop/data' }],
   };

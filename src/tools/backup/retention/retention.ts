@@ -2,6 +2,8 @@
 import { failureOf, isGood, type DescribedBackup } from '../format/backup-description.ts';
 import { timeOfName, type ClusterIdentity, scopeOf } from '../format/backup-format.ts';
 import { originOf } from '../format/cluster-id.ts';
+import { hasGapIn, mayLack } from '../format/gaps.ts';
+import { scopesIn, viewOf } from '../format/scope-view.ts';
 import { openBreaks } from './holds.ts';
 
 /** A backup stays if any rule keeps it. Without a rule, all stay. Periods are in UTC. */
@@ -47,9 +49,8 @@ export function expiredBackups(
   const kept = new Set([...newestFirst.slice(0, count), ...working.slice(0, count)]);
   const sinceMs = timeOfName(newestFirst[0]?.name ?? '') - (policy.keepWithin ?? -1);
   for (const backup of backups) if (timeOfName(backup.name) >= sinceMs) kept.add(backup);
-  // One application that keeps failing must not cost the others of a cluster their history.
-  const ofCluster = newestFirst.filter(({ name, info }) => info && scopeOf(name) === 'all');
-  for (const candidates of [newestFirst.filter(isGood), ofCluster])
+  // A lasting gap must not cost the rest of the data its history.
+  for (const candidates of [newestFirst.filter(isGood), working.filter(({ info }) => info)])
     for (const backup of lastOfPeriods(candidates, policy)) kept.add(backup);
   return backups.filter((backup) => !kept.has(backup));
 }
@@ -65,17 +66,23 @@ function lastOfPeriods(newestFirst: readonly DescribedBackup[], policy: Retentio
   });
 }
 
-/** For each PVC whose data the newest backup lacks, the last backup that has it. */
+/**
+ * For each PVC that the newest backup may lack, the last backups with some and with all its data.
+ */
 export function lastWithData(backups: readonly DescribedBackup[]): Map<DescribedBackup, string> {
-  const has = (claim: string) => (one: DescribedBackup) =>
-    one.info?.volumes?.some((volume) => volume.claim === claim && volume.measure);
-  const lacking = backups.at(-1)?.info?.claimsWithoutData ?? [];
-  return new Map(
-    lacking.flatMap((claim) => {
-      const last = backups.findLast(has(claim));
-      return last ? [[last, claim] as const] : [];
-    }),
+  const newest = backups.at(-1)?.info;
+  const claims = new Set(
+    backups.flatMap(({ info }) => info?.volumes ?? []).map(({ claim }) => claim),
   );
+  const lastCopies = new Map<DescribedBackup, string>();
+  for (const claim of [...claims].filter((one) => newest && mayLack(newest, one))) {
+    const withData = backups.filter(({ info }) =>
+      info?.volumes?.some((volume) => volume.claim === claim && volume.measure),
+    );
+    for (const last of [withData.at(-1), withData.findLast(({ info }) => !hasGapIn(info!, claim))])
+      if (last) lastCopies.set(last, claim);
+  }
+  return lastCopies;
 }
 
 /** A wrong restore may be noticed only after a week. */
@@ -95,18 +102,17 @@ export function expiredPrevious(
   { newest, here, policy, nowMs }: Moment,
 ): DescribedBackup[] {
   const later = all.find(({ name }) => name === newest);
-  if (!later || !isGood(later) || openBreaks(later, all, undefined).length > 0) return [];
-  const scopes = [
-    scopeOf(newest),
-    ...(later.info?.covers ?? []),
-    ...(later.info?.volumes ?? []).flatMap((one) => one.scopes),
-  ];
+  if (!later) return [];
+  const isFollowed = (scope: string) =>
+    scopesIn(later).includes(scope) &&
+    isGood(viewOf(later, scope)) &&
+    openBreaks(later, all, scope).length === 0;
   const beforeMs = nowMs - Math.max(PREVIOUS_DAYS * DAY_MS, policy.keepWithin ?? 0);
   return all.filter(
     ({ name, info }) =>
       info?.previous?.isKept === false &&
       originOf(info, here) === 'own' &&
-      scopes.includes(scopeOf(name)) &&
+      isFollowed(scopeOf(name)) &&
       name < newest &&
       timeOfName(name) < beforeMs,
   );

@@ -38,6 +38,8 @@ const DNS_RULES: NetworkPolicyEgressRule[] = [
   },
 ];
 
+export const NOT_ENFORCED = 'this cluster does not enforce NetworkPolicies';
+
 export interface Isolation {
   readonly scratch: Scratch;
   /** The probes run where this member may run. */
@@ -153,7 +155,7 @@ export async function isolateAndCheck(
       probes.map((one) => connects(one, { ...one, address: '127.0.0.1' })),
     );
     if (listening.includes(false)) return 'a test pod stopped listening';
-    return isBlocked ? undefined : 'this cluster does not enforce NetworkPolicies';
+    return isBlocked ? undefined : NOT_ENFORCED;
   } finally {
     await Promise.all(helpers.map((helper) => helper.remove()));
   }

@@ -83,9 +83,10 @@ async function runIn(cluster: OpenCluster, { pod, run }: { pod: Pod; run: string
 async function lookAt(client: Client, { original, namespace, workloads, wanted }: Copy) {
   const objects = wanted.map(({ object }) => object);
   const [all, nowMs] = [await listPods(client, namespace), systemClock.now()];
-  const [recorded, near] = await Promise.all([
+  const [recorded, near, originals] = await Promise.all([
     client.resource(events).list({ namespace }).catch(ignoring(isHidden)),
     client.resource(services).list({ namespace: original.namespace }).catch(ignoring(isHidden)),
+    listPods(client, original.namespace).catch(ignoring(isHidden)),
   ]);
   const describe = async (pod: Pod, workload: KubernetesObject) => ({
     pod,
@@ -104,6 +105,7 @@ async function lookAt(client: Client, { original, namespace, workloads, wanted }
     pods: await Promise.all(pods),
     claims: wanted.filter(({ volume }) => volume).map(({ object }) => nameOf(object)),
     services: [...copied, ...(near?.items ?? [])],
+    originals,
     nowMs,
   };
 }

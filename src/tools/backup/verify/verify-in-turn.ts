@@ -7,6 +7,7 @@ import { scopeOf } from '../format/backup-format.ts';
 import { identityOf, originOf } from '../format/cluster-id.ts';
 import { hasRules } from '../retention/retention.ts';
 import { openPlace } from '../storage/open-place.ts';
+import { NOT_ENFORCED } from './isolation.ts';
 import { nextNamespaces } from './plan/next-namespaces.ts';
 import { verifyBackup, type VerifyOptions, type VerifyResult } from './verify.ts';
 
@@ -30,7 +31,8 @@ export async function verifyInTurn(cluster: OpenCluster, options: VerifyOptions)
       break;
     } catch (error) {
       work.signal.throwIfAborted();
-      if (result !== 'inconclusive') throw error;
+      // No other namespace could be isolated either.
+      if (result !== 'inconclusive' || errorMessage(error).endsWith(NOT_ENFORCED)) throw error;
       work.warn(errorMessage(error));
       inconclusive.push(namespace);
     }
@@ -59,7 +61,9 @@ async function planTurn({ client }: OpenCluster, options: VerifyOptions) {
   const newest = backup
     ? all.find(({ name }) => name === backup)
     : (all.findLast(({ info }) => originOf(info, here) === 'own') ?? all.at(-1));
-  const order = newest ? nextNamespaces(newest, all) : [];
+  const order = (newest ? nextNamespaces(newest, all) : []).filter(
+    (one) => !options.excludeNamespace?.includes(one),
+  );
   if (!newest || order.length === 0) {
     const message = `${options.from} has no backup of a whole cluster with the data of a volume`;
     throw new OrdinalError('ORD_BACKUP_MISSING', message, { action: 'see `ordinal backup list`' });

@@ -38,6 +38,8 @@ export interface VerifyOptions extends BackupSource, RetentionPolicy {
   readonly newNamespace?: string | undefined;
   /** The class of the copy's PVCs. With it, the copy may use up empty hand-written volumes. */
   readonly storageClass?: string | undefined;
+  /** The namespaces that `--all-namespaces` gives no turn. */
+  readonly excludeNamespace?: readonly string[] | undefined;
   /** Start the copy even if it might reach the original. */
   readonly withoutIsolation?: boolean | undefined;
   /** Receives each member's result as soon as it is known. */

@@ -1,4 +1,5 @@
 // Explains why a pod is unscheduled, by running the scheduler's filters on each node.
+import { EXISTING_ANTI_AFFINITY } from '../../../cluster/controllers/scheduler/plan/pod-affinity.ts';
 import type { Node, Pod } from '../../../core/api/generated/types.ts';
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { keyOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
@@ -17,7 +18,11 @@ import {
 import type { NodeFacts } from '../../../cluster/controllers/scheduler/plan/node-facts.ts';
 import { podFacts, type PodFacts } from '../../../cluster/controllers/scheduler/plan/pod-facts.ts';
 import { hasMovedGate } from '../../../core/api/ordinal/move-record.ts';
-import { blockerSelects, isBlocker } from '../../../core/api/ordinal/restore-blocker.ts';
+import {
+  blockerSelects,
+  isBlocker,
+  STOPS_FOR_BACKUP,
+} from '../../../core/api/ordinal/restore-blocker.ts';
 import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
 import { explainClaim } from './explain-claim.ts';
 import type { Facts } from './facts.ts';
@@ -42,7 +47,7 @@ export function explainPlacement(pod: Pod, facts: Facts): Reason[] {
       }),
     ];
   }
-  const blocker = explainBlocker(pod, facts);
+  const blocker = explainBlocker(pod, facts) ?? explainBackup(pod, facts);
   if (blocker) return [blocker];
   const claims = explainClaims(pod, facts);
   return claims.length > 0 ? claims : [explainLostVolume(pod, facts) ?? explainNodes(pod, facts)];
@@ -58,6 +63,19 @@ function explainBlocker(pod: Pod, { pods }: Facts): Reason | undefined {
     since: pod.metadata.creationTimestamp,
     opens: 'finish that restore or call it off; this shows how:',
     commands: [whyCommand(blocker)],
+  });
+}
+
+function explainBackup(pod: Pod, { pods }: Facts): Reason | undefined {
+  const backupOf = ({ metadata }: Pod) => metadata.annotations?.[STOPS_FOR_BACKUP];
+  const helper = pods.find((one) => backupOf(one) && !isTerminal(one) && blockerSelects(one, pod));
+  if (!helper) return undefined;
+  return makeReason('StoppedForBackup', {
+    message: `the backup ${backupOf(helper)} keeps it from starting while pod ${nameOf(helper)} copies its volumes`,
+    since: pod.metadata.creationTimestamp,
+    opens:
+      'it starts when the copy has ended; if `ordinal backup` was killed, that takes up to six minutes',
+    byItself: true,
   });
 }
 
@@ -116,6 +134,15 @@ function explainNodes(pod: Pod, facts: Facts): Reason {
     });
   }
   const scheduler = pod.spec?.schedulerName ?? SCHEDULER_NAME;
+  if (decision?.node && said.includes(EXISTING_ANTI_AFFINITY)) {
+    return makeReason('NotScheduled', {
+      message:
+        'the pod whose anti-affinity kept it pending, such as the helper pod of a backup, is gone',
+      since,
+      opens: `${scheduler} tries again within five minutes`,
+      byItself: true,
+    });
+  }
   return makeReason(said ? 'Unschedulable' : 'NotScheduled', {
     message: said
       ? `the scheduler reports that no node fits: ${said}`

@@ -169,7 +169,7 @@ async function plannedBlocker(client: Client, workload: ClaimWorkload, work: Wor
   const request = { namespace, member: { ...member, template: { spec } }, volumes: [] };
   const helper = await planHelper(
     client,
-    { ...request, placement: 'near-member', blocks: selector },
+    { ...request, placement: 'near-member', blocks: [selector] },
     work,
   );
   const labels = { [MANAGED_BY]: BACKUP_MANAGER };

@@ -1,6 +1,7 @@
 // `--exclude-namespace` and `--exclude-kind` of a restore. Pure.
-import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
+import { homeNamespaceOf } from '../../objects/home-namespace.ts';
 import { groupKindOf, groupOf, isVolume, titleOf } from '../../objects/stored-objects.ts';
 
 export interface Exclusions {
@@ -24,11 +25,9 @@ export function withoutExcluded(
     for (const one of found) excluded.add(one);
   };
   for (const name of excludeNamespace) {
-    const isItself = (one: KubernetesObject) =>
-      groupKindOf(one) === '/Namespace' && nameOf(one) === name;
     exclude(
       `namespace ${name}`,
-      objects.filter((one) => namespaceOf(one) === name || isItself(one)),
+      objects.filter((one) => homeNamespaceOf(one) === name),
     );
     for (const one of objects.filter((object) => namespacesBehind(object).includes(name))) {
       warn(`${titleOf(one)} is not created, because it depends on the excluded namespace ${name}`);

@@ -5,10 +5,14 @@ interface Backup {
   readonly verifications?: readonly { scope: string; time: string; foundBy?: string }[];
 }
 
-/** Those of `newest` that have data, beginning after the one that was verified last. */
+export function namespacesWithData({ info }: Backup): string[] {
+  const withData = (info?.volumes ?? []).filter(({ measure }) => measure);
+  return [...new Set(withData.map(({ claim }) => claim.split('/')[0]!))].toSorted();
+}
+
+/** The namespaces of `newest` that have data, beginning after the one that was verified last. */
 export function nextNamespaces(newest: Backup, all: readonly Backup[]): string[] {
-  const withData = (newest.info?.volumes ?? []).filter(({ measure }) => measure);
-  const namespaces = [...new Set(withData.map(({ claim }) => claim.split('/')[0]!))].toSorted();
+  const namespaces = namespacesWithData(newest);
   const last = all
     .flatMap(({ verifications = [] }) => verifications)
     .filter(({ scope, foundBy }) => !foundBy && /^([^.]+)\.namespace\.\1$/.test(scope))

@@ -1,9 +1,10 @@
 // Decides whether the exit of a container in the copy is evidence about the restored data.
+import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import type { Container, Pod, Service } from '../../../../core/api/generated/types.ts';
 import { matches, selectorFromObject } from '../../../../core/api/meta/labels.ts';
-import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
+import { isTerminating, nameOf, keyOf } from '../../../../core/api/meta/object.ts';
 import { dataContainerOf } from '../../../../core/volume-copy/plan/member.ts';
-import { isUp } from '../../../../core/workload/plan/working-pods.ts';
+import { isUp, MIN_READY_MS } from '../../../../core/workload/plan/working-pods.ts';
 
 export interface SeenPod {
   readonly pod: Pod;
@@ -23,6 +24,9 @@ export interface SeenCopy {
   readonly claims: readonly string[];
   /** Those of the original's namespace, whether or not the copy has them. */
   readonly services: readonly Service[];
+  /** The pods in the original's namespace, if they could be read. */
+  readonly originals?: readonly Pod[] | undefined;
+  readonly nowMs: number;
 }
 
 /** The program could not be started, needs another CPU, or was stopped from outside. */
@@ -68,11 +72,31 @@ export function lastCrashOf(seen: SeenPod, copy: SeenCopy) {
   const { exitCode, reason = 'Error' } = end;
   const isOwnExit = reason === 'Error' && exitCode !== 0 && !FOREIGN_EXIT_CODES.has(exitCode);
   const excuse = isOwnExit
-    ? (outsideStop(seen, server) ?? missingSurroundings(seen, server, copy))
+    ? (outsideStop(seen, server) ??
+      sameCrashInOriginal(pod, { container: server.name, exitCode }, copy) ??
+      missingSurroundings(seen, server, copy))
     : `it was stopped, or could not run (${reason})`;
   const mayBeProbe = !events && !!(server.livenessProbe ?? server.startupProbe);
   const isExamined = logs[server.name] !== undefined && !mayBeProbe;
   return { pod, status, end, excuse, isExamined };
+}
+
+/** Then the backup has the data as it is, and an older one is not known to be better. */
+function sameCrashInOriginal(
+  copied: Pod,
+  { container, exitCode }: { container: string; exitCode: number },
+  { originals = [], nowMs }: SeenCopy,
+): string | undefined {
+  const crashes = (pod: Pod) => {
+    const status = pod.status?.containerStatuses?.find(({ name }) => name === container);
+    const end = status?.state?.terminated ?? status?.lastState?.terminated;
+    const isRecent =
+      !status?.ready || nowMs - Date.parse(status.state?.running?.startedAt ?? '') < MIN_READY_MS;
+    return end?.exitCode === exitCode && isRecent;
+  };
+  const sharesClaim = (pod: Pod) => claimNames(pod).some((one) => claimNames(copied).includes(one));
+  const original = originals.filter(sharesClaim).find(crashes);
+  return original && `the original ${keyOf(original)} crashes in the same way`;
 }
 
 function outsideStop({ pod, events = [] }: SeenPod, { name }: Container): string | undefined {

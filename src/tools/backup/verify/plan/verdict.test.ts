@@ -66,9 +66,15 @@ it.for<[string, Partial<SeenPod>]>([
   });
 });
 
+it('a crash fails if the original runs, or crashes in another way', () => {
+  for (const original of [RUNNING, exited(2), { ...restarted(), ready: true }])
+    expect(judge({}, { originals: [podWith(original)] }).result).toBe('failed');
+});
+
 const WAITING = { name: 'db', state: { waiting: {} } };
 
 it.for<[string, Partial<SeenPod>, Partial<Observation>?]>([
+  ['a crash that the original has too', {}, { originals: [podWith(exited())] }],
   ['a missing image or Secret', { pod: podWith(WAITING) }],
   [
     'an init container',

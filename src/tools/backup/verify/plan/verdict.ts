@@ -24,7 +24,6 @@ export interface Observation extends SeenCopy {
   /** The pods as they were when the copy worked, before the command ran. */
   readonly working: readonly Pod[];
   readonly members: readonly MemberResult[];
-  readonly nowMs: number;
 }
 
 export interface Verdict {

@@ -21,6 +21,7 @@ export interface BackupCall {
   /** These two may be `EVERYTHING`. A subject is as in `statefulset/db`. */
   readonly namespace: string;
   readonly subject: string;
+  readonly excludedNamespaces: readonly string[];
   /** It has a kubeconfig, and so need not work on the cluster in which it runs. */
   readonly hasKubeconfig: boolean;
   /** It records on its CronJob which PVCs it has stored. */
@@ -76,6 +77,7 @@ function callOf(pod: PodSpec, container: Container, own: string): BackupCall | u
       container,
       target,
       ...scope,
+      excludedNamespaces: call.options.excludeNamespace ?? [],
       hasKubeconfig,
       quiesces,
       isRecorded: !!call.options.cronjob,

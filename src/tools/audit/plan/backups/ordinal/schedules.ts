@@ -45,6 +45,8 @@ export const ordinalSchedules: BackupSource = {
       const { cronJob } = run;
       if (isExcluded(volume.claim))
         return { doubt: `Its annotation ${EXCLUDE} keeps it out of ${labelOf(cronJob)}.` };
+      if (run.excludedNamespaces.includes(namespaceOf(volume.claim)))
+        return { doubt: `${labelOf(cronJob)} excludes its namespace.` };
       const outcome = run.outcomeOf?.(uidOf(volume.claim)) ?? run.outcome;
       const ofAccess = doubtOfAccess(run, namespaceOf(volume.claim));
       // A run does not help if the schedule cannot read the volume.

@@ -1,0 +1,68 @@
+// Finds out which namespaces, applications and PVCs the entries of `leftOut` concern. All versions
+// have stored these entries as text, so the text is read. An unknown text concerns everything.
+// Pure.
+import { namespaceIn, type BackupInfo, type LeftOut } from './backup-format.ts';
+
+const OF_OBJECT = /\b(PVC|StatefulSet|OrdinalSet) ([a-z0-9-]+)\/(\S+)( and its PVCs)?$/;
+/**
+ * `API keda.sh/v1`, `secrets`, `roles.rbac.authorization.k8s.io of shop` or `pods outside shop`.
+ */
+const OF_KIND = /^(?:API ([^/]+)\/\S+|([a-z0-9]+)(?:\.(\S+))?(?: of \S+| outside (\S+))?)$/;
+/** The backup of a set or a Deployment reads only these API groups. */
+const WORKLOAD_GROUPS =
+  /^(|apps|apps\.ordinal\.dev|policy|(networking|rbac\.authorization)\.k8s\.io)$/;
+const WORKLOAD_SCOPE = /^[^.]+\.(deployment\.)?[^.]+$/;
+
+function objectOf({ what }: LeftOut) {
+  const [, kind, namespace, name, withClaims] = OF_OBJECT.exec(what) ?? [];
+  if (!namespace || !name) return undefined;
+  const claim = kind === 'PVC' ? `${namespace}/${name}` : undefined;
+  return { namespace, name, claim, includesClaims: withClaims !== undefined };
+}
+
+function kindOf({ what }: LeftOut) {
+  const match = OF_KIND.exec(what);
+  if (!match) return undefined;
+  const [, api, resource, group = '', exceptIn] = match;
+  return { group: api ?? group, resource, exceptIn };
+}
+
+/** Undefined if a whole kind or API is missing. */
+export const namespaceOfGap = (gap: LeftOut) => objectOf(gap)?.namespace;
+
+/** The entries that a backup of `scope` alone would have too. `all` gets those of no namespace. */
+export function gapsOf({ leftOut = [], volumes }: BackupInfo, scope: string): LeftOut[] {
+  if (scope === 'all') return leftOut.filter((gap) => !objectOf(gap));
+  const [namespace, isWorkload] = [namespaceIn(scope), WORKLOAD_SCOPE.test(scope)];
+  return leftOut.filter((gap) => {
+    const [object, kind] = [objectOf(gap), kindOf(gap)];
+    if (kind)
+      return kind.exceptIn !== namespace && (!isWorkload || WORKLOAD_GROUPS.test(kind.group));
+    if (!object) return true;
+    if (object.namespace !== namespace) return false;
+    if (!object.claim) return !isWorkload || scope === `${namespace}.${object.name}`;
+    return volumes?.find(({ claim }) => claim === object.claim)?.scopes.includes(scope) ?? true;
+  });
+}
+
+/** True if the data of the PVC `shop/data` is missing, incomplete or not from one moment. */
+export const hasGapIn = ({ leftOut = [] }: Pick<BackupInfo, 'leftOut'>, claim: string) =>
+  leftOut.some((gap) => objectOf(gap)?.claim === claim);
+
+/** False if the backup has all data of the PVC, or proves that the PVC did not exist. */
+export function mayLack(info: BackupInfo, claim: string): boolean {
+  const { leftOut = [], excluded, volumes, contains } = info;
+  const namespace = namespaceIn(claim);
+  if (hasGapIn(info, claim) || excluded?.includes(namespace)) return true;
+  if (leftOut.length === 0 || volumes?.some((one) => one.claim === claim)) return false;
+  // Earlier versions recorded no break for a deleted PVC while anything was left out.
+  if (!contains) return true;
+  return leftOut.some((gap) => {
+    const [object, kind] = [objectOf(gap), kindOf(gap)];
+    if (kind) return kind.resource === 'persistentvolumeclaims' && kind.exceptIn !== namespace;
+    if (!object) return true;
+    return (
+      object.includesClaims && object.namespace === namespace && claim.includes(`-${object.name}-`)
+    );
+  });
+}

@@ -1,0 +1,74 @@
+// Presents a backup as if only one namespace or application had been backed up. Retention, restores
+// and the age check judge these views, so one namespace's problems never affect another. Pure.
+import type { DescribedBackup } from './backup-description.ts';
+import { namespaceScope, namespaceIn, scopeOf } from './backup-format.ts';
+import { gapsOf, namespaceOfGap } from './gaps.ts';
+import type { Verification } from './verifications.ts';
+
+/**
+ * The backup with only the gaps, breaks and verifications that concern `scope`. The view of `all`
+ * has the problems that belong to no single namespace.
+ */
+export function viewOf(backup: DescribedBackup, scope: string): DescribedBackup {
+  const { name, info, verifications = [] } = backup;
+  const isWhole = scope !== 'all' && scope === scopeOf(name);
+  const ofNamespace = namespaceScope(namespaceIn(scope));
+  const counts = ({ scope: tried, failure }: Verification) => {
+    if (failure === undefined)
+      return scope === 'all' || [scope, scopeOf(name), ofNamespace].includes(tried);
+    const isInside = scope === ofNamespace && namespaceIn(tried) === namespaceIn(scope);
+    return isWhole || isInside || tried === scope || tried === 'all';
+  };
+  return {
+    ...backup,
+    info:
+      info && !isWhole
+        ? {
+            ...info,
+            leftOut: gapsOf(info, scope),
+            ...(info.breaks && {
+              breaks: info.breaks.filter(({ scopes }) => scopes.includes(scope)),
+            }),
+          }
+        : info,
+    verifications: verifications.filter(counts),
+  };
+}
+
+/** The scopes of the applications and namespaces that the backup is known to have. */
+export function scopesIn({ name, info }: DescribedBackup): string[] {
+  if (scopeOf(name) !== 'all') return [scopeOf(name), ...(info?.covers ?? [])];
+  const { contains = [], volumes = [], leftOut = [] } = info ?? {};
+  const partial = leftOut.flatMap((gap) => namespaceOfGap(gap) ?? []).map(namespaceScope);
+  return [...new Set(['all', ...contains, ...volumes.flatMap(({ scopes }) => scopes), ...partial])];
+}
+
+/** The namespaces in the backups of a whole cluster, with those that were excluded. */
+export function namespacesIn(backups: readonly DescribedBackup[]): string[] {
+  const ofCluster = backups.filter(({ name }) => scopeOf(name) === 'all');
+  const stored = ofCluster.flatMap(scopesIn).filter((scope) => scope !== 'all');
+  const excluded = ofCluster.flatMap(({ info }) => info?.excluded ?? []);
+  return [...new Set([...stored.map(namespaceIn), ...excluded])].toSorted();
+}
+
+/** The views of the backups that have `scope`, or whose description does not rule that out. */
+export function viewsWith(backups: readonly DescribedBackup[], scope: string): DescribedBackup[] {
+  const hasVolumes = backups.some(({ info }) =>
+    info?.volumes?.some(({ scopes }) => scopes.includes(scope)),
+  );
+  const mayHave = ({ name, info }: DescribedBackup) => {
+    if (scopeOf(name) !== 'all') return false;
+    if (!info?.volumes || gapsOf(info, scope).some(namespaceOfGap)) return true;
+    // Earlier versions recorded only the applications that have volumes.
+    return !info.contains && !hasVolumes;
+  };
+  return backups
+    .filter((one) => scopesIn(one).includes(scope) || mayHave(one))
+    .map((one) => viewOf(one, scope));
+}
+
+/** For messages: `namespace shop`, `the cluster` or `shop.web`. */
+export function scopeText(scope: string): string {
+  if (scope === 'all') return 'the cluster';
+  return scope === namespaceScope(namespaceIn(scope)) ? `namespace ${namespaceIn(scope)}` : scope;
+}

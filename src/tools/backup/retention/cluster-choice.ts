@@ -1,0 +1,62 @@
+// Chooses a backup for each namespace when a whole cluster is restored and no backup is named.
+// Pure.
+import { OrdinalError } from '../../../core/base/errors.ts';
+import type { DescribedBackup } from '../format/backup-description.ts';
+import { namespaceScope, namespaceIn, scopeOf, type BackupInfo } from '../format/backup-format.ts';
+import { originOf, recordedIdentity } from '../format/cluster-id.ts';
+import { viewsWith, namespacesIn } from '../format/scope-view.ts';
+import { checkBreaks, breakText, restoreAdvice, openBreaks } from './holds.ts';
+import { lastBackup } from './last-backup.ts';
+
+export interface ClusterChoice {
+  /** For each namespace that does not come from the newest backup: an older one, or the refusal. */
+  readonly exceptions: ReadonlyMap<string, string | OrdinalError>;
+  readonly warnings: readonly string[];
+}
+
+/** Each namespace of `newest` gets the answer that a restore of that namespace alone would get. */
+export function chooseForNamespaces(
+  newest: DescribedBackup & { readonly info: BackupInfo },
+  all: readonly DescribedBackup[],
+  {
+    allowFailed,
+    excludeNamespace = [],
+  }: { allowFailed?: boolean | undefined; excludeNamespace?: readonly string[] | undefined },
+): ClusterChoice {
+  const here = recordedIdentity(newest.info);
+  const line = all.filter(
+    ({ name, info }) =>
+      scopeOf(name) === 'all' && name <= newest.name && originOf(info, here) !== 'other',
+  );
+  const tried = (newest.verifications ?? []).filter(({ scope }) => scope !== 'all');
+  const namespaces = new Set([
+    ...namespacesIn([newest]),
+    ...tried.map(({ scope }) => namespaceIn(scope)),
+  ]);
+  const exceptions = new Map<string, string | OrdinalError>();
+  const warnings = openBreaks(newest, all, undefined)
+    .filter(({ group }) => !namespaces.has(namespaceIn(group)))
+    .map(
+      (one) => `${breakText(one, all)}; to get that data back, ${restoreAdvice(one.before, one)}`,
+    );
+  for (const namespace of [...namespaces].filter((one) => !excludeNamespace.includes(one))) {
+    const scope = namespaceScope(namespace);
+    const warn = (...texts: readonly string[]) =>
+      warnings.push(...texts.map((text) => `namespace ${namespace}: ${text}`));
+    try {
+      const choice = lastBackup(viewsWith(line, scope), { here, scope, allowFailed });
+      if (newest.info.excluded?.includes(namespace))
+        warn(
+          `it was excluded from ${newest.name}; ${choice ? `using the older backup ${choice.name}` : 'no backup of the cluster has it'}`,
+        );
+      if (!choice) continue;
+      const chosen = line.find(({ name }) => name === choice.name)!;
+      warn(...choice.warnings, ...checkBreaks(chosen, all, { scope }));
+      if (choice.name !== newest.name) exceptions.set(namespace, choice.name);
+    } catch (error) {
+      if (!(error instanceof OrdinalError)) throw error;
+      exceptions.set(namespace, error);
+    }
+  }
+  return { exceptions, warnings };
+}

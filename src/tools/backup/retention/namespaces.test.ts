@@ -1,0 +1,254 @@
+// Ninety nights of a cluster in which things break, beside the same nights of one namespace alone.
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { withHistory } from '../create/record-history.ts';
+import type { DescribedBackup } from '../format/backup-description.ts';
+import { type BackupInfo, nextBackupName, namespaceScope } from '../format/backup-format.ts';
+import { gapsOf } from '../format/gaps.ts';
+import type { BackupPlace } from '../storage/backup-place.ts';
+import { unverifiedBackups, staleBackups } from './backup-age.ts';
+import { chooseForNamespaces } from './cluster-choice.ts';
+import { heldBackups } from './holds.ts';
+import { planRemoval } from './plan-removal.ts';
+import type { RetentionPolicy } from './retention.ts';
+import { selectListed } from './select-listed.ts';
+
+const DAY_MS = 86_400_000;
+const here = { system: 'cluster' };
+const DEFAULT = { keepWithin: 2 * DAY_MS, keepDaily: 7, keepWeekly: 4, keepMonthly: 6 };
+const STATES = [
+  'healthy',
+  'verified',
+  'unread',
+  'changing',
+  'failing',
+  'deleted',
+  'excluded',
+] as const;
+type State = (typeof STATES)[number];
+
+/** Each night runs the product's own steps on descriptions in memory. */
+class Location {
+  backups: DescribedBackup[] = [];
+  nowMs = Date.UTC(2026, 0, 1, 2);
+  readonly #deletions = new Map<string, number>();
+
+  async night(states: Record<string, State>, policy: RetentionPolicy, unlisted: string[] = []) {
+    const created = new Date((this.nowMs += DAY_MS)).toISOString();
+    const name = nextBackupName(created, undefined, []);
+    const those = (...wanted: State[]) =>
+      Object.keys(states).filter((one) => wanted.includes(states[one]!));
+    for (const one of those('deleted')) this.#deletions.set(one, this.nowMs);
+    const read = those('healthy', 'verified', 'changing', 'failing');
+    const objects = [...read, ...those('unread')].map((namespace) => ({
+      apiVersion: 'v1',
+      kind: unlisted.includes('persistentvolumeclaims') ? 'ConfigMap' : 'PersistentVolumeClaim',
+      metadata: { namespace, name: 'data', uid: `${namespace} ${this.#deletions.get(namespace)}` },
+      spec: { volumeName: 'volume' },
+    }));
+    const leftOut = [
+      ...unlisted,
+      ...those('unread').map((one) => `data of PVC ${one}/data`),
+      ...those('changing').map((one) => `a consistent copy of PVC ${one}/data`),
+    ].map((what) => ({ what, reason: '' }));
+    const measures = new Map(
+      read.map((one) => [`${one}/data`, { storedBytes: 1e6, compression: '' }]),
+    );
+    const begun = {
+      format: 1,
+      created,
+      ordinal: '',
+      identity: here,
+      leftOut,
+      excluded: those('excluded'),
+    };
+    const info = await withHistory({} as BackupPlace, {
+      name,
+      info: begun,
+      objects,
+      measures,
+      earlier: this.backups,
+    });
+    const related = [...this.backups, { name, info }];
+    const { removable } = await planRemoval(
+      { name, info, here, policy },
+      { related, nowMs: this.nowMs, isIntact: async () => true },
+    );
+    const verifications = those('verified', 'failing').map((one) => ({
+      scope: namespaceScope(one),
+      time: created,
+      ...(states[one] === 'failing' && { failure: 'it crashed' }),
+    }));
+    this.backups = [
+      ...this.backups.filter((one) => !removable.includes(one)),
+      { name, info, verifications },
+    ];
+    return name;
+  }
+
+  get names() {
+    return this.backups.map(({ name }) => name);
+  }
+
+  withDataOf(namespace: string) {
+    const has = ({ info }: DescribedBackup) =>
+      info?.volumes?.some(({ claim, measure }) => measure && claim === `${namespace}/data`);
+    return this.backups.filter(has).map(({ name }) => name);
+  }
+
+  stale(question: Parameters<typeof selectListed>[1] = {}) {
+    const { judged, scopes } = selectListed(this.backups, question);
+    return staleBackups(judged, { nowMs: this.nowMs, maxAgeMs: DAY_MS / 2, scopes });
+  }
+
+  answersFor(namespace: string) {
+    const newest = this.backups.at(-1)!;
+    const { exceptions } = chooseForNamespaces({ ...newest, info: newest.info! }, this.backups, {});
+    const choice = exceptions.get(namespace) ?? newest.name;
+    const holds = [...heldBackups(this.backups).values()]
+      .flat()
+      .filter(({ group }) => group === `${namespace}/data`);
+    return {
+      restored: typeof choice === 'string' ? choice : 'refused',
+      isStale: this.stale().some((text) => text.includes(`namespace ${namespace}`)),
+      held: [...new Set(holds.map(({ before }) => before))].toSorted(),
+    };
+  }
+}
+
+const story = fc
+  .array(fc.tuple(fc.constantFrom(...STATES), fc.constantFrom(1, 1, 2, 9, 35)), {
+    minLength: 2,
+    maxLength: 12,
+  })
+  .map((spans) => spans.flatMap(([state, nights]) => Array<State>(nights).fill(state)))
+  .map((states) => Array.from({ length: 90 }, (_, night) => states[night] ?? states.at(-1)!));
+const policies = fc.constantFrom<RetentionPolicy>(DEFAULT, { keep: 1 }, { keep: 3, keepWeekly: 2 });
+
+test('a namespace keeps the restore points and gets the answers that it would get alone', async () => {
+  const property = fc.asyncProperty(story, story, story, policies, async (own, a, z, policy) => {
+    const [alone, together] = [new Location(), new Location()];
+    let lastComplete: string | undefined;
+    for (const [night, shop] of own.entries()) {
+      const name = await alone.night({ shop }, policy);
+      await together.night({ a: a[night]!, shop, z: z[night]! }, policy);
+      if (['healthy', 'verified', 'failing'].includes(shop)) lastComplete = name;
+      if (lastComplete) expect(together.names).toContain(lastComplete);
+      expect(together.names).toEqual(expect.arrayContaining(alone.withDataOf('shop')));
+      const expected = alone.answersFor('shop');
+      // A backup that another namespace has kept may be usable when none of its own is.
+      const isHopeless = expected.restored === 'refused' && ['failing', 'excluded'].includes(shop);
+      const { restored, ...rest } = together.answersFor('shop');
+      expect({ ...rest, restored: isHopeless ? 'refused' : restored }).toEqual(expected);
+    }
+  });
+  await fc.assert(property, { numRuns: process.env['FULL_RUN'] === 'true' ? 150 : 6 });
+});
+
+test.for(STATES)('the storage stops growing beside a namespace that stays %s', async (state) => {
+  const location = new Location();
+  const counts = [];
+  for (let night = 0; night < 90; night++) {
+    await location.night(
+      { shop: 'verified', other: night < 10 ? 'verified' : state },
+      { keepDaily: 3 },
+    );
+    counts.push(location.backups.length);
+  }
+  expect(new Set(counts.slice(20)).size).toBe(1);
+  expect(counts.at(-1)).toBeLessThanOrEqual(6);
+});
+
+test('a deleted namespace is held, also if the PVCs could not be listed for a night', async () => {
+  const location = new Location();
+  const last = await location.night({ shop: 'changing', other: 'unread' }, { keep: 1 });
+  for (const unlisted of [['persistentvolumeclaims'], ['API keda.sh/v1'], []])
+    await location.night({ shop: 'deleted', other: 'unread' }, { keep: 1 }, unlisted);
+  expect(location.withDataOf('shop')).toEqual([last]);
+  expect(location.answersFor('shop').held).toEqual([last]);
+});
+
+test('a deletion that a released version has missed is held after the upgrade', async () => {
+  const location = new Location();
+  const last = await location.night({ shop: 'healthy', other: 'healthy' }, { keep: 1 });
+  await location.night({ shop: 'deleted', other: 'unread' }, { keep: 1 });
+  for (const { info } of location.backups)
+    Object.assign(info!, { contains: undefined, breaks: undefined });
+  await location.night({ shop: 'deleted', other: 'healthy' }, { keep: 1 });
+  expect(location.withDataOf('shop')).toEqual([last]);
+});
+
+test('the release for one namespace leaves the hold of another', async () => {
+  const location = new Location();
+  const last = await location.night({ a: 'verified', b: 'healthy' }, { keep: 1 });
+  const isKeptAfter = async (...releasedNamespaces: string[]) => {
+    Object.assign(location.backups[0]!, { releasedNamespaces });
+    await location.night({ a: 'deleted', b: 'deleted' }, { keep: 1 });
+    return location.names.includes(last);
+  };
+  expect([await isKeptAfter(), await isKeptAfter('a'), await isKeptAfter('a', 'b')]).toEqual([
+    true,
+    true,
+    false,
+  ]);
+});
+
+test('only the namespace that has failed is restored from an older backup', async () => {
+  const location = new Location();
+  const monday = await location.night({ shop: 'healthy', other: 'healthy' }, DEFAULT);
+  const tuesday = await location.night(
+    { shop: 'healthy', other: 'failing', young: 'failing' },
+    DEFAULT,
+  );
+  expect(['shop', 'other', 'young'].map((one) => location.answersFor(one).restored)).toEqual([
+    tuesday,
+    monday,
+    'refused',
+  ]);
+});
+
+test('manual backups do not change what the check of a cluster judges', async () => {
+  const location = new Location();
+  await location.night({ shop: 'healthy', other: 'unread' }, DEFAULT);
+  await location.night({ shop: 'healthy', other: 'excluded' }, DEFAULT);
+  expect(location.stale()).toEqual(['namespace other has no good backup']);
+  expect(location.stale({ excludeNamespace: ['other'] })).toEqual([]);
+  expect(location.stale({ namespace: 'shop' })).toEqual([]);
+  const created = new Date((location.nowMs += 3 * DAY_MS)).toISOString();
+  location.backups.push({
+    name: nextBackupName(created, 'shop/db', []),
+    info: { format: 1, created, ordinal: '' },
+  });
+  expect(location.stale({ excludeNamespace: ['other'] })).toEqual([
+    'the last good backup of the cluster is 3d old',
+  ]);
+});
+
+test('a namespace that never passes is reported after its turn', async () => {
+  const location = new Location();
+  const answers = [];
+  for (let night = 0; night < 5; night++) {
+    await location.night({ shop: 'verified', other: 'healthy' }, DEFAULT);
+    const { judged, scopes } = selectListed(location.backups, {});
+    answers.push(unverifiedBackups(judged, { nowMs: location.nowMs, maxAgeMs: DAY_MS, scopes }));
+  }
+  expect(answers).toEqual([[], [], [], [], ['namespace other has no verified backup']]);
+});
+
+test.for<[string, string]>([
+  ['data of PVC shop/data-db-0', 'shop.namespace.shop shop.db'],
+  ['some files of PVC shop/uploads', 'shop.namespace.shop'],
+  ['rollout of OrdinalSet shop/db', 'shop.namespace.shop shop.db'],
+  ['StatefulSet blog/db and its PVCs', 'blog.db'],
+  ['API shop/v1', 'all shop.namespace.shop'],
+  ['secrets outside shop', 'all blog.db'],
+  ['a text of a later version', 'all shop.namespace.shop shop.db blog.db'],
+])('"%s" concerns %s', ([what, concerned]) => {
+  const volumes = [
+    { claim: 'shop/data-db-0', scopes: ['shop.db', 'shop.namespace.shop'] },
+    { claim: 'shop/uploads', scopes: ['shop.namespace.shop'] },
+  ];
+  const info = { leftOut: [{ what }], volumes } as unknown as BackupInfo;
+  const scopes = ['all', 'shop.namespace.shop', 'shop.db', 'blog.db'];
+  expect(scopes.filter((scope) => gapsOf(info, scope).length > 0).join(' ')).toBe(concerned);
+});

@@ -1,0 +1,133 @@
+// Decides which backups retention deletes. Each namespace of a cluster is judged by itself, and a
+// backup stays as long as one of them needs it.
+import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
+import { type DescribedBackup, isVerified, isGood } from '../format/backup-description.ts';
+import {
+  type ClusterIdentity,
+  namespaceIn,
+  namespaceScope,
+  scopeOf,
+  type BackupInfo,
+} from '../format/backup-format.ts';
+import { originOf } from '../format/cluster-id.ts';
+import { scopesIn, namespacesIn, scopeText, viewOf } from '../format/scope-view.ts';
+import { lossText, releaseCommand, heldBackups } from './holds.ts';
+import {
+  expiredPrevious,
+  lastWithData,
+  expiredBackups,
+  type RetentionPolicy,
+} from './retention.ts';
+
+export interface Retention {
+  /** The backup that was just written or verified, each part of which was stored or checked. */
+  readonly name: string;
+  readonly info: BackupInfo;
+  readonly here: ClusterIdentity;
+  readonly policy: RetentionPolicy;
+}
+
+interface Location {
+  /** The backups that may share volumes with the newest one, the oldest first. */
+  readonly related: readonly DescribedBackup[];
+  readonly nowMs: number;
+  /** Reads the data that a backup has of one scope. Undefined if that cannot be done now. */
+  readonly isIntact: (backup: string, scope: string) => Promise<boolean | undefined>;
+}
+
+export const isOfSameLine = (
+  info: BackupInfo | undefined,
+  own: BackupInfo,
+  here: ClusterIdentity,
+) => originOf(info, here) === 'own' && info?.set === own.set && info?.setKind === own.setKind;
+
+/** `remarks` say why the backups stay that the policy alone would delete. */
+export async function planRemoval(
+  { name: newest, info: own, here, policy }: Retention,
+  { related, nowMs, isIntact }: Location,
+) {
+  const all = related.filter(
+    ({ name, info }) => name <= newest && scopeOf(name) === scopeOf(newest) && !info?.previous,
+  );
+  const ours = all.filter(({ info }) => isOfSameLine(info, own, here));
+  const histories = historiesOf(ours, scopeOf(newest));
+  const expired = new Set(ours.map(({ name }) => name));
+  for (const views of histories.values()) {
+    const unneeded = new Set(expiredBackups(views, policy));
+    for (const view of views) if (!unneeded.has(view)) expired.delete(view.name);
+  }
+  const remarks = remarksOnUnknown(expiredBackups(all, policy), here);
+  const keep = (name: string | undefined, reason: string) => {
+    if (name && expired.delete(name)) remarks.push(`the backup ${name} is kept, because ${reason}`);
+  };
+  const of = (scope: string) => (scope === scopeOf(newest) ? '' : ` of ${scopeText(scope)}`);
+  for (const [name, [hold]] of heldBackups(related))
+    keep(
+      name,
+      `${lossText(hold!)} after it; to let --keep delete it, run ${releaseCommand(name, hold!)}`,
+    );
+  for (const [scope, views] of histories) {
+    const good = views.filter(isGood).map(({ name }) => name);
+    if (good.includes(newest) || !good.some((name) => expired.has(name))) continue;
+    for (const name of good.toReversed()) {
+      const intact = await isIntact(name, scope);
+      if (intact !== false)
+        keep(name, `it ${intact ? 'is' : 'may be'} the last complete one${of(scope)}`);
+      if (intact) break;
+    }
+  }
+  for (const [scope, name] of lastVerified(ours))
+    keep(name, `it is the last verified one${of(scope)}`);
+  for (const [{ name }, claim] of lastWithData(ours))
+    keep(name, `it is the last one of PVC ${claim}`);
+  for (const { info } of related.filter(({ name }) => name > newest))
+    keep(info?.previous?.replacedBy, 'no backup has followed its restore yet');
+  const replaced = expiredPrevious(related, { newest, here, policy, nowMs });
+  return { removable: [...replaced, ...ours.filter(({ name }) => expired.has(name))], remarks };
+}
+
+/**
+ * The views of the backups for their own scope, and for each namespace since it first appeared. The
+ * history of a deleted namespace goes on, so that it expires except for its hold.
+ */
+function historiesOf(backups: readonly DescribedBackup[], own: string) {
+  const histories = new Map([[own, backups.map((one) => viewOf(one, own))]]);
+  const contents = backups.map((one) => new Set(scopesIn(one)));
+  for (const namespace of namespacesIn(backups)) {
+    const scope = namespaceScope(namespace);
+    const first = backups.findIndex(({ info }, at) => !info?.contains || contents[at]!.has(scope));
+    const since = first < 0 ? [] : backups.slice(first);
+    const included = since.filter(({ info }) => !info?.excluded?.includes(namespace));
+    histories.set(
+      scope,
+      included.map((one) => viewOf(one, scope)),
+    );
+  }
+  return histories;
+}
+
+/** The name of the last verified backup of each namespace and application that still exists. */
+function lastVerified(backups: readonly DescribedBackup[]): Map<string, string | undefined> {
+  const newest = backups.at(-1);
+  const tried = new Set(
+    backups.flatMap((one) => one.verifications ?? []).map(({ scope }) => scope),
+  );
+  const mayExist = (scope: string) => {
+    const { info } = newest!;
+    if (!info?.contains || scopesIn(newest!).includes(scope) || info.contains.includes(scope))
+      return true;
+    return info.excluded?.includes(namespaceIn(scope));
+  };
+  const lastOf = (scope: string) => backups.findLast((one) => isVerified(viewOf(one, scope)))?.name;
+  return new Map([...tried].filter(mayExist).map((scope) => [scope, lastOf(scope)]));
+}
+
+function remarksOnUnknown(expired: readonly DescribedBackup[], here: ClusterIdentity): string[] {
+  const names = expired
+    .filter(({ info }) => originOf(info, here) === 'unknown')
+    .map(({ name }) => name);
+  if (names.length === 0) return [];
+  return [
+    `--keep cannot tell which cluster these backups are from, so delete them yourself when you no longer need them: ${listOf(names)}`,
+  ];
+}

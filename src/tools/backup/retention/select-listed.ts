@@ -1,0 +1,61 @@
+// Decides which backups `backup list` shows, and which scopes its age check judges. Pure.
+import { OrdinalError } from '../../../core/base/errors.ts';
+import type { DescribedBackup } from '../format/backup-description.ts';
+import { scopeOf, namespaceScope, namespaceIn } from '../format/backup-format.ts';
+import { scopesIn, namespacesIn, viewsWith, viewOf } from '../format/scope-view.ts';
+import { clusterScopes } from './backup-age.ts';
+import { scopeFilter } from './scope-filter.ts';
+
+interface Question {
+  readonly set?: string | undefined;
+  readonly namespace?: string | undefined;
+  readonly allNamespaces?: boolean | undefined;
+  readonly excludeNamespace?: readonly string[] | undefined;
+}
+
+/**
+ * A question that names nothing is about the cluster if the location has a backup of it. Backups of
+ * single applications then count neither for nor against it.
+ */
+export function selectListed<Backup extends DescribedBackup>(
+  all: readonly Backup[],
+  { set, namespace, allNamespaces, excludeNamespace = [] }: Question,
+) {
+  const ofCluster = all.filter(({ name }) => scopeOf(name) === 'all');
+  const namesNothing = (set ?? namespace) === undefined;
+  if (allNamespaces && !namesNothing)
+    throw new OrdinalError('ORD_BACKUP_WHAT', '--all-namespaces takes no application and no -n', {
+      action: 'remove one of them',
+    });
+  if (allNamespaces || (namesNothing && ofCluster.length > 0))
+    return {
+      backups: allNamespaces ? ofCluster : all,
+      judged: ofCluster,
+      scopes: clusterScopes(ofCluster, excludeNamespace),
+    };
+  const found = scopesAskedFor(all, set, namespace).filter(
+    (scope) => !excludeNamespace.includes(namespaceIn(scope)),
+  );
+  // Earlier versions did not record all applications in the backup of a cluster.
+  const scopes =
+    found.length === 0 && ofCluster.some(({ info }) => !info?.contains) ? ['all'] : found;
+  const isOfSet = scopeFilter(set, namespace);
+  const containing = new Set(
+    scopes.flatMap((scope) => viewsWith(all, scope)).map(({ name }) => name),
+  );
+  const judged = all.filter(({ name }) => containing.has(name) || isOfSet(scopeOf(name)));
+  const shown = (one: Backup) =>
+    found.length === 1 && !isOfSet(scopeOf(one.name)) ? { ...one, ...viewOf(one, found[0]!) } : one;
+  return { backups: judged.map(shown), judged, scopes };
+}
+
+function scopesAskedFor(
+  all: readonly DescribedBackup[],
+  set: string | undefined,
+  namespace: string | undefined,
+): string[] {
+  if (set === undefined && namespace && namespacesIn(all).includes(namespace))
+    return [namespaceScope(namespace)];
+  const scopes = set === undefined ? all.map(({ name }) => scopeOf(name)) : all.flatMap(scopesIn);
+  return [...new Set(scopes)].filter(scopeFilter(set, namespace));
+}
