@@ -152,6 +152,7 @@ try {
   runProgram('backup.mjs', { words: against });
   runProgram('backup.mjs', { words: ['--mebibytes', '5120', '--rounds', '1', ...against] });
   runProgram('restic.mjs');
+  runProgram('restic.mjs', { words: ['--namespaces'] });
   runProgram('move.mjs');
   runProgram('move-memory.mjs');
   runProgram('memory.mjs');

@@ -1,6 +1,7 @@
 // Backups in restic on the real cluster with MinIO, beside plain restic in a pod. It needs what
 // test/real/cluster.sh needs, minio and restic on the PATH, and about 40 GB of disk.
 // Usage: node bench/restic.mjs [--mebibytes 512,5120] [--data postgresql,files,million]
+//        node bench/restic.mjs --namespaces
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,6 +10,7 @@ import { parseArgs } from 'node:util';
 const { values: options } = parseArgs({
   options: {
     mebibytes: { type: 'string', default: '512,5120' },
+    namespaces: { type: 'boolean' },
     data: { type: 'string', default: 'postgresql,files,million' },
   },
 });
@@ -19,9 +21,10 @@ const cluster = (verb, ...words) => execFileSync(script, [verb, directory, ...wo
 
 try {
   cluster('up', '--nodes', '1', '--without-snapshots');
-  cluster('image', 'restic', 'postgresql');
+  cluster('image', 'restic', options.namespaces ? 'busybox' : 'postgresql');
   // The measurements run in the cluster's network, so that no proxy lies before MinIO.
-  const inside = [process.execPath, join(import.meta.dirname, 'restic-cases.mjs')];
+  const cases = options.namespaces ? 'restic-namespaces.mjs' : 'restic-cases.mjs';
+  const inside = [process.execPath, join(import.meta.dirname, cases)];
   const words = [
     'run',
     directory,
