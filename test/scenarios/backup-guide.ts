@@ -79,7 +79,7 @@ async function followGuide(stage: Stage, bucket: S3Server): Promise<void> {
     expect(await web.shell(0, 'cat /data/index.html')).toBe(text);
   };
   await write('by hand');
-  for (const command of ['Backup and restore', 'Verify a backup'].flatMap(commandsUnder)) {
+  for (const command of ['Back up', 'Verify a backup'].flatMap(commandsUnder)) {
     if (command.startsWith('ordinal restore')) await deleteWithClaims(web);
     await type(command);
   }

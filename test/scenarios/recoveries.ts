@@ -1,4 +1,4 @@
-// The three recoveries of docs/guides/recovery.md. Each restore is killed midway and repeated.
+// The three recoveries of docs/guides/restore.md. Each restore is killed midway and repeated.
 import { expect } from 'vitest';
 import { jobs } from '../../src/core/api/other-resources.ts';
 import { follow } from '../e2e/kubectl.ts';
