@@ -80,7 +80,7 @@ test('a refused chown is a warning, and no reason to empty the volume', async ()
 
 test('a volume is not emptied for an error that this would not cure', async () => {
   const stage = newStage();
-  stage.sh('touch $(seq 50); mknod 0-device c 1 3; chown -R 70 .');
+  stage.sh('touch $(seq 50); echo text >1; mknod 0-device c 1 3; chown -R 70 .');
   await stage.backUp();
   const created = stage.sh('rm 0-device; chown -R 0 .; stat -c %w 1');
   stage.program = ['setpriv', '--bounding-set=-chown,-mknod', '--inh-caps=-chown,-mknod', 'sh'];
