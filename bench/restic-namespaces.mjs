@@ -7,7 +7,7 @@ import { SECURE, SECURE_POD, startMinio } from './restic-stage.mjs';
 const [FEW, MANY] = [3, 30];
 const location = `restic:${locationOf('cluster')}`;
 
-/** A restricted namespace with a StatefulSet that writes 1 MiB whenever it starts. */
+/** A restricted namespace with a StatefulSet that has 1 MiB of data. */
 function addNamespace(name) {
   const labels = { app: 'db' };
   const container = {
@@ -16,7 +16,7 @@ function addNamespace(name) {
     command: [
       'sh',
       '-c',
-      'trap exit TERM; head -c 1048576 /dev/urandom >/data/file; sleep 86400 & wait',
+      'trap exit TERM; head -c 1048576 /dev/urandom >/data/file; sync; sleep 86400 & wait',
     ],
     securityContext: SECURE,
     volumeMounts: [{ name: 'data', mountPath: '/data' }],
@@ -43,7 +43,7 @@ async function nightWith(count) {
   const names = Array.from({ length: count }, (_, index) => `app-${index}`);
   for (const name of names) addNamespace(name);
   for (const name of names) await kubectl(name, 'rollout', 'status', 'sts/db', '--timeout=5m');
-  const night = () => ordinal(['backup', location, '-A', '--allow-downtime', '--keep=1']);
+  const night = () => ordinal(['backup', location, '-A', '--keep=1']);
   await night();
   const { seconds, peakMiB } = await measured(night);
   row(`a night with ${count} namespaces`, `${seconds.toFixed(0)} s, ${peakMiB.toFixed(0)} MiB`);

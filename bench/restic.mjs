@@ -20,7 +20,7 @@ const script = join(import.meta.dirname, '../test/real/cluster.sh');
 const cluster = (verb, ...words) => execFileSync(script, [verb, directory, ...words]);
 
 try {
-  cluster('up', '--nodes', '1', '--without-snapshots');
+  cluster('up', '--nodes', '1', ...(options.namespaces ? [] : ['--without-snapshots']));
   cluster('image', 'restic', options.namespaces ? 'busybox' : 'postgresql');
   // The measurements run in the cluster's network, so that no proxy lies before MinIO.
   const cases = options.namespaces ? 'restic-namespaces.mjs' : 'restic-cases.mjs';
