@@ -1,4 +1,5 @@
 // Creates the objects that the set needs in the target cluster. Existing objects are never changed.
+import { isReleaseRecordOf } from '../../core/api/meta/helm-release.ts';
 import { semanticEqual } from '../../core/api/meta/json-equal.ts';
 import { nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import {
@@ -16,7 +17,6 @@ import { objectMaker } from '../backup/restore/objects/create-objects.ts';
 import { readObjects } from '../backup/objects/read-objects.ts';
 import { withoutNodePorts } from '../backup/objects/renamed-objects.ts';
 import { restoreSteps } from '../backup/restore/objects/restore-order.ts';
-import { isReleaseOf } from './plan/helm-release.ts';
 import type { Survey } from './plan/obstacles.ts';
 import type { Route } from './survey.ts';
 
@@ -34,7 +34,7 @@ export async function bringObjects(route: Route, survey: Survey, warn: Warn): Pr
     .catch(ignoring((error) => isAlreadyExists(error) || isForbidden(error)));
   const present = await readObjects(to.client, name);
   const maker = objectMaker(to.client);
-  const isRelease = isReleaseOf(survey.source.set);
+  const isRelease = isReleaseRecordOf(survey.source.set);
   // If the user has installed the chart at the target, the two histories must not be mixed.
   const isOurSet = annotationOf(survey.target.set, STANDS_FOR)?.includes(' ') === true;
   const hasOwnRelease = !isOurSet && survey.target.set !== undefined && present.some(isRelease);

@@ -2,6 +2,7 @@
 import { podReferences } from '../../core/api/core/pod/pod-references.ts';
 import { define } from '../../core/api/define-resource.ts';
 import type { Pod } from '../../core/api/generated/types.ts';
+import { isReleaseRecordOf } from '../../core/api/meta/helm-release.ts';
 import { nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { ignoring, isHidden, isNotFound } from '../../core/api/meta/status-error.ts';
 import { LINK_SECRETS, readLink } from '../../core/api/multicluster/link-secret.ts';
@@ -15,7 +16,6 @@ import { isSet, setObjects, variantsOf } from '../backup/objects/set-objects.ts'
 import { isOrdinalCluster } from '../../core/client/is-ordinal-cluster.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import { holdNameOf } from './plan/budgets.ts';
-import { isReleaseOf } from './plan/helm-release.ts';
 import type { Survey } from './plan/obstacles.ts';
 import { placeOf, readSide, setsAt, type Site } from './site.ts';
 
@@ -80,7 +80,7 @@ export async function surveyOf({ from, to, name }: Route, set: AnySet): Promise<
   const canExport = exported.every((list) => list !== undefined);
   return {
     source,
-    objects: [...new Set([...setObjects(all, name), ...all.filter(isReleaseOf(set))])].filter(
+    objects: [...new Set([...setObjects(all, name), ...all.filter(isReleaseRecordOf(set))])].filter(
       comesAlong,
     ),
     named: [...new Set(named)].filter((claim) => !replaced.includes(claim)),

@@ -1,15 +1,39 @@
 // Recognizes the objects of a Helm release, which are changed through Helm and not directly.
 import { namespaceOf, type KubernetesObject } from './object.ts';
 
+export const HELM_RELEASE_NAME = 'meta.helm.sh/release-name';
+export const HELM_RELEASE_NAMESPACE = 'meta.helm.sh/release-namespace';
+
 const NAME = /^[a-z0-9][a-z0-9.-]{0,62}$/;
 
-/** These names are printed in commands, so an invalid one is ignored. */
-function helmAnnotation({ metadata }: KubernetesObject, key: string): string | undefined {
-  const name = metadata.annotations?.[`meta.helm.sh/${key}`];
-  return name !== undefined && NAME.test(name) ? name : undefined;
-}
+const ifValid = (name: string | undefined) =>
+  name !== undefined && NAME.test(name) ? name : undefined;
 
-export const helmReleaseOf = (object: KubernetesObject) => helmAnnotation(object, 'release-name');
+/** The release that an object is annotated with. The name is not validated. */
+export const releaseNameOf = ({ metadata }: KubernetesObject) =>
+  metadata.annotations?.[HELM_RELEASE_NAME];
+
+const releaseNamespaceOf = ({ metadata }: KubernetesObject) =>
+  metadata.annotations?.[HELM_RELEASE_NAMESPACE];
+
+/** The release name for use in printed commands, so an invalid name is ignored. */
+export const helmReleaseOf = (object: KubernetesObject) => ifValid(releaseNameOf(object));
+
+/** Whether the object is a Secret or ConfigMap in which Helm stores a revision of a release. */
+const isReleaseRecord = ({ kind, metadata }: KubernetesObject) =>
+  (kind === 'Secret' || kind === 'ConfigMap') && metadata.labels?.['owner'] === 'helm';
+
+/** The label selector for the records of a release. */
+export const releaseRecordSelector = (release: string) => `owner=helm,name=${release}`;
+
+/** Returns a predicate for the records of the release that `member` belongs to. */
+export function isReleaseRecordOf(member: KubernetesObject): (object: KubernetesObject) => boolean {
+  const release = releaseNameOf(member);
+  return (object) =>
+    release !== undefined &&
+    isReleaseRecord(object) &&
+    object.metadata.labels?.['name'] === release;
+}
 
 /**
  * The annotation for a set that changes its kind. Without it, Helm deletes the set when an upgrade
@@ -21,7 +45,7 @@ export function keptByHelm(object: KubernetesObject): Record<string, string> {
 
 /** How to roll the release back. A revision with another kind would delete an OrdinalSet. */
 export function helmRollbackText(object: KubernetesObject, release: string): string {
-  const namespace = helmAnnotation(object, 'release-namespace') ?? namespaceOf(object);
+  const namespace = ifValid(releaseNamespaceOf(object)) ?? namespaceOf(object);
   const limit =
     object.kind === 'OrdinalSet'
       ? '. A revision with a StatefulSet can delete this set, so take REVISION from `helm history`, and check that ' +

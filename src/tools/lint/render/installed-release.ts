@@ -1,4 +1,5 @@
 // Reads a release as Helm has stored it in a cluster.
+import { releaseRecordSelector } from '../../../core/api/meta/helm-release.ts';
 import type { JsonObject, KubernetesObject } from '../../../core/api/meta/object.ts';
 import { configMaps, secrets } from '../../../core/api/resources.ts';
 import { decodeHelmRecord } from '../../../core/archive/helm-record.ts';
@@ -24,7 +25,7 @@ export async function readRelease(
 ): Promise<InstalledRelease> {
   const selection = {
     namespace,
-    labelSelector: `owner=helm,name=${name},status in (deployed,failed)`,
+    labelSelector: `${releaseRecordSelector(name)},status in (deployed,failed)`,
   };
   const isInConfigMaps = /^configmaps?$/.test(environment['HELM_DRIVER'] ?? '');
   const { items } = isInConfigMaps

@@ -1,12 +1,12 @@
 // Finds the obstacles to a move, before anything is changed.
 import type { PersistentVolumeClaim, Pod, Role } from '../../../core/api/generated/types.ts';
+import { isReleaseRecordOf, releaseNameOf } from '../../../core/api/meta/helm-release.ts';
 import { controllerOf, isTerminating, nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { isDivided, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { countsFor } from './budgets.ts';
 import { isForOnePod } from '../../../core/volume-copy/plan/helper-pod.ts';
 import { otherUserOf } from './claim-users.ts';
-import { isReleaseOf, releaseNameOf } from './helm-release.ts';
 import type { SideView } from './view.ts';
 import {
   annotationOf,
@@ -250,7 +250,7 @@ export function remarksOn(survey: Survey, { isAtOnce }: Wishes): string[] {
     keeper !== undefined &&
       `suspend the GitOps tool that syncs the set (${keeper}), or it undoes each step`,
     release !== undefined &&
-      (survey.objects.some(isReleaseOf(set))
+      (survey.objects.some(isReleaseRecordOf(set))
         ? `the Helm release ${release} moves too; \`helm upgrade\` then creates its other workloads`
         : `the Helm release ${release} is not stored in this namespace and is not moved`),
     behind.length > 0 && `these PVCs belong to no member and are not moved: ${behind.join(', ')}`,

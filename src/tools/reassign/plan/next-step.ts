@@ -6,6 +6,7 @@ import type {
   PersistentVolumeClaim,
   Pod,
 } from '../../../core/api/generated/types.ts';
+import { HELM_RELEASE_NAME, HELM_RELEASE_NAMESPACE } from '../../../core/api/meta/helm-release.ts';
 import { nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import { originMark } from '../../../core/api/ordinal/data-origin.ts';
 import {
@@ -234,8 +235,8 @@ function newClaim(
       : {
           labels: { [MANAGED_BY]: 'Helm' },
           annotations: {
-            'meta.helm.sh/release-name': release,
-            'meta.helm.sh/release-namespace': namespace,
+            [HELM_RELEASE_NAME]: release,
+            [HELM_RELEASE_NAMESPACE]: namespace,
             // The previous revision does not have this PVC, so a rollback would delete it.
             'helm.sh/resource-policy': 'keep',
           },

@@ -1,5 +1,9 @@
 // Helm as a deployer. test/helm compares these predictions with the real Helm 3 and 4.
 import { hookEventsOf } from '../../../../core/api/helm-hooks.ts';
+import {
+  HELM_RELEASE_NAME,
+  HELM_RELEASE_NAMESPACE,
+} from '../../../../core/api/meta/helm-release.ts';
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { HELM_KEEP, helmKeepsOnUpgrade } from '../../../owners/plan/deployers.ts';
 import { definedKindOf, groupKindOf, identityOf } from '../object-names.ts';
@@ -20,7 +24,7 @@ export interface HelmRelease {
 
 const ownershipOf = ({ name, namespace }: HelmRelease) => ({
   labels: { 'app.kubernetes.io/managed-by': 'Helm' },
-  annotations: { 'meta.helm.sh/release-name': name, 'meta.helm.sh/release-namespace': namespace },
+  annotations: { [HELM_RELEASE_NAME]: name, [HELM_RELEASE_NAMESPACE]: namespace },
 });
 
 export function helmDeployer(release: HelmRelease): Deployer {
