@@ -2,13 +2,14 @@
 import type { ControllerRevision } from '../../core/api/generated/types.ts';
 import { helmReleaseOf, helmRollbackText } from '../../core/api/meta/helm-release.ts';
 import { controllerOf, nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
-import { isConflict, StatusError } from '../../core/api/meta/status-error.ts';
+import { StatusError } from '../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { controllerRevisions } from '../../core/api/resources.ts';
 import { sleep, type Clock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
+import { retryOnConflict } from '../../core/client/retry-on-conflict.ts';
 import { recordedFailure } from '../controller/plan/rollout/revision-failure.ts';
 import { checkedState } from './checked-state.ts';
 import {
@@ -199,20 +200,16 @@ async function change(
   decide: (set: AnySet) => Change | Promise<Change>,
 ): Promise<string> {
   const { client, resource, namespace, name, signal } = target;
-  for (let conflicts = 0; ; conflicts++) {
+  return await retryOnConflict(CONFLICTS_MAX + 1, async () => {
     const set = await readSet(target);
     assertAtHome(target, set);
     const { patch, report, warnings = [] } = await decide(set);
-    try {
-      const options = { signal, fieldManager: 'ordinal-rollout' };
-      const api = client.resource(resource);
-      if (patch) await api.patch({ namespace, name }, atVersionOf(set, patch), options);
-      for (const warning of warnings) if (warning) target.warn(warning);
-      return report;
-    } catch (error) {
-      if (!isConflict(error) || conflicts >= CONFLICTS_MAX) throw error;
-    }
-  }
+    const options = { signal, fieldManager: 'ordinal-rollout' };
+    const api = client.resource(resource);
+    if (patch) await api.patch({ namespace, name }, atVersionOf(set, patch), options);
+    for (const warning of warnings) if (warning) target.warn(warning);
+    return report;
+  });
 }
 
 function atVersionOf({ metadata: { resourceVersion } }: AnySet, { type, body }: SetPatch) {

@@ -1,8 +1,9 @@
 // Suspends and resumes owners. What was suspended is recorded on the owners, not in this process.
-import { ignoring, isConflict, isNotFound } from '../../core/api/meta/status-error.ts';
+import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
+import { retryOnConflict } from '../../core/client/retry-on-conflict.ts';
 import { apiOf } from './find-owners.ts';
 import { FIELD_MANAGER, isSuspendedFor, resumeCommands, resumePatch } from './plan/suspension.ts';
 import { suspendCommands, suspendPatch, type Owner, type Purpose } from './plan/suspension.ts';
@@ -70,15 +71,11 @@ async function patch(
 ): Promise<KubernetesObject> {
   const api = apiOf(client, owner);
   const place = { namespace: owner.namespace, name: owner.name };
-  for (let [{ live }, conflicts] = [owner, 0]; ; conflicts++) {
+  return await retryOnConflict(CONFLICTS_MAX + 1, async (isRetry) => {
+    const live = isRetry ? await api.get(place) : owner.live;
     const change = patchOf({ ...owner, live });
     const resourceVersion = live?.metadata.resourceVersion;
     const body = { ...change, metadata: { ...change.metadata, resourceVersion } };
-    try {
-      return await api.patch(place, { type: 'merge', body }, { fieldManager: FIELD_MANAGER });
-    } catch (error) {
-      if (!isConflict(error) || conflicts === CONFLICTS_MAX) throw error;
-      live = await api.get(place);
-    }
-  }
+    return await api.patch(place, { type: 'merge', body }, { fieldManager: FIELD_MANAGER });
+  });
 }

@@ -1,11 +1,12 @@
 // Writes to nodes, which are retried on the newest object after a conflict.
 import type { Node } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
-import { isConflict, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
 import { nodes } from '../../../core/api/resources.ts';
 import type { Clock } from '../../../core/base/clock.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import type { Client } from '../../../core/client/client.ts';
+import { retryOnConflict } from '../../../core/client/retry-on-conflict.ts';
 import { changedTaints, type TaintChange } from './plan/taint-change.ts';
 
 const TRIES_MAX = 5;
@@ -16,24 +17,17 @@ export interface NodeWriter {
 }
 
 /**
- * Tries `write` with the node, after a conflict with the newest one. Undefined when the node is
- * gone; throws what else the server answers.
+ * Calls `write` with the node, and after a conflict with its newest version. Returns undefined if
+ * the node no longer exists.
  */
 export async function withNewest<T>(
   { client }: NodeWriter,
   node: Node,
   write: (node: Node) => Promise<T>,
 ): Promise<T | undefined> {
-  let newest = node;
-  for (let tries = 1; ; tries++) {
-    try {
-      if (tries > 1) newest = await client.resource(nodes).get({ name: nameOf(node) });
-      return await write(newest);
-    } catch (error) {
-      if (isNotFound(error)) return undefined;
-      if (!isConflict(error) || tries === TRIES_MAX) throw error;
-    }
-  }
+  return await retryOnConflict(TRIES_MAX, async (isRetry) =>
+    write(isRetry ? await client.resource(nodes).get({ name: nameOf(node) }) : node),
+  ).catch(ignoring(isNotFound));
 }
 
 /** Sets and removes taints in one write, if that changes anything. */

@@ -2,12 +2,13 @@
 import type { Pod, PodCondition } from '../../../core/api/generated/types.ts';
 import { findCondition, setCondition } from '../../../core/api/meta/conditions.ts';
 import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
-import { isConflict, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
 import { pods } from '../../../core/api/resources.ts';
 import type { Clock } from '../../../core/base/clock.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { EventRecorder } from '../../../core/client/controller-context.ts';
+import { retryOnConflict } from '../../../core/client/retry-on-conflict.ts';
 
 export interface PodMarker {
   readonly client: Client;
@@ -35,23 +36,16 @@ export async function markPodsNotReady(marker: PodMarker, list: readonly Pod[]):
 
 async function markNotReady({ client, clock, recorder }: PodMarker, pod: Pod): Promise<void> {
   const resource = client.resource(pods);
-  let newest = pod;
-  for (let tries = 1; ; tries++) {
-    try {
-      if (tries > 1) {
-        newest = await resource.get({ namespace: namespaceOf(pod), name: nameOf(pod) });
-        if (uidOf(newest) !== uidOf(pod)) return;
-      }
-      const conditions = notReady(newest, formatTime(clock.now()));
-      if (conditions === undefined) return;
-      await resource.updateStatus({ ...newest, status: { ...newest.status, conditions } });
-      recorder.event(pod, 'Warning', { reason: 'NodeNotReady', message: 'Node is not ready' });
-      return;
-    } catch (error) {
-      if (isNotFound(error)) return;
-      if (!isConflict(error) || tries === TRIES_MAX) throw error;
-    }
-  }
+  await retryOnConflict(TRIES_MAX, async (isRetry) => {
+    const newest = isRetry
+      ? await resource.get({ namespace: namespaceOf(pod), name: nameOf(pod) })
+      : pod;
+    if (uidOf(newest) !== uidOf(pod)) return;
+    const conditions = notReady(newest, formatTime(clock.now()));
+    if (conditions === undefined) return;
+    await resource.updateStatus({ ...newest, status: { ...newest.status, conditions } });
+    recorder.event(pod, 'Warning', { reason: 'NodeNotReady', message: 'Node is not ready' });
+  }).catch(ignoring(isNotFound));
 }
 
 function notReady({ status }: Pod, now: string): PodCondition[] | undefined {
