@@ -5,8 +5,8 @@ import { nameOf, uidOf } from '../../core/api/meta/object.ts';
 import {
   ignoring,
   isAlreadyExists,
-  isConflict,
   isNotFound,
+  isNotFoundOrConflict,
 } from '../../core/api/meta/status-error.ts';
 import { persistentVolumeClaims, pods } from '../../core/api/resources.ts';
 import { volumeSnapshots } from '../../core/api/snapshot/snapshot-resources.ts';
@@ -78,7 +78,7 @@ export async function replaceVolumes(
       const metadata = { uid: uidOf(claim), '$deleteFromPrimitiveList/finalizers': [PROTECTION] };
       await api
         .patch({ namespace, name: nameOf(claim) }, { type: 'strategic', body: { metadata } })
-        .catch(ignoring((error) => isNotFound(error) || isConflict(error)));
+        .catch(ignoring(isNotFoundOrConflict));
       const read = () => api.get({ namespace, name: nameOf(claim) }).catch(ignoring(isNotFound));
       await mustBecome(
         `PVC ${nameOf(claim)} is still in use`,
@@ -108,7 +108,7 @@ async function hold(client: Client, { metadata }: Pod, change: object): Promise<
   await client
     .resource(pods)
     .patch({ namespace, name }, { type: 'strategic', body: { metadata: { uid, ...change } } })
-    .catch(ignoring((error) => isNotFound(error) || isConflict(error)));
+    .catch(ignoring(isNotFoundOrConflict));
 }
 
 function successorOf(

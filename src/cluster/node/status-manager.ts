@@ -3,7 +3,12 @@
 import type { Pod, PodStatus } from '../../core/api/generated/types.ts';
 import { jsonEqual } from '../../core/api/meta/json-equal.ts';
 import { isTerminating, nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
-import { isConflict, isHidden, isNotFound } from '../../core/api/meta/status-error.ts';
+import {
+  isConflict,
+  isHidden,
+  isNotFound,
+  isNotFoundOrConflict,
+} from '../../core/api/meta/status-error.ts';
 import { pods } from '../../core/api/resources.ts';
 import { backoffMs } from '../../core/base/pure/backoff.ts';
 import { sleep } from '../../core/base/clock.ts';
@@ -195,7 +200,7 @@ export class StatusManager {
         .delete(name, { gracePeriodSeconds: 0, preconditions });
     } catch (error) {
       // Gone already, or another pod has the name by now: both are what was wanted.
-      if (isNotFound(error) || isConflict(error)) return;
+      if (isNotFoundOrConflict(error)) return;
       task.remove = true;
       throw error;
     }

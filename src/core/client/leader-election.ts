@@ -3,7 +3,7 @@
 // by the times written in the lease nor by the wall clock, so that clock jumps on any machine
 // cannot make two leaders.
 import type { Lease, LeaseSpec, OwnerReference } from '../api/generated/types.ts';
-import { isConflict, isNotFound } from '../api/meta/status-error.ts';
+import { isNotFound, isNotFoundOrConflict } from '../api/meta/status-error.ts';
 import { leases } from '../api/resources.ts';
 import { assert } from '../base/pure/assert.ts';
 import type { Clock } from '../base/clock.ts';
@@ -241,7 +241,7 @@ class LeaseElector implements LeaderElector {
       try {
         return await this.#write(this.#lease, signal);
       } catch (error) {
-        if (!isConflict(error) && !isNotFound(error)) throw error;
+        if (!isNotFoundOrConflict(error)) throw error;
       }
     }
     const { lock, identity } = this.#options;

@@ -3,9 +3,9 @@ import type { ControllerRevision, Pod } from '../../core/api/generated/types.ts'
 import type { Selector } from '../../core/api/meta/labels.ts';
 import { keyOf, nameOf, namespaceOf, splitKey, uidOf } from '../../core/api/meta/object.ts';
 import {
-  isConflict,
   isNamespaceTerminating,
   isNotFound,
+  isNotFoundOrConflict,
 } from '../../core/api/meta/status-error.ts';
 import { isDivided, type AnySet, type AnySetStatus } from '../../core/api/ordinal/any-set.ts';
 import { controllerRevisions, pods as podResource } from '../../core/api/resources.ts';
@@ -295,7 +295,7 @@ async function saveStatus(set: AnySet, status: AnySetStatus, context: SyncContex
     statusPace.written(key, steadyMs(clock));
     return written;
   } catch (error) {
-    if (isConflict(error) || isNotFound(error)) await noteIfGone(set, context);
+    if (isNotFoundOrConflict(error)) await noteIfGone(set, context);
     throw error;
   }
 }

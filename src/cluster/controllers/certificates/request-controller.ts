@@ -1,6 +1,6 @@
 // The base of the CSR controllers. It syncs each request without a certificate when it changes.
 import type { CertificateSigningRequest } from '../../../core/api/generated/types.ts';
-import { isConflict, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { isNotFoundOrConflict } from '../../../core/api/meta/status-error.ts';
 import { certificateSigningRequests } from '../../../core/api/other-resources.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
 import type { ControllerContext } from '../../../core/client/controller-context.ts';
@@ -29,7 +29,7 @@ export function createRequestController(
       try {
         await handle(request);
       } catch (error) {
-        if (!isConflict(error) && !isNotFound(error)) throw error;
+        if (!isNotFoundOrConflict(error)) throw error;
       }
     },
   });

@@ -3,7 +3,7 @@ import type { Pod, PodDisruptionBudget } from '../../../core/api/generated/types
 import { goSelectorText } from '../../../core/api/meta/go-selector-text.ts';
 import { matches } from '../../../core/api/meta/labels.ts';
 import { keyOf, namespaceOf, splitKey } from '../../../core/api/meta/object.ts';
-import { isConflict, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { isNotFoundOrConflict } from '../../../core/api/meta/status-error.ts';
 import { podDisruptionBudgets, pods } from '../../../core/api/resources.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { inSequence, type Runnable } from '../../../core/base/runnable.ts';
@@ -70,7 +70,7 @@ async function syncBudget(
   try {
     return await writeNumbers(options, budget);
   } catch (error) {
-    if (isConflict(error) || isNotFound(error)) throw error;
+    if (isNotFoundOrConflict(error)) throw error;
     const failure = { message: errorMessage(error), nowMs: options.clock.now() };
     await writeStatus(options, budget, failedStatus(budget, failure));
     throw error;

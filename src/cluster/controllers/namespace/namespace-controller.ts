@@ -2,7 +2,7 @@
 import type { Namespace, NamespaceCondition } from '../../../core/api/generated/types.ts';
 import { setCondition } from '../../../core/api/meta/conditions.ts';
 import { isTerminating, nameOf } from '../../../core/api/meta/object.ts';
-import { isConflict, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { isNotFoundOrConflict } from '../../../core/api/meta/status-error.ts';
 import { resourcePath } from '../../../core/api/resource-definition.ts';
 import { namespaces } from '../../../core/api/resources.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
@@ -60,7 +60,7 @@ export function createNamespaceController(
       if (isDone) await finalize(namespace);
       else await tell(namespace, content);
     } catch (error) {
-      if (!isNotFound(error) && !isConflict(error)) throw error;
+      if (!isNotFoundOrConflict(error)) throw error;
     }
     return isDone ? undefined : { requeueAfterMs: LOOK_AGAIN_MS };
   };

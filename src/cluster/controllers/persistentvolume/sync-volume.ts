@@ -1,7 +1,7 @@
 // Syncs one PersistentVolume, and reclaims it when its PVC is deleted.
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { isTerminating, uidOf } from '../../../core/api/meta/object.ts';
-import { ignoring, isConflict, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { ignoring, isNotFound, isNotFoundOrConflict } from '../../../core/api/meta/status-error.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { EventRecorder } from '../../../core/client/controller-context.ts';
 import { planVolume, type Reclaim } from './plan/plan-volume.ts';
@@ -82,7 +82,7 @@ async function release(
       try {
         await store.deleteVolume(released);
       } catch (error) {
-        if (!isNotFound(error) && !isConflict(error)) throw error;
+        if (!isNotFoundOrConflict(error)) throw error;
       }
   }
 }

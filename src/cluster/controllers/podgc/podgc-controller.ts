@@ -4,7 +4,7 @@ import { steadyMs } from '../../../core/base/clock.ts';
 import type { Pod, PodCondition, PodStatus } from '../../../core/api/generated/types.ts';
 import { setCondition } from '../../../core/api/meta/conditions.ts';
 import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
-import { isConflict, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { isNotFound, isNotFoundOrConflict } from '../../../core/api/meta/status-error.ts';
 import { nodes, pods } from '../../../core/api/resources.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
@@ -91,7 +91,7 @@ async function removePod(
     const preconditions = { uid: uidOf(pod) };
     await api.delete(name, { gracePeriodSeconds: 0, preconditions });
   } catch (error) {
-    if (!isNotFound(error) && !isConflict(error)) throw error;
+    if (!isNotFoundOrConflict(error)) throw error;
   }
 }
 

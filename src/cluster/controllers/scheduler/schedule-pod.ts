@@ -2,7 +2,7 @@
 import type { Pod, PodCondition } from '../../../core/api/generated/types.ts';
 import { findCondition, setCondition } from '../../../core/api/meta/conditions.ts';
 import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
-import { isConflict, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { isNotFound, isNotFoundOrConflict } from '../../../core/api/meta/status-error.ts';
 import { pods } from '../../../core/api/resources.ts';
 import type { Clock } from '../../../core/base/clock.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
@@ -99,6 +99,6 @@ async function refuse(
   try {
     await client.resource(pods).patch(name, { type: 'strategic', body });
   } catch (error) {
-    if (!isNotFound(error) && !isConflict(error)) throw error;
+    if (!isNotFoundOrConflict(error)) throw error;
   }
 }

@@ -2,7 +2,7 @@
 // and removes those whose account has gone. Upstream's serviceaccount-token-controller.
 import type { Secret, ServiceAccount } from '../../../core/api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf, splitKey, uidOf } from '../../../core/api/meta/object.ts';
-import { ignoring, isConflict, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { ignoring, isNotFound, isNotFoundOrConflict } from '../../../core/api/meta/status-error.ts';
 import { secrets, serviceAccounts } from '../../../core/api/resources.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
 import type { ControllerContext } from '../../../core/client/controller-context.ts';
@@ -66,7 +66,7 @@ export function createTokensController(
         if (account) await fill(secret, account);
         else await api.delete({ namespace, name }, { preconditions: { uid: uidOf(secret) } });
       } catch (error) {
-        if (!isNotFound(error) && !isConflict(error)) throw error;
+        if (!isNotFoundOrConflict(error)) throw error;
       }
     },
   });

@@ -1,6 +1,6 @@
 // Deletes finished Jobs after their `ttlSecondsAfterFinished`.
 import { splitKey, uidOf } from '../../../core/api/meta/object.ts';
-import { isConflict, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { isNotFoundOrConflict } from '../../../core/api/meta/status-error.ts';
 import { jobs } from '../../../core/api/other-resources.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
 import type { ControllerContext } from '../../../core/client/controller-context.ts';
@@ -35,7 +35,7 @@ export function createTtlAfterFinishedController(context: ControllerContext): Ru
         };
         await api.delete(name, { propagationPolicy: 'Foreground', preconditions });
       } catch (error) {
-        if (!isNotFound(error) && !isConflict(error)) throw error;
+        if (!isNotFoundOrConflict(error)) throw error;
       }
     },
   });

@@ -5,7 +5,7 @@ import { carriedOver } from '../../../core/api/core/node/pod-network.ts';
 import type { Secret } from '../../../core/api/generated/types.ts';
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import { keyOf, splitKey } from '../../../core/api/meta/object.ts';
-import { ignoring, isConflict, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { ignoring, isNotFoundOrConflict } from '../../../core/api/meta/status-error.ts';
 import type {
   ClusterSet,
   ClusterSetPeer,
@@ -154,7 +154,7 @@ export class LinkController implements ClusterSet, Runnable {
     await this.#context.client
       .resource(secrets)
       .patch(splitKey(key), { type: 'merge', body })
-      .catch(ignoring((error) => isConflict(error) || isNotFound(error))); // an event follows
+      .catch(ignoring(isNotFoundOrConflict)); // an event follows
   }
 
   #open(secret: Secret, link: Link, settings: LinkTunnel): void {

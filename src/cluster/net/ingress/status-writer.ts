@@ -10,7 +10,7 @@ import type { Ingress } from '../../../core/api/generated/types.ts';
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import { uidOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
-import { isConflict, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { isNotFoundOrConflict } from '../../../core/api/meta/status-error.ts';
 import { ingresses } from '../../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import type { Client } from '../../../core/client/client.ts';
@@ -129,7 +129,7 @@ export class StatusWriter {
       await this.#client.resource(resource).updateStatus({ ...object, status });
     } catch (error) {
       // The concurrent change triggers a new plan.
-      if (!isConflict(error) && !isNotFound(error)) throw error;
+      if (!isNotFoundOrConflict(error)) throw error;
     }
   }
 }

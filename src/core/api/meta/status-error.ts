@@ -196,6 +196,9 @@ export const ignoring =
 export const isNotFound = (error: unknown): boolean => hasReason(error, 'NotFound');
 export const isAlreadyExists = (error: unknown): boolean => hasReason(error, 'AlreadyExists');
 export const isConflict = (error: unknown): boolean => hasReason(error, 'Conflict');
+/** True when the object was deleted, replaced or changed after the caller read it. */
+export const isNotFoundOrConflict = (error: unknown): boolean =>
+  hasReason(error, 'NotFound', 'Conflict');
 export const isInvalid = (error: unknown): boolean => hasReason(error, 'Invalid');
 export const isForbidden = (error: unknown): boolean => hasReason(error, 'Forbidden');
 /** True when the object does not exist, or this client may not see it. */

@@ -5,9 +5,9 @@ import type { Lease, Pod } from '../../../core/api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import {
   ignoring,
-  isConflict,
   isForbidden,
   isNotFound,
+  isNotFoundOrConflict,
 } from '../../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { leases, pods } from '../../../core/api/resources.ts';
@@ -101,7 +101,7 @@ export class LostPods {
       const options = { gracePeriodSeconds: 0, preconditions: { uid: uidOf(pod) } };
       await client.resource(pods).delete(name, options);
     } catch (error) {
-      if (isNotFound(error) || isConflict(error)) return;
+      if (isNotFoundOrConflict(error)) return;
       throw error;
     }
     const node = pod.spec?.nodeName ?? '';

@@ -9,7 +9,7 @@ import {
   namespaceOf,
   uidOf,
 } from '../../../core/api/meta/object.ts';
-import { isAlreadyExists, isConflict, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { isAlreadyExists, isNotFoundOrConflict } from '../../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { podDisruptionBudgets } from '../../../core/api/resources.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
@@ -98,7 +98,7 @@ async function keep(set: AnySet, wanted: Wanted, context: BudgetContext): Promis
     return undefined;
   } catch (error) {
     // The PDB's status is written by another controller at any time, and the cache may be behind.
-    const isRace = isConflict(error) || isNotFound(error) || isAlreadyExists(error);
+    const isRace = isNotFoundOrConflict(error) || isAlreadyExists(error);
     if (isRace) return new TransientError(errorMessage(error), { cause: error });
     context.events.budgetFailed(wanted.name, error);
     return error;

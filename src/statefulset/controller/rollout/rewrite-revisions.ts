@@ -13,10 +13,10 @@ import {
 import {
   ignoring,
   isAlreadyExists,
-  isConflict,
   isForbidden,
   isInvalid,
   isNotFound,
+  isNotFoundOrConflict,
 } from '../../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { controllerRevisions } from '../../../core/api/resources.ts';
@@ -117,8 +117,7 @@ async function restoreFrom(api: Revisions, set: AnySet, copy: ControllerRevision
 
 async function remove(api: Revisions, revision: ControllerRevision): Promise<void> {
   const preconditions = { uid: uidOf(revision) };
-  const isGone = (error: unknown) => isNotFound(error) || isConflict(error);
-  await api.delete(addressOf(revision), { preconditions }).catch(ignoring(isGone));
+  await api.delete(addressOf(revision), { preconditions }).catch(ignoring(isNotFoundOrConflict));
 }
 
 function renamed(set: AnySet, source: ControllerRevision, name: string): ControllerRevision {

@@ -4,7 +4,7 @@ import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/typ
 import { canonicalJson } from '../../../core/api/meta/canonical-json.ts';
 import { fnv32 } from '../../../core/api/meta/fnv.ts';
 import { isTerminating, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
-import { ignoring, isConflict, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { ignoring, isNotFound, isNotFoundOrConflict } from '../../../core/api/meta/status-error.ts';
 import { pods } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { admitHelper, type Admission } from '../../../core/volume-copy/admission.ts';
@@ -116,7 +116,6 @@ const isHelper = ({ metadata: { name, ownerReferences = [] } }: Pod) =>
 
 async function remove(client: Client, pod: Pod): Promise<void> {
   const name = { namespace: namespaceOf(pod), name: nameOf(pod) };
-  const isGone = (error: unknown) => isNotFound(error) || isConflict(error);
   const options = { preconditions: { uid: uidOf(pod) } };
-  await client.resource(pods).delete(name, options).catch(ignoring(isGone));
+  await client.resource(pods).delete(name, options).catch(ignoring(isNotFoundOrConflict));
 }

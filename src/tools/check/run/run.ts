@@ -1,7 +1,7 @@
 // One run of one schedule: records its history, and has the steps that faults share.
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
-import { ignoring, isConflict, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { ignoring, isNotFound, isNotFoundOrConflict } from '../../../core/api/meta/status-error.ts';
 import { pods } from '../../../core/api/resources.ts';
 import { sleep, steadyMs, systemClock } from '../../../core/base/clock.ts';
 import { redact, redactNamed } from '../../catalog/plan/hide-secrets.ts';
@@ -173,7 +173,7 @@ export class Run {
     await this.client
       .resource(pods)
       .delete(objectName(pod), { preconditions: { uid: uidOf(pod) }, gracePeriodSeconds })
-      .catch(ignoring((error) => isNotFound(error) || isConflict(error)));
+      .catch(ignoring(isNotFoundOrConflict));
   }
 }
 
