@@ -1,7 +1,7 @@
 // The kubelet: runs the pods that are bound to this node, and reports their status to the API
 // server. This file assembles its parts; read kubelet-life.ts and pod-workers.ts first.
 import type { Pod } from '../../core/api/generated/types.ts';
-import { nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
+import { namespacedName, uidOf } from '../../core/api/meta/object.ts';
 import { pods, services } from '../../core/api/resources.ts';
 import type { Clock } from '../../core/base/clock.ts';
 import type { Logger } from '../../core/base/logger.ts';
@@ -142,7 +142,7 @@ export function createNodeAgent(options: NodeAgentOptions): NodeAgent {
 /** Returns the cached pod, unless it was recreated with another UID. */
 function cachedIn({ lister }: Informer<Pod>): (pod: Pod) => Pod | undefined {
   return (pod) => {
-    const cached = lister.get({ namespace: namespaceOf(pod), name: nameOf(pod) });
+    const cached = lister.get(namespacedName(pod));
     return cached !== undefined && uidOf(cached) === uidOf(pod) ? cached : undefined;
   };
 }
@@ -256,7 +256,7 @@ function workerOptions(options: NodeAgentOptions, parts: WorkerParts): PodWorker
     admitResize: (pod) => admitResize(pod, workers.beside(pod), allocatable),
     async exists(pod) {
       if (parts.tokens.vouchesFor(uidOf(pod))) return true;
-      const live = await reader.pod({ namespace: namespaceOf(pod), name: nameOf(pod) });
+      const live = await reader.pod(namespacedName(pod));
       return live !== undefined && uidOf(live) === uidOf(pod);
     },
     mayStart: (pod) => !workers.hasPredecessor(pod),

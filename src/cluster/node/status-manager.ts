@@ -2,7 +2,13 @@
 // once the pod has terminated.
 import type { Pod, PodStatus } from '../../core/api/generated/types.ts';
 import { jsonEqual } from '../../core/api/meta/json-equal.ts';
-import { isTerminating, nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
+import {
+  isTerminating,
+  nameOf,
+  namespacedName,
+  namespaceOf,
+  uidOf,
+} from '../../core/api/meta/object.ts';
 import {
   isConflict,
   isHidden,
@@ -177,7 +183,7 @@ export class StatusManager {
   }
 
   async #refresh(task: Task): Promise<void> {
-    const name = { namespace: namespaceOf(task.pod), name: nameOf(task.pod) };
+    const name = namespacedName(task.pod);
     const found = await this.#options.client
       .resource(pods)
       .get(name)
@@ -191,7 +197,7 @@ export class StatusManager {
   }
 
   async #delete(task: Task): Promise<void> {
-    const name = { namespace: namespaceOf(task.pod), name: nameOf(task.pod) };
+    const name = namespacedName(task.pod);
     const preconditions = { uid: uidOf(task.pod) };
     task.remove = false;
     try {

@@ -1,7 +1,7 @@
 // The client over any transport: paths from the resource table, queries from the selections.
 import type { DeleteOptions, Status } from '../api/generated/types.ts';
-import type { KubernetesList, KubernetesObject } from '../api/meta/object.ts';
-import { nameOf, namespaceOf } from '../api/meta/object.ts';
+import { namespacedName, type KubernetesList, type KubernetesObject } from '../api/meta/object.ts';
+import { namespaceOf } from '../api/meta/object.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { groupVersion, resourcePath } from '../api/resource-definition.ts';
 import type {
@@ -42,7 +42,7 @@ function createResourceClient<T extends KubernetesObject>(
   const put = (object: T, subresource: string, options?: WriteOptions) =>
     send<T>({
       method: 'PUT',
-      path: path({ ...placeOf(object), subresource }),
+      path: path({ ...namespacedName(object), subresource }),
       body: object,
       ...written(options),
     });
@@ -85,7 +85,7 @@ function createResourceClient<T extends KubernetesObject>(
     apply: (object, options) =>
       send<T>({
         method: 'PATCH',
-        path: path(placeOf(object)),
+        path: path(namespacedName(object)),
         body: object,
         contentType: PATCH_CONTENT_TYPES.apply,
         ...written(options),
@@ -98,10 +98,6 @@ function createResourceClient<T extends KubernetesObject>(
     },
     createSubresource: (name, body) => send<object>({ method: 'POST', path: path(name), body }),
   };
-}
-
-function placeOf(object: KubernetesObject): { namespace: string; name: string } {
-  return { namespace: namespaceOf(object), name: nameOf(object) };
 }
 
 function selected(

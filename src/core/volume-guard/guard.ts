@@ -1,16 +1,11 @@
 // The only requests that delete a PVC, or that decide whether its volume is deleted with it.
 import type { PersistentVolumeClaim, PersistentVolume } from '../api/generated/types.ts';
-import { nameOf, uidOf, namespaceOf } from '../api/meta/object.ts';
+import { namespacedName, uidOf } from '../api/meta/object.ts';
 import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
 import { persistentVolumes, namespaces, persistentVolumeClaims } from '../api/resources.ts';
 import type { Client } from '../client/client.ts';
 import { listAll } from '../client/list-all.ts';
 import { type LossReason, neverBound } from './plan/reason.ts';
-
-const placeOf = (claim: PersistentVolumeClaim) => ({
-  namespace: namespaceOf(claim),
-  name: nameOf(claim),
-});
 
 /**
  * Deletes this very PVC. Throws a conflict if it was replaced, or if it was empty for lack of a
@@ -28,7 +23,7 @@ export async function deleteClaim(
       : { uid };
   return await client
     .resource(persistentVolumeClaims)
-    .delete(placeOf(claim), { preconditions })
+    .delete(namespacedName(claim), { preconditions })
     .catch(ignoring(isNotFound));
 }
 

@@ -6,8 +6,7 @@ import {
   controllerReference,
   isTerminating,
   keyOf,
-  nameOf,
-  namespaceOf,
+  namespacedName,
   uidOf,
   type KubernetesObject,
 } from '../api/meta/object.ts';
@@ -121,7 +120,7 @@ function adoptionGuard<T extends KubernetesObject>(ownership: Ownership<T>): () 
   return () => (checked ??= check());
 
   async function check(): Promise<void> {
-    const fresh = await client.resource(ownerResource).get(nameAndNamespace(owner));
+    const fresh = await client.resource(ownerResource).get(namespacedName(owner));
     const what = `${owner.kind} ${keyOf(owner)}`;
     if (uidOf(fresh) !== uidOf(owner)) {
       throw new Error(`original ${what} is gone: got uid ${uidOf(fresh)}, wanted ${uidOf(owner)}`);
@@ -143,7 +142,7 @@ async function adopt<T extends KubernetesObject>(
   const body = { metadata: { ownerReferences, uid: uidOf(object), ...finalizers } };
   const api: ResourceClient<T> = client.resource(resource);
   try {
-    const adopted = await api.patch(nameAndNamespace(object), { type: 'strategic', body });
+    const adopted = await api.patch(namespacedName(object), { type: 'strategic', body });
     onAdopted?.(adopted);
     return adopted;
   } catch (error) {
@@ -162,12 +161,8 @@ async function release<T extends KubernetesObject>(
     finalizer === undefined ? {} : { '$deleteFromPrimitiveList/finalizers': [finalizer] };
   const body = { metadata: { ownerReferences, uid: uidOf(object), ...finalizers } };
   try {
-    await client.resource(resource).patch(nameAndNamespace(object), { type: 'strategic', body });
+    await client.resource(resource).patch(namespacedName(object), { type: 'strategic', body });
   } catch (error) {
     if (!isNotFound(error) && !isInvalid(error)) throw error;
   }
-}
-
-function nameAndNamespace(object: KubernetesObject): { namespace: string; name: string } {
-  return { namespace: namespaceOf(object), name: nameOf(object) };
 }

@@ -1,6 +1,6 @@
 // Creates and deletes pods for an owner, and records the events.
 import type { Pod } from '../api/generated/types.ts';
-import { nameOf, namespaceOf, uidOf, type KubernetesObject } from '../api/meta/object.ts';
+import { nameOf, namespacedName, uidOf, type KubernetesObject } from '../api/meta/object.ts';
 import { isConflict, isNamespaceTerminating, isNotFound } from '../api/meta/status-error.ts';
 import { pods } from '../api/resources.ts';
 import { errorMessage } from '../base/errors.ts';
@@ -42,7 +42,7 @@ export function createPodControl({
       }
     },
     async delete(owner, pod) {
-      const name = { namespace: namespaceOf(pod), name: nameOf(pod) };
+      const name = namespacedName(pod);
       try {
         const deleted = await api.delete(name, { preconditions: { uid: uidOf(pod) } });
         if ('spec' in deleted) writes.record(owner, deleted);

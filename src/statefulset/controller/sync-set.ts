@@ -1,7 +1,14 @@
 // One sync of one set, in the order of SS-301.
 import type { ControllerRevision, Pod } from '../../core/api/generated/types.ts';
 import type { Selector } from '../../core/api/meta/labels.ts';
-import { keyOf, nameOf, namespaceOf, splitKey, uidOf } from '../../core/api/meta/object.ts';
+import {
+  keyOf,
+  nameOf,
+  namespacedName,
+  namespaceOf,
+  splitKey,
+  uidOf,
+} from '../../core/api/meta/object.ts';
 import {
   isNamespaceTerminating,
   isNotFound,
@@ -377,7 +384,7 @@ export async function truncate(
   if (revisionsToTruncate(set, history.sorted, current).length === 0) return;
   const live = new Set([...current, ...history.pods.map(revisionOf)]);
   for (const revision of revisionsToTruncate(set, history.sorted, live)) {
-    const name = { namespace: namespaceOf(revision), name: nameOf(revision) };
+    const name = namespacedName(revision);
     try {
       await client.resource(controllerRevisions).delete(name);
     } catch (error) {

@@ -1,6 +1,6 @@
 // Manages the volume copies of the members in transit, and tracks their progress.
 import type { PersistentVolumeClaim } from '../../core/api/generated/types.ts';
-import { isTerminating, nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
+import { isTerminating, nameOf, namespacedName, uidOf } from '../../core/api/meta/object.ts';
 import { compareQuantities, parseQuantity } from '../../core/api/meta/quantity.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import { persistentVolumeClaims } from '../../core/api/resources.ts';
@@ -84,7 +84,7 @@ export class Carrier {
     { site, copy, original, to }: { site: Site; copy: Copy; original: AnySet; to: Side },
   ): Promise<LossReason> {
     const api = site.client.resource(persistentVolumeClaims);
-    const name = { namespace: namespaceOf(source), name: nameOf(source) };
+    const name = namespacedName(source);
     const target = await api.get(name);
     const isStranger = to === 'away' && !isCopyOf(target, original);
     const reason =
@@ -134,7 +134,7 @@ export class Carrier {
     { site, view, to, ordinal }: { site: Site; view: View; to: Side; ordinal: number },
   ): Promise<void> {
     const api = site.client.resource(persistentVolumeClaims);
-    const name = { namespace: namespaceOf(claim), name: nameOf(claim) };
+    const name = namespacedName(claim);
     const there = view[to].claims.find((one) => nameOf(one) === name.name);
     const [room, original] = [roomOf(claim), view.home.set];
     if (!there) {

@@ -1,6 +1,6 @@
 // When all members are on one side, that set becomes as it was before the move. The other one stays
 // without members, and so do its PVCs. Each part can be repeated, and the record is removed last.
-import { nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
+import { nameOf, namespacedName, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
 import {
   annotationOf,
@@ -98,7 +98,7 @@ async function markClaims(
   const names = new Set(membersOf(record).flatMap((one) => claimNamesOf(set, one, record)));
   for (const claim of claims) {
     if (!names.has(nameOf(claim)) || (annotationOf(claim, COPY_OF) ?? null) === copyOf) continue;
-    const name = { namespace: namespaceOf(claim), name: nameOf(claim) };
+    const name = namespacedName(claim);
     // The mark allows a move to overwrite the data, so a late write must have no effect.
     const { uid, resourceVersion } = claim.metadata;
     const source = sources.find((one) => nameOf(one) === name.name);

@@ -1,6 +1,6 @@
 // Adds and removes the owner reference that plan/kept-claims.ts describes.
 import type { OwnerReference, PersistentVolumeClaim } from '../../core/api/generated/types.ts';
-import { nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
+import { namespacedName, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
 import type { MoveRecord } from '../../core/api/ordinal/move-record.ts';
 import { namespaces, persistentVolumeClaims } from '../../core/api/resources.ts';
@@ -30,6 +30,6 @@ async function changeOwners(
   const body = { metadata: { uid, resourceVersion, ownerReferences: change(ownerReferences) } };
   await client
     .resource(persistentVolumeClaims)
-    .patch({ namespace: namespaceOf(claim), name: nameOf(claim) }, { type: 'merge', body })
+    .patch(namespacedName(claim), { type: 'merge', body })
     .catch(ignoring(isNotFound));
 }

@@ -1,7 +1,7 @@
 // One of the two clusters of a move, and what is read there.
 import type { ManagedFieldsEntry, Node, Pod } from '../../core/api/generated/types.ts';
 import { semanticEqual } from '../../core/api/meta/json-equal.ts';
-import { nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
+import { nameOf, namespacedName, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
 import { conflict, ignoring, isHidden, isNotFound } from '../../core/api/meta/status-error.ts';
 import { ordinalSets, type AnySet } from '../../core/api/ordinal/any-set.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
@@ -76,7 +76,7 @@ export async function patchSet(
   set: AnySet,
   { body, subresource }: { body: object; subresource?: 'status' },
 ): Promise<AnySet> {
-  const name = { namespace: namespaceOf(set), name: nameOf(set) };
+  const name = namespacedName(set);
   const target = subresource ? { ...name, subresource } : name;
   try {
     return await setsAt(site, set).patch(target, { type: 'merge', body });
@@ -87,7 +87,7 @@ export async function patchSet(
 }
 
 export async function deletePod({ client }: Site, pod: Pod): Promise<void> {
-  const name = { namespace: namespaceOf(pod), name: nameOf(pod) };
+  const name = namespacedName(pod);
   const preconditions = { uid: uidOf(pod) };
   await client.resource(pods).delete(name, { preconditions }).catch(ignoring(isNotFound));
 }

@@ -1,6 +1,12 @@
 // Looks up the Flux objects, Argo CD Applications, operators and autoscalers that own some objects.
 import { define } from '../../core/api/define-resource.ts';
-import { controllerOf, keyOf, nameOf, namespaceOf } from '../../core/api/meta/object.ts';
+import {
+  controllerOf,
+  keyOf,
+  nameOf,
+  namespacedName,
+  namespaceOf,
+} from '../../core/api/meta/object.ts';
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
 import { ignoring, isForbidden, isHidden, isNotFound } from '../../core/api/meta/status-error.ts';
 import { horizontalPodAutoscalers } from '../../core/api/other-resources.ts';
@@ -61,7 +67,7 @@ export async function findOwners(
 export function asOwner(live: KubernetesObject): Owner {
   const [group = '', version = ''] = live.apiVersion.split('/');
   const { kind } = live;
-  const place = { namespace: namespaceOf(live), name: nameOf(live) };
+  const place = namespacedName(live);
   const resource = `${kind.toLowerCase()}s`;
   const title = `${kind} ${keyOf(live)}`;
   return { title, role: 'workload', group, version, kind, resource, ...place, live };

@@ -4,7 +4,7 @@ import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import {
   isControlledBy,
   nameOf,
-  namespaceOf,
+  namespacedName,
   splitKey,
   uidOf,
 } from '../../../core/api/meta/object.ts';
@@ -92,7 +92,7 @@ async function removeJobs(
 ): Promise<Job[]> {
   const removed: Job[] = [];
   for (const job of old) {
-    const name = { namespace: namespaceOf(job), name: nameOf(job) };
+    const name = namespacedName(job);
     const preconditions = { uid: uidOf(job) };
     try {
       const options = { propagationPolicy: 'Background', preconditions };
@@ -127,7 +127,7 @@ async function start(
     return created;
   } catch (error) {
     if (isAlreadyExists(error)) {
-      const existing = await api.get({ namespace: namespaceOf(job), name: nameOf(job) });
+      const existing = await api.get(namespacedName(job));
       return isControlledBy(existing, cronJob) ? existing : undefined;
     }
     const message = `Error creating job: ${errorMessage(error)}`;

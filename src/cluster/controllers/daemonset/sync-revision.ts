@@ -1,7 +1,7 @@
 // Makes sure that the present template has a revision, and cleans up old ones.
 import type { ControllerRevision, DaemonSet, Pod } from '../../../core/api/generated/types.ts';
 import type { Selector } from '../../../core/api/meta/labels.ts';
-import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { nameOf, namespacedName, namespaceOf } from '../../../core/api/meta/object.ts';
 import { isAlreadyExists, isNotFound } from '../../../core/api/meta/status-error.ts';
 import { daemonSets } from '../../../core/api/other-resources.ts';
 import { controllerRevisions } from '../../../core/api/resources.ts';
@@ -78,7 +78,7 @@ export async function truncateHistory(
   { client }: RevisionContext,
 ): Promise<void> {
   for (const revision of outdatedRevisions(set, found, pods)) {
-    const name = { namespace: namespaceOf(revision), name: nameOf(revision) };
+    const name = namespacedName(revision);
     await client
       .resource(controllerRevisions)
       .delete(name)

@@ -1,6 +1,6 @@
 // Applies the planned changes to ReplicaSets, and records the events.
 import type { Deployment, ReplicaSet } from '../../../core/api/generated/types.ts';
-import { isControlledBy, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import { isControlledBy, nameOf, namespacedName, uidOf } from '../../../core/api/meta/object.ts';
 import {
   isAlreadyExists,
   isNamespaceTerminating,
@@ -41,7 +41,7 @@ export async function applySets(
     const preconditions = { uid: uidOf(set) };
     await client
       .resource(replicaSets)
-      .delete({ namespace: namespaceOf(set), name: nameOf(set) }, { preconditions })
+      .delete(namespacedName(set), { preconditions })
       .catch((error: unknown) => {
         if (!isNotFound(error)) throw error;
       });
@@ -86,7 +86,7 @@ async function resolveCollision(
   set: ReplicaSet,
   { client, writes }: ApplyContext,
 ): Promise<void> {
-  const name = { namespace: namespaceOf(set), name: nameOf(set) };
+  const name = namespacedName(set);
   const existing = await client.resource(replicaSets).get(name);
   const isOurs = isControlledBy(existing, deployment);
   if (isOurs && isOfTemplate(existing, deployment.spec?.template)) {

@@ -2,7 +2,7 @@
 // written at once, and gathered only where there are many pods.
 import { serviceKeyOf } from '../../../core/api/discovery/slices-of-service.ts';
 import type { EndpointSlice, Service } from '../../../core/api/generated/types.ts';
-import { keyOf, nameOf, namespaceOf, splitKey } from '../../../core/api/meta/object.ts';
+import { keyOf, namespacedName, splitKey } from '../../../core/api/meta/object.ts';
 import { isNamespaceTerminating, isNotFound } from '../../../core/api/meta/status-error.ts';
 import { endpointSlices, nodes } from '../../../core/api/resources.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
@@ -38,11 +38,9 @@ export function createEndpointSliceController(context: ControllerContext): Runna
     for (const slice of plan.update) writes.record(service, await api.update(slice));
     for (const slice of plan.create) writes.record(service, await api.create(slice));
     for (const slice of plan.delete) {
-      await api
-        .delete({ namespace: namespaceOf(slice), name: nameOf(slice) })
-        .catch((error: unknown) => {
-          if (!isNotFound(error)) throw error;
-        });
+      await api.delete(namespacedName(slice)).catch((error: unknown) => {
+        if (!isNotFound(error)) throw error;
+      });
     }
   };
 

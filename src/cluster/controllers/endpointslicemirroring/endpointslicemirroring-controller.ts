@@ -1,7 +1,7 @@
 // Mirrors user-managed Endpoints to EndpointSlices, which DNS and Service traffic use.
 import { serviceKeyOf } from '../../../core/api/discovery/slices-of-service.ts';
 import type { EndpointSlice } from '../../../core/api/generated/types.ts';
-import { keyOf, nameOf, namespaceOf, splitKey } from '../../../core/api/meta/object.ts';
+import { keyOf, namespacedName, splitKey } from '../../../core/api/meta/object.ts';
 import { isNamespaceTerminating, isNotFound } from '../../../core/api/meta/status-error.ts';
 import { endpoints, endpointSlices, services } from '../../../core/api/resources.ts';
 import { inSequence, type Runnable } from '../../../core/base/runnable.ts';
@@ -68,11 +68,9 @@ export function createEndpointSliceMirroringController(context: ControllerContex
         if (!isNamespaceTerminating(error)) throw error;
       }
       for (const slice of plan.remove) {
-        await api
-          .delete({ namespace: namespaceOf(slice), name: nameOf(slice) })
-          .catch((error: unknown) => {
-            if (!isNotFound(error)) throw error;
-          });
+        await api.delete(namespacedName(slice)).catch((error: unknown) => {
+          if (!isNotFound(error)) throw error;
+        });
       }
       if (!owner) writes.forget(key);
     },

@@ -7,6 +7,7 @@ import {
   isTerminating,
   keyOf,
   nameOf,
+  namespacedName,
   namespaceOf,
   splitKey,
 } from '../../../core/api/meta/object.ts';
@@ -38,7 +39,7 @@ export function createEphemeralVolumeController(context: ControllerContext): Run
     } catch (error) {
       if (isNamespaceTerminating(error)) return undefined;
       if (isAlreadyExists(error)) {
-        return await api.get({ namespace: namespaceOf(wanted), name: nameOf(wanted) });
+        return await api.get(namespacedName(wanted));
       }
       const message = `create PVC ${nameOf(wanted)}: ${errorMessage(error)}`;
       throw new Error(message, { cause: error });

@@ -1,7 +1,7 @@
 // Syncs one Job: creates and deletes pods, counts them, removes their finalizers, and finishes it.
 import type { Job, JobStatus, Pod } from '../../../core/api/generated/types.ts';
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
-import { keyOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import { keyOf, namespacedName, uidOf } from '../../../core/api/meta/object.ts';
 import {
   isConflict,
   isNamespaceTerminating,
@@ -120,7 +120,7 @@ export async function letGo(
   { client, writes }: Pick<JobContext, 'client' | 'writes'>,
 ): Promise<void> {
   if (!isTracked(pod)) return;
-  const name = { namespace: namespaceOf(pod), name: nameOf(pod) };
+  const name = namespacedName(pod);
   const metadata = {
     uid: uidOf(pod),
     ...(job ? {} : { resourceVersion: pod.metadata.resourceVersion }),

@@ -1,7 +1,7 @@
 // Marks the pods of an unresponsive node as not ready (SS-941).
 import type { Pod, PodCondition } from '../../../core/api/generated/types.ts';
 import { findCondition, setCondition } from '../../../core/api/meta/conditions.ts';
-import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import { namespacedName, uidOf } from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
 import { pods } from '../../../core/api/resources.ts';
 import type { Clock } from '../../../core/base/clock.ts';
@@ -37,9 +37,7 @@ export async function markPodsNotReady(marker: PodMarker, list: readonly Pod[]):
 async function markNotReady({ client, clock, recorder }: PodMarker, pod: Pod): Promise<void> {
   const resource = client.resource(pods);
   await retryOnConflict(TRIES_MAX, async (isRetry) => {
-    const newest = isRetry
-      ? await resource.get({ namespace: namespaceOf(pod), name: nameOf(pod) })
-      : pod;
+    const newest = isRetry ? await resource.get(namespacedName(pod)) : pod;
     if (uidOf(newest) !== uidOf(pod)) return;
     const conditions = notReady(newest, formatTime(clock.now()));
     if (conditions === undefined) return;

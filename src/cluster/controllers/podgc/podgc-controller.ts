@@ -3,7 +3,7 @@
 import { steadyMs } from '../../../core/base/clock.ts';
 import type { Pod, PodCondition, PodStatus } from '../../../core/api/generated/types.ts';
 import { setCondition } from '../../../core/api/meta/conditions.ts';
-import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import { namespacedName, uidOf } from '../../../core/api/meta/object.ts';
 import { isNotFound, isNotFoundOrConflict } from '../../../core/api/meta/status-error.ts';
 import { nodes, pods } from '../../../core/api/resources.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
@@ -87,7 +87,7 @@ async function removePod(
   try {
     // No kubelet is left to report the final phase.
     if (!hasEnded) await api.updateStatus({ ...pod, status: failed(pod, { isOrphan, now }) });
-    const name = { namespace: namespaceOf(pod), name: nameOf(pod) };
+    const name = namespacedName(pod);
     const preconditions = { uid: uidOf(pod) };
     await api.delete(name, { gracePeriodSeconds: 0, preconditions });
   } catch (error) {

@@ -4,7 +4,13 @@ import type {
   PersistentVolumeClaim,
   Pod,
 } from '../../../core/api/generated/types.ts';
-import { keyOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import {
+  keyOf,
+  nameOf,
+  namespacedName,
+  namespaceOf,
+  uidOf,
+} from '../../../core/api/meta/object.ts';
 import { persistentVolumeClaims, persistentVolumes, pods } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { SELECTED_NODE, type VolumePlan } from './plan/pod-volumes.ts';
@@ -60,7 +66,7 @@ function reservedVolume(volume: PersistentVolume, claim: PersistentVolumeClaim):
 
 /** Throws StatusError: 404 when the pod is gone, 409 on a conflict. */
 export async function bindPod(client: Client, pod: Pod, node: string): Promise<void> {
-  const name = { namespace: namespaceOf(pod), name: nameOf(pod) };
+  const name = namespacedName(pod);
   await client.resource(pods).createSubresource(
     { ...name, subresource: 'binding' },
     {

@@ -1,7 +1,7 @@
 // Preempts pods: sets their DisruptionTarget condition, and deletes them gracefully.
 import type { Pod, PodCondition } from '../../../core/api/generated/types.ts';
 import { setCondition } from '../../../core/api/meta/conditions.ts';
-import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import { nameOf, namespacedName, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { isNotFoundOrConflict } from '../../../core/api/meta/status-error.ts';
 import { pods } from '../../../core/api/resources.ts';
 import type { Clock } from '../../../core/base/clock.ts';
@@ -29,7 +29,7 @@ export async function preempt(
   for (const victim of victims) {
     await patchStatus(client, victim, { status: { conditions: [disruption(victim, context)] } });
     const preconditions = { uid: uidOf(victim) };
-    const name = { namespace: namespaceOf(victim), name: nameOf(victim) };
+    const name = namespacedName(victim);
     await unlessGone(() => client.resource(pods).delete(name, { preconditions }));
     const message = `Preempted by pod ${uidOf(pod)} on node ${node}`;
     recorder.event(victim, 'Normal', { reason: 'Preempted', message });

@@ -3,7 +3,7 @@ import { steadyMs } from '../../../core/base/clock.ts';
 import type { Node, Pod, PodCondition } from '../../../core/api/generated/types.ts';
 import { findCondition, setCondition } from '../../../core/api/meta/conditions.ts';
 import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
-import { keyOf, nameOf, namespaceOf, splitKey, uidOf } from '../../../core/api/meta/object.ts';
+import { keyOf, nameOf, namespacedName, splitKey, uidOf } from '../../../core/api/meta/object.ts';
 import { isNotFound } from '../../../core/api/meta/status-error.ts';
 import { nodes, pods } from '../../../core/api/resources.ts';
 import { inSequence, type Runnable } from '../../../core/base/runnable.ts';
@@ -132,7 +132,7 @@ async function evict(
   { now, onMarked }: { now: string; onMarked: () => void },
 ): Promise<void> {
   const resource = client.resource(pods);
-  const name = { namespace: namespaceOf(pod), name: nameOf(pod) };
+  const name = namespacedName(pod);
   try {
     const newest = await resource.get(name);
     if (uidOf(newest) !== uidOf(pod)) return;

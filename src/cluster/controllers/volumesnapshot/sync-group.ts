@@ -2,7 +2,14 @@
 // copied, each gets its own VolumeSnapshot.
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { formatSelector, selectorFromObject } from '../../../core/api/meta/labels.ts';
-import { isTerminating, keyOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import {
+  isTerminating,
+  keyOf,
+  nameOf,
+  namespacedName,
+  namespaceOf,
+  uidOf,
+} from '../../../core/api/meta/object.ts';
 import { persistentVolumeClaims } from '../../../core/api/resources.ts';
 import {
   volumeGroupSnapshotClasses,
@@ -153,7 +160,7 @@ async function isHeldBack(
     return true;
   }
   for (const one of members.filter((member) => !isTerminating(member))) {
-    await store.remove(volumeSnapshots, { namespace: namespaceOf(one), name: nameOf(one) });
+    await store.remove(volumeSnapshots, namespacedName(one));
   }
   return members.length > 0;
 }

@@ -2,7 +2,7 @@
 // because stopping matters more.
 import { withShutdownMark } from '../../../core/api/core/node/node-shutdown.ts';
 import type { Pod } from '../../../core/api/generated/types.ts';
-import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import { nameOf, namespacedName, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { isConflict } from '../../../core/api/meta/status-error.ts';
 import { pods } from '../../../core/api/resources.ts';
 import { changeIfThere } from '../../apiserver/registry/object-store.ts';
@@ -27,7 +27,7 @@ export async function announceShutdown(
       await resource.updateStatus(marked);
     } catch (error) {
       if (!isConflict(error)) throw error;
-      const name = { namespace: namespaceOf(marked), name: nameOf(marked) };
+      const name = namespacedName(marked);
       const newest = withShutdownMark(await resource.get(name), now);
       if (newest) await resource.updateStatus(newest);
     }

@@ -64,6 +64,14 @@ export function namespaceOf(object: { metadata?: ObjectMeta | undefined }): stri
   return object.metadata?.namespace ?? '';
 }
 
+/** The namespace and name by which a client addresses the object. */
+export function namespacedName(object: { metadata?: ObjectMeta | undefined }): {
+  namespace: string;
+  name: string;
+} {
+  return { namespace: namespaceOf(object), name: nameOf(object) };
+}
+
 export function uidOf(object: { metadata?: ObjectMeta | undefined }): string {
   return object.metadata?.uid ?? '';
 }

@@ -1,7 +1,7 @@
 // The look at a volume before its first write. The scripts also work with BusyBox, and read no more
 // of a large volume than of a small one.
 import type { PersistentVolumeClaim } from '../../api/generated/types.ts';
-import { namespaceOf, nameOf, keyOf } from '../../api/meta/object.ts';
+import { namespacedName, keyOf } from '../../api/meta/object.ts';
 import { isBlock } from '../../api/storage/volume-disk.ts';
 import { type SeenEmpty, isProvisioned } from './reason.ts';
 import { dataEntries, noneNamed } from './storage-entries.ts';
@@ -68,6 +68,6 @@ export const notEmptyText = (claim: PersistentVolumeClaim, { found }: Pick<SeenD
 
 /** The command that makes a PVC of this name bind to a chosen volume. */
 export function reserveCommand(claim: PersistentVolumeClaim, volume = 'NAME'): string {
-  const claimRef = { namespace: namespaceOf(claim), name: nameOf(claim) };
+  const claimRef = namespacedName(claim);
   return `kubectl patch pv ${volume} -p '${JSON.stringify({ spec: { claimRef } })}'`;
 }

@@ -2,7 +2,11 @@
 // The controllers cannot be relied on for this: they only look at PVCs that have a pod, and
 // Kubernetes' controller does not notice when the garbage collector releases one.
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
-import { controllerOf, controllerReference } from '../../../core/api/meta/object.ts';
+import {
+  controllerOf,
+  controllerReference,
+  namespacedName,
+} from '../../../core/api/meta/object.ts';
 import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import {
   ignoring,
@@ -41,7 +45,7 @@ export async function giveClaims(
   const ownerReferences = [controllerReference(owner)];
   const refused: string[] = [];
   for (const claim of claims) {
-    const name = { namespace: namespaceOf(claim), name: nameOf(claim) };
+    const name = namespacedName(claim);
     const body = { metadata: { uid: uidOf(claim), ownerReferences } };
     try {
       await api.patch(name, { type: 'strategic', body });

@@ -3,7 +3,7 @@
 import type { DeleteOptions } from '../../../core/api/generated/types.ts';
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { keptByHelm } from '../../../core/api/meta/helm-release.ts';
-import { controllerOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import { controllerOf, nameOf, namespacedName, uidOf } from '../../../core/api/meta/object.ts';
 import {
   ignoring,
   isAlreadyExists,
@@ -151,7 +151,7 @@ async function keepOwners(
     .filter(({ subresource }) => subresource !== 'status')
     .map((entry) => ({ ...entry, apiVersion }));
   if (managedFields.length === 0) return adopter;
-  const name = { namespace: namespaceOf(adopter), name: nameOf(adopter) };
+  const name = namespacedName(adopter);
   const body = { metadata: { uid: uidOf(adopter), managedFields } };
   return await client.resource(resource).patch(name, { type: 'merge', body });
 }

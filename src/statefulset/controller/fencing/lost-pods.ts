@@ -2,7 +2,7 @@
 // they may still write (OS-603). Time is measured by our own clock, from when we first saw the
 // lease as it is; the times written in it are those of another machine.
 import type { Lease, Pod } from '../../../core/api/generated/types.ts';
-import { keyOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import { keyOf, namespacedName, uidOf } from '../../../core/api/meta/object.ts';
 import {
   ignoring,
   isForbidden,
@@ -53,7 +53,7 @@ export class LostPods {
    */
   async release(set: AnySet, pod: Pod, leaseSeconds: number): Promise<void> {
     const { client, clock, enqueueAfter } = this.#options;
-    const name = { namespace: namespaceOf(pod), name: nameOf(pod) };
+    const name = namespacedName(pod);
     const uid = uidOf(pod);
     const leaseMs = leaseSeconds * 1000;
     let lease = await client.resource(leases).get(name).catch(ignoring(isNotFound));
@@ -96,7 +96,7 @@ export class LostPods {
 
   async #remove(set: AnySet, pod: Pod): Promise<void> {
     const { client, recorder } = this.#options;
-    const name = { namespace: namespaceOf(pod), name: nameOf(pod) };
+    const name = namespacedName(pod);
     try {
       const options = { gracePeriodSeconds: 0, preconditions: { uid: uidOf(pod) } };
       await client.resource(pods).delete(name, options);

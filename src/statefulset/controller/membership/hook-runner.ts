@@ -2,7 +2,7 @@
 // Their progress is recorded on the pod, so that another controller can resume (OS-307).
 import { hookFailure } from '../../../core/workload/run-hook.ts';
 import type { Pod } from '../../../core/api/generated/types.ts';
-import { keyOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import { keyOf, nameOf, namespacedName, uidOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { pods } from '../../../core/api/resources.ts';
 import type { Clock } from '../../../core/base/clock.ts';
@@ -119,7 +119,7 @@ export class HookRunner {
   }
 
   async #mark(set: AnySet, pod: Pod, annotations: Record<string, string | null>): Promise<void> {
-    const name = { namespace: namespaceOf(pod), name: nameOf(pod) };
+    const name = namespacedName(pod);
     const body = { metadata: { uid: uidOf(pod), annotations } };
     const { client, onMarked } = this.#options;
     onMarked(set, await client.resource(pods).patch(name, { type: 'merge', body }));

@@ -6,6 +6,7 @@ import {
   controllerOf,
   controllerReference,
   nameOf,
+  namespacedName,
   namespaceOf,
   uidOf,
 } from '../../../core/api/meta/object.ts';
@@ -106,7 +107,7 @@ async function keep(set: AnySet, wanted: Wanted, context: BudgetContext): Promis
 }
 
 async function dropBudget(budget: PodDisruptionBudget, { client }: BudgetContext): Promise<void> {
-  const name = { namespace: namespaceOf(budget), name: nameOf(budget) };
+  const name = namespacedName(budget);
   const preconditions = { uid: uidOf(budget) };
   await client.resource(podDisruptionBudgets).delete(name, { preconditions });
 }

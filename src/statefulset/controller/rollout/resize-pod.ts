@@ -1,7 +1,13 @@
 // Resizes a running member's CPU and memory (OS-315 … OS-317). The pod is annotated first, so that
 // later syncs know that its revision label no longer describes its resources.
 import type { Pod } from '../../../core/api/generated/types.ts';
-import { keyOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import {
+  keyOf,
+  nameOf,
+  namespacedName,
+  namespaceOf,
+  uidOf,
+} from '../../../core/api/meta/object.ts';
 import { isInvalid } from '../../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { pods } from '../../../core/api/resources.ts';
@@ -56,7 +62,7 @@ export async function finishResize(
 }
 
 async function mark(pod: Pod, marks: object, context: ResizeContext): Promise<void> {
-  const name = { namespace: namespaceOf(pod), name: nameOf(pod) };
+  const name = namespacedName(pod);
   const body = { metadata: { uid: uidOf(pod), ...marks } };
   record(await context.client.resource(pods).patch(name, { type: 'merge', body }), context);
 }

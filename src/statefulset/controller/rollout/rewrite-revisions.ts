@@ -7,6 +7,7 @@ import {
   controllerOf,
   isTerminating,
   nameOf,
+  namespacedName,
   namespaceOf,
   uidOf,
 } from '../../../core/api/meta/object.ts';
@@ -85,7 +86,7 @@ async function isRefused(api: Revisions, revision: ControllerRevision) {
   if (!mayBeRefused(revision)) return false;
   const patch = { type: 'strategic', body: {} } as const;
   try {
-    const stored = await api.patch(addressOf(revision), patch, { dryRun: true });
+    const stored = await api.patch(namespacedName(revision), patch, { dryRun: true });
     return uidOf(stored) === uidOf(revision) ? false : undefined;
   } catch (error) {
     if (isInvalid(error)) return true;
@@ -117,7 +118,9 @@ async function restoreFrom(api: Revisions, set: AnySet, copy: ControllerRevision
 
 async function remove(api: Revisions, revision: ControllerRevision): Promise<void> {
   const preconditions = { uid: uidOf(revision) };
-  await api.delete(addressOf(revision), { preconditions }).catch(ignoring(isNotFoundOrConflict));
+  await api
+    .delete(namespacedName(revision), { preconditions })
+    .catch(ignoring(isNotFoundOrConflict));
 }
 
 function renamed(set: AnySet, source: ControllerRevision, name: string): ControllerRevision {
@@ -134,8 +137,3 @@ function renamed(set: AnySet, source: ControllerRevision, name: string): Control
     revision: source.revision,
   };
 }
-
-const addressOf = (revision: ControllerRevision) => ({
-  namespace: namespaceOf(revision),
-  name: nameOf(revision),
-});

@@ -2,7 +2,7 @@
 // failed rollout on it (OS-331).
 import type { ControllerRevision } from '../../../core/api/generated/types.ts';
 import type { AnySet, AnySetStatus } from '../../../core/api/ordinal/any-set.ts';
-import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { nameOf, namespacedName, namespaceOf } from '../../../core/api/meta/object.ts';
 import { isAlreadyExists } from '../../../core/api/meta/status-error.ts';
 import { controllerRevisions } from '../../../core/api/resources.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
@@ -50,7 +50,7 @@ export async function recordFailure(
 ): Promise<void> {
   const body = failurePatch(revision, status);
   if (!body) return;
-  const name = { namespace: namespaceOf(revision), name: nameOf(revision) };
+  const name = namespacedName(revision);
   try {
     await client.resource(controllerRevisions).patch(name, { type: 'merge', body });
   } catch (error) {
@@ -65,7 +65,7 @@ function raise(
   revision: ControllerRevision,
   to: number,
 ): Promise<ControllerRevision> {
-  const name = { namespace: namespaceOf(revision), name: nameOf(revision) };
+  const name = namespacedName(revision);
   const body = { revision: to };
   return client.resource(controllerRevisions).patch(name, { type: 'merge', body });
 }

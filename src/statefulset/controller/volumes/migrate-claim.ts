@@ -2,7 +2,14 @@
 // repeated from its start: progress is recorded on the objects, and the old volume stays until the
 // member works with the new one.
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
-import { isTerminating, keyOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import {
+  isTerminating,
+  keyOf,
+  nameOf,
+  namespacedName,
+  namespaceOf,
+  uidOf,
+} from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { DATA_ORIGIN, originMark } from '../../../core/api/ordinal/data-origin.ts';
@@ -93,7 +100,7 @@ export async function migrateClaim(
 async function reserve(migration: ClaimMigration, context: MigrationContext): Promise<void> {
   const { client, set } = context;
   const next = nextClaim(set, migration.claim);
-  const old = await client.resource(persistentVolumeClaims).get(placeOf(migration.claim));
+  const old = await client.resource(persistentVolumeClaims).get(namespacedName(migration.claim));
   const [generation, volumeName = '', ...found] =
     old.metadata.annotations?.[REFUSAL]?.split(' ') ?? [];
   await returnVolume(client, volumeName, next);
@@ -114,7 +121,7 @@ async function check(migration: ClaimMigration, context: MigrationContext): Prom
   const next = await claims.get(nextPlaceOf(migration.claim));
   if (isUnexamined(next) && !neverBound(next))
     return await examine(earlyLookOf(migration), { migration, next }, context);
-  const trial = trialOf(migration, await claims.get(placeOf(migration.claim)));
+  const trial = trialOf(migration, await claims.get(namespacedName(migration.claim)));
   if ((await outputOf(trial, { migration, next }, context)) === undefined) return;
   const annotations = { ...asChecked(next).metadata.annotations };
   // Earlier versions have created the claim without this mark.
@@ -146,7 +153,7 @@ async function examine(
     record(context, await claims.update({ ...next, metadata: { ...next.metadata, annotations } }));
     return await removeHelper(client, migration);
   }
-  const old = await claims.get(placeOf(migration.claim));
+  const old = await claims.get(namespacedName(migration.claim));
   const refusal = `${set.metadata.generation} ${next.spec?.volumeName} ${look.found}`;
   const annotations = { ...old.metadata.annotations, [REFUSAL]: refusal };
   record(context, await claims.update({ ...old, metadata: { ...old.metadata, annotations } }));
@@ -166,7 +173,7 @@ async function copy(migration: ClaimMigration, context: MigrationContext): Promi
   const unowned = await outputOf(copierOf(migration, next), { migration, next }, context);
   if (unowned === undefined) return;
   if (unowned !== '') context.events.ownersChanged(nameOf(claim), unowned);
-  const old = await claims.get(placeOf(claim));
+  const old = await claims.get(namespacedName(claim));
   const [from = '', to = ''] = [old.spec?.volumeName, next.spec?.volumeName];
   const annotations = { [COPIED]: `${from} ${to}`, ...originMark(old, to) };
   // From here on it may be the only claim of this data: it is not deleted with the set.
@@ -201,7 +208,7 @@ async function handOver(migration: ClaimMigration, context: MigrationContext): P
   if (!copied) return;
   await removeHelper(client, migration);
   const { from, to } = copied;
-  const found = await claims.get(placeOf(claim)).catch(ignoring(isNotFound));
+  const found = await claims.get(namespacedName(claim)).catch(ignoring(isNotFound));
   if (found?.spec?.volumeName === from) {
     await checkNewVolume(client, to, { next, claim });
     await retainVolume(client, found);
@@ -225,7 +232,7 @@ async function handOver(migration: ClaimMigration, context: MigrationContext): P
 async function finish({ claim }: ClaimMigration, context: MigrationContext): Promise<void> {
   const { client, events } = context;
   const claims = client.resource(persistentVolumeClaims);
-  const found = await claims.get(placeOf(claim));
+  const found = await claims.get(namespacedName(claim));
   const { [OLD_VOLUME]: old = '', ...annotations } = found.metadata.annotations ?? {};
   const [from = ''] = old.split(' ');
   if (from !== found.spec?.volumeName) await restorePolicy(client, from, found);
@@ -251,11 +258,6 @@ async function abandon(
   const left = `it was cancelled before PersistentVolume ${next.spec?.volumeName} was seen to be empty, so that volume is retained`;
   events.migration(nameOf(claim), new Error(left));
 }
-
-const placeOf = (claim: PersistentVolumeClaim) => ({
-  namespace: namespaceOf(claim),
-  name: nameOf(claim),
-});
 
 const nextPlaceOf = (claim: PersistentVolumeClaim) => ({
   namespace: namespaceOf(claim),

@@ -3,7 +3,13 @@
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { canonicalJson } from '../../../core/api/meta/canonical-json.ts';
 import { fnv32 } from '../../../core/api/meta/fnv.ts';
-import { isTerminating, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import {
+  isTerminating,
+  nameOf,
+  namespacedName,
+  namespaceOf,
+  uidOf,
+} from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFound, isNotFoundOrConflict } from '../../../core/api/meta/status-error.ts';
 import { pods } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
@@ -115,7 +121,7 @@ const isHelper = ({ metadata: { name, ownerReferences = [] } }: Pod) =>
   ownerReferences.some((owner) => owner.kind === 'PersistentVolumeClaim' && owner.name === name);
 
 async function remove(client: Client, pod: Pod): Promise<void> {
-  const name = { namespace: namespaceOf(pod), name: nameOf(pod) };
+  const name = namespacedName(pod);
   const options = { preconditions: { uid: uidOf(pod) } };
   await client.resource(pods).delete(name, options).catch(ignoring(isNotFoundOrConflict));
 }

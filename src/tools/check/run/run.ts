@@ -1,6 +1,6 @@
 // One run of one schedule: records its history, and has the steps that faults share.
 import type { Pod } from '../../../core/api/generated/types.ts';
-import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import { namespacedName, uidOf } from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFound, isNotFoundOrConflict } from '../../../core/api/meta/status-error.ts';
 import { pods } from '../../../core/api/resources.ts';
 import { sleep, steadyMs, systemClock } from '../../../core/base/clock.ts';
@@ -36,10 +36,7 @@ export interface RunSetting extends Prepared {
 export const hiding = (secrets: ReadonlySet<string>) => (text: string) =>
   redactNamed(redact(text, secrets));
 
-export const objectName = (object: Pick<Pod, 'metadata'>) => ({
-  namespace: namespaceOf(object),
-  name: nameOf(object),
-});
+export const objectName = (object: Pick<Pod, 'metadata'>) => namespacedName(object);
 
 export class Run {
   readonly setting: RunSetting;

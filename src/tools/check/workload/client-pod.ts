@@ -1,6 +1,6 @@
 // Creates and deletes the pods in which the clients of workloads run.
 import type { ConfigMap, HostAlias, Pod } from '../../../core/api/generated/types.ts';
-import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { nameOf, namespacedName, namespaceOf } from '../../../core/api/meta/object.ts';
 import { ignoring, isAlreadyExists, isNotFound } from '../../../core/api/meta/status-error.ts';
 import { limitRanges, networkPolicies, resourceQuotas } from '../../../core/api/other-resources.ts';
 import { configMaps, pods } from '../../../core/api/resources.ts';
@@ -25,8 +25,6 @@ export interface ClientRequest {
   /** What the user can do if the pod does not start. */
   readonly action: string;
 }
-
-const identityOf = (pod: Pod) => ({ namespace: namespaceOf(pod), name: nameOf(pod) });
 
 export const containerOf = (pod: Pod): ContainerName => ({
   namespace: namespaceOf(pod),
@@ -76,7 +74,7 @@ function problemOf({ status }: Pod): string | undefined {
 export async function whyGone({ cluster }: WorkloadSetting, pod: Pod): Promise<string | undefined> {
   const current = await cluster.client
     .resource(pods)
-    .get(identityOf(pod))
+    .get(namespacedName(pod))
     .catch(ignoring(isNotFound));
   return !current || current.metadata.deletionTimestamp ? 'it was deleted' : problemOf(current);
 }
@@ -85,8 +83,8 @@ export async function deleteClientPod(
   { cluster: { client } }: WorkloadSetting,
   pod: Pod,
 ): Promise<void> {
-  await client.resource(pods).delete(identityOf(pod)).catch(ignoring(isNotFound));
-  await client.resource(configMaps).delete(identityOf(pod)).catch(ignoring(isNotFound));
+  await client.resource(pods).delete(namespacedName(pod)).catch(ignoring(isNotFound));
+  await client.resource(configMaps).delete(namespacedName(pod)).catch(ignoring(isNotFound));
 }
 
 /** An upgrade may add NetworkPolicies, so this is repeated whenever a workload reconnects. */
