@@ -1,7 +1,7 @@
 // Copies all volumes and snapshots of a cluster as they are at one moment.
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { namesIn } from '../host/directory/copied-traces.ts';
+import { readDirectoryOrEmpty } from '../../core/base/read-or-empty.ts';
 import type { DataDirectory } from '../host/directory/data-directory.ts';
 import { commandRunner, runOrThrow } from '../node/runtime/command-runner.ts';
 import { enterClusterNamespace } from '../node/runtime/sandbox/cluster-namespace.ts';
@@ -15,7 +15,7 @@ export async function copyVolumes(
   target: string,
   files: OwnedFiles,
 ): Promise<void> {
-  const { live, unchanging } = sortVolumeFiles(namesIn(directory.volumes));
+  const { live, unchanging } = sortVolumeFiles(readDirectoryOrEmpty(directory.volumes));
   mkdirSync(target);
   // The disks are mounted, and can be frozen, only in the cluster's namespace.
   const enter = enterClusterNamespace(directory.runtime);
@@ -31,8 +31,10 @@ export async function copyVolumes(
 
 /** A new XFS has a log of 64 MiB of zeros, which need not be stored or unpacked. */
 export async function dropZeros(folder: string): Promise<void> {
-  const { live } = sortVolumeFiles(namesIn(folder));
-  const disks = namesIn(folder).filter((name) => live.some((one) => name === `${one}.disk`));
+  const { live } = sortVolumeFiles(readDirectoryOrEmpty(folder));
+  const disks = readDirectoryOrEmpty(folder).filter((name) =>
+    live.some((one) => name === `${one}.disk`),
+  );
   // Where that is not supported, the checkpoint is only larger.
   for (const disk of disks)
     await commandRunner().run(['fallocate', '--dig-holes', join(folder, disk)]);

@@ -4,8 +4,8 @@ import { join, resolve } from 'node:path';
 import { systemClock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError, systemErrorCode } from '../../core/base/errors.ts';
 import { formatTime } from '../../core/base/pure/time.ts';
+import { readDirectoryOrEmpty } from '../../core/base/read-or-empty.ts';
 import { VERSION } from '../../core/base/version.ts';
-import { namesIn } from '../host/directory/copied-traces.ts';
 import type { DataDirectory } from '../host/directory/data-directory.ts';
 import { releaseDirectory } from '../host/directory/directory-owner.ts';
 import { replaceFile } from '../host/directory/replace-file.ts';
@@ -73,7 +73,7 @@ export async function saveCheckpoint(file: string, options: SaveOptions): Promis
 async function copyCluster(directory: DataDirectory, staging: Staging): Promise<void> {
   const found = await takeDirectory(directory);
   try {
-    const hasNodes = namesIn(directory.nodes).length > 0;
+    const hasNodes = readDirectoryOrEmpty(directory.nodes).length > 0;
     const files = hasNodes ? await staging.files() : undefined;
     // The pods of a killed server still run.
     const record = readServerRecord(directory)?.record;
@@ -104,7 +104,7 @@ async function writeCheckpoint(
   });
   const volumes = await addVolumes(writer, staging);
   const images = withImages ? await addImages(writer, source, { imageNames, warn }) : undefined;
-  const pki = namesIn(directory.pki).map(
+  const pki = readDirectoryOrEmpty(directory.pki).map(
     (name) => [name, readFileSync(join(directory.pki, name), 'utf8')] as const,
   );
   const bytes = await writer.finish({
@@ -117,7 +117,7 @@ async function writeCheckpoint(
     ...(volumes && { volumes }),
     ...(images && { images }),
   });
-  const { live } = sortVolumeFiles(namesIn(join(staging.path, 'volumes')));
+  const { live } = sortVolumeFiles(readDirectoryOrEmpty(join(staging.path, 'volumes')));
   return { bytes, volumes: live.length, imageNames, includedImages: images?.list.length ?? 0 };
 }
 
@@ -126,7 +126,7 @@ async function addVolumes(
   staging: Staging,
 ): Promise<Contents['volumes']> {
   const folder = join(staging.path, 'volumes');
-  const names = namesIn(folder);
+  const names = readDirectoryOrEmpty(folder);
   if (names.length === 0) return undefined;
   await dropZeros(folder);
   const files = await staging.files();

@@ -10,6 +10,7 @@ import type {
 } from '../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
+import { readTextOrEmpty } from '../../core/base/read-or-empty.ts';
 import { containerConfig } from './container-config.ts';
 import { ContainerStartError } from './container-error.ts';
 import type { ContainerImages, ContainerRoot } from './container-images.ts';
@@ -28,7 +29,6 @@ import { apiServerService, serviceEnvironment } from './plan/service-environment
 import type { PodDirectories } from './pod-directories.ts';
 import type { PodEvents } from './pod-events.ts';
 import { PROGRAM_MISSING } from './runtime/find-executable.ts';
-import { readText } from './runtime/process-identity.ts';
 import { RootView } from './runtime/root-view.ts';
 import type { ContainerConfig, ContainerRuntime, ContainerStatus } from './runtime/runtime.ts';
 import type { ObjectReader } from './volume/object-reader.ts';
@@ -227,7 +227,7 @@ function userDefaults(runtime: ContainerRuntime, image: NodeImage | undefined): 
   }
   const view = new RootView();
   view.add({ at: '/', writable: undefined, lowers: image.lowerDirectories });
-  const read = (path: string) => readText(view.hostPath(path) ?? '');
+  const read = (path: string) => readTextOrEmpty(view.hostPath(path) ?? '');
   const files = { passwd: read('/etc/passwd'), group: read('/etc/group') };
   try {
     return {

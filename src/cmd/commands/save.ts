@@ -1,13 +1,12 @@
 // Declares the arguments and options of `ordinal save`, and prints its result.
 import { Command } from 'commander';
 import { formatBytes } from '../../core/api/meta/byte-size.ts';
+import { counted } from '../../core/base/pure/text.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import { resolvePlace, type PlaceOptions } from '../../cluster/host/lifecycle/cluster-location.ts';
 import { printFirstLine } from '../first-line.ts';
 import { dataDirOption, nameOption, nonEmpty } from '../options.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
-
-const counted = (count: number, noun: string) => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
 export function saveCommand(): Command {
   return new Command('save')

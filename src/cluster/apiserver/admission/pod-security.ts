@@ -13,7 +13,7 @@ import {
 import type { PodPolicies, PodPolicy } from '../../../core/api/core/pod/pod-security/pod-policy.ts';
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import { invalid } from '../../../core/api/meta/status-error.ts';
+import { invalid, qualifiedResource } from '../../../core/api/meta/status-error.ts';
 import { namespaces, pods } from '../../../core/api/resources.ts';
 import { getObject, listObjects } from '../registry/object-store.ts';
 import { refuse, requestOn } from './admission-request.ts';
@@ -44,11 +44,8 @@ export function podSecurity(request: AdmissionRequest): void {
   if (resource === namespaces) checkNamespace(request);
   else if (resource === pods) {
     if (!IGNORED_PARTS.includes(info.subresource)) checkPodRequest(request);
-  } else if (info.subresource === '' && WORKLOADS.has(qualified(resource))) checkWorkload(request);
-}
-
-function qualified({ group, resource }: AdmissionRequest['target']['resource']): string {
-  return group === '' ? resource : `${resource}.${group}`;
+  } else if (info.subresource === '' && WORKLOADS.has(qualifiedResource(resource)))
+    checkWorkload(request);
 }
 
 /** Caches the policies of stored namespaces, because every pod needs them. */

@@ -7,7 +7,7 @@ import { TypedValueError } from '../../../core/api/meta/apply/list-items.ts';
 import type { Manager } from '../../../core/api/meta/apply/managers.ts';
 import { ApplyConflictError } from '../../../core/api/meta/apply/updater.ts';
 import { validateTyped } from '../../../core/api/meta/apply/validate-typed.ts';
-import { isJsonObject } from '../../../core/api/meta/object.ts';
+import { stringField } from '../../../core/api/meta/object.ts';
 import type { JsonObject, KubernetesObject } from '../../../core/api/meta/object.ts';
 import { badRequest, statusError } from '../../../core/api/meta/status-error.ts';
 import type { StatusError } from '../../../core/api/meta/status-error.ts';
@@ -111,13 +111,8 @@ function decoded(
   }
 }
 
-function textOf(object: unknown, name: string): string {
-  const value = isJsonObject(object) ? object[name] : undefined;
-  return typeof value === 'string' ? value : '';
-}
-
 function headerOf(config: JsonObject): { apiVersion: string; kind: string } {
-  return { apiVersion: textOf(config, 'apiVersion'), kind: textOf(config, 'kind') };
+  return { apiVersion: stringField(config, 'apiVersion'), kind: stringField(config, 'kind') };
 }
 
 /** `/v1, Kind=ConfigMap`. */
@@ -129,7 +124,7 @@ function kindText(config: JsonObject): string {
 /** `namespace/name; apps/v1, Kind=StatefulSet`. */
 function objectText(config: JsonObject): string {
   const { metadata } = config;
-  return `${textOf(metadata, 'namespace')}/${textOf(metadata, 'name')}; ${kindText(config)}`;
+  return `${stringField(metadata, 'namespace')}/${stringField(metadata, 'name')}; ${kindText(config)}`;
 }
 
 /** API-313: 409 names each manager and its fields. */

@@ -6,7 +6,7 @@ import { decodeCustom } from '../../../core/api/apiextensions/decode-custom.ts';
 import { DecodeError, pathText } from '../../../core/api/meta/decode-context.ts';
 import type { DecodeStyle } from '../../../core/api/meta/decode-context.ts';
 import { decodeObject } from '../../../core/api/meta/decode.ts';
-import { isJsonObject } from '../../../core/api/meta/object.ts';
+import { isJsonObject, stringField } from '../../../core/api/meta/object.ts';
 import type { Json, KubernetesObject } from '../../../core/api/meta/object.ts';
 import { COMPLAINTS_MAX, membersIfDuplicate } from '../../../core/api/meta/parse-json.ts';
 import { jsonKind } from '../../../core/api/meta/patch/patch-error.ts';
@@ -74,7 +74,7 @@ export async function decodeBody(
 
 /** A custom resource must specify its kind, and the apiVersion of the path (API-303). */
 function requireOwnHeader(value: Json, request: ApiRequest, resource: ResourceDefinition): void {
-  const [apiVersion, kind] = [textOf(value, 'apiVersion'), textOf(value, 'kind')];
+  const [apiVersion, kind] = [stringField(value, 'apiVersion'), stringField(value, 'kind')];
   if (kind === '') {
     const text = jsonText(value ?? {});
     const why = `Object 'Kind' is missing in '${text}'`;
@@ -86,11 +86,6 @@ function requireOwnHeader(value: Json, request: ApiRequest, resource: ResourceDe
     `the API version in the data (${apiVersion}) ` +
       `does not match the expected API version (${expected})`,
   );
-}
-
-function textOf(value: Json, name: string): string {
-  const member = isJsonObject(value) ? value[name] : undefined;
-  return typeof member === 'string' ? member : '';
 }
 
 const TYPE_META =
@@ -117,7 +112,7 @@ export function headerFault(value: Json): BodySyntaxError | undefined {
     const what = `cannot unmarshal ${jsonKind(own)} into Go struct field .${name} of type string`;
     return new BodySyntaxError(`json: ${what}`);
   }
-  const apiVersion = textOf(value, 'apiVersion');
+  const apiVersion = stringField(value, 'apiVersion');
   if (apiVersion.split('/').length <= 2) return undefined;
   return new BodySyntaxError(`unexpected GroupVersion string: ${apiVersion}`, '');
 }

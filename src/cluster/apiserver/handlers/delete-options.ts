@@ -1,7 +1,7 @@
 // DeleteOptions from the body or the query (API-901), checked.
 import { integerOf, jsonText } from '../../../core/api/meta/exact-json.ts';
 import { fieldPath, invalidValue, notSupported } from '../../../core/api/meta/field-errors.ts';
-import { isJsonObject, isNumber } from '../../../core/api/meta/object.ts';
+import { isJsonObject, isNumber, stringOrUndefined } from '../../../core/api/meta/object.ts';
 import type { Json, JsonObject } from '../../../core/api/meta/object.ts';
 import { DecodeError } from '../../../core/api/meta/decode-context.ts';
 import { decodeObject } from '../../../core/api/meta/decode.ts';
@@ -86,8 +86,8 @@ export function parseDeleteOptions(raw: JsonObject): DeleteOptions {
     dryRun: dryRun.length > 0,
     gracePeriodSeconds: isNumber(grace) ? secondsOf(grace) : undefined,
     preconditions: {
-      uid: textOf(preconditions.uid),
-      resourceVersion: textOf(preconditions.resourceVersion),
+      uid: stringOrUndefined(preconditions.uid),
+      resourceVersion: stringOrUndefined(preconditions.resourceVersion),
     },
     propagationPolicy: propagationPolicy as PropagationPolicy | undefined,
     orphanDependents: typeof orphanDependents === 'boolean' ? orphanDependents : undefined,
@@ -174,8 +174,4 @@ function queryOptions(query: URLSearchParams): JsonObject {
     ...(resourceVersion ? { resourceVersion } : {}),
   };
   return options;
-}
-
-function textOf(value: unknown): string | undefined {
-  return typeof value === 'string' ? value : undefined;
 }

@@ -1,4 +1,5 @@
 // The kubeconfig that `ordinal up` hands to clients.
+import { base64 } from '../../../core/base/pure/text.ts';
 
 export interface KubeconfigOptions {
   /** `https://127.0.0.1:6443`. */
@@ -22,8 +23,6 @@ export const localName = (name: string): string => `k3d-${name}`;
 
 /** Words that some YAML parsers read as booleans or null. */
 const YAML_WORDS = /^(y|n|yes|no|on|off|true|false|null)$/i;
-
-const base64 = (text: string) => Buffer.from(text).toString('base64');
 
 /**
  * The text of a kubeconfig for one cluster and one user. It carries both the client

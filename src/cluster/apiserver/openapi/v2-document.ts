@@ -1,5 +1,6 @@
 // Converts the OpenAPI v3 documents to one v2 document, for old kubectl versions and client
 // generators (API-236).
+import { isJsonObject } from '../../../core/api/meta/object.ts';
 import type { ServedVersion } from '../discovery/group-versions.ts';
 import { groupVersionDocument } from './group-version-document.ts';
 import type { Schema } from './named-schemas.ts';
@@ -38,10 +39,6 @@ export async function openApiV2(
 
 const KIND = 'x-kubernetes-group-version-kind';
 
-function isTree(value: unknown): value is Tree {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
 /**
  * Converts a schema to v2, which has no alternatives or nullable, and allows descriptions beside
  * references. Defaults are dropped, as upstream. A schema that is nullable or preserves unknown
@@ -52,12 +49,12 @@ function schemaV2(schema: Schema): Schema {
   const { default: _default, ...rest } = more;
   const { properties, items, additionalProperties, type, ...result } = rest as Tree;
   const single: unknown = Array.isArray(allOf) ? allOf[0] : undefined;
-  const reference = $ref ?? (isTree(single) ? single['$ref'] : undefined);
+  const reference = $ref ?? (isJsonObject(single) ? single['$ref'] : undefined);
   const isOpen = nullable === true || schema[OPEN] === true;
   const isKind = schema[KIND] !== undefined;
   if (isOpen && isKind) return openKind(schema);
   const ownType = type ?? (oneOf !== undefined && !(EITHER in schema) ? 'string' : undefined);
-  const isTyped = !isOpen && !(ownType === 'array' && !isTree(items));
+  const isTyped = !isOpen && !(ownType === 'array' && !isJsonObject(items));
   return {
     ...result,
     ...(ownType !== undefined && isTyped ? { type: ownType } : {}),
@@ -65,15 +62,15 @@ function schemaV2(schema: Schema): Schema {
       ? { $ref: `#/definitions/${reference.slice(V3_PREFIX.length)}` }
       : {}),
     ...requiredV2(required, properties),
-    ...(isTree(items) && !isOpen ? { items: schemaV2(items) } : {}),
+    ...(isJsonObject(items) && !isOpen ? { items: schemaV2(items) } : {}),
     ...(additionalProperties === undefined
       ? {}
       : {
-          additionalProperties: isTree(additionalProperties)
+          additionalProperties: isJsonObject(additionalProperties)
             ? schemaV2(additionalProperties)
             : additionalProperties,
         }),
-    ...(isTree(properties) && !isOpen ? { properties: propertiesV2(properties) } : {}),
+    ...(isJsonObject(properties) && !isOpen ? { properties: propertiesV2(properties) } : {}),
   };
 }
 
@@ -100,14 +97,14 @@ function propertiesV2(properties: Tree): Tree {
 function requiredV2(required: unknown, properties: unknown): Tree {
   if (!Array.isArray(required)) return {};
   const left = (required as string[]).filter((name) => {
-    const own = isTree(properties) ? properties[name] : undefined;
-    return !isTree(own) || own['nullable'] !== true;
+    const own = isJsonObject(properties) ? properties[name] : undefined;
+    return !isJsonObject(own) || own['nullable'] !== true;
   });
   return left.length > 0 ? { required: left } : {};
 }
 
 function pathItem(item: Tree): Tree {
-  const operations = METHODS.filter((method) => isTree(item[method])).map((method) => [
+  const operations = METHODS.filter((method) => isJsonObject(item[method])).map((method) => [
     method,
     operation(item[method] as Tree),
   ]);
@@ -125,7 +122,7 @@ function operation({ requestBody, responses, parameters: own, ...rest }: Tree): 
   const bodyParameter = body && {
     name: 'body',
     in: 'body',
-    required: isTree(requestBody) && requestBody['required'] === true,
+    required: isJsonObject(requestBody) && requestBody['required'] === true,
     schema: body.schema,
   };
   return {
@@ -139,10 +136,10 @@ function operation({ requestBody, responses, parameters: own, ...rest }: Tree): 
 
 /** The media types of a body and its schema, which is the same for all of them. */
 function contentOf(part: unknown): { types: string[]; schema: Schema } | undefined {
-  const content = isTree(part) ? part['content'] : undefined;
-  if (!isTree(content)) return undefined;
+  const content = isJsonObject(part) ? part['content'] : undefined;
+  if (!isJsonObject(content)) return undefined;
   const types = Object.keys(content);
   const first = content[types[0] ?? ''];
-  const schema = isTree(first) ? first['schema'] : undefined;
-  return { types, schema: schemaV2(isTree(schema) ? schema : {}) };
+  const schema = isJsonObject(first) ? first['schema'] : undefined;
+  return { types, schema: schemaV2(isJsonObject(schema) ? schema : {}) };
 }

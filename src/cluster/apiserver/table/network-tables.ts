@@ -1,6 +1,7 @@
 // `kubectl get` of Services, Endpoints and EndpointSlices.
 import type { Endpoints, EndpointSlice, Service } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
+import { joinHostPort } from '../../../core/base/pure/text.ts';
 import {
   ageColumn,
   ageOf,
@@ -49,14 +50,11 @@ export const serviceTable: KindTable<Service> = {
   ],
 };
 
-const hostPort = (ip: string, port: number) =>
-  ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`;
-
 function endpointAddresses({ subsets = [] }: Endpoints): string[] {
   return subsets.flatMap(({ addresses = [], ports = [] }) =>
     ports.length === 0
       ? addresses.map(({ ip }) => ip)
-      : ports.flatMap(({ port }) => addresses.map(({ ip }) => hostPort(ip, port))),
+      : ports.flatMap(({ port }) => addresses.map(({ ip }) => joinHostPort(ip, port))),
   );
 }
 

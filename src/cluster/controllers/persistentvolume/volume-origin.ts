@@ -2,8 +2,9 @@
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { keyOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { isNotFound } from '../../../core/api/meta/status-error.ts';
-import { parseQuantity, quantityToNumber } from '../../../core/api/meta/quantity.ts';
+import { parseQuantityToNumber } from '../../../core/api/meta/quantity.ts';
 import type { VolumeSnapshot } from '../../../core/api/snapshot/snapshot-resources.ts';
+import { volumeModeOf } from '../../../core/api/storage/match-volume.ts';
 import {
   isOurs,
   LOCAL_PROVISIONER,
@@ -70,7 +71,7 @@ async function fromSnapshot(
     );
   }
   requireRoom(claim, restoreSize, `snapshot ${name}`);
-  const mode = modeOf(claim);
+  const mode = volumeModeOf(claim);
   const mayChange = metadata.annotations?.[MODE_CHANGE] === 'true';
   if (!mayChange && mode !== (spec.sourceVolumeMode ?? mode)) {
     const what = `requested volume ${keyOf(claim)} modifies the mode of the source volume`;
@@ -90,8 +91,8 @@ async function fromClaim(
   const volume = await store.liveVolume(source.spec?.volumeName ?? '');
   if (!isOurs(volume)) throw new OriginError('its volume belongs to another driver');
   const storage = volume.spec?.capacity?.['storage'] ?? '0';
-  requireRoom(claim, bytesOf(storage), `PVC ${name}`);
-  if (modeOf(claim) !== modeOf(source)) {
+  requireRoom(claim, parseQuantityToNumber(storage), `PVC ${name}`);
+  if (volumeModeOf(claim) !== volumeModeOf(source)) {
     throw new OriginError('the source PVC and destination PVCs must have the same volume mode');
   }
   return { volume };
@@ -100,12 +101,8 @@ async function fromClaim(
 /** The annotation that allows a snapshot to be restored with another volumeMode. */
 const MODE_CHANGE = 'snapshot.storage.kubernetes.io/allow-volume-mode-change';
 
-const modeOf = ({ spec }: PersistentVolumeClaim) => spec?.volumeMode ?? 'Filesystem';
-
-const bytesOf = (storage: string) => quantityToNumber(parseQuantity(storage));
-
 function requireRoom(claim: PersistentVolumeClaim, least: number, source: string): void {
-  const bytes = bytesOf(requestedStorage(claim));
+  const bytes = parseQuantityToNumber(requestedStorage(claim));
   if (bytes >= least) return;
   const what = `requested volume size ${bytes} is less than the size ${least}`;
   throw new OriginError(`${what} for the source ${source}`);

@@ -3,7 +3,8 @@ import type { Node, Pod } from '../../../core/api/generated/types.ts';
 import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
 import { keyOf, nameOf } from '../../../core/api/meta/object.ts';
 import type { EventHandler } from '../../../core/client/informer.ts';
-import { hasEnded, isWaiting, mayGetLateClaims, type ClusterState } from './plan/cluster-state.ts';
+import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
+import { isWaiting, mayGetLateClaims, type ClusterState } from './plan/cluster-state.ts';
 import type { PendingPods } from './pending-pods.ts';
 import type { VolumeInformers, VolumeReservations } from './volume-reservations.ts';
 
@@ -34,7 +35,7 @@ export function podEvents(context: PodEventContext): EventHandler<Pod> {
       }
       pending.delete(keyOf(pod));
       if (!wasPlaced && mayGetLateClaims(pod)) enqueue(keyOf(pod));
-      const frees = wasPlaced && !hasEnded(previous) && hasEnded(pod);
+      const frees = wasPlaced && !isTerminal(previous) && isTerminal(pod);
       // The affinity of a pending pod may depend on the labels of this one.
       const isRelabelled = !semanticEqual(previous.metadata.labels, pod.metadata.labels);
       if (frees || !wasPlaced || isRelabelled) wake();

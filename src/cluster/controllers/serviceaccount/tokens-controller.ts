@@ -4,6 +4,7 @@ import type { Secret, ServiceAccount } from '../../../core/api/generated/types.t
 import { keyOf, nameOf, namespaceOf, splitKey, uidOf } from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFound, isNotFoundOrConflict } from '../../../core/api/meta/status-error.ts';
 import { secrets, serviceAccounts } from '../../../core/api/resources.ts';
+import { base64 } from '../../../core/base/pure/text.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
 import type { ControllerContext } from '../../../core/client/controller-context.ts';
 import { createController } from '../../../core/client/controller.ts';
@@ -24,8 +25,6 @@ export interface TokensControllerOptions {
     readonly secretName: string;
   }) => string;
 }
-
-const base64 = (text: string) => Buffer.from(text).toString('base64');
 
 export function createTokensController(
   context: ControllerContext,

@@ -3,9 +3,9 @@ import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { decodeTextFile } from '../../../core/api/meta/text-encoding.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
+import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
 import { readUpTo } from '../../../core/base/read-up-to.ts';
 import type { Layout } from '../../embedded/layout.ts';
-import { readText as readProcFile } from '../../node/runtime/process-identity.ts';
 import type { UpOptions } from '../lifecycle/up-options.ts';
 import { readConfig } from './read-config.ts';
 
@@ -55,7 +55,7 @@ function besideOrHere(name: string, configPath: string): string {
 /** kind can open privileged ports for any user, because its container engine runs as root. */
 function privilegedPorts(layout: Layout | undefined): string[] {
   if (process.platform !== 'linux' || process.geteuid?.() === 0) return [];
-  const first = Number(readProcFile('/proc/sys/net/ipv4/ip_unprivileged_port_start') || 1024);
+  const first = Number(readTextOrEmpty('/proc/sys/net/ipv4/ip_unprivileged_port_start') || 1024);
   const ports = (layout?.ports ?? []).map(({ at }) => at.port).filter((port) => port < first);
   if (ports.length === 0) return [];
   return [

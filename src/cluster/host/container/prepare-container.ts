@@ -3,7 +3,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readText } from '../../node/runtime/process-identity.ts';
+import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
 
 const NETWORK_SETTINGS = '/proc/sys/net';
 const TOP = '/sys/fs/cgroup';
@@ -19,7 +19,7 @@ const mount = (...args: readonly string[]) => spawnSync('mount', args, { stdio: 
 
 /** Not every tool that starts containers can specify `systempaths=unconfined`. */
 function makeNetworkSettable(): void {
-  if (!/^\S+ \/proc\/sys proc ro\b/m.test(readText('/proc/self/mounts'))) return;
+  if (!/^\S+ \/proc\/sys proc ro\b/m.test(readTextOrEmpty('/proc/self/mounts'))) return;
   mount('--bind', NETWORK_SETTINGS, NETWORK_SETTINGS);
   mount('-o', 'remount,bind,rw', NETWORK_SETTINGS);
 }
@@ -27,12 +27,13 @@ function makeNetworkSettable(): void {
 /** Prepares cgroup v2 for pod limits: a cgroup that has processes cannot delegate controllers. */
 function makeCgroupsDivisible(): void {
   // The host's root cgroup has no `cgroup.type`.
-  if (readText('/proc/self/cgroup') !== '0::/\n' || !existsSync(join(TOP, 'cgroup.type'))) return;
+  if (readTextOrEmpty('/proc/self/cgroup') !== '0::/\n' || !existsSync(join(TOP, 'cgroup.type')))
+    return;
   mount('-o', 'remount,bind,rw', TOP);
   const leaf = join(TOP, 'init');
   if (!succeeds(() => existsSync(leaf) || mkdirSync(leaf))) return;
   for (let tries = 0; tries < TRIES; tries++) {
-    for (const pid of readText(join(TOP, 'cgroup.procs')).match(/\d+/g) ?? []) {
+    for (const pid of readTextOrEmpty(join(TOP, 'cgroup.procs')).match(/\d+/g) ?? []) {
       succeeds(() => writeFileSync(join(leaf, 'cgroup.procs'), pid));
     }
     // From now on, the container engine starts new processes in the cgroup of PID 1.

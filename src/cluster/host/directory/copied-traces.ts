@@ -1,13 +1,9 @@
 // A data directory records the processes that use it. In a copy, those belong to the original
 // cluster. They are detected by their open files and mounts, and forgotten as after a reboot.
-import { readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import {
-  isAlive,
-  isSameFile,
-  readIdentity,
-  readText,
-} from '../../node/runtime/process-identity.ts';
+import { readDirectoryOrEmpty, readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
+import { isAlive, isSameFile, readIdentity } from '../../node/runtime/process-identity.ts';
 import { isOwnNamespace } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import type { DataDirectory } from './data-directory.ts';
 import { isServerOfOther, readServerRecord, removeServerRecord } from './server-record.ts';
@@ -22,10 +18,10 @@ const NO_BOOT = 'copied';
 export function forgetCopiedTraces(directory: DataDirectory): boolean {
   if (!hasCopiedTraces(directory)) return false;
   for (const path of identityFiles(directory)) {
-    const [, stat] = /^\S+ (.*)$/s.exec(readText(path)) ?? [];
+    const [, stat] = /^\S+ (.*)$/s.exec(readTextOrEmpty(path)) ?? [];
     if (stat !== undefined) writeFileSync(path, `${NO_BOOT} ${stat}`);
   }
-  for (const name of namesIn(directory.store)) {
+  for (const name of readDirectoryOrEmpty(directory.store)) {
     if (name.startsWith('lock.')) rmSync(join(directory.store, name), { force: true });
   }
   removeServerRecord(directory);
@@ -49,7 +45,7 @@ function hasCopiedTraces(directory: DataDirectory): boolean {
 }
 
 function identityFiles(directory: DataDirectory): string[] {
-  const ofCluster = namesIn(directory.runtime)
+  const ofCluster = readDirectoryOrEmpty(directory.runtime)
     .filter((name) => /^(holder|network-(process|retired)\.\d+)$/.test(name))
     .map((name) => join(directory.runtime, name));
   const ofContainers = partsOf(directory, 'c').flatMap((path) => [
@@ -65,18 +61,10 @@ function identityFiles(directory: DataDirectory): string[] {
 
 /** Directories of all pods (`p`) or containers (`c`), in the layout of node/runtime/records.ts. */
 export function partsOf({ runtime }: DataDirectory, kind: 'c' | 'p'): string[] {
-  return namesIn(runtime)
+  return readDirectoryOrEmpty(runtime)
     .filter((name) => /^ordinal-\d+$/.test(name))
     .flatMap((node) => {
       const parent = join(runtime, node, kind);
-      return namesIn(parent).map((id) => join(parent, id));
+      return readDirectoryOrEmpty(parent).map((id) => join(parent, id));
     });
-}
-
-export function namesIn(path: string): string[] {
-  try {
-    return readdirSync(path);
-  } catch {
-    return [];
-  }
 }

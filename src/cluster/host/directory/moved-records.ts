@@ -3,10 +3,10 @@
 import { existsSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { isDiskFull } from '../../../core/base/errors.ts';
+import { readDirectoryOrEmpty, readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
 import { readRecord, writeRecord } from '../../node/runtime/disk-record.ts';
-import { readText } from '../../node/runtime/process-identity.ts';
 import type { ContainerRecord } from '../../node/runtime/records.ts';
-import { namesIn, partsOf } from './copied-traces.ts';
+import { partsOf } from './copied-traces.ts';
 import type { DataDirectory } from './data-directory.ts';
 
 /** Stores the data directory path that the records refer to. Earlier releases did not write it. */
@@ -18,7 +18,7 @@ const placeFile = ({ runtime }: DataDirectory) => join(runtime, 'place');
  */
 export function bringRecordsHere(directory: DataDirectory): string | undefined {
   const { root, runtime } = directory;
-  const known = readText(placeFile(directory));
+  const known = readTextOrEmpty(placeFile(directory));
   if (known === root || !existsSync(runtime)) return undefined;
   const former = new Set(known === '' ? [] : [known]);
   for (const path of partsOf(directory, 'c')) {
@@ -55,10 +55,12 @@ function bringContainer(path: string, root: string): string | undefined {
 
 /** The symlinks that record which pods use which volumes (node/volume/volume-users.ts). */
 function volumeLinks({ nodes }: DataDirectory): string[] {
-  return namesIn(nodes).flatMap((node) => {
+  return readDirectoryOrEmpty(nodes).flatMap((node) => {
     const pods = join(nodes, node, 'pods');
-    const folders = namesIn(pods).map((uid) => join(pods, uid, 'volumes'));
-    return folders.flatMap((folder) => namesIn(folder).map((name) => join(folder, name)));
+    const folders = readDirectoryOrEmpty(pods).map((uid) => join(pods, uid, 'volumes'));
+    return folders.flatMap((folder) =>
+      readDirectoryOrEmpty(folder).map((name) => join(folder, name)),
+    );
   });
 }
 

@@ -1,10 +1,10 @@
 // Cleans up nodes that the previous server ran and this one does not. If that server was killed,
 // their pods are still running unmanaged.
-import { readdirSync } from 'node:fs';
 import { pods } from '../../../core/api/resources.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
+import { readDirectoryOrEmpty } from '../../../core/base/read-or-empty.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { EmbeddedNode } from '../../embedded/machines.ts';
 import { closeAbsentNodes } from '../../embedded/nodes.ts';
@@ -13,16 +13,10 @@ import { stopPods } from './stop-pods.ts';
 
 /** The highest node count that this cluster has had. */
 export function nodesOnDisk({ runtime }: DataDirectory): number {
-  const numbers = namesIn(runtime).map((name) => Number(/^ordinal-(\d+)$/.exec(name)?.[1] ?? -1));
+  const numbers = readDirectoryOrEmpty(runtime).map((name) =>
+    Number(/^ordinal-(\d+)$/.exec(name)?.[1] ?? -1),
+  );
   return Math.max(-1, ...numbers) + 1;
-}
-
-function namesIn(path: string): string[] {
-  try {
-    return readdirSync(path);
-  } catch {
-    return [];
-  }
 }
 
 export interface AbsentNodesOptions {

@@ -5,7 +5,7 @@ import { chmodSync, existsSync, lstatSync, mkdirSync, rmSync, symlinkSync } from
 import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
-import { readText } from '../../node/runtime/process-identity.ts';
+import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
 import { homeFolder, type DataDirectory } from '../directory/data-directory.ts';
 import { loginService, type LoginService } from './login-service.ts';
 import { ordinalCommand, PROGRAM } from '../../../core/shell/printed-commands.ts';
@@ -60,7 +60,7 @@ const isSystemdHere = () => process.platform === 'darwin' || existsSync('/run/sy
  */
 function startAtLogin(directory: DataDirectory): boolean {
   const service = serviceOf(directory);
-  const before = readText(service.path);
+  const before = readTextOrEmpty(service.path);
   if (before !== service.text) {
     mkdirSync(dirname(service.path), { recursive: true });
     writeFileSync(service.path, service.text, { mode: 0o600 });

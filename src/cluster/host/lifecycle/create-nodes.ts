@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { systemClock } from '../../../core/base/clock.ts';
 import type { Logger } from '../../../core/base/logger.ts';
 import { systemRandom } from '../../../core/base/random.ts';
+import { readDirectoryOrEmpty } from '../../../core/base/read-or-empty.ts';
 import type { EmbeddedNode, PodCable } from '../../embedded/machines.ts';
 import { addressPlan, type AddressPlan } from '../../node/runtime/cluster-network.ts';
 import { commandRunner } from '../../node/runtime/command-runner.ts';
@@ -19,7 +20,6 @@ import {
   reserveLoopbackNetwork,
 } from '../../node/runtime/process/loopback-network.ts';
 import { runningPods } from '../../node/runtime/records.ts';
-import { namesIn } from '../directory/copied-traces.ts';
 
 /** Call it before a server creates its nodes. Returns a function that releases the addresses. */
 export async function reserveAddresses(
@@ -28,7 +28,9 @@ export async function reserveAddresses(
 ): Promise<() => void> {
   // Sandboxed pods have a network namespace to themselves.
   if (runtime.name !== 'process') return () => {};
-  const running = namesIn(runtimeDir).flatMap((node) => runningPods(join(runtimeDir, node)));
+  const running = readDirectoryOrEmpty(runtimeDir).flatMap((node) =>
+    runningPods(join(runtimeDir, node)),
+  );
   const runningAddresses = running.map(({ ip }) => ip);
   return await reserveLoopbackNetwork({ runtimeDir, runningAddresses, random: systemRandom });
 }

@@ -1,7 +1,7 @@
 // Finds the clusters of this user, in the default location and in folders of their own.
-import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
+import { readDirectoryOrEmpty } from '../../../core/base/read-or-empty.ts';
 import { readContainerRecord, type ContainerRecord } from '../container/container-record.ts';
 import { lookAt } from '../container/container-state.ts';
 import { dataDirectory, dataHome, DEFAULT_NAME } from '../directory/data-directory.ts';
@@ -22,7 +22,7 @@ export interface Cluster {
 export async function listClusters(): Promise<Cluster[]> {
   const home = dataHome(process.env);
   const prefix = `${DEFAULT_NAME}-`;
-  const folders = foldersIn(home)
+  const folders = readDirectoryOrEmpty(home)
     .filter((name) => name === DEFAULT_NAME || name.startsWith(prefix))
     .toSorted();
   const named = folders.map((folder) => {
@@ -66,12 +66,4 @@ function stateOf(found: FoundServer | undefined): Cluster['state'] {
   if (!found) return 'stopped';
   if (!found.alive) return 'killed';
   return found.record.stopping ? 'stopping' : 'running';
-}
-
-function foldersIn(path: string): string[] {
-  try {
-    return readdirSync(path);
-  } catch {
-    return [];
-  }
 }

@@ -3,7 +3,7 @@
 import { sleep, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError, systemErrorCode, errorMessage } from '../../../core/base/errors.ts';
 import { crypto } from '../../../core/base/late-builtins.ts';
-import { readText } from '../../node/runtime/process-identity.ts';
+import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
 import { signalProcess } from '../process/known-process.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
 import { acquireDirectory, type HeldDirectory } from '../directory/directory-owner.ts';
@@ -30,7 +30,7 @@ export async function takeDirectory(
 ): Promise<Found> {
   const say = (text: string) => process.stderr.write(`ordinal: ${text}\n`);
   // Reading a UUID from the kernel is faster than loading node:crypto.
-  const id = readText('/proc/sys/kernel/random/uuid').trim() || crypto().randomUUID();
+  const id = readTextOrEmpty('/proc/sys/kernel/random/uuid').trim() || crypto().randomUUID();
   const options = { clock: systemClock, id, takeOver, onWait: say };
   for (let look = 0; look < LOOKS_MAX; look++) {
     const found = readServerRecord(directory);

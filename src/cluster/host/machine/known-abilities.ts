@@ -1,8 +1,9 @@
 // Caches a successful sandbox probe until the next boot or software installation. Probing takes a
 // tenth of the startup time, and its result rarely changes.
 import { statSync } from 'node:fs';
+import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
 import { ALLOWED_TOOLS } from '../../node/runtime/command-runner.ts';
-import { ownIdentity, readText } from '../../node/runtime/process-identity.ts';
+import { ownIdentity } from '../../node/runtime/process-identity.ts';
 import { clusterNamespaceIds } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import { probeSandbox, type SandboxAbilities } from '../../node/runtime/sandbox/probe-sandbox.ts';
 import { readCache, removeCache, writeCache } from '../directory/cache-directory.ts';
@@ -60,11 +61,11 @@ function presentCircumstances(): string {
  * The process's capabilities and seccomp mode, without the changing counters of its status file.
  */
 function rightsOfProcess(): readonly string[] {
-  const lines = readText('/proc/self/status').split('\n');
+  const lines = readTextOrEmpty('/proc/self/status').split('\n');
   return [
     ...lines.filter((line) => /^(Cap|NoNewPrivs|Seccomp:)/.test(line)),
-    readText('/proc/self/uid_map').trim(),
-    readText('/proc/self/attr/current').trim(),
+    readTextOrEmpty('/proc/self/uid_map').trim(),
+    readTextOrEmpty('/proc/self/attr/current').trim(),
   ];
 }
 

@@ -3,8 +3,8 @@
 import { existsSync, watch } from 'node:fs';
 import { userInfo } from 'node:os';
 import { systemErrorCode } from '../../../core/base/errors.ts';
+import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
 import { missingTools } from '../../node/runtime/command-runner.ts';
-import { readText } from '../../node/runtime/process-identity.ts';
 import { sandboxSettings } from './sandbox-settings.ts';
 import type { SandboxAbilities } from '../../node/runtime/sandbox/probe-sandbox.ts';
 
@@ -51,7 +51,7 @@ export function readMachineFacts(sandbox: SandboxAbilities): MachineFacts {
     isRoot: uid === 0,
     userName: username,
     isContainer: ['/.dockerenv', '/run/.containerenv'].some((path) => existsSync(path)),
-    isFiltered: /^Seccomp:\s*2$/m.test(readText('/proc/self/status')),
+    isFiltered: /^Seccomp:\s*2$/m.test(readTextOrEmpty('/proc/self/status')),
     settings: sandboxSettings(),
     watches: readWatches(),
     packageManager: PACKAGE_MANAGERS.find((name) => missingTools([name]).length === 0),
@@ -63,7 +63,9 @@ export function readMachineFacts(sandbox: SandboxAbilities): MachineFacts {
 }
 
 function readWatches(): MachineFacts['watches'] {
-  const instancesMax = Number(readText('/proc/sys/fs/inotify/max_user_instances') || Infinity);
+  const instancesMax = Number(
+    readTextOrEmpty('/proc/sys/fs/inotify/max_user_instances') || Infinity,
+  );
   try {
     watch('/').close();
     return { instancesMax, areUsedUp: false };
@@ -74,7 +76,7 @@ function readWatches(): MachineFacts['watches'] {
 
 function readIdRanges(userName: string, uid: number) {
   const files = ID_FILES.map((path) =>
-    readText(path)
+    readTextOrEmpty(path)
       .split('\n')
       .map((line) => line.split(':')),
   );

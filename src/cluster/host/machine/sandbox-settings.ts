@@ -1,5 +1,5 @@
 // The kernel settings that decide whether non-root users may create namespaces.
-import { readText } from '../../node/runtime/process-identity.ts';
+import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
 
 const SETTINGS = [
   'kernel.apparmor_restrict_unprivileged_userns',
@@ -13,4 +13,5 @@ export function sandboxSettings(): Readonly<Record<string, string>> {
   return Object.fromEntries(settings.filter(([, value]) => value !== ''));
 }
 
-const readSetting = (name: string) => readText(`/proc/sys/${name.replaceAll('.', '/')}`).trim();
+const readSetting = (name: string) =>
+  readTextOrEmpty(`/proc/sys/${name.replaceAll('.', '/')}`).trim();

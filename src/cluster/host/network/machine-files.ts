@@ -1,6 +1,7 @@
 // Files of the machine that may change at any time, such as /etc/resolv.conf after it joined
 // another network.
-import { readFileSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
+import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
 
 /** The host's nameservers and search domains. */
 export const RESOLV_CONF = '/etc/resolv.conf';
@@ -16,7 +17,7 @@ export function machineFile<T>(path: string, parse: (text: string) => T): () => 
     if (known && nowMs - lookedMs < LOOK_MS) return known.value;
     lookedMs = nowMs;
     const version = versionOf(path);
-    if (known?.version !== version) known = { version, value: parse(readText(path)) };
+    if (known?.version !== version) known = { version, value: parse(readTextOrEmpty(path)) };
     return known.value;
   };
 }
@@ -27,13 +28,5 @@ function versionOf(path: string): string {
     return [dev, ino, size, mtimeMs].join(' ');
   } catch {
     return 'none';
-  }
-}
-
-function readText(path: string): string {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    return '';
   }
 }

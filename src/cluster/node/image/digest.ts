@@ -3,7 +3,7 @@ import { createHash, type Hash } from 'node:crypto';
 import { digestFault } from './reference.ts';
 
 /** The digest with the default algorithm, SHA-256. */
-export function digestOf(bytes: Uint8Array): string {
+export function digestOf(bytes: Uint8Array | string): string {
   return `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
 }
 

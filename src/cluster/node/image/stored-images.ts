@@ -6,6 +6,7 @@ import type { Clock } from '../../../core/base/clock.ts';
 import { systemErrorCode } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
 import { bytesToFree, type DiskUse } from '../plan/node-images.ts';
+import { digestOf } from './digest.ts';
 import type { ImageChannel, ImageReply, ImageRequest } from './image-messages.ts';
 import {
   ImageFailure,
@@ -16,7 +17,7 @@ import {
 } from './image-service.ts';
 import type { MachineImagesOptions } from './machine-images.ts';
 import { formatReference, parseImageReference } from './reference.ts';
-import { digestName, sha256 } from './store/digest.ts';
+import { digestName } from './store/digest.ts';
 import { imageFile, imageIdOf, readImage, readNames, readRecords } from './store/image-records.ts';
 import { NAMES } from './store/store-context.ts';
 import { noteUse, registerCluster } from './store/store-users.ts';
@@ -54,7 +55,7 @@ export function createStoredImages(options: StoredImagesOptions): ImageService {
   const pulls = new Map<string, { done: Promise<NodeImage>; listeners: Waiting['listeners'] }>();
   const ask = requester(options);
   const ranFile = (folder: string, image: string) =>
-    join(folder, RAN, digestName(sha256(canonical(image))));
+    join(folder, RAN, digestName(digestOf(canonical(image))));
   const ran = new Set<string>();
   const hasRun = (image: string) => {
     // Version 0.1.0 kept the markers in the image store, which was not shared then.

@@ -2,19 +2,15 @@
 // `REDIS_PORT_6379_TCP` …
 import type { Service, ServicePort } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
+import { joinHostPort } from '../../../core/base/pure/text.ts';
 
 function variableName(text: string): string {
   return text.toUpperCase().replace(/[-.]/g, '_');
 }
 
-/** An IPv6 address needs brackets before a port. */
-function hostPort(host: string, port: number): string {
-  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
-}
-
 function portVariables(prefix: string, ip: string, port: ServicePort): [string, string][] {
   const protocol = port.protocol ?? 'TCP';
-  const url = `${protocol.toLowerCase()}://${hostPort(ip, port.port)}`;
+  const url = `${protocol.toLowerCase()}://${joinHostPort(ip, port.port)}`;
   const link = `${prefix}_PORT_${port.port}_${protocol}`;
   return [
     [link, url],
@@ -42,7 +38,7 @@ function serviceVariables(service: Service): [string, string][] {
     [`${prefix}_SERVICE_HOST`, ip],
     [`${prefix}_SERVICE_PORT`, String(first.port)],
     ...named,
-    [`${prefix}_PORT`, `${protocol}://${hostPort(ip, first.port)}`],
+    [`${prefix}_PORT`, `${protocol}://${joinHostPort(ip, first.port)}`],
     ...ports.flatMap((port) => portVariables(prefix, ip, port)),
   ];
 }

@@ -4,6 +4,7 @@ import {
   addQuantities,
   formatQuantity,
   parseQuantity,
+  parseQuantityToNumber,
   quantityToNumber,
 } from '../../../core/api/meta/quantity.ts';
 import type { PodVerdict } from './pod-snapshot.ts';
@@ -26,7 +27,7 @@ interface Limit {
 function emptyDirLimits({ spec }: Pod): Limit[] {
   return (spec?.volumes ?? []).flatMap(({ name, emptyDir }) => {
     const limit = emptyDir?.sizeLimit;
-    return limit === undefined || bytesOf(limit) === 0 ? [] : [{ name, limit }];
+    return limit === undefined || parseQuantityToNumber(limit) === 0 ? [] : [{ name, limit }];
   });
 }
 
@@ -36,8 +37,6 @@ function containerLimits({ spec }: Pod): Limit[] {
     return limit === undefined ? [] : [{ name, limit }];
   });
 }
-
-const bytesOf = (quantity: string) => quantityToNumber(parseQuantity(quantity));
 
 /** Only such pods are worth measuring. */
 export function hasStorageLimits(pod: Pod): boolean {
@@ -49,7 +48,7 @@ export function hasStorageLimits(pod: Pod): boolean {
  */
 export function exceededStorage(pod: Pod, use: StorageUse): PodVerdict | undefined {
   const volume = emptyDirLimits(pod).find(
-    ({ name, limit }) => (use.emptyDirs.get(name) ?? 0) > bytesOf(limit),
+    ({ name, limit }) => (use.emptyDirs.get(name) ?? 0) > parseQuantityToNumber(limit),
   );
   if (volume) {
     const { name, limit } = volume;
@@ -66,7 +65,7 @@ export function exceededStorage(pod: Pod, use: StorageUse): PodVerdict | undefin
     return evicted(`${what} ${formatQuantity(total)}. `);
   }
   const container = limits.find(
-    ({ name, limit }) => (use.containers.get(name) ?? 0) > bytesOf(limit),
+    ({ name, limit }) => (use.containers.get(name) ?? 0) > parseQuantityToNumber(limit),
   );
   if (!container) return undefined;
   const { name, limit } = container;

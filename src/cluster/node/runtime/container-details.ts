@@ -2,7 +2,7 @@
 // A container without requests or limits has none, so its processes are added up.
 import { join } from 'node:path';
 import type { ContainerDetails, TrafficCount } from '../../../core/base/node-connection.ts';
-import { readText } from './process-identity.ts';
+import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
 
 export interface MeasuredContainer {
   readonly pids: readonly number[];
@@ -23,7 +23,7 @@ function numberOf(text: string, ...names: string[]): number | undefined {
 
 export function containerDetails(
   { pids, cgroups, memoryLimitBytes, hasOwnNetwork }: MeasuredContainer,
-  read = readText,
+  read = readTextOrEmpty,
 ): ContainerDetails {
   const ofGroups = (file: string) => cgroups.map((dir) => read(join(dir, file))).join('');
   const processes = pids.map((pid) => read(`/proc/${pid}/status`) + read(`/proc/${pid}/io`));

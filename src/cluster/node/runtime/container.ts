@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { sleep, steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
+import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
 import { ContainerLog, type OutputListener } from './container-log.ts';
 import { writeRecord } from './disk-record.ts';
 import {
   holdProcess,
   isAlive,
   readIdentity,
-  readText,
   sendSignal,
   type HeldProcess,
   type ProcessIdentity,
@@ -359,7 +359,7 @@ export function notStarted(message: string, finishedAtMs: number): Outcome {
 
 /** What the shim wrote, or undefined while the file is empty; the end is the file's mtime. */
 function readExit(path: string): { exitCode: number; finishedAtMs: number } | undefined {
-  const exitCode = Number.parseInt(readText(path), 10);
+  const exitCode = Number.parseInt(readTextOrEmpty(path), 10);
   if (Number.isNaN(exitCode)) return undefined;
   return { exitCode, finishedAtMs: Math.round(statSync(path).mtimeMs) };
 }

@@ -1,7 +1,8 @@
 // Identifies a process across pid reuse, kubelet restarts and reboots: boot id + pid + start time.
 // Shell scripts record it with builtins only, as one line: "<boot id> </proc/PID/stat line>".
-import { closeSync, openSync, readFileSync, readdirSync, readSync, statSync } from 'node:fs';
+import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { OrdinalError } from '../../../core/base/errors.ts';
+import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
 
 export interface ProcessIdentity {
   readonly bootId: string;
@@ -31,7 +32,7 @@ export function parseIdentity(line: string): ProcessIdentity | undefined {
 
 /** Identity file `path` → identity, or undefined when it is absent or torn. */
 export function readIdentity(path: string): ProcessIdentity | undefined {
-  return parseIdentity(readText(path));
+  return parseIdentity(readTextOrEmpty(path));
 }
 
 /** True while exactly this process runs (a zombie does not). */
@@ -77,7 +78,7 @@ export function holdProcess(identity: ProcessIdentity): HeldProcess | undefined 
 
 /** The identity of this very process. Throws OrdinalError `ORD_NEEDS_LINUX` without /proc. */
 export function ownIdentity(): ProcessIdentity {
-  const identity = parseIdentity(`${bootId()} ${readText('/proc/self/stat')}`);
+  const identity = parseIdentity(`${bootId()} ${readTextOrEmpty('/proc/self/stat')}`);
   if (identity) return identity;
   throw needsLinux();
 }
@@ -90,12 +91,12 @@ export function needsLinux(): OrdinalError {
 
 /** Parses /proc/PID/stat. Undefined if there is no such process. */
 export function processStat(pid: number): ProcessStat | undefined {
-  return parseStat(readText(`/proc/${pid}/stat`));
+  return parseStat(readTextOrEmpty(`/proc/${pid}/stat`));
 }
 
 /** Resident memory of `pid` in bytes; 0 when there is no such process. */
 export function residentBytes(pid: number): number {
-  const kibibytes = /^VmRSS:\s+(\d+)/m.exec(readText(`/proc/${pid}/status`))?.[1];
+  const kibibytes = /^VmRSS:\s+(\d+)/m.exec(readTextOrEmpty(`/proc/${pid}/status`))?.[1];
   return Number(kibibytes ?? 0) * 1024;
 }
 
@@ -132,15 +133,6 @@ export function sendSignal(pid: number, signal: NodeJS.Signals | number): boolea
   }
 }
 
-/** The file's text, or '' when it can't be read (processes come and go). */
-export function readText(path: string): string {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    return '';
-  }
-}
-
 /** Undefined if either path cannot be read. */
 export function isSameFile(left: string, right: string): boolean | undefined {
   try {
@@ -155,7 +147,7 @@ let ownBootId: string | undefined;
 
 /** Changes with every boot of the machine. */
 export function bootId(): string {
-  return (ownBootId ??= readText('/proc/sys/kernel/random/boot_id').trim());
+  return (ownBootId ??= readTextOrEmpty('/proc/sys/kernel/random/boot_id').trim());
 }
 
 function parseStat(text: string): ProcessStat | undefined {

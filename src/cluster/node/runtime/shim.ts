@@ -12,6 +12,7 @@
 import { closeSync, constants, openSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
+import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
 import { CallList, type Word } from './calls/call-list.ts';
 import { AT_FDCWD, OPEN, S_IFIFO, SIGINT, SIGKILL, SIGQUIT } from './calls/linux-calls.ts';
 import {
@@ -27,7 +28,7 @@ import {
   setStandardStreams,
 } from './calls/processes.ts';
 import { READY, TOOL_PATH, type CommandRunner } from './command-runner.ts';
-import { bootId, readText } from './process-identity.ts';
+import { bootId } from './process-identity.ts';
 import { runProgram, type ProcessPlan } from './process-plan.ts';
 
 /** Whether stdin is absent, always open, or closed after the first client. */
@@ -94,7 +95,7 @@ export function forgetLaunch(dir: string): void {
 
 /** The setup error that the file `setup` records, or undefined if there was none. */
 export function setupFailure(dir: string): string | undefined {
-  const text = readText(join(dir, 'setup')).trimEnd();
+  const text = readTextOrEmpty(join(dir, 'setup')).trimEnd();
   if (!text.endsWith('failed')) return undefined;
   return text.slice(0, -'failed'.length).trim() || 'set-up failed';
 }

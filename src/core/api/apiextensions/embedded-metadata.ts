@@ -2,7 +2,13 @@
 import { addAll } from '../meta/add-all.ts';
 import type { ObjectMeta, StatusCause } from '../generated/types.ts';
 import { pathSegmentName, validateObjectMeta } from '../core/object-meta-validation.ts';
-import { FieldPath, invalidForEach, invalidValue, required } from '../meta/field-errors.ts';
+import {
+  childPath,
+  FieldPath,
+  invalidForEach,
+  invalidValue,
+  required,
+} from '../meta/field-errors.ts';
 import { validateDns1035Label } from '../meta/names.ts';
 import { isJsonObject } from '../meta/object.ts';
 import type { Json, JsonObject } from '../meta/object.ts';
@@ -32,10 +38,6 @@ function checkBelow(
     }
   }
   return causes;
-}
-
-function childPath(path: FieldPath | undefined, name: string): FieldPath {
-  return path ? path.child(name) : new FieldPath(name);
 }
 
 const EMPTY = 'must not be empty';

@@ -2,7 +2,7 @@
 import { addAll } from '../meta/add-all.ts';
 import type { StatusCause } from '../generated/types.ts';
 import { canonicalJson } from '../meta/canonical-json.ts';
-import { duplicate, FieldPath, invalidValue } from '../meta/field-errors.ts';
+import { childPath, duplicate, FieldPath, invalidValue } from '../meta/field-errors.ts';
 import { isJsonObject } from '../meta/object.ts';
 import type { Json, JsonObject } from '../meta/object.ts';
 import { itemsOf, memberSchema, propertyOf } from './structural-schema.ts';
@@ -27,10 +27,6 @@ function checkMembers(
     addAll(causes, checkAt(value, member, below));
   }
   return causes;
-}
-
-function childPath(path: FieldPath | undefined, name: string): FieldPath {
-  return path ? path.child(name) : new FieldPath(name);
 }
 
 function checkAt(value: Json, schema: Schema, path: FieldPath): readonly StatusCause[] {

@@ -108,7 +108,7 @@ export function validateContainerResourceName(name: string, path: FieldPath): Ca
 }
 
 /** An extended resource must still be a qualified name with the quota prefix `requests.`. */
-function isExtendedResourceName(name: string): boolean {
+export function isExtendedResourceName(name: string): boolean {
   return isExtendedResource(name) && validateQualifiedName(`requests.${name}`).length === 0;
 }
 

@@ -1,4 +1,5 @@
 // Field paths and the errors validation reports about them, with upstream's exact texts.
+import { counted } from '../../base/pure/text.ts';
 import type { StatusCause } from '../generated/types.ts';
 import { orderedGoJson } from './canonical-json.ts';
 import { goQuote } from './go-quote.ts';
@@ -193,10 +194,6 @@ export function internalFieldError(path: FieldLike, detail: string): StatusCause
   return cause('InternalError', path, ['Internal error', detail]);
 }
 
-function counted(count: number, unit: string): string {
-  return `${count} ${unit}${count === 1 ? '' : 's'}`;
-}
-
 /** One `invalidValue` for each message of a validator in names.ts. */
 export function invalidForEach(
   path: FieldLike,
@@ -204,4 +201,9 @@ export function invalidForEach(
   messages: readonly string[],
 ): StatusCause[] {
   return messages.map((message) => invalidValue(path, value, message));
+}
+
+/** The path of a field whose parent may be the root, which has no path. */
+export function childPath(path: FieldPath | undefined, name: string): FieldPath {
+  return path ? path.child(name) : new FieldPath(name);
 }

@@ -30,6 +30,21 @@ export function isJsonObject(value: unknown): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
+export const stringOrUndefined = (value: unknown) =>
+  typeof value === 'string' ? value : undefined;
+
+export const stringOrEmpty = (value: unknown) => stringOrUndefined(value) ?? '';
+
+/** The strings of a list. Other items are dropped, and any other value gives an empty list. */
+export function stringItems(value: unknown): string[] {
+  return Array.isArray(value) ? value.filter((item) => typeof item === 'string') : [];
+}
+
+/** A string field of an unvalidated value, or the empty string if it has no such field. */
+export function stringField(value: unknown, name: string): string {
+  return isJsonObject(value) ? stringOrEmpty(value[name]) : '';
+}
+
 /** Reads an own property, so that inherited ones such as `constructor` are not taken for data. */
 export function memberOf(object: JsonObject, name: string): Json | undefined {
   return Object.hasOwn(object, name) ? object[name] : undefined;
@@ -93,6 +108,17 @@ export function splitKey(key: string): { namespace: string; name: string } {
 /** True once metadata.deletionTimestamp is set. */
 export function isTerminating(object: KubernetesObject): boolean {
   return object.metadata.deletionTimestamp !== undefined;
+}
+
+/** Whether the object's controller has reported on its current generation. */
+export function isObserved({
+  metadata,
+  status,
+}: {
+  metadata: ObjectMeta;
+  status?: { observedGeneration?: number | undefined } | undefined;
+}): boolean {
+  return (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0);
 }
 
 /** The owner reference with `controller: true`, if any. */

@@ -247,3 +247,8 @@ export function isWholeQuantity(quantity: Quantity): boolean {
 export function quantitySign({ mantissa }: Quantity): number {
   return mantissa === 0n ? 0 : mantissa < 0n ? -1 : 1;
 }
+
+/** Parses a quantity such as `1Gi` into a number. Throws like `parseQuantity`. */
+export function parseQuantityToNumber(quantity: string | number): number {
+  return quantityToNumber(parseQuantity(quantity));
+}

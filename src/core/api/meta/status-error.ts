@@ -104,7 +104,7 @@ export interface GroupResource {
   readonly resource: string;
 }
 
-function qualified({ group, resource }: GroupResource): string {
+export function qualifiedResource({ group, resource }: GroupResource): string {
   return group === '' ? resource : `${resource}.${group}`;
 }
 
@@ -115,7 +115,7 @@ function resourceDetails({ group, resource }: GroupResource, name: string): Stat
 /** API-310: 404, `statefulsets.apps "web" not found`. */
 export function notFound(resource: GroupResource, name: string): StatusError {
   const details = resourceDetails(resource, name);
-  return statusError('NotFound', `${qualified(resource)} "${name}" not found`, { details });
+  return statusError('NotFound', `${qualifiedResource(resource)} "${name}" not found`, { details });
 }
 
 /** API-311: 409, `pods "web-0" already exists`. */
@@ -126,14 +126,14 @@ export function alreadyExists(
 ): StatusError {
   const details = resourceDetails(resource, name);
   const prefix = terminating ? 'object is being deleted: ' : '';
-  const message = `${prefix}${qualified(resource)} "${name}" already exists`;
+  const message = `${prefix}${qualifiedResource(resource)} "${name}" already exists`;
   return statusError('AlreadyExists', message, { details });
 }
 
 /** API-312; `cause` is the sentence after the colon. */
 export function conflict(resource: GroupResource, name: string, cause: string): StatusError {
   const details = resourceDetails(resource, name);
-  const message = `Operation cannot be fulfilled on ${qualified(resource)} "${name}": ${cause}`;
+  const message = `Operation cannot be fulfilled on ${qualifiedResource(resource)} "${name}": ${cause}`;
   return statusError('Conflict', message, { details });
 }
 
@@ -144,7 +144,8 @@ export const OBJECT_MODIFIED =
 /** API-317: 403 says who may not do what, and why. */
 export function forbidden(resource: GroupResource, name: string, why: string): StatusError {
   const details = resourceDetails(resource, name);
-  const what = name === '' ? qualified(resource) : `${qualified(resource)} "${name}"`;
+  const what =
+    name === '' ? qualifiedResource(resource) : `${qualifiedResource(resource)} "${name}"`;
   return statusError('Forbidden', `${what} is forbidden: ${why}`, { details });
 }
 

@@ -1,4 +1,5 @@
 // The description of an exported Service that a cluster sends to its linked clusters.
+import { isListOf } from '../../base/pure/lists.ts';
 import type { EndpointSlicePort, Endpoint } from '../generated/types.ts';
 import { validateDns1123Label } from '../meta/names.ts';
 import { isJsonObject } from '../meta/object.ts';
@@ -54,8 +55,6 @@ export function isExportedService(value: unknown): value is ExportedService {
 
 const isText = (value: unknown) => typeof value === 'string';
 const isLabel = (value: unknown) => isText(value) && validateDns1123Label(value).length === 0;
-const isListOf = (value: unknown, fits: (item: unknown) => boolean) =>
-  Array.isArray(value) && value.every(fits);
 
 function isSlice(value: unknown): boolean {
   const isEndpoint = (one: unknown) => isJsonObject(one) && isListOf(one['addresses'], isText);

@@ -1,4 +1,5 @@
 // The API server's rules for device classes.
+import { isExtendedResourceName } from '../core/resource-validation.ts';
 import type { DeviceClass, DeviceClassConfiguration, StatusCause } from '../generated/types.ts';
 import type { Causes } from '../core/field-rules.ts';
 import {
@@ -6,10 +7,8 @@ import {
   validateMetadata,
   validateMetadataUpdate,
 } from '../core/object-meta-validation.ts';
-import { isExtendedResource } from '../core/resource-list.ts';
 import { addAll } from '../meta/add-all.ts';
 import { fieldPath, invalidValue, type FieldPath } from '../meta/field-errors.ts';
-import { validateQualifiedName } from '../meta/names.ts';
 import { simpleKind } from '../simple-kind.ts';
 import { checkList } from './check-list.ts';
 import { LIST_MAX, validateConfiguration, validateSelectors } from './device-claim-validation.ts';
@@ -36,13 +35,8 @@ function validateClass({ spec }: DeviceClass): Causes {
   const check = (own: DeviceClassConfiguration, path: FieldPath) =>
     validateConfiguration(own, path);
   addAll(causes, checkList(config, SPEC.child('config'), { max: LIST_MAX, check }));
-  if (resource === undefined || isQuotaName(resource)) return causes;
+  if (resource === undefined || isExtendedResourceName(resource)) return causes;
   const path = SPEC.child('extendedResourceName');
   causes.push(invalidValue(path, resource, 'must be a valid extended resource name'));
   return causes;
-}
-
-/** Extended resources must be valid names in quotas, too. */
-function isQuotaName(resource: string): boolean {
-  return isExtendedResource(resource) && validateQualifiedName(`requests.${resource}`).length === 0;
 }

@@ -26,7 +26,7 @@ export function misfitOf(
 ): Misfit | undefined {
   if (compareQuantities(capacityOf(volume), requestOf(claim)) < 0) return 'size';
   if (classOf(volume) !== classOf(claim)) return 'class';
-  if (modeOf(volume) !== modeOf(claim)) return 'mode';
+  if (volumeModeOf(volume) !== volumeModeOf(claim)) return 'mode';
   if (attributesOf(volume) !== attributesOf(claim)) return 'attributes';
   if (!offersModes(volume, claim)) return 'access';
   return undefined;
@@ -85,7 +85,10 @@ function isUsable(volume: PersistentVolume, search: VolumeSearch): boolean {
   if (volume.spec?.claimRef !== undefined && !isReservedFor(volume, claim)) return false;
   if (isTerminating(volume) || isTaken?.(volume) === true) return false;
   if (compareQuantities(capacityOf(volume), requestOf(claim)) < 0) return false;
-  if (modeOf(volume) !== modeOf(claim) || attributesOf(volume) !== attributesOf(claim)) {
+  if (
+    volumeModeOf(volume) !== volumeModeOf(claim) ||
+    attributesOf(volume) !== attributesOf(claim)
+  ) {
     return false;
   }
   return isReachable?.(volume) !== false;
@@ -116,7 +119,7 @@ export function classOf(object: PersistentVolume | PersistentVolumeClaim): strin
   return object.metadata.annotations?.[BETA_CLASS] ?? object.spec?.storageClassName ?? '';
 }
 
-function modeOf({ spec }: PersistentVolume | PersistentVolumeClaim): string {
+export function volumeModeOf({ spec }: PersistentVolume | PersistentVolumeClaim): string {
   return spec?.volumeMode ?? 'Filesystem';
 }
 

@@ -1,6 +1,6 @@
 // Reads `user.exec` of a kubeconfig: which program to ask for credentials, and with which input.
 import { join } from 'node:path';
-import { isJsonObject, type Json, type JsonObject } from '../../api/meta/object.ts';
+import { isJsonObject, stringOrEmpty, type Json, type JsonObject } from '../../api/meta/object.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import type { ExecConfig } from './exec-credential.ts';
 
@@ -57,11 +57,10 @@ function specOf(exec: JsonObject, { cluster, ca }: Surroundings): object {
 function variablesOf(list: Json | undefined): Record<string, string> {
   const pairs = listOf(list)
     .filter(isJsonObject)
-    .map(({ name, value }): [string, string] => [textOf(name), textOf(value)]);
+    .map(({ name, value }): [string, string] => [stringOrEmpty(name), stringOrEmpty(value)]);
   return Object.fromEntries(pairs);
 }
 
-const textOf = (value: Json | undefined): string => (typeof value === 'string' ? value : '');
 const listOf = (value: Json | undefined): readonly Json[] => (Array.isArray(value) ? value : []);
 
 function fault(what: string): OrdinalError {

@@ -1,6 +1,6 @@
 // Exec credential plugins (`user.exec` of a kubeconfig, client.authentication.k8s.io v1 and
 // v1beta1). Credentials are cached until they expire or are refused, and never appear in messages.
-import { isJsonObject, type Json, type JsonObject } from '../../api/meta/object.ts';
+import { isJsonObject, stringOrEmpty, type Json, type JsonObject } from '../../api/meta/object.ts';
 import type { Clock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import type { HttpConnection } from './http-transport.ts';
@@ -75,7 +75,7 @@ function readCredential(output: string, config: ExecConfig, nowMs: number): Cred
     );
   }
   const status = isJsonObject(answer['status']) ? answer['status'] : {};
-  const text = (name: string) => textOf(status[name]);
+  const text = (name: string) => stringOrEmpty(status[name]);
   const token = text('token');
   const cert = text('clientCertificateData');
   const key = text('clientKeyData');
@@ -96,8 +96,6 @@ function parse(text: string): JsonObject | undefined {
     return undefined;
   }
 }
-
-const textOf = (value: Json | undefined) => (typeof value === 'string' ? value : '');
 
 function unusable(command: string, why: string): OrdinalError {
   return new OrdinalError(

@@ -4,6 +4,7 @@ import type { ControllerRevision, PodTemplateSpec } from '../../api/generated/ty
 import { canonicalJson } from '../../api/meta/canonical-json.ts';
 import { fnv32, safeEncode } from '../../api/meta/fnv.ts';
 import { nameOf, type JsonObject } from '../../api/meta/object.ts';
+import { compareText } from '../../base/pure/text.ts';
 
 const canonicalData = new WeakMap<object, string>();
 
@@ -35,10 +36,6 @@ export function dataText(data: unknown): string {
 /** SS-513: the FNV-1 hash of the data and the collision count, safe-encoded for names. */
 export function revisionHash(text: string, collisionCount: number): string {
   return safeEncode(String(fnv32(text + String(collisionCount))));
-}
-
-function compareText(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
 }
 
 /** Ascending by revision, creation time, name (SS-518). */

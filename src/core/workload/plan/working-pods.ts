@@ -12,13 +12,13 @@ const RESTARTS_MAX = 3;
 
 export const isUp = (pod: Pod) => isRunningReady(pod) && !isTerminating(pod);
 
-const statusesOf = ({ status }: Pod) => [
+export const containerStatusesOf = ({ status }: Pod) => [
   ...(status?.initContainerStatuses ?? []),
   ...(status?.containerStatuses ?? []),
 ];
 
 const restartsOf = (pod: Pod) =>
-  statusesOf(pod).reduce((sum, { restartCount }) => sum + restartCount, 0);
+  containerStatusesOf(pod).reduce((sum, { restartCount }) => sum + restartCount, 0);
 
 /**
  * When the pod will have been ready for long enough, judged from its status alone. Container start
@@ -26,7 +26,9 @@ const restartsOf = (pod: Pod) =>
  */
 export function worksFromMs(pod: Pod, minReadyMs = MIN_READY_MS): number {
   if (!isUp(pod)) return Infinity;
-  const starts = statusesOf(pod).flatMap(({ state }) => parseTime(state?.running?.startedAt) ?? []);
+  const starts = containerStatusesOf(pod).flatMap(
+    ({ state }) => parseTime(state?.running?.startedAt) ?? [],
+  );
   return Math.max(readySinceMs(pod) ?? Infinity, ...starts) + minReadyMs;
 }
 

@@ -17,6 +17,7 @@ import {
   isTerminal,
   isTerminating,
 } from '../../../core/workload/plan/pod-state.ts';
+import { containerStatusesOf } from '../../../core/workload/plan/working-pods.ts';
 import { claimsOf, isSet, labelOf, type Member, type PodGroup, type Subject } from './subject.ts';
 
 /** The custom resource for which an operator has created a set or pods. */
@@ -117,11 +118,6 @@ export function fingerprintOf(state: ApplicationState): string {
 const NO_IMAGE = /^(ErrImage.*|ImagePullBackOff|InvalidImageName)$/;
 const CRASH_LOOP_RESTARTS = 5;
 
-const statusesOf = ({ status }: Pod) => [
-  ...(status?.initContainerStatuses ?? []),
-  ...(status?.containerStatuses ?? []),
-];
-
 const PODS_REPORTED = 3;
 
 /** What the first pods that are not ready are doing. */
@@ -138,7 +134,7 @@ function podWait(pod: Pod): string {
     const { message } = findCondition(pod.status?.conditions, 'PodScheduled') ?? {};
     return `is not scheduled${message ? `: ${message}` : ''}`;
   }
-  const status = statusesOf(pod).find(({ ready }) => !ready);
+  const status = containerStatusesOf(pod).find(({ ready }) => !ready);
   if (!status) return 'is not ready';
   const isInit = pod.status?.initContainerStatuses?.includes(status) === true;
   const { waiting, terminated } = status.state ?? {};
@@ -150,7 +146,7 @@ function podWait(pod: Pod): string {
 /** A sentence for each image that a pod cannot get. */
 export function missingImages(pods: readonly Pod[]): string[] {
   const lines = pods.flatMap((pod) =>
-    statusesOf(pod).flatMap(({ image, state }) => {
+    containerStatusesOf(pod).flatMap(({ image, state }) => {
       const { reason = '', message = reason } = state?.waiting ?? {};
       return NO_IMAGE.test(reason)
         ? [
@@ -167,7 +163,10 @@ export function missingImages(pods: readonly Pod[]): string[] {
 
 /** The ready pod on another node that uses a PVC of this pod, if this one has not started. */
 export function volumeHolderOf(pod: Pod, pods: readonly Pod[]): Pod | undefined {
-  if (pod.status?.phase !== 'Pending' || !statusesOf(pod).every(({ state }) => state?.waiting))
+  if (
+    pod.status?.phase !== 'Pending' ||
+    !containerStatusesOf(pod).every(({ state }) => state?.waiting)
+  )
     return undefined;
   return pods.find(
     (other) =>
@@ -183,7 +182,7 @@ export function volumeHolderOf(pod: Pod, pods: readonly Pod[]): Pod | undefined 
  */
 export function isStuck({ pods }: ApplicationState, { isOwnCluster = false } = {}): boolean {
   const fails = (pod: Pod) =>
-    statusesOf(pod).some(
+    containerStatusesOf(pod).some(
       ({ state, restartCount }) =>
         restartCount >= CRASH_LOOP_RESTARTS ||
         /^CreateContainer.*Error$/.test(state?.waiting?.reason ?? ''),

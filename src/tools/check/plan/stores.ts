@@ -1,5 +1,6 @@
 // Says for each store what the check will verify, and afterwards what it has verified.
 import { formatBytes } from '../../../core/api/meta/byte-size.ts';
+import { counted } from '../../../core/base/pure/text.ts';
 import { PROTOCOLS } from '../../catalog/plan/catalog.ts';
 import { countIn, isPassing, weakestOf } from './evidence.ts';
 import type { History } from './history.ts';
@@ -39,8 +40,6 @@ export function plannedStores(subject: Subject, choice: WorkloadChoice): StoreSu
   });
   return [...groups, ...custom];
 }
-
-const counted = (count: number, noun: string) => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
 export interface JudgedRun {
   readonly history: History;

@@ -1,6 +1,6 @@
 // The report of `ordinal check` as text.
+import { counted } from '../../../core/base/pure/text.ts';
 import { terminalLine } from '../../../core/base/terminal-text.ts';
-import { counted } from '../../explain/plan/reason.ts';
 import { isPassing } from '../plan/evidence.ts';
 import type {
   CheckedStore,

@@ -40,8 +40,8 @@ export async function untilRecovered(run: Run, settleMs = STEP_SETTLE_MS): Promi
   if (damaged !== undefined) {
     // A damaged member may run briefly before it reads the file.
     const brief = { ...wait, timeoutMs: Math.min(timeoutMs, DAMAGED_MS_MAX), settleMs: 3000 };
-    const isUp = (await untilReady(application, brief, options)).length === 0;
-    if (!isUp) run.record({ kind: 'excused', member: damaged });
+    const isRecovered = (await untilReady(application, brief, options)).length === 0;
+    if (!isRecovered) run.record({ kind: 'excused', member: damaged });
   }
   const waits = await untilReady(application, wait, options);
   run.record({

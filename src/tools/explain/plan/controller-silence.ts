@@ -1,5 +1,5 @@
 // Distinguishes a controller that is briefly behind from one that is not running.
-import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { isObserved } from '../../../core/api/meta/object.ts';
 import { formatTime, parseTime } from '../../../core/base/pure/time.ts';
 import type { Snapshot } from '../../../statefulset/controller/plan/snapshot.ts';
 import { kubectlWords } from './command.ts';
@@ -21,11 +21,6 @@ export function explainSilence(snapshot: Snapshot): Reason | undefined {
     opens: 'check that the controller is running; its Lease shows when it was last active:',
     commands: [kubectlWords('get', 'leases', '--all-namespaces')],
   });
-}
-
-/** True when the controller has seen the newest spec. */
-export function isObserved({ metadata, status }: AnySet): boolean {
-  return (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0);
 }
 
 /** The time of the last change that the controller should react to. */

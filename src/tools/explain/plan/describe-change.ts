@@ -9,12 +9,13 @@ import {
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
 import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
+import { counted } from '../../../core/base/pure/text.ts';
 import { endOf } from '../../../core/workload/plan/job-end.ts';
 import { isReady, isTerminal } from '../../../core/workload/plan/pod-state.ts';
+import { containerStatusesOf } from '../../../core/workload/plan/working-pods.ts';
 import { howItEnded, lastLinesOf } from './explain-crash.ts';
 import type { Facts } from './facts.ts';
 import { ownersOf, subjectOf, type Happening } from './happening.ts';
-import { counted } from './reason.ts';
 
 /** `text` follows the name of the object. */
 interface Change extends Pick<Happening, 'reason' | 'lastLines'> {
@@ -79,7 +80,7 @@ function tellPod(before: types.Pod | undefined, pod: types.Pod, facts: Facts): C
     isTrouble: true,
     ...lastLinesOf(pod, status, facts),
   }));
-  const restarted = statusesOf(pod).filter(({ name, state, restartCount }) => {
+  const restarted = containerStatusesOf(pod).filter(({ name, state, restartCount }) => {
     const old = statusNamed(before, name);
     return (
       old &&
@@ -112,13 +113,8 @@ function tellPod(before: types.Pod | undefined, pod: types.Pod, facts: Facts): C
   ];
 }
 
-const statusesOf = ({ status }: types.Pod) => [
-  ...(status?.initContainerStatuses ?? []),
-  ...(status?.containerStatuses ?? []),
-];
-
 const statusNamed = (pod: types.Pod | undefined, name: string) =>
-  pod && statusesOf(pod).find((status) => status.name === name);
+  pod && containerStatusesOf(pod).find((status) => status.name === name);
 
 const lastEndOf = (status: types.ContainerStatus | undefined) =>
   status?.state?.terminated ?? status?.lastState?.terminated;
@@ -129,7 +125,7 @@ export function newCrashes(before: types.Pod | undefined, pod: types.Pod): types
   const isToStay = (status: types.ContainerStatus) =>
     (pod.spec?.restartPolicy ?? 'Always') === 'Always' &&
     pod.status?.containerStatuses?.includes(status);
-  return statusesOf(pod).filter((status) => {
+  return containerStatusesOf(pod).filter((status) => {
     const [end, known] = [lastEndOf(status), lastEndOf(statusNamed(before, status.name))];
     if (!end || (end.exitCode === 0 && !isToStay(status))) return false;
     return !known || end.containerID !== known.containerID || end.finishedAt !== known.finishedAt;

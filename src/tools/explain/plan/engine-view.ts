@@ -3,7 +3,7 @@ import type { ControllerRevision, Pod } from '../../../core/api/generated/types.
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { secondsToMs } from '../../../core/api/meta/duration.ts';
 import { matches } from '../../../core/api/meta/labels.ts';
-import { controllerOf, nameOf, uidOf } from '../../../core/api/meta/object.ts';
+import { controllerOf, isObserved, nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import { parseTime } from '../../../core/base/pure/time.ts';
 import { isCordoned } from '../../../statefulset/controller/plan/leader/drain.ts';
 import { isGrowthHeld } from '../../../statefulset/controller/plan/volumes/held-growth.ts';
@@ -20,7 +20,6 @@ import type { Snapshot } from '../../../statefulset/controller/plan/snapshot.ts'
 import { failedRevision } from '../../../statefulset/controller/plan/rollout/progress.ts';
 import { sortRevisions } from '../../../core/workload/plan/revision-data.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
-import { isObserved } from './controller-silence.ts';
 import type { Facts } from './facts.ts';
 
 /** The snapshot of the controller's next sync. */

@@ -9,6 +9,7 @@ import type {
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import {
   controllerOf,
+  isObserved,
   nameOf,
   namespaceOf,
   type KubernetesObject,
@@ -19,7 +20,7 @@ import { claimEvaluator } from '../../../core/api/quota/claim-evaluator.ts';
 import { podEvaluator } from '../../../core/api/quota/pod-evaluator.ts';
 import type { QuotaEvaluator } from '../../../core/api/quota/quota-evaluator.ts';
 import type { Snapshot } from '../../../statefulset/controller/plan/snapshot.ts';
-import { explainSilence, isObserved } from './controller-silence.ts';
+import { explainSilence } from './controller-silence.ts';
 import { eventTime, newestEvent, type Facts } from './facts.ts';
 import { kubectl, kubectlWords, nameWord } from './command.ts';
 import { makeReason, type Reason } from './reason.ts';

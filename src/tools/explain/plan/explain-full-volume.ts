@@ -2,7 +2,7 @@
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
-import { parseQuantity, quantityToNumber } from '../../../core/api/meta/quantity.ts';
+import { parseQuantityToNumber } from '../../../core/api/meta/quantity.ts';
 import { classOf } from '../../../core/api/storage/match-volume.ts';
 import { sharesFileSystem } from '../../../core/api/storage/volume-usage.ts';
 import { patchCommand, kubectl } from './command.ts';
@@ -18,8 +18,6 @@ const MIB = 2 ** 20;
  * still plenty.
  */
 const FULL = { share: 0.02, bytes: 16 * MIB, inodes: 16 };
-
-const bytesOf = (quantity: string) => quantityToNumber(parseQuantity(quantity));
 
 function lacksBytes(fill: VolumeFill | undefined): boolean {
   if (!fill || fill.capacityBytes === 0) return false;
@@ -54,7 +52,7 @@ export function explainFullClaim(
     ? `${what} is full: all of its ${size} are used`
     : `${what} can take no more files: all of its ${fill?.inodes} inodes are used`;
   const requested = claim.spec?.resources?.requests?.['storage'] ?? size;
-  if (bytesOf(requested) > bytesOf(size)) {
+  if (parseQuantityToNumber(requested) > parseQuantityToNumber(size)) {
     const resize = pendingResize(claim, facts);
     const { opens, commands } = resize ?? {
       opens: 'see its progress:',
@@ -68,7 +66,7 @@ export function explainFullClaim(
     const opens = `${cleanUp}, or restore a backup to a larger volume; the StorageClass ${classOf(claim)} does not allow volume expansion`;
     return [makeReason('VolumeFull', { message, opens })];
   }
-  const twiceMib = Math.ceil((2 * bytesOf(size)) / MIB);
+  const twiceMib = Math.ceil((2 * parseQuantityToNumber(size)) / MIB);
   const storage = twiceMib % 1024 === 0 ? `${twiceMib / 1024}Gi` : `${twiceMib}Mi`;
   return [
     makeReason('VolumeFull', {

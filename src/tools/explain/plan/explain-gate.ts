@@ -3,6 +3,7 @@
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { isTerminating, nameOf } from '../../../core/api/meta/object.ts';
+import { counted } from '../../../core/base/pure/text.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import {
@@ -19,7 +20,7 @@ import { GATES, type GateName } from '../../../statefulset/controller/plan/waits
 import { setObject } from '../../../statefulset/controller/plan/waits/waits.ts';
 import { kubectl, patchCommand, type Command } from './command.ts';
 import { tellLeaving, tellOwedLeave } from './explain-leaving.ts';
-import { counted, makeReason, type Reason } from './reason.ts';
+import { makeReason, type Reason } from './reason.ts';
 import { paceOf, restartsInTurn } from './restarts.ts';
 
 /** Gates about a pod's own state and PVCs, which explain-pod.ts explains. */

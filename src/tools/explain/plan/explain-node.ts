@@ -4,12 +4,13 @@ import type { Node, Pod, PodDisruptionBudget } from '../../../core/api/generated
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { matches, selectorFromObject } from '../../../core/api/meta/labels.ts';
 import { controllerOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { counted } from '../../../core/base/pure/text.ts';
 import { POD_NAME_LABEL } from '../../../statefulset/controller/plan/identity.ts';
 import { fencedSecondsOf } from '../../../statefulset/controller/plan/fencing/guard-container.ts';
 import { explainOverlap } from './explain-budgets.ts';
 import type { Facts } from './facts.ts';
 import { kubectl, kubectlWords, nameWord, patchCommand } from './command.ts';
-import { counted, listed, makeReason, type Reason } from './reason.ts';
+import { listed, makeReason, type Reason } from './reason.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
 
 /** The node that the pod is on, if it is known. */

@@ -23,12 +23,13 @@ import {
   isBlocker,
   STOPS_FOR_BACKUP,
 } from '../../../core/api/ordinal/restore-blocker.ts';
+import { counted } from '../../../core/base/pure/text.ts';
 import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
 import { explainClaim } from './explain-claim.ts';
 import type { Facts } from './facts.ts';
 import { kubectl, kubectlWords, whyCommand } from './command.ts';
 import { recoveriesOf } from './lost-volume.ts';
-import { counted, makeReason, type Reason } from './reason.ts';
+import { makeReason, type Reason } from './reason.ts';
 import { explainUnfit, isOnlyCordoned, LASTING, TOLERABLE } from './unfit-nodes.ts';
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 

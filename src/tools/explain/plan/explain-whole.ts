@@ -1,5 +1,6 @@
 // Explains the waits of a set as a whole, as opposed to those of its members.
 import { findCondition } from '../../../core/api/meta/conditions.ts';
+import { isObserved } from '../../../core/api/meta/object.ts';
 import type { AnySet, AnySetCondition } from '../../../core/api/ordinal/any-set.ts';
 import { unknownOverrideFields } from '../../../core/api/ordinal/overrides.ts';
 import {
@@ -7,7 +8,7 @@ import {
   UNKNOWN_FIELDS,
 } from '../../../statefulset/controller/plan/rollout/conditions.ts';
 import type { Plan, Snapshot } from '../../../statefulset/controller/plan/snapshot.ts';
-import { explainSilence, isObserved } from './controller-silence.ts';
+import { explainSilence } from './controller-silence.ts';
 import { kubectl, unfinalizeCommand } from './command.ts';
 import { listed, makeReason, type Reason } from './reason.ts';
 import { paceOf } from './restarts.ts';

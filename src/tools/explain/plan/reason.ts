@@ -130,11 +130,6 @@ export function makeReason(reason: string, parts: ReasonParts): Reason {
   };
 }
 
-/** `1 node`, `3 nodes`. */
-export function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
-}
-
 const NAMED_MAX = 5;
 
 /** `a, b, c, d, e and 7 more`. */

@@ -1,6 +1,7 @@
 // Finds the passwords and keys of an application on which its stored data may depend.
 import type { Container, Secret } from '../../../core/api/generated/types.ts';
 import { isJsonObject, type Json, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { base64 } from '../../../core/base/pure/text.ts';
 import { databaseOf } from '../../catalog/plan/catalog.ts';
 import { secretKindOf, type SecretKind } from '../../catalog/plan/secret-names.ts';
 import { objectNear, objectsOfKind, type Application } from './application.ts';
@@ -124,8 +125,6 @@ function sourcesOf(container: Container, user: Workload, application: Applicatio
   const whole = [...(container.envFrom ?? []).map(({ secretRef }) => secretRef?.name), ...mounted];
   return [...ofVariables, ...whole.flatMap(inSecret)];
 }
-
-const base64 = (text: string) => Buffer.from(text).toString('base64');
 
 /** In base64, by key. It also takes a Secret that was not decoded. */
 export function valuesOf({ data, stringData }: Secret): Map<string, string> {

@@ -5,7 +5,7 @@
 import type { Node, PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { isConditionTrue } from '../../../core/api/meta/conditions.ts';
 import { matches } from '../../../core/api/meta/labels.ts';
-import { nameOf, uidOf } from '../../../core/api/meta/object.ts';
+import { isObserved, nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { AnySet, SetHook } from '../../../core/api/ordinal/any-set.ts';
 import { parseRanges, rangeWith } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import { isTerminating } from '../../../core/workload/plan/pod-state.ts';
@@ -82,10 +82,7 @@ const podOf = ({ set, pods }: SideView, ordinal: number) =>
 const placeholderOf = ({ set, placeholders }: SideView, ordinal: number) =>
   placeholders.find((pod) => nameOf(pod) === podNameOf(set, ordinal));
 
-/** Whether the controller has observed the spec, and so creates no more pods from an older one. */
-const isObserved = ({ metadata, status }: AnySet) =>
-  (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0);
-
+/** Once the controller has observed the spec, it creates no more pods from an older one. */
 const untilObserved = ({ set }: SideView) =>
   isObserved(set) ? undefined : wait(`the controller of ${set.kind}s has seen ${nameOf(set)}`);
 

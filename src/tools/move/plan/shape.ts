@@ -1,6 +1,7 @@
 // Computes each set's spec while the members are split between the two, and the patch that applies
 // it.
 import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
+import { isJsonObject } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { formatOrdinals } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import {
@@ -59,11 +60,8 @@ export function patchOfFields(set: AnySet, wanted: object, fields: readonly stri
   return Object.fromEntries(given.map((one) => [one, replacing(before?.[one], after?.[one])]));
 }
 
-const isMap = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
 function replacing(old: unknown, wanted: unknown): unknown {
-  if (!isMap(old) || !isMap(wanted)) return wanted ?? null;
+  if (!isJsonObject(old) || !isJsonObject(wanted)) return wanted ?? null;
   const keys = new Set([...Object.keys(old), ...Object.keys(wanted)]);
   return Object.fromEntries([...keys].map((key) => [key, replacing(old[key], wanted[key])]));
 }

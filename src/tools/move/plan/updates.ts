@@ -2,7 +2,7 @@
 // template than the one that has written its data, so a change is copied, or the move stops.
 import { fnv32 } from '../../../core/api/meta/fnv.ts';
 import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
-import { nameOf } from '../../../core/api/meta/object.ts';
+import { isJsonObject, nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { HELD_FIELDS, membersAt, runningAt } from '../../../core/api/ordinal/move-record.ts';
 import type { Side, SpecHashes } from '../../../core/api/ordinal/move-record.ts';
@@ -13,7 +13,7 @@ const POD_FIELDS = ['template', 'overrides'];
 
 /** Servers differ in the order of keys. */
 const sortedKeys = (_key: string, value: unknown) =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
+  isJsonObject(value)
     ? Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)))
     : value;
 

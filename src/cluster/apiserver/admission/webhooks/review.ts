@@ -1,7 +1,7 @@
 // Builds AdmissionReviews (admission.k8s.io/v1 and v1beta1), and validates the responses.
 import type { Status } from '../../../../core/api/generated/types.ts';
 import { goQuote } from '../../../../core/api/meta/go-quote.ts';
-import { isJsonObject } from '../../../../core/api/meta/object.ts';
+import { isJsonObject, stringItems, stringOrEmpty } from '../../../../core/api/meta/object.ts';
 import type { JsonObject, KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { ResourceDefinition } from '../../../../core/api/resource-definition.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
@@ -122,13 +122,13 @@ export function readAnswer(
   if (!isJsonObject(response)) throw new Error('webhook response was absent');
   // Kubernetes checks neither the uid, the type nor the patch type of a v1beta1 response.
   const isBeta = apiVersion === BETA_VERSION;
-  if (!isBeta) checkHeader(review, { sent: uid, received: textOf(response['uid']) });
+  if (!isBeta) checkHeader(review, { sent: uid, received: stringOrEmpty(response['uid']) });
   const { status } = response;
   return {
     allowed: response['allowed'] === true,
     patch: isBeta ? betaPatchOf(response) : patchOf(response, mutating),
     result: resultOf(status),
-    warnings: listOf(response['warnings']),
+    warnings: stringItems(response['warnings']),
     auditAnnotations: textsOf(response['auditAnnotations']),
   };
 }
@@ -141,17 +141,17 @@ function checkHeader(
     throw new Error(`expected response.uid=${goQuote(uid.sent)}, got ${goQuote(uid.received)}`);
   }
   if (apiVersion === API_VERSION && kind === KIND) return;
-  const version = textOf(apiVersion);
-  const got = `${version.includes('/') ? '' : '/'}${version}, Kind=${textOf(kind)}`;
+  const version = stringOrEmpty(apiVersion);
+  const got = `${version.includes('/') ? '' : '/'}${version}, Kind=${stringOrEmpty(kind)}`;
   throw new Error(`expected webhook response of ${API_VERSION}, Kind=${KIND}, got ${got}`);
 }
 
 function betaPatchOf({ patch }: JsonObject): string | undefined {
-  return Buffer.from(textOf(patch), 'base64').toString() || undefined;
+  return Buffer.from(stringOrEmpty(patch), 'base64').toString() || undefined;
 }
 
 function patchOf({ patch, patchType }: JsonObject, mutating: boolean): string | undefined {
-  const encoded = textOf(patch);
+  const encoded = stringOrEmpty(patch);
   const hasType = typeof patchType === 'string';
   if (!mutating) {
     if (encoded !== '') throw new Error('validating webhook may not return response.patch');
@@ -167,20 +167,12 @@ function patchOf({ patch, patchType }: JsonObject, mutating: boolean): string | 
   if (encoded === '') return undefined;
   if (patchType === '') throw new Error('webhook returned invalid response.patchType of ""');
   if (patchType !== 'JSONPatch')
-    throw new Error(`unsupported patch type ${goQuote(textOf(patchType))}`);
+    throw new Error(`unsupported patch type ${goQuote(stringOrEmpty(patchType))}`);
   return Buffer.from(encoded, 'base64').toString();
 }
 
 function resultOf(value: unknown): Status | undefined {
   return isJsonObject(value) ? (value as unknown as Status) : undefined;
-}
-
-function textOf(value: unknown): string {
-  return typeof value === 'string' ? value : '';
-}
-
-function listOf(value: unknown): string[] {
-  return Array.isArray(value) ? value.filter((item) => typeof item === 'string') : [];
 }
 
 function textsOf(value: unknown): Record<string, string> {

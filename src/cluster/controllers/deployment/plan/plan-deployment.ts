@@ -7,7 +7,7 @@ import type {
   ReplicaSet,
 } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
-import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
+import { isObserved, isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { state, type Conditions } from './deployment-conditions.ts';
 import {
@@ -20,15 +20,7 @@ import {
 } from './deployment-status.ts';
 import { isRolling } from './fenceposts.ts';
 import { buildNewSet } from './new-set.ts';
-import {
-  allSets,
-  byCreation,
-  findSets,
-  isSeen,
-  revisionOf,
-  sizeOf,
-  total,
-} from './replica-sets.ts';
+import { allSets, byCreation, findSets, revisionOf, sizeOf, total } from './replica-sets.ts';
 import type { Sets } from './replica-sets.ts';
 import { nextSize, rollStep } from './roll-out.ts';
 import { isScaled, resize, scaleSets } from './scale-sets.ts';
@@ -175,6 +167,6 @@ function outdated({ spec }: Deployment, { oldSets }: Sets): ReplicaSet[] {
     return a < b ? -1 : 1;
   });
   return ordered.slice(0, tooMany).filter((set) => {
-    return isSeen(set) && (set.status?.replicas ?? 0) === 0 && sizeOf(set) === 0;
+    return isObserved(set) && (set.status?.replicas ?? 0) === 0 && sizeOf(set) === 0;
   });
 }

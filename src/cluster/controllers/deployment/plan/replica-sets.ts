@@ -6,6 +6,7 @@ import type {
 } from '../../../../core/api/generated/types.ts';
 import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
+import { compareText } from '../../../../core/base/pure/text.ts';
 
 export const HASH_LABEL = 'pod-template-hash';
 export const REVISION = 'deployment.kubernetes.io/revision';
@@ -37,11 +38,6 @@ export function surelyAvailableOf(set: ReplicaSet): number {
   return Math.min(availableOf(set), sizeOf(set));
 }
 
-/** True if the status reflects the current generation. */
-export function isSeen({ metadata, status }: ReplicaSet): boolean {
-  return (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0);
-}
-
 /** Sets with pods to run. */
 export function activeSets(sets: readonly ReplicaSet[]): ReplicaSet[] {
   return sets.filter((set) => sizeOf(set) > 0);
@@ -61,10 +57,6 @@ export function revisionOf({ metadata }: ReplicaSet): bigint | undefined {
 export function byCreation(left: ReplicaSet, right: ReplicaSet): number {
   const [a, b] = [left, right].map(({ metadata }) => metadata.creationTimestamp ?? '');
   return a === b ? compareText(nameOf(left), nameOf(right)) : compareText(a ?? '', b ?? '');
-}
-
-function compareText(left: string, right: string): number {
-  return left < right ? -1 : left > right ? 1 : 0;
 }
 
 /** If several ReplicaSets have the current template, the oldest counts as the new one. */

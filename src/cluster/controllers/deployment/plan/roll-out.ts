@@ -1,11 +1,11 @@
 // One step from the old replica sets to the new one.
 import type { Deployment, ReplicaSet } from '../../../../core/api/generated/types.ts';
+import { isObserved } from '../../../../core/api/meta/object.ts';
 import { isRolling, maxSurge, maxUnavailable, replicasOf } from './fenceposts.ts';
 import {
   activeSets,
   allSets,
   byCreation,
-  isSeen,
   sizeOf,
   surelyAvailableOf,
   total,
@@ -37,7 +37,7 @@ export function rollStep(deployment: Deployment, sets: FullSets): Sets {
 function shrinkOld(deployment: Deployment, sets: FullSets): readonly ReplicaSet[] {
   const { newSet, oldSets } = sets;
   // A stale status would repeat the last scale-down.
-  if (!allSets(sets).every(isSeen)) return oldSets;
+  if (!allSets(sets).every(isObserved)) return oldSets;
   const minAvailable = replicasOf(deployment) - maxUnavailable(deployment);
   // Unavailable new pods must not replace available old ones.
   const unavailable = sizeOf(newSet) - surelyAvailableOf(newSet);

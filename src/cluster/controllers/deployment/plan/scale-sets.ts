@@ -1,13 +1,13 @@
 // Sizes of replica sets outside a rollout's own steps: a deployment that is scaled, or paused,
 // keeps the proportions between its sets, so that scaling does not hasten an update.
 import type { Deployment, ReplicaSet } from '../../../../core/api/generated/types.ts';
+import { isObserved } from '../../../../core/api/meta/object.ts';
 import { isRolling, maxSurge, maxUnavailable, replicasOf } from './fenceposts.ts';
 import {
   activeSets,
   allSets,
   availableOf,
   byCreation,
-  isSeen,
   sizeOf,
   surelyAvailableOf,
   total,
@@ -57,7 +57,7 @@ function activeOrLatest(sets: Sets): ReplicaSet | undefined {
 
 /** All replicas are of the present template and available. */
 function isSaturated(deployment: Deployment, set: ReplicaSet | undefined): boolean {
-  if (!set || !isSeen(set)) return false;
+  if (!set || !isObserved(set)) return false;
   const sizes = [sizeOf(set), sizeAnnotation(set, DESIRED_REPLICAS), availableOf(set)];
   return sizes.every((size) => size === replicasOf(deployment));
 }

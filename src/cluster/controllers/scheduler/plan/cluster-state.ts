@@ -9,6 +9,7 @@ import {
   namespaceOf,
   uidOf,
 } from '../../../../core/api/meta/object.ts';
+import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { nodeBase, type NodeFacts } from './node-facts.ts';
 import { podFacts, type PodFacts } from './pod-facts.ts';
 
@@ -47,7 +48,7 @@ export class ClusterState {
   setPod(pod: Pod): void {
     const key = keyOf(pod);
     const node = pod.spec?.nodeName ?? '';
-    const ended = hasEnded(pod);
+    const ended = isTerminal(pod);
     if (node === '' && !ended && this.#assumed.get(key)?.uid === uidOf(pod)) return;
     this.deletePod(key);
     if (node !== '' && !ended) this.#place(podFacts(pod), node);
@@ -156,11 +157,6 @@ function claimsOf({ pod, claims }: PodFacts): string[] {
   return claims.map((name) => `${namespaceOf(pod)}/${name}`);
 }
 
-/** True once the pod needs its node no more. */
-export function hasEnded({ status }: Pod): boolean {
-  return status?.phase === 'Succeeded' || status?.phase === 'Failed';
-}
-
 /** Pods name the scheduler that shall place them. */
 export const SCHEDULER_NAME = 'default-scheduler';
 
@@ -172,7 +168,7 @@ export function isWaiting(pod: Pod): boolean {
     schedulerName === SCHEDULER_NAME &&
     schedulingGates.length === 0 &&
     !isTerminating(pod) &&
-    !hasEnded(pod)
+    !isTerminal(pod)
   );
 }
 

@@ -1,7 +1,8 @@
 // What the scheduler knows of a node: the object, what it can hold and which pods it holds.
 import type { Node } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
-import { amountOf, type HostPort, type PodFacts } from './pod-facts.ts';
+import { parseQuantityToNumber } from '../../../../core/api/meta/quantity.ts';
+import type { HostPort, PodFacts } from './pod-facts.ts';
 
 export interface NodeFacts {
   readonly node: Node;
@@ -21,7 +22,9 @@ export function nodeBase(node: Node): Pick<NodeFacts, 'node' | 'name' | 'allocat
   return {
     node,
     name: nameOf(node),
-    allocatable: new Map(allocatable.map(([name, amount]) => [name, amountOf(amount)])),
+    allocatable: new Map(
+      allocatable.map(([name, amount]) => [name, parseQuantityToNumber(amount)]),
+    ),
   };
 }
 

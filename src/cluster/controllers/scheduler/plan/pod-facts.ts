@@ -8,7 +8,7 @@ import { addResources } from '../../../../core/api/core/resource-list.ts';
 import { lastingPorts } from '../../../../core/api/core/pod/lasting-ports.ts';
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import { controllerOf, keyOf } from '../../../../core/api/meta/object.ts';
-import { parseQuantity, quantityToNumber } from '../../../../core/api/meta/quantity.ts';
+import { parseQuantityToNumber } from '../../../../core/api/meta/quantity.ts';
 import { affinityTerm, type AffinityTerm } from './affinity-term.ts';
 
 export interface HostPort {
@@ -72,12 +72,7 @@ function requestsOf({ spec }: Pod): ReadonlyMap<string, number> {
     if (isPodLevelResource(name)) requests[name] = amount;
   }
   const entries = Object.entries(addResources(requests, spec.overhead));
-  return new Map(entries.map(([name, amount]) => [name, amountOf(amount)]));
-}
-
-/** A quantity in its base unit. */
-export function amountOf(text: string): number {
-  return quantityToNumber(parseQuantity(text));
+  return new Map(entries.map(([name, amount]) => [name, parseQuantityToNumber(amount)]));
 }
 
 function hostPortsOf(pod: Pod): HostPort[] {

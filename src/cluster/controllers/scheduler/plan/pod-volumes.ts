@@ -7,13 +7,14 @@ import type {
   StorageClass,
 } from '../../../../core/api/generated/types.ts';
 import { isTerminating, keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import { parseQuantityToNumber } from '../../../../core/api/meta/quantity.ts';
 import {
   classOf,
   findMatchingVolume,
   waitsForConsumer,
 } from '../../../../core/api/storage/match-volume.ts';
 import { matchesNodeSelector } from '../../../../core/api/core/node/node-affinity.ts';
-import { amountOf, type PodFacts } from './pod-facts.ts';
+import type { PodFacts } from './pod-facts.ts';
 
 /** Where the claim's volume shall be made (SS-864). */
 export const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
@@ -145,6 +146,6 @@ function canProvision(
 /** Small claims choose first, so that they leave the large volumes to the others. */
 function bySize(left: PersistentVolumeClaim, right: PersistentVolumeClaim): number {
   const size = ({ spec }: PersistentVolumeClaim) =>
-    amountOf(spec?.resources?.requests?.['storage'] ?? '0');
+    parseQuantityToNumber(spec?.resources?.requests?.['storage'] ?? '0');
   return size(left) - size(right);
 }

@@ -5,6 +5,7 @@ import type {
   Pod,
 } from '../../../../core/api/generated/types.ts';
 import { keyOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import { append } from '../../../../core/base/pure/lists.ts';
 import { addressNumber, blockRanges, EVERY_ADDRESS, merged, type Range } from './address-ranges.ts';
 import {
   isolates,
@@ -156,10 +157,4 @@ function numbersOf(addresses: readonly string[]): number[] {
 function rangesOf(parties: readonly Party[]): Range[] {
   const numbers = numbersOf(parties.map(({ address }) => address));
   return merged(numbers.map((number) => [number, number]));
-}
-
-function append<K, V>(lists: Map<K, V[]>, key: K, value: V): void {
-  const list = lists.get(key);
-  if (list) list.push(value);
-  else lists.set(key, [value]);
 }

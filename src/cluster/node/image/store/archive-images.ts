@@ -1,10 +1,11 @@
 // Lists the images of an archive, from manifest.json (`docker save`) or index.json (OCI layout). If
 // it has both, manifest.json wins, as in Docker.
+import { isJsonObject } from '../../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
+import { digestOf } from '../digest.ts';
 import { choosePlatform, formatPlatform, type Platform } from '../platform.ts';
 import type { ArchiveFiles } from './archive-files.ts';
-import { digestName, isDigest, sha256 } from './digest.ts';
-import { isObject } from './image-config.ts';
+import { digestName, isDigest } from './digest.ts';
 import { damaged } from '../../../../core/archive/tar-entry.ts';
 
 export interface ArchivedImage {
@@ -39,7 +40,7 @@ export async function listArchivedImages(
     const digests = await digestsByConfig(files, index);
     return Promise.all(manifest.map((entry: unknown) => dockerImage(files, entry, digests)));
   }
-  const descriptors = isObject(index) ? descriptorsOf(index['manifests']) : [];
+  const descriptors = isJsonObject(index) ? descriptorsOf(index['manifests']) : [];
   const images: ArchivedImage[] = [];
   for (const descriptor of withOneOfEachName(descriptors, platform)) {
     images.push(await ociImage(files, descriptor, { platform, depth: 0 }));
@@ -53,13 +54,13 @@ async function digestsByConfig(
   index: unknown,
 ): Promise<ReadonlyMap<string, string>> {
   const digests = new Map<string, string>();
-  for (const { digest } of isObject(index) ? descriptorsOf(index['manifests']) : []) {
+  for (const { digest } of isJsonObject(index) ? descriptorsOf(index['manifests']) : []) {
     const outer = await readManifest(files, digest);
-    const inner = isObject(outer) ? descriptorsOf(outer['manifests']) : [];
+    const inner = isJsonObject(outer) ? descriptorsOf(outer['manifests']) : [];
     // The manifests of other platforms are missing from the archive.
     const others = await Promise.all(inner.map((one) => readManifest(files, one.digest)));
     for (const manifest of [outer, ...others]) {
-      const [config] = isObject(manifest) ? descriptorsOf([manifest['config']]) : [];
+      const [config] = isJsonObject(manifest) ? descriptorsOf([manifest['config']]) : [];
       if (config) digests.set(config.digest, digest);
     }
   }
@@ -69,7 +70,7 @@ async function digestsByConfig(
 /** Undefined if the manifest is missing or does not match its digest. */
 async function readManifest(files: ArchiveFiles, digest: string): Promise<unknown> {
   const bytes = isDigest(digest) ? await files.read(blobPath(digest)) : undefined;
-  if (!bytes || sha256(bytes) !== digest) return undefined;
+  if (!bytes || digestOf(bytes) !== digest) return undefined;
   return await readJson(files, blobPath(digest));
 }
 
@@ -78,11 +79,11 @@ async function dockerImage(
   entry: unknown,
   digests: ReadonlyMap<string, string>,
 ): Promise<ArchivedImage> {
-  const { Config, Layers, RepoTags } = isObject(entry) ? entry : {};
+  const { Config, Layers, RepoTags } = isJsonObject(entry) ? entry : {};
   const config = typeof Config === 'string' ? await files.read(Config) : undefined;
   if (!config || !Array.isArray(Layers)) throw damaged('manifest.json refers to missing files');
   const names = Array.isArray(RepoTags) ? RepoTags.map(String) : [];
-  const manifestDigest = digests.get(sha256(config));
+  const manifestDigest = digests.get(digestOf(config));
   return { config, layers: Layers.map(String), names, manifestDigest };
 }
 
@@ -111,7 +112,8 @@ async function ociImage(
   { platform, depth }: { platform: Platform; depth: number },
 ): Promise<ArchivedImage> {
   const manifest = JSON.parse((await readBlob(files, descriptor.digest)).toString()) as unknown;
-  if (!isObject(manifest)) throw damaged(`the manifest ${descriptor.digest} is not a JSON object`);
+  if (!isJsonObject(manifest))
+    throw damaged(`the manifest ${descriptor.digest} is not a JSON object`);
   const { manifests, layers, config } = manifest;
   // CVE-2021-41190: reject a document that is both an index and a manifest.
   if (manifests !== undefined && layers !== undefined) {
@@ -138,13 +140,13 @@ function descriptorsOf(value: unknown): Descriptor[] {
   return items
     .filter(
       (item): item is Omit<Descriptor, 'platform'> & Record<string, unknown> =>
-        isObject(item) && typeof item['digest'] === 'string',
+        isJsonObject(item) && typeof item['digest'] === 'string',
     )
     .map((item) => ({ ...item, platform: platformOf(item['platform']) }));
 }
 
 function platformOf(value: unknown): Platform | undefined {
-  if (!isObject(value)) return undefined;
+  if (!isJsonObject(value)) return undefined;
   const [os = '', architecture = '', variant] = ['os', 'architecture', 'variant'].map((key) => {
     const text = value[key];
     return typeof text === 'string' ? text : undefined;
@@ -168,7 +170,7 @@ function blobPath(digest: string): string {
 async function readBlob(files: ArchiveFiles, digest: string): Promise<Buffer> {
   const content = await files.read(blobPath(digest));
   if (!content) throw damaged(`the archive refers to a missing file: ${digest}`);
-  if (!digest.startsWith('sha256:') || sha256(content) === digest) return content;
+  if (!digest.startsWith('sha256:') || digestOf(content) === digest) return content;
   throw damaged(`a file in the archive is damaged: ${digest}`);
 }
 

@@ -5,8 +5,8 @@ import { createGzip, gzipSync } from 'node:zlib';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { skipWithout } from '../../runtime/needs-tools.fixture.ts';
 import { missingTools } from '../../runtime/command-runner.ts';
+import { digestOf } from '../digest.ts';
 import { archive } from './testing/archive-builder.ts';
-import { sha256 } from './digest.ts';
 import type { NewLayer } from './image-import.ts';
 import { layerBench, OWN_NAMESPACE } from './testing/overlay-test-kit.ts';
 
@@ -39,9 +39,11 @@ test('what follows the end of the archive and of the packed stream counts and is
   const long = Buffer.concat([tar, Buffer.alloc(100_000, 'y')]);
   const zeros = Buffer.alloc(100_000);
   const source = stream(gzipSync(long), zeros, zeros);
-  expect(await add({ source, diffId: sha256(long) })).toBe(sha256(long));
+  expect(await add({ source, diffId: digestOf(long) })).toBe(digestOf(long));
   expect(source.readableEnded).toBe(true);
-  await expect(add({ source: stream(gzipSync(long)), diffId: sha256(tar) })).rejects.toMatchObject({
+  await expect(
+    add({ source: stream(gzipSync(long)), diffId: digestOf(tar) }),
+  ).rejects.toMatchObject({
     code: 'ORD_IMAGE_DIGEST',
   });
 });
@@ -51,8 +53,8 @@ test('a file of several packed pieces, one unpacked, one without an end', async 
   const pieces = [gzipSync(tar.subarray(0, half)), gzipSync(tar.subarray(half))];
   // As `umoci insert` writes them: also without the padding of the last file.
   const endless = tar.subarray(0, tar.length - 1024 - 200);
-  await add({ source: stream(...pieces), diffId: sha256(tar) });
-  await add({ source: stream(endless), diffId: sha256(endless) });
+  await add({ source: stream(...pieces), diffId: digestOf(tar) });
+  await add({ source: stream(endless), diffId: digestOf(endless) });
 });
 
 test.skipIf(missingTools(['zstd']).length > 0 && process.env['NOTHING_MISSING'] !== 'true')(
@@ -62,9 +64,11 @@ test.skipIf(missingTools(['zstd']).length > 0 && process.env['NOTHING_MISSING'] 
     const frame = (input: Buffer) => execFileSync('zstd', ['-c'], { input });
     const text = await archive(['zstd']);
     const frames = Buffer.concat([frame(text.subarray(0, 700)), frame(text.subarray(700))]);
-    await add({ source: stream(frames), diffId: sha256(text) });
+    await add({ source: stream(frames), diffId: digestOf(text) });
     const cut = frame(await archive(['zstd', 'cut'])).subarray(0, 50);
-    await expect(add({ source: stream(cut), diffId: sha256('') })).rejects.toThrow(/zstd data is/);
+    await expect(add({ source: stream(cut), diffId: digestOf('') })).rejects.toThrow(
+      /zstd data is/,
+    );
   },
 );
 
@@ -76,12 +80,12 @@ test.each([
   ['of another kind', Buffer.from('BZh91AY&SY…'), /compressed with bzip2 are not supported/],
   ['with names without end', paxBomb(), /more than 1 MiB of names/],
 ])('a layer %s', async (_, bytes, message) => {
-  await expect(add({ source: stream(bytes), diffId: sha256('') })).rejects.toThrow(message);
+  await expect(add({ source: stream(bytes), diffId: digestOf('') })).rejects.toThrow(message);
 });
 
 test('a layer with too many entries', async () => {
   const many = await archive(Array.from({ length: 101 }, (_, index) => `${index}`));
-  await expect(add({ source: stream(many), diffId: sha256(many) })).rejects.toThrow(
+  await expect(add({ source: stream(many), diffId: digestOf(many) })).rejects.toThrow(
     'the layer has more than 100 entries',
   );
 });
@@ -97,7 +101,7 @@ test('a small layer that never ends when it is unpacked', async () => {
     })(),
   );
   const source = endless.pipe(createGzip({ level: 1 }));
-  await expect(add({ source, diffId: sha256('') })).rejects.toThrow(/larger than 8388608 bytes/);
+  await expect(add({ source, diffId: digestOf('') })).rejects.toThrow(/larger than 8388608 bytes/);
   expect(made).toBeLessThan(1000);
   endless.destroy();
 });
@@ -108,7 +112,7 @@ test('a layer with data after its end', async () => {
   const rest = Array.from({ length: 70 }, () => Buffer.alloc(MIB));
   const adding = into.addLayer({
     source: stream(tar, ...rest),
-    diffId: sha256(''),
+    diffId: digestOf(''),
     parent: undefined,
   });
   await expect(adding).rejects.toThrow('has data after the end of its archive');
@@ -122,13 +126,13 @@ test('a source that breaks, and one that is not wanted any more', async () => {
       throw new Error('the line is dead');
     })(),
   );
-  await expect(add({ source: broken, diffId: sha256('never') })).rejects.toThrow(
+  await expect(add({ source: broken, diffId: digestOf('never') })).rejects.toThrow(
     'the line is dead',
   );
   const abort = new AbortController();
   const waiting = new Readable({ read() {} });
   waiting.push(packed.subarray(0, 100));
-  const adding = add({ source: waiting, diffId: sha256('never'), signal: abort.signal });
+  const adding = add({ source: waiting, diffId: digestOf('never'), signal: abort.signal });
   abort.abort(new Error('not wanted'));
   await expect(adding).rejects.toThrow('not wanted');
 });

@@ -1,7 +1,7 @@
 // Digests as images use them: `sha256:<hex>`. They come from registries, so their form is checked
 // before one becomes the name of a file.
-import { createHash } from 'node:crypto';
 import { OrdinalError } from '../../../../core/base/errors.ts';
+import { digestOf } from '../digest.ts';
 
 const DIGEST = /^(sha256:[0-9a-f]{64}|sha512:[0-9a-f]{128})$/;
 
@@ -17,10 +17,6 @@ export function digestName(digest: string): string {
   });
 }
 
-export function sha256(data: Buffer | string): string {
-  return `sha256:${createHash('sha256').update(data).digest('hex')}`;
-}
-
 /** The OCI chain ID of each layer, bottom first. It identifies a layer with all those below it. */
 export function chainIdsOf(diffIds: readonly string[]): string[] {
   const chain: string[] = [];
@@ -30,5 +26,5 @@ export function chainIdsOf(diffIds: readonly string[]): string[] {
 
 export function chainId(parent: string | undefined, diffId: string): string {
   digestName(diffId);
-  return parent === undefined ? diffId : sha256(`${parent} ${diffId}`);
+  return parent === undefined ? diffId : digestOf(`${parent} ${diffId}`);
 }

@@ -1,4 +1,5 @@
 // Parses an image configuration. It is untrusted, so a field of the wrong type counts as absent.
+import { isJsonObject, stringItems } from '../../../../core/api/meta/object.ts';
 import { damaged } from '../../../../core/archive/tar-entry.ts';
 
 export interface ImageConfig {
@@ -35,18 +36,18 @@ type Json = Readonly<Record<string, unknown>>;
 export function parseImageConfig(text: string): ParsedConfig {
   const image = parseObject(text);
   const { rootfs } = image;
-  const diffIds = isObject(rootfs) ? rootfs['diff_ids'] : undefined;
+  const diffIds = isJsonObject(rootfs) ? rootfs['diff_ids'] : undefined;
   if (!Array.isArray(diffIds)) throw damaged('the configuration of the image lists no layers');
-  const config = isObject(image['config']) ? image['config'] : {};
+  const config = isJsonObject(image['config']) ? image['config'] : {};
   return {
     diffIds: diffIds.map(String),
     config: {
       architecture: textOf(image['architecture']),
       os: textOf(image['os']),
       variant: textOf(image['variant']),
-      entrypoint: textsOf(config['Entrypoint']),
-      cmd: textsOf(config['Cmd']),
-      env: textsOf(config['Env']),
+      entrypoint: stringItems(config['Entrypoint']),
+      cmd: stringItems(config['Cmd']),
+      env: stringItems(config['Env']),
       user: textOf(config['User']) ?? '',
       workingDir: textOf(config['WorkingDir']) ?? '',
       stopSignal: textOf(config['StopSignal']),
@@ -61,31 +62,23 @@ export function parseImageConfig(text: string): ParsedConfig {
 function parseObject(text: string): Json {
   try {
     const value: unknown = JSON.parse(text);
-    if (isObject(value)) return value;
+    if (isJsonObject(value)) return value;
   } catch {
     // Reported below.
   }
   throw damaged('the configuration of the image is not a JSON object');
 }
 
-export function isObject(value: unknown): value is Json {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
 function textOf(value: unknown): string | undefined {
   return typeof value === 'string' && value !== '' ? value : undefined;
 }
 
-function textsOf(value: unknown): string[] {
-  return Array.isArray(value) ? value.filter((item) => typeof item === 'string') : [];
-}
-
 function keysOf(value: unknown): string[] {
-  return isObject(value) ? Object.keys(value) : [];
+  return isJsonObject(value) ? Object.keys(value) : [];
 }
 
 function labelsOf(value: unknown): Record<string, string> {
-  const entries = isObject(value) ? Object.entries(value) : [];
+  const entries = isJsonObject(value) ? Object.entries(value) : [];
   return Object.fromEntries(
     entries.filter((entry): entry is [string, string] => typeof entry[1] === 'string'),
   );

@@ -4,8 +4,9 @@ import { mkdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { OrdinalError, systemErrorCode } from '../../../../core/base/errors.ts';
+import { digestOf } from '../digest.ts';
 import { IMAGE_CLAIM } from './collect-garbage.ts';
-import { chainId, chainIdsOf, digestName, sha256 } from './digest.ts';
+import { chainId, chainIdsOf, digestName } from './digest.ts';
 import { lowerFile, overlayLayers } from './flatten-layers.ts';
 import { parseImageConfig } from './image-config.ts';
 import {
@@ -116,7 +117,7 @@ export class ImageImport {
   async commit(image: NewImage): Promise<StoredImage> {
     const { clock } = this.#context;
     const config = image.config.toString();
-    const id = sha256(image.config);
+    const id = digestOf(image.config);
     const chain = chainIdsOf(parseImageConfig(config).diffIds);
     for (const layer of chain) {
       if (await this.hasLayer(layer)) continue;

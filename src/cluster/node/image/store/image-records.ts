@@ -12,7 +12,8 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { readRecord } from '../../runtime/disk-record.ts';
-import { digestName, isDigest, sha256 } from './digest.ts';
+import { digestOf } from '../digest.ts';
+import { digestName, isDigest } from './digest.ts';
 import { parseImageConfig, type ImageConfig } from './image-config.ts';
 import { IMAGES, NAMES, type StoreContext } from './store-context.ts';
 import { namesIn, type Workspace } from './workspace.ts';
@@ -146,5 +147,5 @@ function lastUsedAt(file: string): number {
 }
 
 function nameFile({ directory }: Place, name: string): string {
-  return join(directory, NAMES, `${digestName(sha256(name))}.json`);
+  return join(directory, NAMES, `${digestName(digestOf(name))}.json`);
 }

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { skipWithout } from '../../runtime/needs-tools.fixture.ts';
 import { ManualClock } from '../../../../core/base/manual-clock.ts';
+import { digestOf } from '../digest.ts';
 import { archive, buildImage, importImage } from './testing/archive-builder.ts';
-import { sha256 } from './digest.ts';
 import { openImageStore, type ImageStore, type ImageStoreOptions } from './image-store.ts';
 import {
   layerBench,
@@ -51,7 +51,7 @@ test('an image is found by each of its names and its id', async () => {
   };
   const image = buildImage([await archive(['a'])], config);
   const into = store.beginImport();
-  const digest = sha256('manifest');
+  const digest = digestOf('manifest');
   await importImage(into, image, []);
   const repoDigests = [`${NAME}@${digest}`];
   const references = [`${NAME}:1`, 'localhost:5000/y:2'];
@@ -66,7 +66,7 @@ test('an image is found by each of its names and its id', async () => {
   ];
   expect(names.map((name) => store.find(name)?.id)).toEqual(names.map(() => image.id));
   expect(
-    [`${NAME}:2`, `${NAME}@${sha256('')}`, NAME, sha256('')].map((name) => store.find(name)),
+    [`${NAME}:2`, `${NAME}@${digestOf('')}`, NAME, digestOf('')].map((name) => store.find(name)),
   ).toEqual(Array(4).fill(undefined));
   expect(store.list()).toMatchObject([
     {
@@ -108,7 +108,7 @@ test('removing a name; with the last one the image and its digests go', async ()
   const built = await imageWith('a', 'b');
   const into = store.beginImport();
   await importImage(into, built, []);
-  const repoDigests = [`${NAME}@${sha256('m')}`];
+  const repoDigests = [`${NAME}@${digestOf('m')}`];
   const references = [`${NAME}:1`, `${NAME}:2`];
   await into.commit({ config: built.config, references, repoDigests });
   await into.close();
@@ -175,7 +175,7 @@ testImage('two imports of one image at once', async () => {
 
 test('a partial download is found again, by one import', async () => {
   const { store } = await newBench();
-  const digest = sha256('blob');
+  const digest = digestOf('blob');
   const first = store.beginImport();
   writeFileSync(first.blobFile(digest), 'half');
   await first.close();

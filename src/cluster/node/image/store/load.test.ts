@@ -4,13 +4,13 @@ import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { skipWithout } from '../../runtime/needs-tools.fixture.ts';
+import { digestOf } from '../digest.ts';
 import {
   archive,
   buildImage,
   type BuiltEntry,
   type BuiltImage,
 } from './testing/archive-builder.ts';
-import { sha256 } from './digest.ts';
 import { loadArchive, type LoadOptions } from './load.ts';
 import { layerBench, OWN_NAMESPACE } from './testing/overlay-test-kit.ts';
 
@@ -50,7 +50,7 @@ interface Blob {
 
 const blobOf = (content: Buffer | object): Blob => {
   const bytes = Buffer.isBuffer(content) ? content : Buffer.from(JSON.stringify(content));
-  return { digest: sha256(bytes), content: bytes };
+  return { digest: digestOf(bytes), content: bytes };
 };
 
 function ociManifest({ config, layers }: BuiltImage): { manifest: Blob; blobs: Blob[] } {
@@ -156,7 +156,7 @@ describe('OCI layouts', () => {
   test('of an image for several machines the right one, never the attestations', async () => {
     const index = blobOf({
       manifests: [
-        { digest: sha256('proof'), platform: { os: 'unknown', architecture: 'unknown' } },
+        { digest: digestOf('proof'), platform: { os: 'unknown', architecture: 'unknown' } },
         { digest: manifest.digest, platform: { os: 'linux', architecture: 'arm64' } },
         { digest: second.manifest.digest, platform: { os: 'linux', architecture: 'amd64' } },
       ],

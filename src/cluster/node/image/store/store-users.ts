@@ -13,7 +13,8 @@ import {
 import { join } from 'node:path';
 import { imagesInUse, type ImageUser } from '../../runtime/images-in-use.ts';
 import { ownIdentity } from '../../runtime/process-identity.ts';
-import { digestName, isDigest, sha256 } from './digest.ts';
+import { digestOf } from '../digest.ts';
+import { digestName, isDigest } from './digest.ts';
 import { readRecords } from './image-records.ts';
 import { USERS } from './store-context.ts';
 import { namesIn } from './workspace.ts';
@@ -80,7 +81,7 @@ function usersIn(folder: string, nowMs: number): Map<string, ImageUser[]> {
 }
 
 function folderOf(store: string, runtimeDirectory: string): string {
-  return join(store, USERS, digestName(sha256(runtimeDirectory)));
+  return join(store, USERS, digestName(digestOf(runtimeDirectory)));
 }
 
 function readCluster(folder: string): Cluster | undefined {

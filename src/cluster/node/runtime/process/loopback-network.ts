@@ -11,9 +11,9 @@ import {
 } from '../../../../core/api/core/node/pod-network.ts';
 import { OrdinalError, systemErrorCode } from '../../../../core/base/errors.ts';
 import type { Random } from '../../../../core/base/random.ts';
+import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
 import type { CallList } from '../calls/call-list.ts';
 import { readRecord, writeRecord } from '../disk-record.ts';
-import { readText } from '../process-identity.ts';
 
 const AF_UNIX = 1;
 const SOCK_STREAM = 1;
@@ -49,7 +49,8 @@ export async function reserveLoopbackNetwork(options: ReservationOptions): Promi
   const others = [...LOOPBACK_NETWORKS.slice(start), ...LOOPBACK_NETWORKS.slice(0, start)];
   for (const network of others.includes(last) ? [last, ...others] : others) {
     const isOurs = runningAddresses.some((address) => prefixOf(address) === prefixOf(network));
-    if (!isOurs && readText('/proc/net/unix').includes(`@${containerMark(network)}`)) continue;
+    if (!isOurs && readTextOrEmpty('/proc/net/unix').includes(`@${containerMark(network)}`))
+      continue;
     const lock = await tryLock(network);
     if (!lock) continue;
     if (network !== last) writeRecord(recordFile(runtimeDir), { network });

@@ -9,6 +9,7 @@
 import { chmodSync, mkdirSync, symlinkSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { OrdinalError } from '../../../../core/base/errors.ts';
+import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
 import { addressPool } from '../address-pool.ts';
 import { addressPlan } from '../cluster-network.ts';
 import { connectTo } from '../connect-to.ts';
@@ -23,13 +24,7 @@ import { markedPids } from './marked-processes.ts';
 import { writePodPrograms } from './pod-programs.ts';
 import { withVolumePaths } from './volume-paths.ts';
 import { PodRuntime, type PodRuntimeOptions } from '../pod-runtime.ts';
-import {
-  descendantPids,
-  isAlive,
-  readText,
-  sendSignal,
-  type ProcessIdentity,
-} from '../process-identity.ts';
+import { descendantPids, isAlive, sendSignal, type ProcessIdentity } from '../process-identity.ts';
 import { runningPods, type ContainerRecord } from '../records.ts';
 import type { ContainerConfig, ContainerRuntime, RuntimeAbilities } from '../runtime.ts';
 import type { ProcessPlan } from '../process-plan.ts';
@@ -197,7 +192,7 @@ function planProcess(abilities: RuntimeAbilities, { workingDir = '/', user }: Co
 }
 
 function environment(config: ContainerConfig): string[] {
-  return environmentOf(config, { passwd: readText('/etc/passwd') });
+  return environmentOf(config, { passwd: readTextOrEmpty('/etc/passwd') });
 }
 
 /** Kills until no new process turns up: they may fork meanwhile. */

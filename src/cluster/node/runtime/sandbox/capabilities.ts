@@ -1,6 +1,6 @@
 // Which Linux capabilities a container keeps, named as in setpriv(1).
 import { OrdinalError } from '../../../../core/base/errors.ts';
-import { readText } from '../process-identity.ts';
+import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
 import type { ContainerConfig } from '../runtime.ts';
 
 /** By number; setpriv and the kernel both know them by these names. */
@@ -24,7 +24,7 @@ export function capabilitiesOfMask(mask: string): ReadonlySet<string> {
 
 /** The effective capabilities of this process. */
 export function ownCapabilities(): ReadonlySet<string> {
-  const mask = /^CapEff:\s+([0-9a-f]+)/m.exec(readText('/proc/self/status'))?.[1] ?? '0';
+  const mask = /^CapEff:\s+([0-9a-f]+)/m.exec(readTextOrEmpty('/proc/self/status'))?.[1] ?? '0';
   return capabilitiesOfMask(mask);
 }
 

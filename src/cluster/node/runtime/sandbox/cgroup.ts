@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, rmdirSync, writeFileSync } from 'no
 import { availableParallelism } from 'node:os';
 import { basename, dirname, join, relative } from 'node:path';
 import { systemErrorCode } from '../../../../core/base/errors.ts';
-import { readText } from '../process-identity.ts';
+import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
 import type { ContainerLimits } from '../runtime.ts';
 
 /** Where limits can be set on this machine. */
@@ -21,9 +21,9 @@ const MOUNT_POINT = '/sys/fs/cgroup';
 
 /** Probes by creating a cgroup. Takes well under a millisecond. */
 export function probeCgroups(): CgroupAbility {
-  const own = readText('/proc/self/cgroup').trim().split('\n');
+  const own = readTextOrEmpty('/proc/self/cgroup').trim().split('\n');
   const unified = own.find((line) => line.startsWith('0::'))?.slice(3);
-  if (readText(join(MOUNT_POINT, 'cgroup.controllers')) !== '') {
+  if (readTextOrEmpty(join(MOUNT_POINT, 'cgroup.controllers')) !== '') {
     return probeVersion2(join(MOUNT_POINT, unified ?? '/'));
   }
   const parent = (controller: string) => {
@@ -126,7 +126,7 @@ export function cgroupView(dirs: readonly string[]): ReadonlyMap<string, string>
 
 /** With cgroup v1, Java ignores limits unless it finds all these controllers. */
 function inheritedGroups(): string[] {
-  return readText('/proc/self/cgroup')
+  return readTextOrEmpty('/proc/self/cgroup')
     .split('\n')
     .map((line) => line.split(':'))
     .filter(([, controllers]) => /^(cpu|cpuacct|cpuset|memory)(,|$)/.test(controllers ?? ''))
@@ -137,7 +137,9 @@ function inheritedGroups(): string[] {
 /** Whether the kernel OOM-killed a process in these cgroups. */
 export function oomKilled(dirs: readonly string[]): boolean {
   return dirs.some((dir) => {
-    const events = readText(join(dir, 'memory.events')) + readText(join(dir, 'memory.oom_control'));
+    const events =
+      readTextOrEmpty(join(dir, 'memory.events')) +
+      readTextOrEmpty(join(dir, 'memory.oom_control'));
     return /^oom_kill [1-9]/m.test(events);
   });
 }
@@ -146,9 +148,10 @@ export function oomKilled(dirs: readonly string[]): boolean {
 export function memoryInUse(dirs: readonly string[]): number | undefined {
   for (const dir of dirs) {
     const used =
-      readText(join(dir, 'memory.current')) || readText(join(dir, 'memory.usage_in_bytes'));
+      readTextOrEmpty(join(dir, 'memory.current')) ||
+      readTextOrEmpty(join(dir, 'memory.usage_in_bytes'));
     if (used === '') continue;
-    const stat = readText(join(dir, 'memory.stat'));
+    const stat = readTextOrEmpty(join(dir, 'memory.stat'));
     const idle = /^(?:total_)?inactive_file (\d+)$/m.exec(stat)?.[1] ?? '0';
     return Math.max(Number(used) - Number(idle), 0);
   }

@@ -5,6 +5,7 @@
 import { mkdirSync, readdirSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isPodNetwork } from '../../../../core/api/core/node/pod-network.ts';
+import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
 import {
   addressPlan,
   type AddressPlan,
@@ -18,7 +19,6 @@ import {
   isAlive,
   isSameFile,
   readIdentity,
-  readText,
   sendSignal,
   type ProcessIdentity,
 } from '../process-identity.ts';
@@ -146,7 +146,7 @@ export function clusterNamespaceCommand(options: ClusterNamespaceOptions): {
 
 /** The address plan of the namespace of `stateDir`. */
 export function clusterAddressPlan(stateDir: string): AddressPlan {
-  const written = readText(join(stateDir, POD_NETWORK_FILE));
+  const written = readTextOrEmpty(join(stateDir, POD_NETWORK_FILE));
   return addressPlan(isPodNetwork(written) ? written : undefined);
 }
 
@@ -178,7 +178,7 @@ function enterUsers(holder: ProcessIdentity): string[] {
 export function clusterNamespaceIds(stateDir: string): SandboxAbilities['ids'] | undefined {
   const holder = clusterNamespaceHolder(stateDir);
   if (!holder) return undefined;
-  return hasManyIds(readText(`/proc/${holder.pid}/uid_map`)) ? 'all' : 'single';
+  return hasManyIds(readTextOrEmpty(`/proc/${holder.pid}/uid_map`)) ? 'all' : 'single';
 }
 
 /** The living holder of the namespace of `stateDir`, or undefined. */

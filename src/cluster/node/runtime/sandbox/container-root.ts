@@ -4,7 +4,7 @@
 import { existsSync, mkdirSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { OrdinalError } from '../../../../core/base/errors.ts';
-import { readText } from '../process-identity.ts';
+import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
 import { RootView } from '../root-view.ts';
 import type { ContainerMount } from '../runtime.ts';
 import { recordPlaces } from '../writable-places.ts';
@@ -73,7 +73,7 @@ export function prepareContainerRoot(
   else addMachineFiles(draft);
   addKernelDirectories(draft);
   addCgroups(draft);
-  const original = (path: string) => readText(draft.view.hostPath(path) ?? '');
+  const original = (path: string) => readTextOrEmpty(draft.view.hostPath(path) ?? '');
   const identity = files(original);
   for (const file of identity) addIdentityFile(draft, file);
   for (const mount of inMountOrder([...addImageVolumes(draft), ...config.mounts])) {

@@ -1,6 +1,6 @@
 // Lines for one `mount -a -T FILE`: mounting one by one costs four times as much.
 import { steadyMs, type Clock } from '../../../../core/base/clock.ts';
-import { readText } from '../process-identity.ts';
+import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
 import type { MountPropagation } from '../runtime.ts';
 
 export interface FstabEntry {
@@ -57,7 +57,7 @@ export function formatFstab(entries: readonly FstabEntry[]): string {
 
 /** The mounts of this process's namespace, in mount order. */
 export function hostMounts(): HostMount[] {
-  const lines = readText('/proc/self/mountinfo').split('\n');
+  const lines = readTextOrEmpty('/proc/self/mountinfo').split('\n');
   return lines.flatMap((line) => {
     const fields = line.split(' ');
     const [path, options] = [fields[4], fields[5]];

@@ -1,5 +1,5 @@
 // The files in /etc that hold a container's host name, DNS settings and users.
-import { readText } from '../process-identity.ts';
+import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
 import type { ContainerConfig, PodSandboxConfig } from '../runtime.ts';
 
 export interface IdentityFile {
@@ -18,7 +18,7 @@ export function identityFiles(
 ): IdentityFile[] {
   const [passwd, group] = [original('/etc/passwd'), original('/etc/group')];
   return [
-    { path: '/etc/hosts', content: hostsFile(pod.config, pod.ip, readText('/etc/hosts')) },
+    { path: '/etc/hosts', content: hostsFile(pod.config, pod.ip, readTextOrEmpty('/etc/hosts')) },
     { path: '/etc/hostname', content: `${pod.config.hostname}\n` },
     { path: '/etc/resolv.conf', content: resolvConf(pod.config.dns) },
     // An image without users has no use for the files.

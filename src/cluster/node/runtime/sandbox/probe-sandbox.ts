@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { errorMessage } from '../../../../core/base/errors.ts';
 import { shellQuote } from '../../../../core/base/pure/shell-words.ts';
+import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
 import { commandRunner, missingTools, type CommandRunner } from '../command-runner.ts';
-import { readText } from '../process-identity.ts';
 import type { RuntimeAbilities } from '../runtime.ts';
 import { ownCapabilities } from './capabilities.ts';
 import { probeCgroups, type CgroupAbility } from './cgroup.ts';
@@ -152,7 +152,7 @@ async function runProbe(
     const user = newUsers ? ['--user', '--map-root-user'] : [];
     const mapped = newUsers
       ? await runner.run([...SUBORDINATE, 'cat', '/proc/self/uid_map'])
-      : { stdout: readText('/proc/self/uid_map'), stderr: '' };
+      : { stdout: readTextOrEmpty('/proc/self/uid_map'), stderr: '' };
     const spaces = ['--net', '--mount', '--uts', '--ipc', '--pid', '--fork'];
     const script = ['sh', '-c', PROBE_SCRIPT, 'probe', scratch];
     const { stdout, stderr } = await runner.run(['unshare', ...user, ...spaces, ...script]);
@@ -279,5 +279,5 @@ function hasAdminCapabilities(): boolean {
 }
 
 function mapsAllUsers(): boolean {
-  return /^\s*0\s+0\s+4294967295\s*$/.test(readText('/proc/self/uid_map'));
+  return /^\s*0\s+0\s+4294967295\s*$/.test(readTextOrEmpty('/proc/self/uid_map'));
 }

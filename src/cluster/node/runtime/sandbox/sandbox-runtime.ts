@@ -3,6 +3,7 @@
 import { readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage } from '../../../../core/base/errors.ts';
+import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
 import { addressPool } from '../address-pool.ts';
 import { BRIDGE_NAME, POD_NETWORK_PREFIX_LENGTH } from '../cluster-network.ts';
 import { canExecute, installCaller } from '../caller-file.ts';
@@ -12,7 +13,7 @@ import { close, open, writeText } from '../calls/processes.ts';
 import { commandRunner, runOrThrow, type CommandRunner } from '../command-runner.ts';
 import { environmentOf, searchPath } from '../environment.ts';
 import { PodRuntime, type PodRuntimeOptions } from '../pod-runtime.ts';
-import { allPids, readText, sendSignal } from '../process-identity.ts';
+import { allPids, sendSignal } from '../process-identity.ts';
 import { podDirectory, type ContainerRecord, type PodRecord } from '../records.ts';
 import { RootView } from '../root-view.ts';
 import { shellRunner } from '../shell-runner.ts';
@@ -250,7 +251,7 @@ function prepare(
 }
 
 function environment(pod: PodRecord, config: ContainerConfig, view: RootView): string[] {
-  const passwd = readText(view.hostPath('/etc/passwd') ?? '');
+  const passwd = readTextOrEmpty(view.hostPath('/etc/passwd') ?? '');
   return environmentOf(config, { passwd, added: { HOSTNAME: pod.config.hostname } });
 }
 
@@ -315,7 +316,7 @@ async function installCallerInside(runner: CommandRunner, stateDir: string): Pro
 }
 
 function availableCapabilities(): ReadonlySet<string> {
-  const mask = /^CapBnd:\s+([0-9a-f]+)/m.exec(readText('/proc/self/status'))?.[1] ?? '0';
+  const mask = /^CapBnd:\s+([0-9a-f]+)/m.exec(readTextOrEmpty('/proc/self/status'))?.[1] ?? '0';
   return capabilitiesOfMask(mask);
 }
 

@@ -1,9 +1,9 @@
 // The calls that turn the namespace's root into the container's user, with no more privileges than
 // the container has elsewhere.
+import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
 import type { CallList } from '../calls/call-list.ts';
 import { CLONE, PRCTL, RLIMIT_NOFILE, SIGKILL } from '../calls/linux-calls.ts';
 import { setIdentity, writeText } from '../calls/processes.ts';
-import { readText } from '../process-identity.ts';
 import type { ContainerConfig } from '../runtime.ts';
 import { CAPABILITY_NAMES, containerCapabilities } from './capabilities.ts';
 import type { SandboxAbilities } from './probe-sandbox.ts';
@@ -79,7 +79,7 @@ function inheritNothing(list: CallList): void {
  * again.
  */
 function dropCapabilities(list: CallList, kept: readonly string[]): void {
-  const last = Number(readText('/proc/sys/kernel/cap_last_cap'));
+  const last = Number(readTextOrEmpty('/proc/sys/kernel/cap_last_cap'));
   CAPABILITY_NAMES.slice(0, last + 1).forEach((name, number) => {
     if (kept.includes(name)) return;
     list.call('prctl', [PRCTL.CAPBSET_DROP, number, 0, 0, 0], {
@@ -92,7 +92,7 @@ function dropCapabilities(list: CallList, kept: readonly string[]): void {
 const OPEN_FILES = 1_048_576;
 
 function limitFiles(list: CallList): void {
-  const own = /^Max open files +\d+ +(\d+)/m.exec(readText('/proc/self/limits'))?.[1];
+  const own = /^Max open files +\d+ +(\d+)/m.exec(readTextOrEmpty('/proc/self/limits'))?.[1];
   const limit = (files: number) => {
     const numbers = Buffer.alloc(16);
     numbers.writeBigUInt64LE(BigInt(files), 0);

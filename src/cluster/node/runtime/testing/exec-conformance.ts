@@ -2,7 +2,7 @@
 import { closeSync, constants, openSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { readText } from '../process-identity.ts';
+import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
 import type { ExecSession } from '../runtime.ts';
 import {
   execOutput,
@@ -98,7 +98,7 @@ export function execTests(context: RuntimeTestContext): void {
     expect(result.timedOut).toBe(true);
     expect(result.stdout.toString()).toBe('started\n');
     await waitFor('the end of its children', () => {
-      const lines = readdirSync('/proc').map((name) => readText(`/proc/${name}/cmdline`));
+      const lines = readdirSync('/proc').map((name) => readTextOrEmpty(`/proc/${name}/cmdline`));
       return !lines.includes(`sleep\0${seconds}\0`);
     });
   });
@@ -211,7 +211,8 @@ export function execTests(context: RuntimeTestContext): void {
     const { status, stdout } = await runToEnd(runtime, pod, config);
     expect(stdout.trim()).toBe('terminal');
     expect(status.exitCode).toBe(6);
-    const lines = () => readdirSync('/proc').map((name) => readText(`/proc/${name}/cmdline`));
+    const lines = () =>
+      readdirSync('/proc').map((name) => readTextOrEmpty(`/proc/${name}/cmdline`));
     const isOver = () => !lines().some((line) => line.includes(`${runtime.ownFiles(status.id)}/`));
     await waitFor('the end of all that served it', isOver);
   });

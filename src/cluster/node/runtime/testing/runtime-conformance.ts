@@ -3,7 +3,8 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { isAlive, processStat, readText, sendSignal } from '../process-identity.ts';
+import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
+import { isAlive, processStat, sendSignal } from '../process-identity.ts';
 import { execTests } from './exec-conformance.ts';
 import {
   containerStatus,
@@ -105,8 +106,8 @@ function lifeTests(context: RuntimeTestContext): void {
       pod.id,
       shellContainer(harness.dir, 'exec sleep 100', { env }),
     );
-    await waitFor('the program', () => readText(`/proc/${pid}/cmdline`).startsWith('sleep'));
-    const lines = readdirSync('/proc').map((name) => readText(`/proc/${name}/cmdline`));
+    await waitFor('the program', () => readTextOrEmpty(`/proc/${pid}/cmdline`).startsWith('sleep'));
+    const lines = readdirSync('/proc').map((name) => readTextOrEmpty(`/proc/${name}/cmdline`));
     expect(lines.filter((line) => line.includes('hunter2-7d1f'))).toEqual([]);
   });
 
@@ -164,13 +165,13 @@ function stopTests(context: RuntimeTestContext): void {
     const { id } = await runtime.startContainer(pod.id, shellContainer(harness.dir, script));
     const orphan = await waitFor('the child', () =>
       readdirSync('/proc').find((name) => {
-        const line = readText(`/proc/${name}/cmdline`);
+        const line = readTextOrEmpty(`/proc/${name}/cmdline`);
         return line.startsWith('sh\0-c\0sleep') && line.includes(marker);
       }),
     );
     await runtime.stopContainer(id, 0);
     await waitFor('its end', () => processStat(Number(orphan)) === undefined || 'zombie');
-    expect(readText(`/proc/${orphan}/cmdline`)).toBe('');
+    expect(readTextOrEmpty(`/proc/${orphan}/cmdline`)).toBe('');
   });
 }
 

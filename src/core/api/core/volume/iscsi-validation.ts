@@ -3,6 +3,7 @@ import { addAll } from '../../meta/add-all.ts';
 import type { StatusCause } from '../../generated/types.ts';
 import type { FieldPath } from '../../meta/field-errors.ts';
 import { invalidValue, required } from '../../meta/field-errors.ts';
+import { stringOrUndefined } from '../../meta/object.ts';
 import type { Causes } from '../field-rules.ts';
 import { isBlank, requiredText } from '../field-rules.ts';
 import { validateLun, type Source, type SourceOwner } from './volume-source.ts';
@@ -15,8 +16,8 @@ const KINDS = {
 const PORTAL_LIMIT = 64;
 
 export function validateIscsi(source: Source, path: FieldPath, owner: SourceOwner): Causes {
-  const portal = textOf(source['targetPortal']) ?? '';
-  const iqn = textOf(source['iqn']);
+  const portal = stringOrUndefined(source['targetPortal']) ?? '';
+  const iqn = stringOrUndefined(source['iqn']);
   const causes: StatusCause[] = [];
   addAll(causes, requiredText(portal, path.child('targetPortal')));
   if (owner.persistent)
@@ -30,10 +31,10 @@ export function validateIscsi(source: Source, path: FieldPath, owner: SourceOwne
   if (owner.persistent && typeof secret === 'object' && secret !== null) {
     addAll(
       causes,
-      requiredText(textOf(Reflect.get(secret, 'name')), path.child('secretRef', 'name')),
+      requiredText(stringOrUndefined(Reflect.get(secret, 'name')), path.child('secretRef', 'name')),
     );
   }
-  const initiator = textOf(source['initiatorName']);
+  const initiator = stringOrUndefined(source['initiatorName']);
   if (initiator !== undefined) {
     addAll(causes, validateInitiator(initiator, path.child('initiatorname'), owner));
   }
@@ -46,17 +47,13 @@ export function validatePortalLength(
   path: FieldPath,
   { name, persistent }: SourceOwner,
 ): Causes {
-  const portal = textOf(source['targetPortal']) ?? '';
+  const portal = stringOrUndefined(source['targetPortal']) ?? '';
   if (source['initiatorName'] === undefined) return [];
   if (`${name}:${portal}`.length <= PORTAL_LIMIT) return [];
   const message =
     'Total length of <volume name>:<iscsi.targetPortal> must be under 64 characters ' +
     'if iscsi.initiatorName is specified.';
   return [invalidValue(path, persistent ? portal : name, message)];
-}
-
-function textOf(value: unknown): string | undefined {
-  return typeof value === 'string' ? value : undefined;
 }
 
 function validateInitiator(value: string, path: FieldPath, { persistent }: SourceOwner): Causes {

@@ -4,6 +4,7 @@ import { addAll } from '../../meta/add-all.ts';
 import type { PersistentVolumeSpec, Volume, StatusCause } from '../../generated/types.ts';
 import type { FieldPath } from '../../meta/field-errors.ts';
 import { invalidValue, notSupported, required } from '../../meta/field-errors.ts';
+import { stringOrUndefined } from '../../meta/object.ts';
 import type { Causes } from '../field-rules.ts';
 import { dnsLabel, isBlank, requiredText, sortedEntries } from '../field-rules.ts';
 import { validateIscsi } from './iscsi-validation.ts';
@@ -35,7 +36,7 @@ type Check = (source: Source, path: FieldPath, owner: SourceOwner) => Causes;
 /** Checks besides REQUIRED. */
 const CHECKS: Readonly<Record<string, Check>> = {
   gitRepo: (source, path) =>
-    validateDescendingPath(textOf(source['directory']) ?? '', path.child('directory')),
+    validateDescendingPath(stringOrUndefined(source['directory']) ?? '', path.child('directory')),
   gcePersistentDisk: validatePartition,
   awsElasticBlockStore: validatePartition,
   glusterfs: validateGlusterfs,
@@ -62,15 +63,11 @@ export function validateLegacySource(
   const causes: StatusCause[] = [];
   for (const field of REQUIRED[kind] ?? []) {
     const value = fields[field];
-    const empty = Array.isArray(value) ? value.length === 0 : isBlank(textOf(value));
+    const empty = Array.isArray(value) ? value.length === 0 : isBlank(stringOrUndefined(value));
     if (empty) causes.push(required(path.child(field)));
   }
   addAll(causes, CHECKS[kind]?.(fields, path, owner) ?? []);
   return causes;
-}
-
-function textOf(value: unknown): string | undefined {
-  return typeof value === 'string' ? value : undefined;
 }
 
 function validatePartition(source: Source, path: FieldPath): Causes {
@@ -81,7 +78,7 @@ function validatePartition(source: Source, path: FieldPath): Causes {
 }
 
 function validateGlusterfs(source: Source, path: FieldPath, { persistent }: SourceOwner): Causes {
-  const namespace = textOf(source['endpointsNamespace']);
+  const namespace = stringOrUndefined(source['endpointsNamespace']);
   if (namespace === undefined || !persistent) return [];
   const namespacePath = path.child('endpointsNamespace');
   const message = 'if the endpointnamespace is set, it must be a valid namespace name';
@@ -95,7 +92,7 @@ function validateSecretRef(source: Source, path: FieldPath, { persistent }: Sour
   if (typeof reference !== 'object' || reference === null) return [];
   const causes: StatusCause[] = [];
   for (const field of persistent ? ['name', 'namespace'] : ['name']) {
-    const value = textOf(Reflect.get(reference, field));
+    const value = stringOrUndefined(Reflect.get(reference, field));
     if (isBlank(value)) causes.push(required(path.child('secretRef', field)));
   }
   return causes;
@@ -120,8 +117,8 @@ function validateFibreChannel(source: Source, path: FieldPath): Causes {
 }
 
 function validateFlocker(source: Source, path: FieldPath): Causes {
-  const name = textOf(source['datasetName']) ?? '';
-  const uuid = textOf(source['datasetUUID']) ?? '';
+  const name = stringOrUndefined(source['datasetName']) ?? '';
+  const uuid = stringOrUndefined(source['datasetUUID']) ?? '';
   const causes: StatusCause[] = [];
   if (name === '' && uuid === '') {
     causes.push(required(path, 'one of datasetName and datasetUUID is required'));
@@ -136,10 +133,10 @@ function validateFlocker(source: Source, path: FieldPath): Causes {
 }
 
 function validateQuobyte(source: Source, path: FieldPath): Causes {
-  const registry = textOf(source['registry']) ?? '';
+  const registry = stringOrUndefined(source['registry']) ?? '';
   const causes: StatusCause[] = [];
   if (registry === '') causes.push(required(path.child('registry'), HOST_PORTS));
-  else if ((textOf(source['tenant']) ?? '').length > TENANT_LIMIT) {
+  else if ((stringOrUndefined(source['tenant']) ?? '').length > TENANT_LIMIT) {
     const message = `must be a UUID and may not exceed a length of ${TENANT_LIMIT} characters`;
     causes.push(required(path.child('tenant'), message));
   } else {
@@ -148,7 +145,7 @@ function validateQuobyte(source: Source, path: FieldPath): Causes {
       causes.push(invalidValue(path.child('registry'), registry, HOST_PORTS));
     }
   }
-  addAll(causes, requiredText(textOf(source['volume']), path.child('volume')));
+  addAll(causes, requiredText(stringOrUndefined(source['volume']), path.child('volume')));
   return causes;
 }
 
@@ -177,11 +174,11 @@ function validateAzureDisk(source: Source, path: FieldPath): Causes {
   };
   const causes: StatusCause[] = [];
   for (const field of ['cachingMode', 'kind'] as const) {
-    const value = textOf(source[field]);
+    const value = stringOrUndefined(source[field]);
     if (value === undefined || supported[field].includes(value)) continue;
     causes.push(notSupported(path.child(field), value, supported[field]));
   }
-  const uri = textOf(source['diskURI']) ?? '';
+  const uri = stringOrUndefined(source['diskURI']) ?? '';
   const managed = source['kind'] === 'Managed';
   if (source['kind'] === undefined) return causes;
   if (uri.startsWith(managed ? '/subscriptions/' : 'https://')) return causes;
@@ -194,8 +191,8 @@ function validateAzureDisk(source: Source, path: FieldPath): Causes {
 }
 
 function validateStorageOs(source: Source, path: FieldPath, owner: SourceOwner): Causes {
-  const name = textOf(source['volumeName']) ?? '';
-  const namespace = textOf(source['volumeNamespace']) ?? '';
+  const name = stringOrUndefined(source['volumeName']) ?? '';
+  const namespace = stringOrUndefined(source['volumeNamespace']) ?? '';
   const causes: StatusCause[] = [];
   if (name === '') causes.push(required(path.child('volumeName')));
   else addAll(causes, dnsLabel(name, path.child('volumeName')));

@@ -1,5 +1,6 @@
 // metadata.managedFields as server-side apply works on it: who owns which fields (API-641). Entries
 // that an operation leaves alone stay the very objects that are stored.
+import { compareText } from '../../../base/pure/text.ts';
 import type { ManagedFieldsEntry } from '../../generated/types.ts';
 import type { Json } from '../object.ts';
 import { isEmptySet, parseFieldSet, sortedSet, union } from './field-set.ts';
@@ -113,10 +114,6 @@ function encodeManager(owner: Manager): ManagedFieldsEntry {
   if (subresource !== '') entry.subresource = subresource;
   known.set(entry, managing(owner, { time, fields, entry }));
   return entry;
-}
-
-function compareText(left: string, right: string): number {
-  return left < right ? -1 : left > right ? 1 : 0;
 }
 
 function compareManagers(left: Manager, right: Manager): number {

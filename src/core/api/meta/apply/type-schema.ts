@@ -1,7 +1,7 @@
 // What server-side apply must know of a type: which lists and maps merge, by which keys, and what
 // is owned as a whole. The built-in type model implements it, and so can the schema of a custom
 // resource.
-import type { Json } from '../object.ts';
+import { isJsonObject, type Json } from '../object.ts';
 
 export type ScalarSchema = 'string' | 'numeric' | 'boolean' | 'untyped';
 
@@ -42,7 +42,7 @@ export type Form = 'map' | 'scalar' | 'list';
 /** Classifies a value as list, map or scalar. A mismatch falls back to a form of the schema. */
 export function formOf({ map, scalar, list }: TypeSchema, value: Json | undefined): Form {
   if (Array.isArray(value) && list) return 'list';
-  if (typeof value === 'object' && value !== null && !Array.isArray(value) && map) return 'map';
+  if (isJsonObject(value) && map) return 'map';
   if (typeof value !== 'object' && value !== undefined && scalar) return 'scalar';
   return map ? 'map' : scalar ? 'scalar' : 'list';
 }

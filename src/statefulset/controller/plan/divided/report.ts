@@ -1,7 +1,7 @@
 // Reports a set's clusters in its status (OS-711), as the local cluster sees them.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { findCondition, setCondition } from '../../../../core/api/meta/conditions.ts';
-import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
+import { nameOf } from '../../../../core/api/meta/object.ts';
 import {
   type AnySetCondition,
   type AnySetStatus,
@@ -10,7 +10,7 @@ import {
 } from '../../../../core/api/ordinal/any-set.ts';
 import { formatOrdinals } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
-import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
+import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 import { ordinalOf, revisionOf } from '../identity.ts';
 import { awaitedIn } from './awaited-members.ts';
 import { contextsOf, entryOf, membersIn, shareOf, type ClusterObservation } from './observation.ts';
@@ -38,11 +38,9 @@ export function linkFaults({ self, set, seen, silent }: ClusterObservation): str
   return [`spec.clusters: this cluster, ${self}, must be one of them; it needs no ordinals`];
 }
 
-const works = (pod: Pod) => isRunningReady(pod) && !isTerminating(pod);
-
 /** How many members are seen to be ready. */
 export function readyMembers(observation: ClusterObservation): number {
-  return [...observation.seen.keys()].flatMap((one) => membersIn(observation, one)).filter(works)
+  return [...observation.seen.keys()].flatMap((one) => membersIn(observation, one)).filter(isUp)
     .length;
 }
 
@@ -80,7 +78,7 @@ function reportOf(
     return { context, state: cause === 'Lost' ? 'Lost' : 'Refuses', message };
   }
   const members = membersIn(observation, context);
-  const ready = members.filter(works);
+  const ready = members.filter(isUp);
   const updated = ready.filter((pod) => revisionOf(pod) === status.updateRevision);
   const text = (pods: readonly Pod[]) => formatOrdinals(pods.map(ordinalOf));
   const awaited = awaitedIn(observation, status.division, context);

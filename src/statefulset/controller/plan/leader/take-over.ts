@@ -1,10 +1,11 @@
 // A leader is removed only when another member can take over, and no member is removed while the
 // leader is unhealthy (OS-321). Either could be the only member that has all writes.
 import type { Pod } from '../../../../core/api/generated/types.ts';
-import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
+import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { parseRanges } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
+import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 import { ordinalOf, podNameOf } from '../identity.ts';
 import type { Member } from '../member.ts';
 import { awaitsHandOver, hasYetToLeave, isLeaving } from '../membership/hooks.ts';
@@ -59,9 +60,7 @@ export function needsItsClaims(snapshot: Snapshot, members: readonly Member[], p
 }
 
 export const hasWorkingLeader = ({ set, pods }: Snapshot) =>
-  pods.some((pod) => leads(set, pod) && works(pod));
-
-const works = (pod: Pod) => isRunningReady(pod) && !isTerminating(pod);
+  pods.some((pod) => leads(set, pod) && isUp(pod));
 
 /**
  * Whether another member can take over. For a leader that will return, a member that is about to go
@@ -72,7 +71,7 @@ function hasCandidate({ set, pods }: Snapshot, members: readonly Member[], pod: 
   if (!members.some((member) => member.pod === pod)) return false;
   const { isMember } = desiredOrdinals(set);
   const stays = (other: Pod) => isMember(ordinalOf(other)) && !isLeaving(set, other);
-  return pods.some((other) => other !== pod && works(other) && stays(other));
+  return pods.some((other) => other !== pod && isUp(other) && stays(other));
 }
 
 /** Why a removal is blocked, if resolving that needs the user. */

@@ -4,17 +4,13 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { liesAhead, parseTime } from '../../../../core/base/pure/time.ts';
 import { isPending, isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
+import { containerStatusesOf } from '../../../../core/workload/plan/working-pods.ts';
 
 /** A pod that has been unready for this long is taken for broken. Until then it may be starting. */
 const BROKEN_MS = 30_000;
 
 /** Containers that have run for this long did not crash on their start. */
 const STEADY_MS = 10_000;
-
-const containersOf = ({ status }: Pod) => [
-  ...(status?.initContainerStatuses ?? []),
-  ...(status?.containerStatuses ?? []),
-];
 
 /**
  * A problem that a healthy start never has. Its words stay the same while the kubelet alternates
@@ -24,7 +20,7 @@ export function problemOf(pod: Pod): string | undefined {
   if (findCondition(pod.status?.conditions, 'PodScheduled')?.reason === 'Unschedulable') {
     return 'it cannot be scheduled';
   }
-  for (const { name, ready, state, restartCount } of containersOf(pod)) {
+  for (const { name, ready, state, restartCount } of containerStatusesOf(pod)) {
     const reason = state?.waiting?.reason ?? '';
     if (reason.includes('Image')) return `the image of container ${name} cannot be pulled`;
     if (reason.startsWith('CreateContainer')) return `container ${name} cannot be created`;
@@ -58,7 +54,7 @@ export const isFlapping = (pod: Pod, nowMs: number) =>
 export function hasStarted(pod: Pod): boolean {
   return (
     pod.status?.phase === 'Running' ||
-    containersOf(pod).some(
+    containerStatusesOf(pod).some(
       ({ state, restartCount }) =>
         restartCount > 0 || (state?.running ?? state?.terminated)?.startedAt,
     )

@@ -1,6 +1,6 @@
 // When a volume is full enough to grow, and how large it is then (OS-408).
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
-import { parseQuantity, quantityToNumber } from '../../../../core/api/meta/quantity.ts';
+import { parseQuantityToNumber } from '../../../../core/api/meta/quantity.ts';
 import type { VolumeGrowth } from '../../../../core/api/ordinal/any-set.ts';
 import { sizeOf } from './claim-size.ts';
 
@@ -18,8 +18,6 @@ const MIB = 2 ** 20;
 const THRESHOLD = '80%';
 const INCREASE = '25%';
 
-const bytesOf = (size: string | number = 0) => quantityToNumber(parseQuantity(size));
-
 export const percentOf = ({ used, free }: FillLevel): number =>
   Math.ceil((100 * used) / Math.max(used + free, 1));
 
@@ -36,14 +34,18 @@ export function sizeWhenFull(
   { threshold = THRESHOLD, increase = INCREASE, limit }: VolumeGrowth,
 ): string | undefined {
   const size = sizeOf(claim);
-  const isGrowing = bytesOf(claim.status?.capacity?.['storage']) < bytesOf(size);
+  const isGrowing =
+    parseQuantityToNumber(claim.status?.capacity?.['storage'] ?? 0) <
+    parseQuantityToNumber(size ?? 0);
   if (percentOf(level) < Number.parseInt(threshold) || isGrowing || size === undefined) {
     return undefined;
   }
-  const bytes = bytesOf(size);
+  const bytes = parseQuantityToNumber(size);
   const isShare = String(increase).endsWith('%');
-  const more = isShare ? (bytes * Number.parseInt(String(increase))) / 100 : bytesOf(increase);
+  const more = isShare
+    ? (bytes * Number.parseInt(String(increase))) / 100
+    : parseQuantityToNumber(increase);
   const next = Math.ceil((bytes + more) / MIB) * MIB;
-  if (next < bytesOf(limit)) return `${next / MIB}Mi`;
-  return bytes < bytesOf(limit) ? String(limit) : size;
+  if (next < parseQuantityToNumber(limit)) return `${next / MIB}Mi`;
+  return bytes < parseQuantityToNumber(limit) ? String(limit) : size;
 }

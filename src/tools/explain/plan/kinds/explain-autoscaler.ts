@@ -2,10 +2,11 @@
 import type { HorizontalPodAutoscaler } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { counted } from '../../../../core/base/pure/text.ts';
 import { kubectl, kubectlWords, whyCommand, wordsFor } from '../command.ts';
 import { explainDeletion, explainUnseen } from './explain-controller.ts';
 import type { Facts } from '../facts.ts';
-import { counted, explained, makeReason, type Explained, type Reason } from '../reason.ts';
+import { explained, makeReason, type Explained, type Reason } from '../reason.ts';
 
 export function explainAutoscaler(scaler: HorizontalPodAutoscaler, facts: Facts): Explained {
   const { minReplicas = 1, maxReplicas } = scaler.spec ?? {};

@@ -1,12 +1,13 @@
 // Explanations that Deployments, DaemonSets and Jobs share: pending deletion, an unobserved spec,
 // and failed pod creation.
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { counted } from '../../../../core/base/pure/text.ts';
 import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { kubectlWords, unfinalizeCommand } from '../command.ts';
 import { PATIENCE_MS } from '../controller-silence.ts';
 import { explainRefusal } from '../explain-creation.ts';
 import { newestEvent, type Facts } from '../facts.ts';
-import { counted, makeReason, type Reason } from '../reason.ts';
+import { makeReason, type Reason } from '../reason.ts';
 
 /** Kubernetes' own finalizers, which eventually complete. */
 const OWN_FINALIZERS = /^(foregroundDeletion|orphan)$|(kubernetes|k8s)\.io(\/|$)/;

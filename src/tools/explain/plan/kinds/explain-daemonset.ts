@@ -2,6 +2,7 @@
 import type { DaemonSet, Node } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { fitOf } from '../../../../cluster/controllers/daemonset/plan/daemon-pod.ts';
+import { counted } from '../../../../core/base/pure/text.ts';
 import { isRunningReady, isTerminating } from '../../../../core/workload/plan/pod-state.ts';
 import { kubectl, kubectlWords } from '../command.ts';
 import {
@@ -12,7 +13,7 @@ import {
 } from './explain-controller.ts';
 import type { Facts } from '../facts.ts';
 import { explainPods, podsOf } from '../owned-pods.ts';
-import { counted, explained, listed, makeReason, type Explained, type Reason } from '../reason.ts';
+import { explained, listed, makeReason, type Explained, type Reason } from '../reason.ts';
 
 export function explainDaemonSet(set: DaemonSet, facts: Facts): Explained {
   const { desiredNumberScheduled: wanted = 0, observedGeneration = 0 } = set.status ?? {};

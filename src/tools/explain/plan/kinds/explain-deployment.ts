@@ -1,6 +1,7 @@
 // Why a Deployment does not have all its pods ready and of its newest template.
 import type { Deployment } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
+import { counted } from '../../../../core/base/pure/text.ts';
 import {
   isRunningReady,
   isTerminal,
@@ -11,7 +12,7 @@ import { explainDeletion, explainUnseen, podsToCome } from './explain-controller
 import { explainRefusal } from '../explain-creation.ts';
 import type { Facts } from '../facts.ts';
 import { explainPods, podsOf } from '../owned-pods.ts';
-import { counted, explained, makeReason, type Explained, type Reason } from '../reason.ts';
+import { explained, makeReason, type Explained, type Reason } from '../reason.ts';
 
 export function explainDeployment(deployment: Deployment, facts: Facts): Explained {
   const { metadata, spec, status = {} } = deployment;

@@ -1,13 +1,14 @@
 // Explains why a Job is incomplete or has failed.
 import type { Job, JobCondition, Pod } from '../../../../core/api/generated/types.ts';
 import { isConditionTrue, findCondition } from '../../../../core/api/meta/conditions.ts';
+import { counted } from '../../../../core/base/pure/text.ts';
 import { endOf } from '../../../../core/workload/plan/job-end.ts';
 import { isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { applyCommand, kubectl, patchCommand } from '../command.ts';
 import { explainDeletion, explainFailedCreate, explainUnseen } from './explain-controller.ts';
 import type { Facts } from '../facts.ts';
 import { explainPods, podsOf } from '../owned-pods.ts';
-import { counted, explained, makeReason, type Explained, type Reason } from '../reason.ts';
+import { explained, makeReason, type Explained, type Reason } from '../reason.ts';
 
 export function explainJob(job: Job, facts: Facts): Explained {
   const { succeeded = 0, failed = 0, conditions } = job.status ?? {};

@@ -2,6 +2,7 @@
 import type { Node, Pod } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import { counted } from '../../../../core/base/pure/text.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { kubectl, kubectlWords } from '../command.ts';
 import { explainBreakage } from '../explain-breakage.ts';
@@ -9,7 +10,6 @@ import { explainDeletion } from './explain-controller.ts';
 import { explainEviction, OUT_OF_SERVICE } from '../explain-node.ts';
 import type { Facts } from '../facts.ts';
 import {
-  counted,
   explained,
   listed,
   makeReason,

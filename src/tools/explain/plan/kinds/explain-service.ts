@@ -9,6 +9,7 @@ import type {
 import { matches, selectorFromMap } from '../../../../core/api/meta/labels.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { targetPortOf } from '../../../../cluster/controllers/endpointslice/plan/service-endpoints.ts';
+import { counted } from '../../../../core/base/pure/text.ts';
 import {
   POD_INDEX_LABEL,
   POD_NAME_LABEL,
@@ -24,7 +25,7 @@ import { explainPolicies } from '../explain-policies.ts';
 import type { Facts } from '../facts.ts';
 import { portText } from '../failed-probe.ts';
 import { explainPods } from '../owned-pods.ts';
-import { counted, explained, listed, makeReason, type Explained, type Reason } from '../reason.ts';
+import { explained, listed, makeReason, type Explained, type Reason } from '../reason.ts';
 
 type Labels = Readonly<Record<string, string>>;
 

@@ -3,7 +3,8 @@
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { pack, type Header } from 'tar-stream';
-import { chainIdsOf, sha256 } from '../digest.ts';
+import { digestOf } from '../../digest.ts';
+import { chainIdsOf } from '../digest.ts';
 import type { ImageImport } from '../image-import.ts';
 import type { StoredImage } from '../image-records.ts';
 
@@ -58,7 +59,7 @@ export interface BuiltImage {
 export function buildImage(tars: readonly Buffer[], config: object = {}): BuiltImage {
   const layers = tars.map((tar) => {
     const blob = gzipSync(tar);
-    return { tar, diffId: sha256(tar), blob, digest: sha256(blob) };
+    return { tar, diffId: digestOf(tar), blob, digest: digestOf(blob) };
   });
   const text = JSON.stringify({
     architecture: 'amd64',
@@ -66,7 +67,7 @@ export function buildImage(tars: readonly Buffer[], config: object = {}): BuiltI
     config,
     rootfs: { type: 'layers', diff_ids: layers.map(({ diffId }) => diffId) },
   });
-  return { config: Buffer.from(text), id: sha256(text), layers };
+  return { config: Buffer.from(text), id: digestOf(text), layers };
 }
 
 /** Brings an image into a store as a pull would, without a registry. */
