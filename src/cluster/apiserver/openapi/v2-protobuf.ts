@@ -1,7 +1,7 @@
 // The OpenAPI v2 document as the protobuf message that kubectl up to 1.28 asks for (API-236): the
 // numbers are those of gnostic's OpenAPIv2.proto.
 import { jsonText } from '../../../core/api/meta/exact-json.ts';
-import { bool, concat, message, named, text, type Bytes } from './wire-writer.ts';
+import { bytesField, varintField } from '../../../core/api/meta/protobuf/wire-writer.ts';
 import type { Schema } from './named-schemas.ts';
 import type { OpenApiV2 } from './v2-document.ts';
 
@@ -113,5 +113,39 @@ function encodeSchema(schema: Schema): Bytes {
           named(1, tree(properties), (own) => encodeSchema(tree(own))),
         ),
     extensions(31, schema),
+  );
+}
+
+/** The encoded fields of a message. */
+type Bytes = readonly Buffer[];
+
+/** Fields one after another. */
+function concat(...parts: readonly Bytes[]): Bytes {
+  return parts.flat();
+}
+
+/** A field that holds a message. */
+function message(number: number, content: Bytes): Bytes {
+  return [bytesField(number, Buffer.concat(content))];
+}
+
+/** A field of text; none when it is empty. */
+function text(number: number, value = ''): Bytes {
+  return value === '' ? [] : message(number, [Buffer.from(value)]);
+}
+
+/** A boolean field; none for false. */
+function bool(number: number, value: boolean): Bytes {
+  return value ? [varintField(number, 1)] : [];
+}
+
+/** A map, as repeated messages of a name (1) and what `encode` makes of the value (2). */
+function named(
+  number: number,
+  map: Readonly<Record<string, unknown>>,
+  encode: (value: unknown) => Bytes,
+): Bytes {
+  return Object.entries(map).flatMap(([name, value]) =>
+    message(number, concat(text(1, name), message(2, encode(value)))),
   );
 }

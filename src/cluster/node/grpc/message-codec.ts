@@ -7,6 +7,7 @@ import {
   type Int64,
   type WireValue,
 } from '../../../core/api/meta/protobuf/wire-reader.ts';
+import { bytesField, varintField } from '../../../core/api/meta/protobuf/wire-writer.ts';
 
 /** A field by its number. */
 export interface Field<T> {
@@ -51,38 +52,20 @@ export function message<F extends Fields>(fields: F): Codec<MessageOf<F>> {
   };
 }
 
-const VARINT = 0;
-const BYTES = 2;
-
-/** `value` is a whole number, not negative, that a double holds exactly. */
-function varint(value: number): Buffer {
-  const bytes: number[] = [];
-  let rest = value;
-  for (; rest > 0x7f; rest = Math.floor(rest / 0x80)) bytes.push((rest % 0x80) + 0x80);
-  return Buffer.from([...bytes, rest]);
-}
-
-const tag = (number: number, wireType: number) => varint(number * 8 + wireType);
-
-function lengthDelimited(number: number, content: Buffer): Buffer {
-  return Buffer.concat([tag(number, BYTES), varint(content.length), content]);
-}
-
 function signed({ low, high }: Int64): number {
   return (high | 0) * 2 ** 32 + low;
 }
 
 export const text = (number: number): Field<string> => ({
   number,
-  encode: (value) => (value === '' ? Buffer.alloc(0) : lengthDelimited(number, Buffer.from(value))),
+  encode: (value) => (value === '' ? Buffer.alloc(0) : bytesField(number, Buffer.from(value))),
   decode: (value) => expectBytes(value, 'text').toString('utf8'),
 });
 
 /** Also for enumerations. */
 export const integer = (number: number): Field<number> => ({
   number,
-  encode: (value) =>
-    value === 0 ? Buffer.alloc(0) : Buffer.concat([tag(number, VARINT), varint(value)]),
+  encode: (value) => (value === 0 ? Buffer.alloc(0) : varintField(number, value)),
   decode: (value) => signed(expectVarint(value, 'integer')),
 });
 
@@ -95,7 +78,7 @@ export const flag = (number: number): Field<boolean> => ({
 /** A message in a message. */
 export const part = <T>(number: number, codec: Codec<T>): Field<T> => ({
   number,
-  encode: (value) => lengthDelimited(number, codec.encode(value)),
+  encode: (value) => bytesField(number, codec.encode(value)),
   decode: (value) => codec.decode(expectBytes(value, 'message')),
 });
 
@@ -108,8 +91,7 @@ export const parts = <T>(number: number, codec: Codec<T>): Field<readonly T[]> =
 
 export const texts = (number: number): Field<readonly string[]> => ({
   number,
-  encode: (values) =>
-    Buffer.concat(values.map((value) => lengthDelimited(number, Buffer.from(value)))),
+  encode: (values) => Buffer.concat(values.map((value) => bytesField(number, Buffer.from(value)))),
   decode: (value, previous = []) => [...previous, expectBytes(value, 'text').toString('utf8')],
 });
 

@@ -116,7 +116,7 @@ export function packedVarints(bytes: Buffer): WireValue[] {
   return found;
 }
 
-const WIRE_TYPES = { varint: 0, fixed64: 1, bytes: 2, fixed32: 5 } as const;
+export const WIRE_TYPES = { varint: 0, fixed64: 1, bytes: 2, fixed32: 5 } as const;
 
 /** The value if it has the expected wire type; throws ProtobufError otherwise. */
 export function expectBytes(value: WireValue, field: string): Buffer {

@@ -2,14 +2,34 @@
 import { once } from 'node:events';
 import { connect, type ClientHttp2Session, type IncomingHttpHeaders } from 'node:http2';
 import { buffer } from 'node:stream/consumers';
+import { isDeepStrictEqual } from 'node:util';
+import { expectBytes, wireFields } from '../../../../core/api/meta/protobuf/wire-reader.ts';
+import { bytesField, varintField } from '../../../../core/api/meta/protobuf/wire-writer.ts';
 import { authorityOf, DATA_NAME, Failure, onClose, tlsOptionsOf } from '../driver.ts';
 import { USUAL_RATE, type Driver } from '../driver.ts';
-import { encodeFields, valuesOf, type Fields } from '../protobuf-fields.ts';
 
 const PAGE_KEYS = 20_000;
 /** A gRPC message begins with a flag for compression and with its length. */
 const HEAD_BYTES = 5;
 const DENIED = /authentication|permission denied|user name is empty|auth token/;
+
+/** A protobuf message, by field number. */
+type Fields = Readonly<Record<number, string | number>>;
+
+const encodeFields = (fields: Fields) =>
+  Buffer.concat(
+    Object.entries(fields).map(([number, value]) =>
+      typeof value === 'number'
+        ? varintField(Number(number), value)
+        : bytesField(Number(number), Buffer.from(value)),
+    ),
+  );
+
+const fieldsOf = (message: Buffer | undefined, field: number) =>
+  message ? [...wireFields(message, 'response')].filter(({ number }) => number === field) : [];
+
+const bytesOf = (message: Buffer | undefined, field: number) =>
+  fieldsOf(message, field).map((value) => expectBytes(value, String(field)));
 
 async function call(session: ClientHttp2Session, headers: IncomingHttpHeaders, fields: Fields) {
   const message = Buffer.concat([Buffer.alloc(HEAD_BYTES), encodeFields(fields)]);
@@ -45,13 +65,13 @@ export const driver: Driver = {
     const { user, password } = target.login;
     if (password !== undefined)
       login['token'] = String(
-        valuesOf(await ask('Auth/Authenticate', { 1: user, 2: password }), 2)[0],
+        bytesOf(await ask('Auth/Authenticate', { 1: user, 2: password }), 2)[0],
       );
     return {
       async role() {
         const status = await ask('Maintenance/Status', {});
-        const [[own], [leader]] = [valuesOf(valuesOf(status, 1)[0], 2), valuesOf(status, 4)];
-        return own && leader?.equals(own) ? 'leader' : 'follower';
+        const [[own], [leader]] = [fieldsOf(bytesOf(status, 1)[0], 2), fieldsOf(status, 4)];
+        return own && isDeepStrictEqual(own.value, leader?.value) ? 'leader' : 'follower';
       },
       async write(id) {
         await ask('KV/Put', { 1: `${DATA_NAME}/${id}`, 2: String(id) });
@@ -66,9 +86,9 @@ export const driver: Driver = {
             7: 1,
             8: 1,
           });
-          const keys = valuesOf(page, 2).map((pair) => String(valuesOf(pair, 1)[0]));
+          const keys = bytesOf(page, 2).map((pair) => String(bytesOf(pair, 1)[0]));
           for (const key of keys) add(Number(key.slice(DATA_NAME.length + 1)));
-          [from, hasMore] = [`${keys.at(-1)}\0`, valuesOf(page, 3).length > 0];
+          [from, hasMore] = [`${keys.at(-1)}\0`, fieldsOf(page, 3).length > 0];
         }
       },
     };
