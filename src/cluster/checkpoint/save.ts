@@ -1,5 +1,5 @@
 // `ordinal save`: writes a cluster into one file, as it is at one moment.
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { systemClock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError, systemErrorCode } from '../../core/base/errors.ts';
@@ -12,10 +12,13 @@ import { replaceFile } from '../host/directory/replace-file.ts';
 import { readServerRecord } from '../host/directory/server-record.ts';
 import { readLastStart } from '../host/lifecycle/last-options.ts';
 import { takeDirectory } from '../host/lifecycle/take-directory.ts';
+import { commandRunner, runOrThrow } from '../node/runtime/command-runner.ts';
+import { enterClusterNamespace } from '../node/runtime/sandbox/cluster-namespace.ts';
+import { volumeCopier } from '../node/volume/volume-copies.ts';
 import { copyStore, exportLog } from '../storage/copy-store.ts';
 import { assertReplaceable, CheckpointWriter, type Contents } from './checkpoint-file.ts';
-import { copyVolumes, dropZeros } from './copy-volumes.ts';
 import { hasStore, localCluster, needsDisk } from './local-cluster.ts';
+import type { OwnedFiles } from './owned-files.ts';
 import { whilePaused } from './pause.ts';
 import { savedOptions } from './plan/saved-options.ts';
 import { sortVolumeFiles } from './plan/volume-files.ts';
@@ -150,4 +153,38 @@ async function addImages(
   const files = await staging.files();
   const part = await writer.addPart((descriptor) => files.pack(descriptor, folder, layers));
   return { ...part, list, storeKind: storeKindOf(files.abilities) };
+}
+
+/**
+ * Copies all volumes and snapshots of a cluster as they are at one moment. Call it while the server
+ * is paused.
+ */
+async function copyVolumes(
+  directory: DataDirectory,
+  target: string,
+  files: OwnedFiles,
+): Promise<void> {
+  const { live, unchanging } = sortVolumeFiles(readDirectoryOrEmpty(directory.volumes));
+  mkdirSync(target);
+  // The disks are mounted, and can be frozen, only in the cluster's namespace.
+  const enter = enterClusterNamespace(directory.runtime);
+  const runner = enter ? commandRunner(enter) : files.runner;
+  const at = (name: string) => join(directory.volumes, name);
+  if (live.length > 0) {
+    await volumeCopier(runner)(live.map((name) => ({ from: at(name), to: join(target, name) })));
+  }
+  if (unchanging.length === 0) return;
+  const failure = { code: 'ORD_CHECKPOINT', what: 'cannot copy the snapshots' } as const;
+  await runOrThrow(runner, ['cp', '-al', '--', ...unchanging.map(at), target], failure);
+}
+
+/** A new XFS has a log of 64 MiB of zeros, which need not be stored or unpacked. */
+async function dropZeros(folder: string): Promise<void> {
+  const { live } = sortVolumeFiles(readDirectoryOrEmpty(folder));
+  const disks = readDirectoryOrEmpty(folder).filter((name) =>
+    live.some((one) => name === `${one}.disk`),
+  );
+  // Where that is not supported, the checkpoint is only larger.
+  for (const disk of disks)
+    await commandRunner().run(['fallocate', '--dig-holes', join(folder, disk)]);
 }

@@ -1,8 +1,14 @@
 // Reads the facts needed to explain one kind, or all kinds.
 import { DEFAULT_VERSION } from '../../core/api/emulated-version.ts';
-import type { Pod } from '../../core/api/generated/types.ts';
-import { nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
+import type { Pod, Ingress } from '../../core/api/generated/types.ts';
+import {
+  nameOf,
+  namespaceOf,
+  splitKey,
+  type KubernetesObject,
+} from '../../core/api/meta/object.ts';
 import { ignoring, isHidden, isNotFound } from '../../core/api/meta/status-error.ts';
+import { readKeyPair, type UnfitSecret } from '../../core/api/networking/tls-secret.ts';
 import { ordinalSets, type AnySet } from '../../core/api/ordinal/any-set.ts';
 import { withDefaults } from '../../core/api/ordinal/ordinalset-defaults.ts';
 import * as others from '../../core/api/other-resources.ts';
@@ -24,7 +30,6 @@ import { isFull } from './plan/explain-full-volume.ts';
 import type { Facts } from './plan/facts.ts';
 import { readFacts, readServer, unlessForbidden } from './read-facts.ts';
 import { readFills } from './read-fills.ts';
-import { readUnfitSecrets } from './read-secrets.ts';
 
 export interface Question {
   readonly client: Client;
@@ -200,4 +205,34 @@ async function readForDefinitions(question: Question): Promise<Read> {
       : undefined;
   const facts = around?.facts ?? { nowMs, ...(await readServer(client, unread)), pods: [] };
   return { facts: { ...facts, definitions }, unread: [...unread, ...(around?.unread ?? [])] };
+}
+
+/**
+ * Returns the problems of the Ingresses' TLS Secrets by `namespace/name`, and keeps none of their
+ * data. Throws StatusError if the user may not read them.
+ */
+async function readUnfitSecrets(
+  client: Client,
+  ingresses: readonly Ingress[],
+): Promise<Map<string, UnfitSecret>> {
+  const keys = ingresses.flatMap((ingress) =>
+    (ingress.spec?.tls ?? []).flatMap(({ secretName }) =>
+      secretName ? `${namespaceOf(ingress)}/${secretName}` : [],
+    ),
+  );
+  const unfit = new Map<string, UnfitSecret>();
+  const look = async (key: string) => {
+    const name = splitKey(key);
+    const secret = await client
+      .resource(secrets)
+      .get(name)
+      .catch((error: unknown) => {
+        if (!isNotFound(error)) throw error;
+        return undefined;
+      });
+    const pair = readKeyPair(name.name, secret);
+    if ('reason' in pair) unfit.set(key, pair);
+  };
+  await Promise.all([...new Set(keys)].map(look));
+  return unfit;
 }

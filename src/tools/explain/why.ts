@@ -1,9 +1,17 @@
 // Reads a cluster and explains what its objects wait for.
-import { isControlledBy, namespaceOf } from '../../core/api/meta/object.ts';
-import { notFound } from '../../core/api/meta/status-error.ts';
+import { define } from '../../core/api/define-resource.ts';
+import {
+  controllerOf,
+  isControlledBy,
+  namespaceOf,
+  uidOf,
+  type KubernetesObject,
+} from '../../core/api/meta/object.ts';
+import { ignoring, isHidden, notFound } from '../../core/api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import type { Clock } from '../../core/base/clock.ts';
 import type { Client } from '../../core/client/client.ts';
+import { KindFinder } from '../../core/client/kind-finder.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import { concerns } from '../backup/plan/unfinished-restore.ts';
 import { readUnfinished } from '../backup/unfinished/read-unfinished.ts';
@@ -23,7 +31,6 @@ import { explainCustom } from './plan/kinds/explain-custom.ts';
 import type { Explained } from './plan/reason.ts';
 import { factsOf, findNamed } from './read-facts.ts';
 import { readForKind } from './read-for-kind.ts';
-import { readOwners } from './read-owners.ts';
 import { writeExplanation, writeStep, type Explanation, type WriteStep } from './written.ts';
 
 export interface WhyOptions {
@@ -127,4 +134,26 @@ function explainNamed(kind: ExplainedKind, name: string, facts: Facts): Explaine
   const set = kind === 'Pod' && setOfPod(name, { sets: facts.sets ?? [], pod: undefined });
   if (!set) throw notFound(EXPLAINED_KINDS[kind], name);
   return explainMemberOf(set, name, facts);
+}
+
+/**
+ * Reads the operators' custom resources that control sets. Reads each owner once, and skips those
+ * that the user may not read.
+ */
+async function readOwners(
+  client: Client,
+  sets: readonly KubernetesObject[],
+): Promise<KubernetesObject[]> {
+  const kinds = new KindFinder(client);
+  const byOwner = new Map(sets.map((set) => [controllerOf(set)?.uid, set]));
+  const reads = [...byOwner.values()].map(async (set) => {
+    const owner = controllerOf(set);
+    const served = owner && (await kinds.find({ ...owner, metadata: {} }));
+    if (!owner || !served?.namespaced) return [];
+    const api = client.resource(define(owner.apiVersion, [served.name, owner.kind]));
+    const object = await api.get({ namespace: namespaceOf(set), name: owner.name });
+    return uidOf(object) === owner.uid ? [object] : [];
+  });
+  const unseen = ignoring(isHidden);
+  return (await Promise.all(reads.map((read) => read.catch(unseen)))).flatMap((one) => one ?? []);
 }

@@ -1,5 +1,9 @@
 // Builds the variables for the CEL expressions of policies and match conditions, and evaluates
 // them. The regular expression engine is loaded on first use.
+import {
+  CelAuthorizer,
+  CelResourceCheck,
+} from '../../../core/api/admissionregistration/authorizer-functions.ts';
 import { integerOf } from '../../../core/api/meta/exact-json.ts';
 import type { Namespace } from '../../../core/api/generated/types.ts';
 import { compileInAdmission } from '../../../core/api/admissionregistration/compile-in-admission.ts';
@@ -20,7 +24,6 @@ import { errorMessage } from '../../../core/base/errors.ts';
 import { loadEngines } from '../custom-resources/load-engines.ts';
 import { getObject } from '../registry/object-store.ts';
 import type { AdmissionRequest } from './admission-request.ts';
-import { authorizerOf } from './expression-authorizer.ts';
 import { matchedRequest } from './webhooks/review.ts';
 import type { Converted } from './match-request.ts';
 
@@ -171,4 +174,16 @@ function namespaceObject({ context, target }: AdmissionRequest): Json {
   const place = { resource: namespaces, namespace: '', name: info.namespace };
   const found = getObject<Namespace>(context.store, place);
   return found ? (found.object as unknown as Json) : null;
+}
+
+/** Provides the `authorizer` variables of CEL admission expressions. */
+function authorizerOf({ context, target }: AdmissionRequest) {
+  const { group, resource } = target.resource;
+  const { namespace, name, subresource } = target.info;
+  const authorizer = new CelAuthorizer(context.authorizer, target.request.user);
+  const asked = { group, resource, subresource, namespace, name };
+  return {
+    authorizer,
+    'authorizer.requestResource': new CelResourceCheck(authorizer, asked),
+  };
 }

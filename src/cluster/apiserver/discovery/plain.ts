@@ -1,8 +1,8 @@
 // The discovery documents from before aggregation (API-205 … API-208); kubectl drain and generic
 // clients still read them.
+import { createHash } from 'node:crypto';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import type { ServedGroup, ServedVersion } from './group-versions.ts';
-import { storageVersionHash } from './storage-version-hash.ts';
 import { subresourceDefinition } from './subresources.ts';
 
 /** GET /api; `address`: `host:port` of this server. */
@@ -65,4 +65,25 @@ export function resourceListDocument(served: ServedVersion): object {
     groupVersion: served.groupVersion,
     resources: served.resources.flatMap(resourceEntries),
   };
+}
+
+const HASH_BYTES = 8;
+
+/** Built-in versions that are stored as another version. */
+const STORED_IN: ReadonlyMap<string, string> = new Map([
+  ['autoscaling/v1', 'autoscaling/v2'],
+  ['events.k8s.io/v1', '/v1'],
+]);
+
+/**
+ * The base64 hash, computed as upstream, which is equal for versions that share storage (API-205).
+ * Undefined for resources that are never stored.
+ */
+function storageVersionHash(resource: ResourceDefinition): string | undefined {
+  const { group, version, kind, verbs, custom } = resource;
+  if (!verbs.includes('get') || kind === 'ComponentStatus') return undefined;
+  const own = `${group}/${version}`;
+  const stored = custom?.storedVersion ?? STORED_IN.get(own) ?? own;
+  const digest = createHash('sha256').update(`${stored}/${kind}`).digest();
+  return digest.subarray(0, HASH_BYTES).toString('base64');
 }

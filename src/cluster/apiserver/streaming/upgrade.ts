@@ -5,15 +5,21 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { badRequest } from '../../../core/api/meta/status-error.ts';
 import type { Clock } from '../../../core/base/clock.ts';
+import { WEBHOOK_LINE_PROTOCOL } from '../../../core/base/webhook-line.ts';
+import type { WebhookLineResponse } from '../api-request.ts';
 import type { Dispatcher, LongRunning } from '../dispatcher.ts';
 import { createExchange, type Exchange } from '../wire/exchange.ts';
 import { send } from '../wire/reply.ts';
-import { isWebSocket, type Connection, type StreamingContext } from './connection.ts';
+import {
+  acceptWebSocket,
+  isWebSocket,
+  type Connection,
+  type StreamingContext,
+} from './connection.ts';
 import { acceptMessages } from './message-reply.ts';
 import { serveLog } from './serve-log.ts';
 import { servePortForward } from './serve-port-forward.ts';
 import { serveProcess } from './serve-process.ts';
-import { serveWebhookLine } from './serve-webhook-line.ts';
 
 /** The arguments of the server's `upgrade` event. */
 export interface UpgradeRequest {
@@ -81,4 +87,18 @@ export function handleUpgrade(
     if (released) socket.destroy();
     else void dispatcher.fail(exchange, error);
   });
+}
+
+/** Accepts a webhook tunnel from an operator in development (base/webhook-line.ts). */
+async function serveWebhookLine(
+  response: WebhookLineResponse,
+  connection: Connection,
+  context: StreamingContext,
+): Promise<void> {
+  const { createWebSocketStream } = await import('ws');
+  const webSocket = await acceptWebSocket(connection, WEBHOOK_LINE_PROTOCOL, context);
+  const line = createWebSocketStream(webSocket).on('error', () => {});
+  // A stream that nobody reads does not end by itself.
+  webSocket.once('close', () => line.readableLength === 0 && line.destroy());
+  response.offer(line);
 }

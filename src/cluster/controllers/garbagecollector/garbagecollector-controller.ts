@@ -1,20 +1,25 @@
 // The garbage collector's event handlers. plan/ decides, and collect-object.ts acts.
-import type { OwnerReference } from '../../../core/api/generated/types.ts';
+import { isEstablished, namesOfDefinition } from '../../../core/api/apiextensions/custom-kind.ts';
+import type {
+  OwnerReference,
+  CustomResourceDefinition,
+} from '../../../core/api/generated/types.ts';
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import {
   isTerminating,
+  nameOf,
   namespaceOf,
   uidOf,
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
+import { customResourceDefinitions } from '../../../core/api/other-resources.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
 import type { ControllerContext, RemoteTypes } from '../../../core/client/controller-context.ts';
 import { createController } from '../../../core/client/controller.ts';
 import { createEventRecorder } from '../../../core/client/event-recorder.ts';
 import type { Informer } from '../../../core/client/informer.ts';
 import { collectObject, waitsForCollector, type CollectContext } from './collect-object.ts';
-import { followDefinitions } from './custom-informers.ts';
-import { createLiveInformers } from './live-informers.ts';
+import { createLiveInformers, type LiveInformers } from './live-informers.ts';
 import { followRemoteTypes } from './remote-informers.ts';
 import { OwnerGraph, nodeKey, type Node } from './owner-graph.ts';
 
@@ -120,4 +125,25 @@ function subscribe(
       enqueueOwners(object);
     },
   });
+}
+
+/** Starts and stops informers as CRDs are created and deleted. */
+function followDefinitions(context: ControllerContext, live: LiveInformers): Runnable {
+  const follow = (definition: CustomResourceDefinition) =>
+    live.follow(nameOf(definition), isEstablished(definition) ? namesOfDefinition(definition) : []);
+  let unsubscribe = () => {};
+  return {
+    async start() {
+      const definitions = context.informers.informer(customResourceDefinitions);
+      unsubscribe = definitions.addEventHandler({
+        add: follow,
+        update: (_previous, definition) => follow(definition),
+        delete: (definition) => live.follow(nameOf(definition), []),
+      });
+    },
+    async stop() {
+      unsubscribe();
+      await live.stop();
+    },
+  };
 }

@@ -11,11 +11,11 @@ import type { EventRecorder, ReconcileResult } from '../../../core/client/contro
 import { bindPod, promiseVolumes } from './bind-pod.ts';
 import type { ClusterState } from './plan/cluster-state.ts';
 import { isWaiting, mayGetLateClaims } from './plan/cluster-state.ts';
-import { promiseLateClaims } from './late-claims.ts';
 import type { PendingPods } from './pending-pods.ts';
 import { chooseNode, type ClusterView } from './plan/choose-node.ts';
 import { planPreemption } from './plan/plan-preemption.ts';
 import { podFacts } from './plan/pod-facts.ts';
+import { planVolumes, resolveVolumes } from './plan/pod-volumes.ts';
 import { preempt } from './preempt.ts';
 import type { VolumeReservations } from './volume-reservations.ts';
 
@@ -101,4 +101,22 @@ async function refuse(
   } catch (error) {
     if (!isNotFoundOrConflict(error)) throw error;
   }
+}
+
+/**
+ * A PVC that is deleted while its pod is being scheduled is recreated by the pod's set (SS-212).
+ * The new PVC waits for a node, but the pod is not scheduled again, so it gets the pod's node here.
+ * `pod`: one that `mayGetLateClaims`. Throws StatusError.
+ */
+async function promiseLateClaims(
+  pod: Pod,
+  context: { client: Client; reservations: VolumeReservations; view(): ClusterView },
+): Promise<void> {
+  const { nodes, volumes } = context.view();
+  const claims = resolveVolumes(podFacts(pod), volumes);
+  if (typeof claims === 'string' || claims.waiting.length === 0) return;
+  const placed = nodes.find(({ name }) => name === pod.spec?.nodeName);
+  if (!placed) return;
+  const plan = planVolumes(claims, placed.node, volumes);
+  if (typeof plan !== 'string') await promiseVolumes(plan, placed.name, context);
 }

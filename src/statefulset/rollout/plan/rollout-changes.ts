@@ -4,11 +4,11 @@ import { templateDefaults } from '../../../core/api/core/pod/pod-defaults.ts';
 import type { ControllerRevision, PodTemplateSpec } from '../../../core/api/generated/types.ts';
 import { decodeObject } from '../../../core/api/meta/decode.ts';
 import { DecodeError } from '../../../core/api/meta/decode-context.ts';
-import { isControlledBy, type Json } from '../../../core/api/meta/object.ts';
+import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
+import { isControlledBy, isJsonObject, type Json } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { templateAtRevision } from '../../controller/plan/revisions.ts';
 import { dataText, sortRevisions } from '../../../core/workload/plan/revision-data.ts';
-import { asWritten } from './as-written.ts';
 
 export interface SetPatch {
   readonly type: 'merge' | 'json';
@@ -113,4 +113,40 @@ function partitionPatch(partition: number, remembered: string | null): SetPatch 
     metadata: { annotations: { [PAUSED_PARTITION]: remembered } },
     spec: { updateStrategy: { rollingUpdate: { partition } } },
   });
+}
+
+type Value = Json | undefined;
+
+/**
+ * Changes a template without adding defaults to the parts that stay the same. A client that writes
+ * a field becomes its manager, and the next server-side apply of the manifest may conflict with it.
+ * Returns `wanted`, but keeps the form of `written` wherever `wanted` equals `filled`, which is
+ * `written` with defaults.
+ */
+function asWritten(wanted: Value, written: Value, filled: Value): Value {
+  if (wanted === undefined || filled === undefined) return wanted;
+  if (jsonEqual(wanted, filled)) return written;
+  if (Array.isArray(wanted) && Array.isArray(written) && Array.isArray(filled)) {
+    return wanted.map((item, index) => {
+      const at = counterpartOf(item, index, filled);
+      return asWritten(item, written[at], filled[at]) ?? item;
+    });
+  }
+  if (!isJsonObject(wanted) || !isJsonObject(written) || !isJsonObject(filled)) return wanted;
+  // Filling in the defaults also drops empty values, which the manifest still has.
+  const dropped = Object.entries(written).filter(([key]) => !(key in filled || key in wanted));
+  const members = Object.entries(wanted).flatMap(([key, value]) => {
+    const member = asWritten(value, written[key], filled[key]);
+    return member === undefined ? [] : [[key, member] as const];
+  });
+  return Object.fromEntries([...dropped, ...members]);
+}
+
+/** The index of the same item, of the item with the same name, or else the same index. */
+function counterpartOf(item: Json, index: number, list: readonly Json[]): number {
+  const same = list.findIndex((other) => jsonEqual(other, item));
+  if (same >= 0) return same;
+  const name = isJsonObject(item) ? item['name'] : undefined;
+  if (name === undefined) return index;
+  return list.findIndex((other) => isJsonObject(other) && other['name'] === name);
 }

@@ -1,10 +1,10 @@
 // Why a pod that has a node is not ready: its containers, in the order in which they start.
 import type { ContainerStatus, Pod } from '../../../core/api/generated/types.ts';
 import { findCondition } from '../../../core/api/meta/conditions.ts';
+import { nameOf } from '../../../core/api/meta/object.ts';
 import { explainCrash, LOOP, shortened, wasLostWithNode } from './explain-crash.ts';
 import { newestEvent, newestWarning, type Facts } from './facts.ts';
-import { kubectl, kubectlWords, logsCommand, nameWord } from './command.ts';
-import { suspectMachine } from './plain-process.ts';
+import { kubectl, kubectlWords, logsCommand, nameWord, type Command } from './command.ts';
 import { containerOf, otherPort, probeCause, probeFailure, probeTarget } from './failed-probe.ts';
 import { makeReason, type Reason } from './reason.ts';
 import { pullAdvice } from './pull-advice.ts';
@@ -206,4 +206,24 @@ function explainConditions(pod: Pod, facts: Facts): Reason {
     byItself: warning === undefined,
     commands: warning ? [kubectl('describe', pod)] : [],
   });
+}
+
+const doctor: Command = { program: 'ordinal', args: ['doctor'] };
+
+const CAUSED_BY_MACHINE = ['ContainerCrashes', 'ContainerRefused', 'ImageNotPulled'];
+
+/**
+ * Adds the missing sandbox as a possible cause on a machine that cannot sandbox pods, because a pod
+ * that fails there may work elsewhere.
+ */
+function suspectMachine(reason: Reason, pod: Pod, { nodes }: Facts): Reason {
+  const node = nodes?.find((candidate) => nameOf(candidate) === pod.spec?.nodeName);
+  const sandbox = findCondition(node?.status?.conditions, 'ordinal.dev/SandboxAvailable');
+  if (!node || sandbox?.status !== 'False' || !CAUSED_BY_MACHINE.includes(reason.reason))
+    return reason;
+  const how =
+    `the machine may be the cause: ${nameOf(node)} runs pods as plain ` +
+    'processes, without images and mounts. To find out how to enable ' +
+    'containers, run this on that machine:';
+  return { ...reason, opens: [...reason.opens, { how, commands: [doctor] }] };
 }

@@ -8,7 +8,6 @@ import {
   type Problem,
   type RuleName,
 } from './finding.ts';
-import { doubtsPrevious, withoutCommands } from './doubts.ts';
 import { identityOf } from './object-names.ts';
 import { TRAITS } from './rule-traits.ts';
 import { backupRenamed } from './rules/backup-renamed.ts';
@@ -135,4 +134,18 @@ export function findProblems(
   );
   const rank = ({ severity }: Finding) => (severity === 'error' ? 0 : 1);
   return withoutRepetitions(findings).toSorted((left, right) => rank(left) - rank(right));
+}
+
+/**
+ * Whether the previous chart was rendered with values that it does not read. The installed release
+ * then probably differs from that render.
+ */
+const doubtsPrevious = ({ renders }: Change) => (renders.unreadValues?.byPrevious.length ?? 0) > 0;
+
+/** Removes the commands, which must not rely on a doubtful render. */
+function withoutCommands(problem: Problem): Problem {
+  const { solved: _solved, steps, ...rest } = problem;
+  if (!steps.some(({ commands }) => commands)) return problem;
+  const how = 'Give the installed values with --previous-values to get the commands for this.';
+  return { ...rest, steps: [...steps.filter(({ commands }) => !commands), { how }] };
 }

@@ -1,18 +1,20 @@
 // Renders the chosen applications, and gives them the form that the rules take.
+import { posix } from 'node:path';
 import type { RenderedApplication, Revisions } from '../plan/repository/rendered-application.ts';
 import { blockerOf } from './blockers.ts';
 import { inParallel } from './deployment.ts';
+import { mappingsAt, orElse, textAt } from './fields.ts';
 import { submoduleGap } from './gaps.ts';
-import { isWithin } from './git/file-tree.ts';
-import { ancestorsOf, type Node } from './node.ts';
+import { isWithin, pathFrom } from './git/file-tree.ts';
+import { ancestorsOf, nodesOf, type Node } from './node.ts';
 import { SIDES, sidesOf, type Deployments, type Pair } from './pair-applications.ts';
 import { filesOf, placeOf } from './places.ts';
 import { providersOfStorage, usersOfSecrets } from './related-applications.ts';
 import { failed, renderPair, type Rendered } from './render-pair.ts';
+import { readMapping } from './render/assemble-chart.ts';
+import { helmChartsIn } from './render/kustomization-file.ts';
 import type { Revision } from './revision.ts';
-import { targetsOf } from './targets.ts';
 import { unknownIn } from './unknown-values.ts';
-import { isUnused } from './unused-folders.ts';
 
 export interface Choice {
   readonly pairs: readonly Pair[];
@@ -162,4 +164,56 @@ function leftBehind({ previous, current }: Pair, { tree, index }: Revision): str
     ...folders.flatMap((folder) => tree.filesUnder(folder)),
     ...inputs.flatMap((one) => tree.list(one)),
   ].find((file) => index.kindsIn(file).length > 0 && !to.some((one) => isWithin(file, one)));
+}
+
+interface Surroundings {
+  readonly deployments: Deployments;
+  readonly changedFiles: readonly string[];
+}
+
+const isDeclared = ({ application }: Node) => application.declaration !== undefined;
+
+/** Recognizes a leftover kustomization: nothing declares it, and nobody can build it. */
+function isUnused(
+  pair: Pair,
+  renders: Partial<Record<keyof Deployments, Rendered | undefined>>,
+  { deployments, changedFiles }: Surroundings,
+): boolean {
+  const nodes = sidesOf(pair);
+  // A kustomization that declares applications is the entry point of a cluster.
+  const isPlain = nodes.every((one) => one.application.deployer === 'kubectl' && !one.isBranch);
+  const [first, ...rest] = [renders.previous, renders.current].filter((one) => one !== undefined);
+  if (!isPlain || !(rest[0] ?? first)?.cannotBeBuilt) return false;
+  const all = [deployments.previous ?? [], deployments.current].flat();
+  const readersOfChanges = changedFiles
+    .map((file) => all.flatMap(({ readers }) => readers.get(file) ?? []))
+    .filter((readers) => readers.some((one) => nodes.includes(one)));
+  /** The change is meant for others, and reaches this folder only through shared files. */
+  const isFor = (isOther: (node: Node) => boolean) =>
+    readersOfChanges.length > 0 && readersOfChanges.every((readers) => readers.some(isOther));
+  const wasBroken = deployments.previous === undefined || renders.previous?.cannotBeBuilt === true;
+  if (!wasBroken) return isFor(isDeclared);
+  const hasDeployer = nodesOf(deployments.current).some((one) => one.application.folders?.length);
+  return hasDeployer || isFor((one) => !nodes.includes(one));
+}
+
+/** What an application installs and where, as far as that is known without rendering it. */
+function targetsOf({ application, destination }: Node, revision: Revision): string[] {
+  const charts = application.inputs.flatMap((file) =>
+    orElse(() => [...helmChartsIn(file, revision), ...dependenciesIn(file, revision)], []),
+  );
+  return [
+    `cluster ${destination}`,
+    ...orElse(() => application.targets?.() ?? [], []),
+    ...charts.map((chart) =>
+      ['namespace', 'releaseName', 'alias', 'name'].map((field) => textAt(chart, field)).join(),
+    ),
+  ];
+}
+
+/** The dependencies of a vendored subchart are left out, because they change with its version. */
+function dependenciesIn(file: string, { tree }: Revision) {
+  const outer = pathFrom(posix.dirname(file), '../../Chart.yaml');
+  if (posix.basename(file) !== 'Chart.yaml' || tree.isFile(outer)) return [];
+  return mappingsAt(readMapping(file, tree.text(file)), 'dependencies');
 }

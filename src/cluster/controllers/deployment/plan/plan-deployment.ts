@@ -6,8 +6,16 @@ import type {
   Pod,
   ReplicaSet,
 } from '../../../../core/api/generated/types.ts';
+import { canonicalJson } from '../../../../core/api/meta/canonical-json.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
-import { isObserved, isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
+import { fnv32, safeEncode } from '../../../../core/api/meta/fnv.ts';
+import {
+  controllerReference,
+  isObserved,
+  isTerminating,
+  nameOf,
+  namespaceOf,
+} from '../../../../core/api/meta/object.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { state, type Conditions } from './deployment-conditions.ts';
 import {
@@ -19,8 +27,15 @@ import {
   type StatusQuestion,
 } from './deployment-status.ts';
 import { isRolling } from './fenceposts.ts';
-import { buildNewSet } from './new-set.ts';
-import { allSets, byCreation, findSets, revisionOf, sizeOf, total } from './replica-sets.ts';
+import {
+  allSets,
+  byCreation,
+  findSets,
+  HASH_LABEL,
+  revisionOf,
+  sizeOf,
+  total,
+} from './replica-sets.ts';
 import type { Sets } from './replica-sets.ts';
 import { nextSize, rollStep } from './roll-out.ts';
 import { isScaled, resize, scaleSets } from './scale-sets.ts';
@@ -169,4 +184,32 @@ function outdated({ spec }: Deployment, { oldSets }: Sets): ReplicaSet[] {
   return ordered.slice(0, tooMany).filter((set) => {
     return isObserved(set) && (set.status?.replicas ?? 0) === 0 && sizeOf(set) === 0;
   });
+}
+
+/** The length limit of a DNS subdomain. */
+const NAME_LENGTH_MAX = 253;
+
+/** Builds an empty ReplicaSet. Its name follows from the template, which prevents duplicates. */
+function buildNewSet(deployment: Deployment): ReplicaSet {
+  const { template, selector, minReadySeconds } = deployment.spec ?? {};
+  const collisions = deployment.status?.collisionCount ?? 0;
+  const hash = safeEncode(String(fnv32(canonicalJson(template) + String(collisions))));
+  const labels = { ...template?.metadata?.labels, [HASH_LABEL]: hash };
+  const start = nameOf(deployment).slice(0, NAME_LENGTH_MAX - 1 - hash.length);
+  return {
+    apiVersion: 'apps/v1',
+    kind: 'ReplicaSet',
+    metadata: {
+      name: `${start}-${hash}`,
+      namespace: namespaceOf(deployment),
+      labels,
+      ownerReferences: [controllerReference(deployment)],
+    },
+    spec: {
+      replicas: 0,
+      ...(minReadySeconds === undefined ? {} : { minReadySeconds }),
+      selector: { ...selector, matchLabels: { ...selector?.matchLabels, [HASH_LABEL]: hash } },
+      template: { ...template, metadata: { ...template?.metadata, labels } },
+    },
+  };
 }

@@ -1,7 +1,7 @@
 // Makes a JSON value of the tokens of a YAML document: lists and maps, aliases, merges.
+import { jsonText } from '../exact-json.ts';
 import { isJsonObject, setMember, type Json, type JsonObject } from '../object.ts';
 import { YamlSyntaxError } from './cursor.ts';
-import { keyName } from './key-name.ts';
 import { resolvePlain, resolveTagged } from './resolve-plain.ts';
 import { DEPTH_MAX, Tokenizer, type Token, type TokenKind } from './tokenizer.ts';
 
@@ -287,4 +287,23 @@ function merge(map: JsonObject, source: Json): void {
     }
     for (const [name, value] of Object.entries(one)) setMember(map, name, value);
   }
+}
+
+/**
+ * Converts YAML keys, which may be any value, to JSON property names. Throws YamlSyntaxError for a
+ * null, list or map as key. `value` is only for the message.
+ */
+function keyName(key: Json, value: Json): string {
+  if (typeof key !== 'object') return String(key);
+  if (key !== null) throw new YamlSyntaxError(`yaml: invalid map key: ${goLiteral(key)}`);
+  const words = `key: <nil>, value: ${goLiteral(value)}`;
+  throw new YamlSyntaxError(`unsupported map key of type: %!s(<nil>), ${words}`);
+}
+
+/** Formats a value in Go syntax, as upstream's errors do. */
+function goLiteral(value: Json): string {
+  if (Array.isArray(value)) return `[]interface {}{${value.map(goLiteral).join(', ')}}`;
+  if (!isJsonObject(value)) return value === null ? 'interface {}(nil)' : jsonText(value);
+  const members = Object.entries(value).map(([key, member]) => `"${key}":${goLiteral(member)}`);
+  return `map[interface {}]interface {}{${members.join(', ')}}`;
 }

@@ -2,15 +2,21 @@
 import { DATABASE_OF_WORKLOAD } from '../../../catalog/plan/catalog.ts';
 import { storedFiles } from '../data-files.ts';
 import { eventsOf, faultsOf, filesAt, type History } from '../history.ts';
+import { commonTo, countOf } from '../id-ranges.ts';
 import { isReplicated, type DatabaseLayout } from '../layout.ts';
 import { NO_ACCESS } from '../log-evidence.ts';
 import type { Finding } from '../report.ts';
 import { dataLeftBehind } from '../rules/data-left-behind.ts';
 import { outsideFiles } from '../rules/data-outside-pvc.ts';
 import type { FaultName } from '../schedules/schedule.ts';
-import { lossOf, writeOutcomes, type Loss, type WriteOutcome } from '../write-outcome.ts';
+import {
+  acknowledgedOf,
+  lossOf,
+  writeOutcomes,
+  type Loss,
+  type WriteOutcome,
+} from '../write-outcome.ts';
 import { advising, type Advice } from './advice.ts';
-import { limitedList } from './limited-list.ts';
 
 const entryFor = ({ workload }: DatabaseLayout) =>
   workload === 'commands' ? undefined : DATABASE_OF_WORKLOAD[workload];
@@ -155,4 +161,23 @@ function startedEmpty(history: History, database: DatabaseLayout, { allBefore }:
     .flatMap(({ initContainers }) => initContainers);
   if (!hadFiles || container === undefined) return undefined;
   return `The data was on the volume when it was backed up. Check whether the init container ${container} initializes a volume that already has data.`;
+}
+
+const isPageSize = (count: number) =>
+  count >= 10 && (count % 10 === 0 || count % 25 === 0 || Number.isInteger(Math.log2(count)));
+
+/** Distinguishes a `read` request that returns only one page from a loss of data. */
+function limitedList({ workload }: DatabaseLayout, { runs, final }: WriteOutcome) {
+  const [read] = final?.readable ?? [];
+  if (workload !== 'http' || !final || !read) return undefined;
+  const kept = commonTo(read.ids, acknowledgedOf(runs));
+  // A fault interrupts the writes where its loss ends. A limit cuts between two that succeeded.
+  const isNewest = (final.lost.at(-1)?.[1] ?? NaN) + 1 === kept[0]?.[0];
+  const isOldest = (kept.at(-1)?.[1] ?? NaN) + 1 === final.lost[0]?.[0];
+  if (!isNewest && !isOldest) return undefined;
+  const count = countOf(read.ids);
+  // The oldest item is the 0 that the login has written.
+  const length = (isOldest ? [count + 1, count] : [count]).find(isPageSize);
+  if (length === undefined) return undefined;
+  return `The answer to http.read seems limited to the ${isNewest ? 'newest' : 'oldest'} ${length} items, so the others may still be stored. Let \`read\` in the options file list all IDs, for example with a higher limit in its query.`;
 }

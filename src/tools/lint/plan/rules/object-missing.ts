@@ -1,7 +1,9 @@
 // Finds objects that pods need, and that the upgrade deletes or never creates.
+import type { Secret } from '../../../../core/api/generated/types.ts';
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { isHook } from '../application.ts';
+import { isHook, objectNear, type Application } from '../application.ts';
 import type { Change, Rule } from '../change.ts';
+import { valuesOf } from '../credentials.ts';
 import { deletionText, isConditional, nounOf, originOf, prevention } from '../deletions.ts';
 import { runsScript } from '../effect/hook-script.ts';
 import type { Outcome } from '../effect/outcome.ts';
@@ -9,7 +11,6 @@ import type { Problem } from '../finding.ts';
 import { identityOf, isBuiltIn, labelOf } from '../object-names.ts';
 import { referencesOf } from '../references.ts';
 import { allContainers, podsOf, type Workload } from '../workload.ts';
-import { missingKeys } from './missing-keys.ts';
 import { deletedSecrets } from './secret-regenerated.ts';
 
 export const objectMissing: Rule = (change) => [...missingObjects(change), ...missingKeys(change)];
@@ -86,3 +87,24 @@ function problemOf(
   const how = `Create the ${noun} before the upgrade. If it takes the place of another one, give it the content of that.`;
   return { severity, object, message: `${why}. ${effect}`, steps: [{ how }] };
 }
+
+/** Finds keys that are removed from a Secret while pods read them. */
+const missingKeys: Rule = ({ before, after }) => {
+  const problems = new Map<string, Problem>();
+  for (const workload of after.workloads.values()) {
+    for (const { valueFrom } of allContainers(workload).flatMap(({ env = [] }) => env)) {
+      const { name, key = '', optional } = valueFrom?.secretKeyRef ?? {};
+      const secretIn = (one: Application) => objectNear<Secret>(one, workload, ['Secret', name]);
+      const [old, object] = name && !optional ? [secretIn(before), secretIn(after)] : [];
+      if (!old || !object || !valuesOf(old).has(key) || valuesOf(object).has(key)) continue;
+      // Some tools leave a key in the cluster when it is removed from `stringData`.
+      problems.set(`${identityOf(object)} ${key}`, {
+        severity: 'warning',
+        object,
+        message: `The new version of this Secret does not have the key ${key}. New pods of ${labelOf(workload.object)} cannot start without it.`,
+        steps: [{ how: 'Keep the key, or change the workload in the same upgrade.' }],
+      });
+    }
+  }
+  return [...problems.values()];
+};

@@ -1,14 +1,13 @@
 // Reports the PVCs that an upgrade deletes, whatever the cause.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { append, objectsOfKind } from '../application.ts';
-import type { Change, Rule } from '../change.ts';
-import { stopCommands } from '../commands.ts';
+import { isDeleted, type Change, type Rule } from '../change.ts';
+import { keepCommands, stopCommands } from '../commands.ts';
 import { deletionText, destroyed, isDeletedAsHook, prevention, severityOf } from '../deletions.ts';
 import type { Outcome } from '../effect/outcome.ts';
 import type { Problem } from '../finding.ts';
-import { identityOf, labelOf, listText } from '../object-names.ts';
+import { identityOf, isBuiltIn, labelOf, listText } from '../object-names.ts';
 import type { Workload } from '../workload.ts';
-import { deletedByOperators } from './deleted-by-operators.ts';
 
 const KIND = 'PersistentVolumeClaim';
 
@@ -92,3 +91,23 @@ function deletedByPolicy(old: Workload, outcomes: readonly Outcome[], change: Ch
   const how = 'Delete the set and its pods without the PVCs:';
   return { ...problem, steps: [{ how, commands: stopCommands(old) }], solved: {} };
 }
+
+const ASKS_FOR_STORAGE = /"(volumeClaimTemplates?|persistentVolumeClaim|storage|persistence)":[[{]/;
+
+/**
+ * Finds deleted custom resources with storage. Many operators make them the owners of their PVCs.
+ */
+const deletedByOperators: Rule = (change) => {
+  return [...change.before.objects]
+    .filter(([identity, object]) => !isBuiltIn(object) && !change.before.workloads.has(identity))
+    .map(([, object]) => object)
+    .filter((object) => isDeleted(object, change) && ASKS_FOR_STORAGE.test(JSON.stringify(object)))
+    .map((object) => ({
+      severity: 'warning',
+      object,
+      message: `The new version does not have this ${object.kind}, which asks for storage. Its operator may delete the PVCs with it.`,
+      steps: [
+        { how: 'If its data is still needed, keep it:', commands: keepCommands(object, change) },
+      ],
+    }));
+};
