@@ -16,7 +16,7 @@ import {
   findBroken,
   healTarget,
   targetsOf,
-  textOf,
+  formatTarget,
   type BrokenObject,
   type Target,
 } from '../cluster/faults/inject-faults.ts';
@@ -50,7 +50,7 @@ export async function breakObjects(words: readonly string[], options: BreakOptio
   const lasts = wanted.some((breakage) => breakage !== 'kill');
   for (const target of targets) {
     const cure = lasts ? `; to heal it, run: ${healCommandOf(target, options)}` : '';
-    say(`${textOf(target)} ${what}${cure}`);
+    say(`${formatTarget(target)} ${what}${cure}`);
     const isNode = target.resource.kind === 'Node';
     if (isNode) (await foretellLoss(client, target.name)).forEach(say);
   }
@@ -69,14 +69,14 @@ export async function healObjects(
   if (targets.length === 0) say('no faults are injected');
   for (const target of targets) {
     const wasBroken = await healTarget(client, target);
-    say(`${textOf(target)} ${wasBroken ? 'is healed' : 'had no injected fault'}`);
+    say(`${formatTarget(target)} ${wasBroken ? 'is healed' : 'had no injected fault'}`);
   }
 }
 
 function printBroken(found: readonly BrokenObject[], { output }: BreakOptions): void {
   const all = found.flatMap(({ target, states }) =>
     states.map(({ breakage, since }) => ({
-      object: textOf(target),
+      object: formatTarget(target),
       ...(target.namespace === undefined ? {} : { namespace: target.namespace }),
       breakage,
       ...(since === undefined ? {} : { since }),
@@ -101,7 +101,7 @@ function healCommandOf(target: Target, { namespace, context, kubeconfig }: Clust
   const option = (name: string, value?: string) => (value === undefined ? [] : [name, value]);
   return ordinalCommand(
     'heal',
-    textOf(target),
+    formatTarget(target),
     ...(target.namespace === undefined ? [] : option('-n', namespace)),
     ...option('--context', context),
     ...option('--kubeconfig', kubeconfig),

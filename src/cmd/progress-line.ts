@@ -34,11 +34,13 @@ export function progressLine(
     const bytesPerMs =
       elapsedMs < ESTIMATE_AFTER_MS ? 0 : (progress.bytes - transfer.startBytes) / elapsedMs;
     // A line that wraps could not be cleared. The numbers are at its end.
-    terminal.write(CLEAR_LINE + textOf(progress, bytesPerMs).slice(1 - (terminal.columns || 80)));
+    terminal.write(
+      CLEAR_LINE + formatProgress(progress, bytesPerMs).slice(1 - (terminal.columns || 80)),
+    );
   };
 }
 
-function textOf({ what, bytes, totalBytes }: Progress, bytesPerMs: number): string {
+function formatProgress({ what, bytes, totalBytes }: Progress, bytesPerMs: number): string {
   const facts = [formatBytes(bytes) + (totalBytes ? ` of ${formatBytes(totalBytes)}` : '')];
   if (bytesPerMs > 0) facts.push(`${formatBytes(bytesPerMs * 1000)}/s`);
   if (bytesPerMs > 0 && totalBytes)

@@ -88,15 +88,16 @@ describe.runIf(COUNT > 0)('the real Argo CD', () => {
       severity === 'error' ||
       message.includes('is a hook') ||
       (features.isPrunedByHand && /once somebody|may delete/.test(message));
-    const textOf = (wanted: string) =>
+    const findingsText = (wanted: string) =>
       findings
         .filter((finding) => finding.rule === wanted && counts(finding))
         .map(({ object, message }) => `${nameOf(object)} ${message}`)
         .join('\n');
     const claims = lost.filter(({ kind }) => kind === 'PersistentVolumeClaim');
-    for (const claim of claims) expect(textOf('pvc-deleted'), context).toContain(nameOf(claim));
-    if (claims.length === 0) expect(textOf('pvc-deleted'), context).toBe('');
-    expect(textOf('upgrade-rejected') !== '', context).toBe(
+    for (const claim of claims)
+      expect(findingsText('pvc-deleted'), context).toContain(nameOf(claim));
+    if (claims.length === 0) expect(findingsText('pvc-deleted'), context).toBe('');
+    expect(findingsText('upgrade-rejected') !== '', context).toBe(
       /is invalid|immutable|Forbidden/.test(syncs.join()),
     );
   });

@@ -40,7 +40,7 @@ function readToEnd(socket: TLSSocket): Promise<Buffer> {
   });
 }
 
-function textOf({ method, path, headers, body }: FuzzRequest): Buffer {
+function encodeRequest({ method, path, headers, body }: FuzzRequest): Buffer {
   const length = body ? [`content-length: ${body.length}`] : [];
   const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}`);
   const head = [`${method} ${path} HTTP/1.1`, 'host: x', 'connection: close', ...lines, ...length];
@@ -55,7 +55,7 @@ export async function sendDamaged(
 ): Promise<string | undefined> {
   const socket = await open(server);
   const closed = readToEnd(socket);
-  socket.end(mutateBytes(random, textOf(request)));
+  socket.end(mutateBytes(random, encodeRequest(request)));
   const text = (await closed).toString('latin1');
   if (text === '' || /^HTTP\/1\.1 [1-5]\d\d /.test(text)) return undefined;
   return `no HTTP: ${JSON.stringify(text.slice(0, 100))}`;

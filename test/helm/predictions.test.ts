@@ -96,7 +96,7 @@ const lostBetween = (before: State, after: State) =>
     )
     .map(([identity]) => identity.split('/').at(-1) ?? '');
 
-const textOf = ({ findings }: LintResult, rules: RegExp, severities = /./) =>
+const findingsText = ({ findings }: LintResult, rules: RegExp, severities = /./) =>
   findings
     .filter(({ rule, severity }) => rules.test(rule) && severities.test(severity))
     .map(({ object, message }) => `${object.metadata.name} ${message}`)
@@ -121,14 +121,14 @@ test.concurrent.for(CASES)(
     expect(predictedFates(predicted.upgrade), `${upgraded.stderr} ${charts}`).toEqual(
       observedFates(installed, upgraded.state),
     );
-    const rejections = textOf(result, /^upgrade-rejected$/);
+    const rejections = findingsText(result, /^upgrade-rejected$/);
     expect(rejections !== '', `${rejections} ${upgraded.stderr} ${charts}`).toBe(
       upgraded.hasFailed,
     );
     const lost = lostBetween(installed, upgraded.state);
-    for (const name of lost) expect(textOf(result, DELETIONS), charts).toContain(name);
+    for (const name of lost) expect(findingsText(result, DELETIONS), charts).toContain(name);
     if (!upgraded.hasFailed && lost.length === 0)
-      expect(textOf(result, DELETIONS), charts).toBe('');
+      expect(findingsText(result, DELETIONS), charts).toBe('');
 
     const rolledBack = await run('helm rollback app 1 -n shop');
     expect(predictedFates(predicted.rollback()), `${rolledBack.stderr} ${charts}`).toEqual(
@@ -144,10 +144,10 @@ test.concurrent.for(CASES)(
     const errors = report.findings.filter(({ severity }) => severity === 'error');
     const commands = errors.flatMap(({ steps }) => steps.flatMap((step) => step.commands));
     const remedied = await second.run([...commands, report.upgrade].join('\n'));
-    const mayFail = textOf(result, /^upgrade-rejected$/, /warning/) !== '';
+    const mayFail = findingsText(result, /^upgrade-rejected$/, /warning/) !== '';
     expect(remedied.hasFailed && !mayFail, `${remedied.stderr} ${charts}`).toBe(false);
     const { state } = await second.run('helm rollback app 1 -n shop');
-    const warnings = textOf(result, /^pvc-deleted(-on-rollback)?$/, /warning/);
+    const warnings = findingsText(result, /^pvc-deleted(-on-rollback)?$/, /warning/);
     for (const name of lostBetween(second.installed, state))
       expect(warnings, charts).toContain(name);
   },

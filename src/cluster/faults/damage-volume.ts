@@ -5,7 +5,7 @@ import { OrdinalError } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
 import { isOrdinalCluster } from '../../core/client/is-ordinal-cluster.ts';
 import { damageFile } from './damage-file.ts';
-import { textOf, type Target } from './inject-faults.ts';
+import { formatTarget, type Target } from './inject-faults.ts';
 import { replaceVolumes } from './replace-volume.ts';
 
 export interface VolumeDamageFlags {
@@ -35,7 +35,7 @@ export async function damageVolume(
   if (!(await isOrdinalCluster(client))) {
     throw new OrdinalError(
       'ORD_BREAK',
-      `cannot inject a fault into ${textOf(target)}: this is not an embedded cluster`,
+      `cannot inject a fault into ${formatTarget(target)}: this is not an embedded cluster`,
     );
   }
   const { namespace = '', name: claim } = target;
@@ -46,12 +46,12 @@ export async function damageVolume(
     const volume = flags.fromSnapshot
       ? `the data of the snapshot ${flags.fromSnapshot}`
       : 'an empty volume';
-    return [`${textOf(target)} now has ${volume}, and the pods that used it were deleted`];
+    return [`${formatTarget(target)} now has ${volume}, and the pods that used it were deleted`];
   }
   const how = flags.truncate === undefined ? 'flip-bit' : 'truncate';
   const offset = await damageFile(client, { namespace, claim, file, how });
   return [
-    `${file} on ${textOf(target)} ${how === 'truncate' ? 'now ends' : 'has a flipped bit'} at byte ${offset}`,
+    `${file} on ${formatTarget(target)} ${how === 'truncate' ? 'now ends' : 'has a flipped bit'} at byte ${offset}`,
     'a running server may notice that only when it starts again; `ordinal break --kill` restarts its pod',
   ];
 }

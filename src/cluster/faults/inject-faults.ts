@@ -76,7 +76,7 @@ async function breakTarget(client: Client, target: Target, breakage: Breakage): 
   const why = state?.refusal ?? 'the fault was removed in the meantime';
   const refused = why === NOT_RUNNING ? 'not-running' : 'unsupported';
   const obstacle = state?.refusal === undefined ? 'removed' : refused;
-  throw new FaultRefused(obstacle, `cannot inject the fault into ${textOf(target)}: ${why}`);
+  throw new FaultRefused(obstacle, `cannot inject the fault into ${formatTarget(target)}: ${why}`);
 }
 
 /** Returns whether anything was broken. */
@@ -113,7 +113,7 @@ function assertFits({ resource, name }: Target, wanted: readonly Breakage[]): vo
   const possible = breakageNames.filter((breakage) => BREAKAGES[breakage] === resource.kind);
   if (wanted.length > 0 && wanted.every((breakage) => possible.includes(breakage))) return;
   const ways = possible.map((breakage) => `--${breakage}`).join(' or ');
-  const message = `specify the fault to inject into ${textOf({ resource, name })}: ${ways}`;
+  const message = `specify the fault to inject into ${formatTarget({ resource, name })}: ${ways}`;
   throw new OrdinalError('ORD_BREAK', message);
 }
 
@@ -129,7 +129,7 @@ async function assertRunsHere(client: Client, target: Target): Promise<void> {
   };
   const isPod = target.resource.kind === 'Pod';
   if (isPod && status?.phase !== 'Running') {
-    const message = `${textOf(target)} is not running: its phase is ${status?.phase ?? 'Pending'}`;
+    const message = `${formatTarget(target)} is not running: its phase is ${status?.phase ?? 'Pending'}`;
     throw new FaultRefused('not-running', message);
   }
   const name = isPod ? (spec?.nodeName ?? '') : target.name;
@@ -157,9 +157,13 @@ async function settled(
     { timeoutMs: WAIT_MS_MAX, intervalMs: POLL_MS },
   );
   if (!timedOut) return last;
-  throw new OrdinalError('ORD_BREAK', `no controller handled the request for ${textOf(target)}`, {
-    action: 'check that the controller `breakage` is running; `ordinal up` starts it by default',
-  });
+  throw new OrdinalError(
+    'ORD_BREAK',
+    `no controller handled the request for ${formatTarget(target)}`,
+    {
+      action: 'check that the controller `breakage` is running; `ordinal up` starts it by default',
+    },
+  );
 }
 
 function placed(object: NamedObject, namespace: string): Target {
@@ -181,7 +185,7 @@ async function write(
   await client.resource(target.resource).patch(nameFor(target), { type: 'merge', body });
 }
 
-export function textOf({ resource, name }: NamedObject): string {
+export function formatTarget({ resource, name }: NamedObject): string {
   const type = resource.kind === 'PersistentVolumeClaim' ? 'pvc' : resource.kind.toLowerCase();
   return `${type}/${name}`;
 }

@@ -34,7 +34,9 @@ export function printReport(
   const scenarios = report.scenarios.map((scenario) => ({ ...scenario, timeline: undefined }));
   if (output === 'json') printJson({ ...report, scenarios, applications });
   else
-    process.stdout.write(isComplete || hasTable(report) ? textOf(report) : partialTextOf(report));
+    process.stdout.write(
+      isComplete || hasTable(report) ? formatReport(report) : partialTextOf(report),
+    );
   if (junit !== undefined) writeFileSync(junit, junitReport(report));
   if (html !== undefined) writeFileSync(html, htmlReport(report));
 }
@@ -65,7 +67,7 @@ function partialTextOf(report: CheckReport): string {
   return detailsText(report) + lines.map((line) => `${line}\n`).join('');
 }
 
-function textOf(report: CheckReport): string {
+function formatReport(report: CheckReport): string {
   const lines = [
     ...(report.exploration ? explorationLines(report.exploration) : []),
     ...report.stores.map((store) => paint(COLOURS[store.verified], storeLine(store))),

@@ -8,7 +8,7 @@ import type { ForecastStep } from '../../tools/explain/plan/foresee.ts';
 import { durationText } from '../../tools/explain/explanation-text.ts';
 
 export function forecastText(forecasts: readonly Forecast[]): string {
-  return forecasts.map(textOf).join('');
+  return forecasts.map(formatForecast).join('');
 }
 
 const CHANGES: Readonly<Record<Forecast['change'], string>> = {
@@ -18,7 +18,7 @@ const CHANGES: Readonly<Record<Forecast['change'], string>> = {
   refused: 'would be rejected',
 };
 
-function textOf(forecast: Forecast): string {
+function formatForecast(forecast: Forecast): string {
   const { object, namespace, change, fields, refusal, immutable = [], rollout } = forecast;
   const place = namespace === undefined ? '' : ` in ${namespace}`;
   const lines = [`${object.toLowerCase()}${place} ${CHANGES[change]}`];

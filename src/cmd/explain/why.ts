@@ -48,7 +48,7 @@ export async function why(words: readonly string[], options: WhyCommandOptions):
   const show = printer(options, {
     read: () =>
       explain(client, wanted).catch((error: unknown) => withOtherKind(error, client, wanted)),
-    text: (explanations) => textOf(explanations, resource),
+    text: (explanations) => formatExplanations(explanations, resource),
   });
   await show();
   if (options.watch) await repeat(show, { client, namespace: place.namespace, kind: resource });
@@ -132,7 +132,7 @@ function printer<T>(
   };
 }
 
-function textOf(
+function formatExplanations(
   explanations: readonly Explanation[],
   kind: ResourceDefinition | undefined,
 ): string {

@@ -7,7 +7,7 @@ import { silentLogger } from '../../core/base/logger.ts';
 import { createClient } from '../../core/client/create-client.ts';
 import { createHttpTransport } from '../../core/client/connection/http-transport.ts';
 import { loadKubeconfig } from '../../core/client/connection/kubeconfig.ts';
-import { findBroken, textOf } from '../../cluster/faults/inject-faults.ts';
+import { findBroken, formatTarget } from '../../cluster/faults/inject-faults.ts';
 import { listLinks } from '../../cluster/multicluster/link/list-links.ts';
 import { readContainerRecord } from '../../cluster/host/container/container-record.ts';
 import { dataDirectory, type DataDirectory } from '../../cluster/host/directory/data-directory.ts';
@@ -128,7 +128,7 @@ async function countObjects({ kubeconfig }: DataDirectory, record: ServerRecord)
     findBroken(client),
     listLinks(client),
   ]);
-  const broken = found.map(({ target }) => textOf(target));
+  const broken = found.map(({ target }) => formatTarget(target));
   await transport.close();
   const volumeSizes = nodeList.items.every(
     ({ status }) => !findCondition(status?.conditions, 'ordinal.dev/VolumeSizesAvailable'),

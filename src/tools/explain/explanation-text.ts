@@ -5,7 +5,7 @@ import type { Explanation, MemberReport, Reason } from './written.ts';
 
 /** Unreadable resources are listed once for all explanations. */
 export function explanationText(explanations: readonly Explanation[], nowMs: number): string {
-  const parts = explanations.map((explanation) => textOf(explanation, nowMs));
+  const parts = explanations.map((explanation) => formatExplanation(explanation, nowMs));
   const unread = new Set(explanations.flatMap((explanation) => explanation.unread));
   if (unread.size > 0) {
     parts.push(
@@ -16,7 +16,7 @@ export function explanationText(explanations: readonly Explanation[], nowMs: num
   return parts.join('\n');
 }
 
-function textOf(explanation: Explanation, nowMs: number): string {
+function formatExplanation(explanation: Explanation, nowMs: number): string {
   const { object, namespace, summary, waits, members } = explanation;
   const place = namespace === '' ? '' : ` in ${namespace}`;
   const isQuiet = waits.length === 0 && members.every((member) => member.waits.length === 0);

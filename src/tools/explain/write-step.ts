@@ -14,11 +14,11 @@ export function stepWriter(
   ];
   const named = (one: string) => (one === MANIFEST ? manifest : one);
   const argvOf = ({ program, args }: Command) => [program, ...cluster, ...args.map(named)];
-  const textOf = (command: Command) => {
+  const formatCommand = (command: Command) => {
     const { program, args, ordinals, followedBy = [] } = command;
     if (program === 'ordinal') return ordinalCommand(...args, ...cluster);
     if (ordinals) return shell.loop(ordinals, ...[command, ...followedBy].map(argvOf));
     return argvOf(command).map(word).join(' ');
   };
-  return ({ how, commands }) => ({ how: asCalledHere(how), commands: commands.map(textOf) });
+  return ({ how, commands }) => ({ how: asCalledHere(how), commands: commands.map(formatCommand) });
 }

@@ -20,7 +20,7 @@ test('every experiment has an answer among its choices, and claims something', (
 });
 
 /** After its words. */
-function textOf({
+function stepText({
   intro,
   manifests,
   question,
@@ -49,7 +49,7 @@ const passages = [
       explains: word,
       text: `${word} ${meaning}`,
     })),
-    { explains: '', text: textOf(experiment) },
+    { explains: '', text: stepText(experiment) },
   ]),
   { explains: '', text: FAREWELL },
 ];

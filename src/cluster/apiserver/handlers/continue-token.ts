@@ -24,9 +24,9 @@ export function encodeContinue({ revision, after }: ContinuePoint): string {
 /** Throws 400. */
 export function decodeContinue(text: string): ContinuePoint {
   const token = parseToken(decodeBase64(text));
-  const v = textOf(token, 'v');
+  const v = tokenField(token, 'v');
   const rv = integerOf(token, 'rv');
-  const start = textOf(token, 'start');
+  const start = tokenField(token, 'start');
   if (v !== VERSION) throw invalidToken(`server does not recognize this encoded version ${v}`);
   if (rv === 0) throw invalidToken(`incorrect encoded start resourceVersion (version ${VERSION})`);
   if (start === '') throw invalidToken(`encoded start key empty (version ${VERSION})`);
@@ -64,7 +64,7 @@ function readJson(text: string): Json {
   }
 }
 
-function textOf(token: JsonObject, name: string): string {
+function tokenField(token: JsonObject, name: string): string {
   const value = token[name] ?? '';
   if (typeof value === 'string') return value;
   throw mismatch(value, `struct field continueToken.${name} of type string`);

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { builtinResources } from '../../../core/api/resources.ts';
 import { loadTables } from './table.ts';
 
-async function textOf(resource: string, column: string): Promise<string | undefined> {
+async function columnDescription(resource: string, column: string): Promise<string | undefined> {
   const print = await loadTables();
   const request = {
     resource: builtinResources.find((definition) => definition.resource === resource)!,
@@ -20,9 +20,11 @@ async function textOf(resource: string, column: string): Promise<string | undefi
 }
 
 test('API-801: a column has the text of its field, also of one that holds an object', async () => {
-  expect(await textOf('deployments', 'Selector')).toMatch(/^Label selector for pods\. Existing/);
+  expect(await columnDescription('deployments', 'Selector')).toMatch(
+    /^Label selector for pods\. Existing/,
+  );
 });
 
 test('API-801: a column has no list of enum values, which OpenAPI has', async () => {
-  expect(await textOf('services', 'Type')).toMatch(/services-service-types$/);
+  expect(await columnDescription('services', 'Type')).toMatch(/services-service-types$/);
 });

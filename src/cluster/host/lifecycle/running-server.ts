@@ -95,17 +95,17 @@ const portOf = ({ server }: Pick<ServerRecord, 'server'>) => Number(new URL(serv
 
 /** Formats a value as it would be typed on the command line. */
 function show(name: string, value: unknown): string {
-  return typeof value === 'string' ? word(value) : textOf(name, value) || '(none)';
+  return typeof value === 'string' ? word(value) : formatOptionValue(name, value) || '(none)';
 }
 
 /** The flags that give a server these options. */
 export function optionWords(options: Readonly<Record<string, unknown>>): string[] {
   return Object.entries(COMPARED)
     .filter(([name]) => options[name] !== undefined)
-    .map(([name, flag]) => `${flag}=${textOf(name, options[name])}`);
+    .map(([name, flag]) => `${flag}=${formatOptionValue(name, options[name])}`);
 }
 
-function textOf(name: string, value: unknown): string {
+function formatOptionValue(name: string, value: unknown): string {
   if (typeof value === 'string') return value;
   if (name === 'layout') return JSON.stringify(value);
   if (name.endsWith('Period')) return `${String(value)}ms`;

@@ -43,14 +43,14 @@ function checkBelow(
 const EMPTY = 'must not be empty';
 
 /** Decoding has already rejected values that are not strings. */
-function textOf(object: JsonObject, name: string): string | undefined {
+function optionalString(object: JsonObject, name: string): string | undefined {
   const value = object[name];
   return typeof value === 'string' ? value : undefined;
 }
 
 function checkObject(object: JsonObject, path: FieldPath): readonly StatusCause[] {
   const { metadata } = object;
-  const [apiVersion, kind] = [textOf(object, 'apiVersion'), textOf(object, 'kind')];
+  const [apiVersion, kind] = [optionalString(object, 'apiVersion'), optionalString(object, 'kind')];
   const causes: StatusCause[] = [];
   if (apiVersion === undefined) causes.push(required(path.child('apiVersion')));
   else if (apiVersion === '') causes.push(invalidValue(path.child('apiVersion'), '', EMPTY));

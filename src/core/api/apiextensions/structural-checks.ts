@@ -26,8 +26,8 @@ export function validateStructural(schema: Schema, path: FieldPath): StatusCause
     ...checkLevel(schema, 'root', path),
     ...checkComplete(schema, schema, { path, from: path }),
   ];
-  const textOf = ({ field = '', message = '' }: StatusCause) => `${field}: ${message}`;
-  return causes.sort((left, right) => compareBytewise(textOf(left), textOf(right)));
+  const sortKey = ({ field = '', message = '' }: StatusCause) => `${field}: ${message}`;
+  return causes.sort((left, right) => compareBytewise(sortKey(left), sortKey(right)));
 }
 
 function checkLevel(schema: Schema, level: Level, path: FieldPath): Causes {

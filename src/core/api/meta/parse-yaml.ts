@@ -20,7 +20,7 @@ const FORBIDDEN = /[^\t\n\r -~\x85\xa0-\ufefe\uff00-\ufffd]/;
 
 /** The first document of a YAML text, or of its bytes. Throws YamlSyntaxError. */
 export function parseYaml(source: string | Uint8Array): ParsedYaml {
-  const text = typeof source === 'string' ? source : textOf(source);
+  const text = typeof source === 'string' ? source : decodeSource(source);
   const content = text.startsWith('\ufeff') ? text.slice(1) : text;
   if (FORBIDDEN.test(content))
     throw new YamlSyntaxError('yaml: control characters are not allowed');
@@ -29,7 +29,7 @@ export function parseYaml(source: string | Uint8Array): ParsedYaml {
   return { value, duplicates: composer.duplicates };
 }
 
-function textOf(bytes: Uint8Array): string {
+function decodeSource(bytes: Uint8Array): string {
   try {
     return decodeText(bytes);
   } catch {

@@ -131,7 +131,7 @@ function parseYaml(path: string): Record<string, unknown> {
   const name = nameOf(path);
   const content = isGivenText(path) ? Buffer.from(path) : readKubeconfig(path);
   try {
-    const document: unknown = parse(textOf(content, name)) ?? {};
+    const document: unknown = parse(decodeFile(content, name)) ?? {};
     if (isJsonObject(document)) return document;
   } catch (cause) {
     if (cause instanceof OrdinalError) throw cause;
@@ -279,7 +279,7 @@ function tokenReader(path: string): () => Promise<string> {
   };
 }
 
-function textOf(bytes: Buffer, path: string): string {
+function decodeFile(bytes: Buffer, path: string): string {
   try {
     return decodeText(bytes);
   } catch (cause) {

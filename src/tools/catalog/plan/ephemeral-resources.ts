@@ -1,6 +1,6 @@
 // The custom resources whose operators can run a store without a PVC, and when they do.
 import { isJsonObject, type KubernetesObject } from '../../../core/api/meta/object.ts';
-import { fieldsAt, textOf } from './operated-store.ts';
+import { fieldsAt, scalarText } from './operated-store.ts';
 import type { Condition, FieldPath } from './operator.ts';
 
 export interface EphemeralResource {
@@ -94,6 +94,6 @@ function reasonOf({ when }: EphemeralResource, object: KubernetesObject): string
       .map(([path]) => `${path}.emptyDir is set`)[0];
   }
   return setAt(when.fields)
-    .filter(([, value]) => when.value.test(textOf(value) ?? ''))
-    .map(([path, value]) => `${path} is ${textOf(value)}`)[0];
+    .filter(([, value]) => when.value.test(scalarText(value) ?? ''))
+    .map(([path, value]) => `${path} is ${scalarText(value)}`)[0];
 }

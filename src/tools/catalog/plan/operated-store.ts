@@ -44,16 +44,16 @@ export function fieldsAt(object: KubernetesObject, path: FieldPath): Map<string,
 
 function keyOf(item: Json | undefined): string | undefined {
   if (!isJsonObject(item)) return undefined;
-  return textOf(item['name']) ?? textOf(item['id']) ?? keyOf(item['metadata']);
+  return scalarText(item['name']) ?? scalarText(item['id']) ?? keyOf(item['metadata']);
 }
 
 /** Undefined for a list or an object. */
-export const textOf = (value: Json | undefined) =>
+export const scalarText = (value: Json | undefined) =>
   typeof value === 'object' || value === undefined ? undefined : String(value);
 
 const textsAt = (object: KubernetesObject, fields: readonly FieldPath[]) =>
   fields.flatMap((path) =>
-    [...fieldsAt(object, path).values()].flatMap((one) => textOf(one) ?? []),
+    [...fieldsAt(object, path).values()].flatMap((one) => scalarText(one) ?? []),
   );
 
 export const holds = ({ fields, value }: Condition, object: KubernetesObject) =>

@@ -62,9 +62,9 @@ export const isBefore = (version: Version | undefined, limit: string | undefined
 /** Both versions, with as many numbers as it takes to show the difference. */
 export function versionTexts(versions: Versions, from: Version, to: Version): [string, string] {
   const differing = from.findIndex((number, index) => number !== to[index]) + 1;
-  const textOf = (version: Version) =>
+  const shorten = (version: Version) =>
     version.slice(0, Math.max(digitsOf(versions, version), differing)).join('.');
-  return [textOf(from), textOf(to)];
+  return [shorten(from), shorten(to)];
 }
 
 /** The releases that a short tag such as `mysql:8` has stood for, the newest last. */
@@ -215,11 +215,11 @@ function judgeUnreadTags(old: Side, next: Side): ImageVerdict | undefined {
 
 function judgeOtherDatabase(old: Side, next: Side): ImageVerdict {
   const [from, to] = [old, next].map(({ image, database }) => versionOf(image, database));
-  const textOf = ({ database }: Side, version: Version = []) =>
+  const nameWithVersion = ({ database }: Side, version: Version = []) =>
     `${database.name} ${version.slice(0, 2).join('.')}`.trim();
   const found = {
     kind: 'incompatible',
-    change: `${textOf(old, from)} is replaced by ${textOf(next, to)}`,
+    change: `${nameWithVersion(old, from)} is replaced by ${nameWithVersion(next, to)}`,
   } as const;
   const limit = next.database.versions?.opensFilesOf?.[old.database.name];
   if (limit === undefined || !from || !old.database.versions) {

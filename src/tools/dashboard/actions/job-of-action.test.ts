@@ -21,7 +21,13 @@ const advised = [kubectl('delete', pod), kubectl('delete', claim), kubectl('edit
 
 function jobOf(object: KubernetesObject, action: Omit<Action, 'target'>) {
   const reasons = () => [makeReason('Any', { message: '', opens: 'do it:', commands: advised })];
-  const situation = { object, workload, reasons, findClaim: () => undefined, textOf: commandText };
+  const situation = {
+    object,
+    workload,
+    reasons,
+    findClaim: () => undefined,
+    formatCommand: commandText,
+  };
   const { commands, note } = jobOfAction({ ...action, target: refOf(object) }, situation);
   return { lines: commands.map(commandText), note };
 }

@@ -34,7 +34,7 @@ export interface Situation {
   readonly findClaim: (name: string) => PersistentVolumeClaim | undefined;
   /** What the object waits for now. */
   readonly reasons: () => readonly Reason[];
-  readonly textOf: (command: Command) => string;
+  readonly formatCommand: (command: Command) => string;
 }
 
 type Maker = (situation: Situation, value: string, other: string) => Job;
@@ -255,9 +255,9 @@ export function editedFields(
 }
 
 /** `value` must be a command that an explanation currently suggests. No other command is run. */
-const advice: Maker = ({ reasons, textOf }, value) => {
+const advice: Maker = ({ reasons, formatCommand }, value) => {
   const steps = reasons().flatMap(({ opens }) => opens);
-  const isMeant = (command: Command) => canRun(command) && textOf(command) === value;
+  const isMeant = (command: Command) => canRun(command) && formatCommand(command) === value;
   const step = steps.find(({ commands }) => commands.some(isMeant));
   demand(step, 'This command is no longer recommended.');
   return { commands: step.commands.filter(isMeant), note: step.how.replace(/:$/, '') };

@@ -116,7 +116,7 @@ function jobOf(action: Action, { state, cluster, programs, isOneNamespace }: Act
   }
   const object = objectOf(state, action.target);
   const ref = action.type === 'advice' ? action.target : workloadRefOf(state.cache, object);
-  const textOf = (command: Job['commands'][number]) => programs.text(command);
+  const formatCommand = (command: Job['commands'][number]) => programs.text(command);
   const workload = state.workload(ref);
   const reasons = () =>
     workload
@@ -125,7 +125,7 @@ function jobOf(action: Action, { state, cluster, programs, isOneNamespace }: Act
         []);
   const findClaim = (name: string) =>
     state.cache.kinds.claims.lister.get({ namespace: action.target.namespace, name });
-  return jobOfAction(action, { object, workload, findClaim, reasons, textOf });
+  return jobOfAction(action, { object, workload, findClaim, reasons, formatCommand });
 }
 
 const cleaned = (text = '') => text.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n');

@@ -17,9 +17,11 @@ export function mergeMembers(reports: readonly MemberReport[]): MemberReport[] {
 
 function isSame(left: MemberReport, right: MemberReport): boolean {
   const isNext = left.ordinals.last + 1 === right.ordinals.first;
-  return isNext && left.state === right.state && textOf(left.waits) === textOf(right.waits);
+  return (
+    isNext && left.state === right.state && comparisonKey(left.waits) === comparisonKey(right.waits)
+  );
 }
 
 /** Commands are not compared, because they name the first member as an example. */
-const textOf = (waits: readonly Reason[]) =>
+const comparisonKey = (waits: readonly Reason[]) =>
   waits.map(({ reason, message }) => `${reason} ${message}`).join('\n');

@@ -4,7 +4,7 @@ import type { Json, KubernetesObject } from '../../../core/api/meta/object.ts';
 import {
   fieldsAt,
   operatedStoreOf,
-  textOf,
+  scalarText,
   type OperatedStore,
 } from '../../catalog/plan/operated-store.ts';
 import type { FieldRule } from '../../catalog/plan/operator.ts';
@@ -43,8 +43,8 @@ function problemsOf(rule: FieldRule, { operator, old, next }: OperatedChange): P
       const to = present.get(path);
       if (!APPLIES[rule.when](from, to)) return [];
       const what =
-        to === undefined ? 'is removed' : `changes from ${textOf(from)} to ${textOf(to)}`;
-      const keep = to === undefined ? `Keep ${path}.` : `Keep ${path} at ${textOf(from)}.`;
+        to === undefined ? 'is removed' : `changes from ${scalarText(from)} to ${scalarText(to)}`;
+      const keep = to === undefined ? `Keep ${path}.` : `Keep ${path} at ${scalarText(from)}.`;
       return {
         severity: isFatal ? 'error' : rule.severity,
         object: next,
@@ -57,7 +57,7 @@ function problemsOf(rule: FieldRule, { operator, old, next }: OperatedChange): P
 
 const APPLIES: Record<FieldRule['when'], (from: Json, to: Json | undefined) => boolean> = {
   'is-removed': (_from, to) => to === undefined,
-  changes: (from, to) => textOf(to) !== undefined && textOf(to) !== textOf(from),
+  changes: (from, to) => scalarText(to) !== undefined && scalarText(to) !== scalarText(from),
   shrinks: isSmaller,
   // Zero members only pause a database.
   falls: (from, to) => Number(to) > 0 && Number(to) < Number(from),
@@ -65,7 +65,7 @@ const APPLIES: Record<FieldRule['when'], (from: Json, to: Json | undefined) => b
 };
 
 function isSmaller(from: Json, to: Json | undefined): boolean {
-  const [old, next] = [from, to].map((size) => tryQuantity(textOf(size) ?? ''));
+  const [old, next] = [from, to].map((size) => tryQuantity(scalarText(size) ?? ''));
   return old !== undefined && next !== undefined && compareQuantities(next, old) < 0;
 }
 

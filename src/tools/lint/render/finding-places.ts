@@ -44,7 +44,7 @@ export function fieldFinder({ filename, kustomize, chart, recursive }: Applicati
   return (field: WrittenField): Place | undefined => {
     files ??= paths
       .flatMap((path) => (path === undefined ? [] : filesIn(path, isDeep)))
-      .map((path) => ({ path, text: textOf(path) }));
+      .map((path) => ({ path, text: readSource(path) }));
     return fieldPlace(field, files);
   };
 }
@@ -59,7 +59,7 @@ const optionsFileOf = ({ config }: ApplicationFlags) =>
 
 const isFile = (path: string) => existsSync(path) && statSync(path).isFile();
 
-const textOf = (path: string) =>
+const readSource = (path: string) =>
   readUserFile({ path, name: path, mibMax: FILE_MIB_MAX, code: 'ORD_MANIFEST' });
 
 const lineOf = (text: string, index: number) =>
@@ -83,7 +83,7 @@ function inChart({ releases = [] }: LintResult, flags: ApplicationFlags): Finder
         : /^version:/m;
       return {
         file: definition,
-        line: lineOf(textOf(definition), textOf(definition).search(pattern)),
+        line: lineOf(readSource(definition), readSource(definition).search(pattern)),
       };
     }
     const file = [...values.toReversed(), optionsFileOf(flags), chart].find(isFile) ?? template;
@@ -93,7 +93,7 @@ function inChart({ releases = [] }: LintResult, flags: ApplicationFlags): Finder
 
 /** A template may have several objects of a kind, whose names are usually computed in part. */
 function inTemplate(file: string, object: KubernetesObject): Place {
-  const text = textOf(file);
+  const text = readSource(file);
   const starts = Array.from(text.matchAll(kindPattern(object)), ({ index }) => index);
   const scores = starts.map((start) => {
     const [, written = ''] = /\bname"?: *((?:\{\{.*?\}\}|[^,}\n])*)/.exec(text.slice(start)) ?? [];
@@ -140,7 +140,7 @@ function filesIn(path: string, isDeep: boolean): string[] {
 
 function documentsIn(file: string): (Place & { object: KubernetesObject })[] {
   let firstLine = 1;
-  return textOf(file)
+  return readSource(file)
     .split(/^---(?=\s|$)/m)
     .flatMap((document) => {
       const start = firstLine;

@@ -30,7 +30,7 @@ export async function sourcesOfApplication(
     const mentions = ({ application }: Node) =>
       !application.isRelease &&
       (application.name.includes(last) ||
-        application.inputs.some((file) => deployment.revision.index.textOf(file).includes(last)));
+        application.inputs.some((file) => deployment.revision.index.readText(file).includes(last)));
     await expand(nodesOf(deployment).filter(mentions), deployment);
   }
   const pair = chosenPair(name, pairApplications(deployments));

@@ -44,7 +44,7 @@ function hasGarbled(file: string, declaration: KubernetesObject, { index }: Revi
   const source = sourceOf(declaration);
   // A template cannot be parsed, and may switch its declaration off.
   if (!source || !isManifestName(file) || /(^|\/)templates\//.test(file)) return false;
-  const text = index.textOf(file);
+  const text = index.readText(file);
   if (!text.includes(nameOf(declaration))) return false;
   return text.split(/^---(?=\s|$)/m).some((document) => {
     const words = new Set(document.replaceAll(/(^|\s)#.*/gm, '').match(/[\w.-]+/g));

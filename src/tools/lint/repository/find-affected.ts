@@ -133,7 +133,7 @@ function dropLeftovers(previous: Deployment, current: Deployment, changed: reado
   const isUsed = ({ file, nodes }: Root, other: Deployment) =>
     !other.roots.some((root) => root.file === file) &&
     readersOf(file, other).some(({ key }) => !nodes.has(key));
-  const textOf = (file: string, { revision }: Deployment) => revision.index.textOf(file);
+  const readText = (file: string, { revision }: Deployment) => revision.index.readText(file);
   const moved = new Set(
     changed
       .filter((file) => !current.revision.tree.entries.has(file))
@@ -141,10 +141,10 @@ function dropLeftovers(previous: Deployment, current: Deployment, changed: reado
         readersOf(file, previous).some(({ application }) => application.declaration),
       )
       .filter((file) => !previous.roots.some((root) => root.file === file))
-      .map((file) => textOf(file, previous)),
+      .map((file) => readText(file, previous)),
   );
   const isArchived = ({ file }: Root) =>
-    !previous.revision.tree.entries.has(file) && moved.has(textOf(file, current));
+    !previous.revision.tree.entries.has(file) && moved.has(readText(file, current));
   const kept = [
     previous.roots.filter((root) => root.isDeclared || !isUsed(root, current)),
     current.roots.filter((root) => !isUsed(root, previous) && !isArchived(root)),
@@ -220,7 +220,7 @@ function mayRefer(node: Node | undefined, names: ReadonlySet<string>, { revision
   if (!inputs.some((file) => sourcesIn(file, revision).length > 0)) return false;
   const texts = [
     jsonText(at(declaration, 'spec')),
-    ...inputs.map((file) => revision.index.textOf(file)),
+    ...inputs.map((file) => revision.index.readText(file)),
   ];
   // A patch or a variable may put the name together.
   const isIndirect = texts.some((text) =>

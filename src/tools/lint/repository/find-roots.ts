@@ -98,7 +98,7 @@ async function declaredCandidate(file: string, deployment: Deployment): Promise<
   });
   const leadsOn =
     sourcesIn(file, revision).some((source) => source.isBranch) ||
-    /GitRepository|HelmChart/.test(revision.index.textOf(file));
+    /GitRepository|HelmChart/.test(revision.index.readText(file));
   return {
     file,
     isDeclared: true,
@@ -153,7 +153,7 @@ function byReach(candidates: ReadonlyMap<string, Candidate>, revision: Revision)
 /** The files that a kustomization lists in comments. */
 function commentedOutIn(file: string, { index }: Revision): string[] {
   if (!isKustomizationFile(file)) return [];
-  const paths = index.textOf(file).matchAll(/^[ \t]*#[ \t]*- +(\S+\.ya?ml)\b/gm);
+  const paths = index.readText(file).matchAll(/^[ \t]*#[ \t]*- +(\S+\.ya?ml)\b/gm);
   return Array.from(paths, ([, path = '']) => pathFrom(posix.dirname(file), path));
 }
 

@@ -11,7 +11,7 @@ export interface ManifestIndex {
   /** Empty for the templates of charts. */
   kindsIn(file: string): readonly string[];
   /** Empty if the file cannot be read, and `objectsIn` also if it cannot be parsed. */
-  textOf(file: string): string;
+  readText(file: string): string;
   objectsIn(file: string): readonly KubernetesObject[];
   objectsOfKind(kind: string): readonly (readonly [file: string, object: KubernetesObject])[];
 }
@@ -66,11 +66,11 @@ export function manifestIndex(tree: FileTree, workspace: Workspace): ManifestInd
     const results = shared(workspace, what, () => new Map<string, T>());
     return (file: string) => cached(results, tree.idOf(file), () => compute(file));
   };
-  const textOf = byContent('texts', (file) => orElse(() => tree.text(file), ''));
+  const readText = byContent('texts', (file) => orElse(() => tree.text(file), ''));
   const objectsOfFile = byContent('objects', (file) =>
-    orElse(() => objectsIn(textOf(file), file), []),
+    orElse(() => objectsIn(readText(file), file), []),
   );
-  const kindsOfText = byContent('kinds', (file) => kindsInText(textOf(file)));
+  const kindsOfText = byContent('kinds', (file) => kindsInText(readText(file)));
   const kinds = new Map<string, readonly string[]>();
   const kindsIn = (file: string) =>
     cached(kinds, file, () =>
@@ -86,7 +86,7 @@ export function manifestIndex(tree: FileTree, workspace: Workspace): ManifestInd
   const objects = new Map<string, ReturnType<ManifestIndex['objectsOfKind']>>();
   return {
     kindsIn,
-    textOf,
+    readText,
     objectsIn: objectsOfFile,
     objectsOfKind: (kind) =>
       cached(objects, kind, () =>

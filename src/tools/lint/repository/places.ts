@@ -24,7 +24,7 @@ export function placeOf(node: Node, revision: Revision): Place {
     text.match(/(?<=^(?: {1,4}|metadata: *\{ *)name: *(&\w+ +)?["']?)[\w.-]+/m)?.[0] ===
     nameOf(written);
   const found = files.flatMap((file) => {
-    const text = /\.(ya?ml|tpl)$/.test(file) ? index.textOf(file).replaceAll('\r', '') : '';
+    const text = /\.(ya?ml|tpl)$/.test(file) ? index.readText(file).replaceAll('\r', '') : '';
     if (!text.includes(written.apiVersion) || !isOfKind(text)) return [];
     const documents = documentsOf(text);
     return documents.flatMap((document, position) => {
@@ -76,4 +76,4 @@ export const filesOf = (node: Node, revision: Revision): SourceFile[] =>
     .filter(
       (path) => /\.(ya?ml|json|tpl|gotmpl|env|lock)$/.test(path) && revision.tree.isFile(path),
     )
-    .map((path) => ({ path, text: revision.index.textOf(path) }));
+    .map((path) => ({ path, text: revision.index.readText(path) }));

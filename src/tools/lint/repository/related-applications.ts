@@ -29,7 +29,7 @@ export async function usersOfSecrets(
     if (mayBeChart && starts.has(application.name.split('/').at(-1) ?? '')) return true;
     // The settings of a release have its values, wherever they come from.
     const values = isRelease ? await settings?.().catch(() => undefined) : undefined;
-    return [jsonText([declaration, values]), ...inputs.map((file) => index.textOf(file))].some(
+    return [jsonText([declaration, values]), ...inputs.map((file) => index.readText(file))].some(
       (text) => [...text.matchAll(SECRET_REFERENCE)].some(([, name = '']) => secrets.has(name)),
     );
   };

@@ -16,7 +16,7 @@ export type Contents = Record<string, string | object | null>;
 
 export const OWN_URL = 'https://git.example.com/shop/cluster.git';
 
-const textOf = (content: string | object) =>
+const fileContent = (content: string | object) =>
   typeof content === 'string'
     ? content
     : [content]
@@ -39,7 +39,7 @@ export function repositoryWorkshop(context: TestContext, files: Contents, needs 
   const edit = (contents: Contents) => {
     for (const [path, content] of Object.entries(contents)) {
       if (content === null) rmSync(join(cwd, path), { recursive: true });
-      else workshop.write(`repository/${path}`, textOf(content));
+      else workshop.write(`repository/${path}`, fileContent(content));
     }
   };
   const commit = (contents: Contents = {}) => {
@@ -136,7 +136,7 @@ export async function chartServer(
   context.onTestFinished(() => void server.close());
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const chart = { ...chartAt('served'), 'served/values.schema.json': { $ref: `${url}/schema` } };
-  for (const [path, content] of Object.entries(chart)) write(path, textOf(content));
+  for (const [path, content] of Object.entries(chart)) write(path, fileContent(content));
   await helm('package', join(root, 'served'), '--destination', root);
   answers.set('/db.tgz', readFileSync(join(root, 'db-1.0.0.tgz')));
   answers.set('/index.yaml', JSON.stringify({ apiVersion: 'v1', entries }));

@@ -79,11 +79,11 @@ function filesFor({ kind, name }: Reference, { tree, index }: Revision): string[
     GENERATING.get(tree) ??
     [...tree.entries.keys()]
       .filter(isKustomizationFile)
-      .filter((file) => /^(configMap|secret)Generator/m.test(index.textOf(file)));
+      .filter((file) => /^(configMap|secret)Generator/m.test(index.readText(file)));
   GENERATING.set(tree, generating);
   const isGenerated = ['ConfigMap', 'Secret'].includes(kind);
   return [
     ...written.map(([file]) => file),
-    ...(isGenerated ? generating.filter((file) => index.textOf(file).includes(name)) : []),
+    ...(isGenerated ? generating.filter((file) => index.readText(file).includes(name)) : []),
   ];
 }

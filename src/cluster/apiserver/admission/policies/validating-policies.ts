@@ -76,7 +76,7 @@ function violationsOf(
   if (!(scope instanceof Promise)) return violationsIn(request, meeting, scope);
   return scope.then(
     (converted) => violationsIn(request, meeting, converted),
-    (error: unknown) => failureOf(meeting, textOf(error)),
+    (error: unknown) => failureOf(meeting, expressionErrorMessage(error)),
   );
 }
 
@@ -101,16 +101,16 @@ function violationsIn(
         return [{ message: messageOf(scope, validation), reason, index }];
       } catch (error) {
         if (error instanceof OutOfBudgetError) throw error;
-        return failure(textOf(error), index);
+        return failure(expressionErrorMessage(error), index);
       }
     });
     return [...found, ...annotate(request, meeting, scope).flatMap((text) => failure(text))];
   } catch (error) {
-    return failure(textOf(error));
+    return failure(expressionErrorMessage(error));
   }
 }
 
-function textOf(error: unknown): string {
+function expressionErrorMessage(error: unknown): string {
   if (error instanceof ExpressionError) return error.message;
   throw error;
 }
@@ -149,7 +149,7 @@ function annotate(
       if (text === '') continue;
       request.audit(`${policy.metadata.name ?? ''}/${key}`, text.slice(0, ANNOTATION_MAX));
     } catch (error) {
-      faults.push(textOf(error));
+      faults.push(expressionErrorMessage(error));
     }
   }
   return faults;

@@ -129,7 +129,7 @@ const sumOf = (usage: ReadonlyMap<Pod, number>) =>
 function byValue({ resource }: UsageQuestion, wanted: number): Measure {
   const measure = (usage: ReadonlyMap<Pod, number>) => {
     const average = Math.floor(sumOf(usage) / usage.size);
-    return { ratio: average / wanted, current: { averageValue: textOf(average, resource) } };
+    return { ratio: average / wanted, current: { averageValue: formatUsage(average, resource) } };
   };
   return Object.assign(measure, { full: () => wanted });
 }
@@ -140,7 +140,7 @@ function byShare(question: UsageQuestion, wanted: number): Measure {
     const requested = [...usage.keys()].reduce((sum, pod) => sum + (requests.get(pod) ?? 0), 0);
     if (requested === 0) throw new Error('no metrics returned matched known pods');
     const averageUtilization = Math.floor((sumOf(usage) * 100) / requested);
-    const averageValue = textOf(Math.floor(sumOf(usage) / usage.size), question.resource);
+    const averageValue = formatUsage(Math.floor(sumOf(usage) / usage.size), question.resource);
     return { ratio: averageUtilization / wanted, current: { averageUtilization, averageValue } };
   };
   const full = (pod: Pod) => ((requests.get(pod) ?? 0) * Math.max(100, wanted)) / 100;
@@ -168,7 +168,7 @@ export function millisOf(quantity: string | number): number {
   return Number(quantityMillis(parseQuantity(quantity)));
 }
 
-function textOf(millis: number, resource: string): string {
+function formatUsage(millis: number, resource: string): string {
   const format = resource === 'memory' ? 'BinarySI' : 'DecimalSI';
   return formatQuantity({ ...milliQuantity(millis), format });
 }

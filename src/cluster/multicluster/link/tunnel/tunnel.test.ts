@@ -17,7 +17,7 @@ import { LinkTunnel } from './tunnel.ts';
 const HOST = '127.0.0.1';
 const authority = makeAuthority(0, 'link');
 const keysOf = (name: string, ca = authority) => issuePeer(ca, { names: [name], nowMs: 0 });
-const textOf = async (stream: Duplex) => Buffer.concat(await stream.toArray()).toString();
+const readToEnd = async (stream: Duplex) => Buffer.concat(await stream.toArray()).toString();
 
 async function startPod(onClient: (client: Socket) => void): Promise<Flow> {
   const server = createServer({ allowHalfOpen: true }, (client) =>
@@ -74,7 +74,9 @@ test('flows and news go both ways over the one port, and again after the connect
   const pod = await startPod((client) => client.pipe(client));
   const { far, near, areUp } = await startPair();
   const echoes = () =>
-    Promise.all([near, far].map(async ({ tunnel }) => textOf((await tunnel.open(pod)).end('hi'))));
+    Promise.all(
+      [near, far].map(async ({ tunnel }) => readToEnd((await tunnel.open(pod)).end('hi'))),
+    );
   expect(await echoes()).toEqual(['hi', 'hi']);
   expect([near.heard.at(-1), far.heard.at(-1)]).toEqual(['far', 'near']);
 
@@ -136,7 +138,7 @@ test('a break is passed on as a break, not as an end', async () => {
 
   await near.tunnel.open(pod);
   await expect.poll(() => clients.length).toBe(2);
-  const ending = textOf(clients[1] as Socket);
+  const ending = readToEnd(clients[1] as Socket);
   near.tunnel.close();
   await expect(ending).rejects.toMatchObject({ code: 'ECONNRESET' });
 });
@@ -157,7 +159,7 @@ test('more connections are broken off than HTTP/2 lets a client reset, and other
   };
   for (let round = 0; round < 30; round++) await Promise.all(Array.from({ length: 50 }, breakOff));
   await expect.poll(() => broken).toBe(1500);
-  expect(await textOf(lasting.end('still here'))).toBe('still here');
+  expect(await readToEnd(lasting.end('still here'))).toBe('still here');
 });
 
 test('a peer that falls silent is given up', async () => {

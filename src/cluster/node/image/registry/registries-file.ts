@@ -32,7 +32,7 @@ export function readRegistriesFile(
   { folder = '.' }: { folder?: string } = {},
 ): RegistriesFile {
   try {
-    return readFields(parseYamlFields(textOf(content)), folder);
+    return readFields(parseYamlFields(decodeContent(content)), folder);
   } catch (error) {
     if (!(error instanceof FieldError)) throw error;
     throw new OrdinalError('ORD_REGISTRIES_FILE', `registries.yaml, ${error.message}`, {
@@ -41,7 +41,7 @@ export function readRegistriesFile(
   }
 }
 
-function textOf(content: string | Uint8Array): string {
+function decodeContent(content: string | Uint8Array): string {
   if (typeof content === 'string') return content.replace(/^\ufeff/, '');
   try {
     return decodeText(content);

@@ -52,7 +52,7 @@ export function parseYamlFields(content: string): YamlFields {
   };
   const fail = (path: FieldPath, message: string) => new FieldError(describe(path, message));
 
-  const textOf = (value: unknown, path: FieldPath) => {
+  const optionalString = (value: unknown, path: FieldPath) => {
     if (value === undefined || value === '') return undefined;
     if (typeof value !== 'string') throw fail(path, 'must be a string');
     return value;
@@ -66,16 +66,16 @@ export function parseYamlFields(content: string): YamlFields {
       if (!isJsonObject(value)) throw fail(path, 'must be a map');
       return new Map(Object.keys(value).map((name) => [name, [...path, name]]));
     },
-    text: (path) => textOf(find(path), path),
+    text: (path) => optionalString(find(path), path),
     flag(path) {
-      const value = textOf(find(path), path) ?? '';
+      const value = optionalString(find(path), path) ?? '';
       if (!YES.test(value) && !NO.test(value)) throw fail(path, 'must be true or false');
       return YES.test(value);
     },
     texts(path) {
       const value = find(path);
       const list: readonly unknown[] = Array.isArray(value) ? value : [value];
-      return list.flatMap((item) => textOf(item, path) ?? []);
+      return list.flatMap((item) => optionalString(item, path) ?? []);
     },
   };
 }

@@ -42,19 +42,19 @@ export function parseImageConfig(text: string): ParsedConfig {
   return {
     diffIds: diffIds.map(String),
     config: {
-      architecture: textOf(image['architecture']),
-      os: textOf(image['os']),
-      variant: textOf(image['variant']),
+      architecture: nonEmptyString(image['architecture']),
+      os: nonEmptyString(image['os']),
+      variant: nonEmptyString(image['variant']),
       entrypoint: stringItems(config['Entrypoint']),
       cmd: stringItems(config['Cmd']),
       env: stringItems(config['Env']),
-      user: textOf(config['User']) ?? '',
-      workingDir: textOf(config['WorkingDir']) ?? '',
-      stopSignal: textOf(config['StopSignal']),
+      user: nonEmptyString(config['User']) ?? '',
+      workingDir: nonEmptyString(config['WorkingDir']) ?? '',
+      stopSignal: nonEmptyString(config['StopSignal']),
       volumes: keysOf(config['Volumes']),
       exposedPorts: keysOf(config['ExposedPorts']),
       labels: labelsOf(config['Labels']),
-      created: textOf(image['created']),
+      created: nonEmptyString(image['created']),
     },
   };
 }
@@ -69,7 +69,7 @@ function parseObject(text: string): Json {
   throw damaged('the configuration of the image is not a JSON object');
 }
 
-function textOf(value: unknown): string | undefined {
+function nonEmptyString(value: unknown): string | undefined {
   return typeof value === 'string' && value !== '' ? value : undefined;
 }
 

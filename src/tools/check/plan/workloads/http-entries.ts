@@ -38,7 +38,7 @@ export function httpEntriesOf(value: Json): HttpEntry[] {
 
 function entryOf(value: Json): HttpEntry {
   const entry = mappingOf(value, 'http', ENTRY_KEYS);
-  const text = (key: string) => textOf(entry[key], `http.${key}`);
+  const text = (key: string) => optionalScalar(entry[key], `http.${key}`);
   const pair = (key: string, form: string) => {
     if (/^[^/\s]+\/[^/\s]+$/.test(text(key) ?? 'a/b')) return text(key);
     throw new Error(`http.${key} must have the form ${form}`);
@@ -71,7 +71,7 @@ function entryOf(value: Json): HttpEntry {
 function stepOf(value: Json | undefined, key: string): HttpStep {
   if (value === undefined || value === null) throw new Error(`${key} is missing`);
   const step = typeof value === 'string' ? { request: value } : mappingOf(value, key, STEP_KEYS);
-  const request = textOf(step['request'], `${key}.request`)?.trim() ?? '';
+  const request = optionalScalar(step['request'], `${key}.request`)?.trim() ?? '';
   // A second slash or a backslash would name another host.
   const [, method, path] = /^([a-z]+) +(\/(?![/\\])[^\r\n\t]*)$/i.exec(request) ?? [];
   if (method === undefined)
@@ -90,7 +90,7 @@ function stepOf(value: Json | undefined, key: string): HttpStep {
 
 function headersOf(value: Json | undefined, key: string): Record<string, string> {
   const headers = Object.entries(mappingOf(value ?? {}, key)).map(([name, one]) => {
-    const text = textOf(one, `${key}.${name}`) ?? '';
+    const text = optionalScalar(one, `${key}.${name}`) ?? '';
     if (!/^[\w-]+$/.test(name) || /[^ -~]/.test(text))
       throw new Error(`${key} has the invalid header "${name}"`);
     return [name, text] as const;
@@ -113,7 +113,7 @@ function mappingOf(value: Json, key: string, known?: readonly string[]): JsonObj
   throw new Error(`${key} has the unknown key "${unknown}"; its keys are ${known?.join(', ')}`);
 }
 
-function textOf(value: Json | undefined, key: string): string | undefined {
+function optionalScalar(value: Json | undefined, key: string): string | undefined {
   if (value === undefined || value === null) return undefined;
   if (typeof value === 'object') throw new Error(`${key} must be text; put it in quotes`);
   return String(value);

@@ -20,7 +20,7 @@ export function PlanPage() {
   const take = async (files: FileList | null | undefined) => {
     if (!files?.length) return;
     try {
-      const texts = await Promise.all([...files].map(textOf));
+      const texts = await Promise.all([...files].map(readManifestFile));
       setDropped({ text: texts.join('\n---\n'), round: dropped.round + 1 });
     } catch (error) {
       setDropped({ ...dropped, error: (error as Error).message });
@@ -65,7 +65,7 @@ export function PlanPage() {
 }
 
 /** As kubectl reads files: UTF-16 by its byte order mark, which PowerShell writes, else UTF-8. */
-async function textOf(file: File): Promise<string> {
+async function readManifestFile(file: File): Promise<string> {
   if (file.size > FILE_BYTES_MAX) throw new Error(`${file.name} is too large for a manifest.`);
   const bytes = new Uint8Array(await file.arrayBuffer());
   const encoding = { '255,254': 'utf-16le', '254,255': 'utf-16be' }[bytes.slice(0, 2).join()];

@@ -32,11 +32,11 @@ export function Figures({ target }: { target: Ref }) {
   );
 }
 
-const textOf = ({ unit }: Chart) => (unit === 'bytes' ? bytesText : coresText);
+const formatterOf = ({ unit }: Chart) => (unit === 'bytes' ? bytesText : coresText);
 
 function Figure({ chart, timesMs }: { chart: Chart; timesMs: readonly number[] }) {
   const { title, series, limit } = chart;
-  const text = textOf(chart);
+  const text = formatterOf(chart);
   const frame = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
     const element = frame.current;
@@ -100,7 +100,7 @@ function draw(element: HTMLElement, chart: Chart, timesMs: readonly number[]): U
         ...axis,
         ...(chart.unit === 'bytes' && { incrs: POWERS_OF_TWO }),
         size: 62,
-        values: (_, ticks) => ticks.map(textOf(chart)),
+        values: (_, ticks) => ticks.map(formatterOf(chart)),
       },
     ],
     series: [

@@ -83,7 +83,7 @@ function contentOf(file: string, tree: FileTree) {
 
 /** The entries of `helmCharts` in a file, with the file's namespace as their default. */
 export function helmChartsIn(file: string, { tree, index }: Revision): JsonObject[] {
-  if (!isKustomizationFile(file) || !index.textOf(file).includes('helmCharts')) return [];
+  if (!isKustomizationFile(file) || !index.readText(file).includes('helmCharts')) return [];
   const { content } = readKustomization(tree, posix.dirname(file), { dropsUnknown: true });
   const namespace = content['namespace'] ?? null;
   return mappingsAt(content, 'helmCharts').map((chart) => ({ namespace, ...chart }));
@@ -196,7 +196,7 @@ export function kustomizationInputs(kustomization: Kustomization, revision: Revi
   };
   for (const entry of PLUGIN_FIELDS.flatMap((field) => textsAt(content, field))) add(entry);
   const inline = PLUGIN_FIELDS.flatMap((field) => textsAt(content, field)).filter(isInline);
-  for (const text of [...inline, ...[...inputs].map((file) => revision.index.textOf(file))]) {
+  for (const text of [...inline, ...[...inputs].map((file) => revision.index.readText(file))]) {
     for (const configuration of documentsIn(text, folder)) mapPaths(configuration, add);
   }
   mapReferences(content, add);

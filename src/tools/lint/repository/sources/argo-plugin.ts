@@ -33,7 +33,7 @@ export function workOfPlugin(name: string, { tree, index }: Scope): PluginWork |
   const definitions = cached(DEFINITIONS, index, () =>
     [...tree.entries.keys()]
       .filter((file) => /\.ya?ml$/.test(file))
-      .flatMap((file) => definitionsInText(index.textOf(file))),
+      .flatMap((file) => definitionsInText(index.readText(file))),
   );
   const works = definitions
     .filter((one) => [one.name, `${one.name}-${textAt(one.spec, 'version')}`].includes(name))

@@ -29,7 +29,7 @@ export const isDeclaration = (object: KubernetesObject) =>
 export function sourcesIn(file: string, { index }: Revision): DeclaredSource[] {
   const kinds = index.kindsIn(file);
   return DECLARED_SOURCES.filter(
-    ({ kind, group }) => kinds.includes(kind) && index.textOf(file).includes(`${group}/v`),
+    ({ kind, group }) => kinds.includes(kind) && index.readText(file).includes(`${group}/v`),
   );
 }
 
@@ -40,7 +40,7 @@ export const declaresByTemplates = (files: readonly string[], { index }: Revisio
       /(^|\/)templates\//.test(file) &&
       DECLARED_SOURCES.some(
         ({ kind, group }) =>
-          index.textOf(file).includes(`${group}/v`) &&
-          new RegExp(`^kind: *["']?${kind}\\b`, 'm').test(index.textOf(file)),
+          index.readText(file).includes(`${group}/v`) &&
+          new RegExp(`^kind: *["']?${kind}\\b`, 'm').test(index.readText(file)),
       ),
   );

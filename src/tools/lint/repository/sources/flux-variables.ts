@@ -30,7 +30,7 @@ const STRICT = new WeakMap<Scope['tree'], boolean>();
  * a feature gate is off. Without a sign of that in the repository, it is empty as it was before.
  */
 function isStrict({ tree, index }: Scope): boolean {
-  const texts = [...tree.entries.keys()].filter(isManifestName).map((file) => index.textOf(file));
+  const texts = [...tree.entries.keys()].filter(isManifestName).map((file) => index.readText(file));
   const found = (pattern: RegExp) => texts.flatMap((text) => text.match(pattern) ?? []);
   const gates = found(/(?<=StrictPostBuildSubstitutions=)\w+/g);
   if (gates.length > 0) return !gates.includes('false');
@@ -110,7 +110,7 @@ export async function substitutionOf(
     names: [...values.keys()],
     usedBy(files) {
       if (!isActive || files.length === 0) return [...values];
-      const texts = [jsonText(declaration), ...files.map((file) => scope.index.textOf(file))];
+      const texts = [jsonText(declaration), ...files.map((file) => scope.index.readText(file))];
       const names = new Set(texts.flatMap((text) => text.match(/(?<=\$\{#?)\w+/g) ?? []));
       return [...names].map((name) => values.get(name) ?? hasExternal);
     },

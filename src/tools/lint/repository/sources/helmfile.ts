@@ -34,7 +34,7 @@ import {
 export const helmfile: FileSource = {
   matches: (file, { index }) =>
     /(^|\/)([^/]*helmfile[^/]*|helmfile\.d\/[^/]+)\.ya?ml(\.gotmpl)?$/.test(file) &&
-    /^(releases|helmfiles|bases):/m.test(index.textOf(file)),
+    /^(releases|helmfiles|bases):/m.test(index.readText(file)),
   // The main file of a folder comes before the others there.
   inputs: (file, { tree }) =>
     /(^|\/)helmfile\.y[^/]+$/.test(file) ? tree.filesUnder(posix.dirname(file)) : [],

@@ -13,7 +13,7 @@ const VARIANT = /^(?:values[-._](?!schema\.)(.+)|(.+)[-._]values|values\/(.+))\.
 
 export const plainChart: FileSource = {
   matches: (file, { index }) =>
-    posix.basename(file) === 'Chart.yaml' && !/^type: *["']?library/m.test(index.textOf(file)),
+    posix.basename(file) === 'Chart.yaml' && !/^type: *["']?library/m.test(index.readText(file)),
   inputs: (file, { tree }) => chartInputs(tree, posix.dirname(file)),
   variants(file, revision) {
     const folder = posix.dirname(file);

@@ -14,7 +14,7 @@ export const plainKustomization: FileSource = {
   matches: (file, { index }) =>
     isKustomizationFile(file) &&
     !index.kindsIn(file).includes('Component') &&
-    !/^apiVersion: *["']?kustomize\.toolkit/m.test(index.textOf(file)),
+    !/^apiVersion: *["']?kustomize\.toolkit/m.test(index.readText(file)),
   inputs: (file, revision) => folderInputs(posix.dirname(file), revision),
   variants(file, revision) {
     const folder = posix.dirname(file);
