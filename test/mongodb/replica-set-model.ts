@@ -163,9 +163,9 @@ export class ReplicaSets {
 
   stepDown(server: Mongod): void {
     if (!server.isPrimary) refuse('NotWritablePrimary', "not primary so can't step down");
-    const heirs = this.#peersOf(server).filter((one) => one !== server && this.#mayLead(one));
-    if (heirs.length === 0) refuse('ExceededTimeLimit', 'No electable secondaries caught up');
-    for (const heir of heirs) heir.hasSteppedDown = false;
+    const successors = this.#peersOf(server).filter((one) => one !== server && this.#mayLead(one));
+    if (successors.length === 0) refuse('ExceededTimeLimit', 'No electable secondaries caught up');
+    for (const successor of successors) successor.hasSteppedDown = false;
     Object.assign(server, { isPrimary: false, hasSteppedDown: true });
   }
 

@@ -249,7 +249,7 @@ export class Database {
     // Who leads can't leave: first another one has to take over, which has all writes.
     if (name === 'leave') return { exitCode: 1, output: 'it leads' };
     if (name !== 'hand-over') return done;
-    const heir = this.#members().find(
+    const successor = this.#members().find(
       ({ pod, volume }) =>
         uidOf(pod) !== this.#leader &&
         !isTerminating(pod) &&
@@ -257,8 +257,8 @@ export class Database {
         !this.#isDown(volume) &&
         this.#isWhole(volume),
     );
-    if (!heir) return { exitCode: 1, output: 'nobody can take over' };
-    this.#lead(heir);
+    if (!successor) return { exitCode: 1, output: 'nobody can take over' };
+    this.#lead(successor);
     return done;
   }
 

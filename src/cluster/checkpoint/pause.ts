@@ -2,7 +2,7 @@
 // input ends, so they resume even if this command is killed.
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { partsOf } from '../host/directory/copied-traces.ts';
+import { partsOf } from '../host/directory/copied-process-records.ts';
 import type { DataDirectory } from '../host/directory/data-directory.ts';
 import type { ServerRecord } from '../host/directory/server-record.ts';
 import { isRunning } from '../host/process/known-process.ts';

@@ -48,12 +48,16 @@ export const OWN_CONTROLLERS = [
 ] as const;
 
 /** These controllers also proxy requests. http-routing.ts starts them. */
-const WAYS_IN = ['ingress', 'gateway'];
+const HTTP_CONTROLLERS = ['ingress', 'gateway'];
 
 /** Controllers that are started elsewhere, such as by operators.ts and links.ts. */
-export const OF_OTHERS: readonly string[] = [...WAYS_IN, 'serviceimport', ...OPERATOR_NAMES];
+export const STARTED_ELSEWHERE: readonly string[] = [
+  ...HTTP_CONTROLLERS,
+  'serviceimport',
+  ...OPERATOR_NAMES,
+];
 
-const controllerNames: readonly string[] = [...OWN_CONTROLLERS, ...OF_OTHERS];
+const controllerNames: readonly string[] = [...OWN_CONTROLLERS, ...STARTED_ELSEWHERE];
 
 /**
  * Without our nodes, the client that simulates the nodes also binds the pods, so `*` omits these.
@@ -64,7 +68,7 @@ const FOR_NODES: ReadonlySet<string> = new Set([
   'volumegroupsnapshot',
   'breakage',
   'serviceimport',
-  ...WAYS_IN,
+  ...HTTP_CONTROLLERS,
   ...OPERATOR_NAMES,
 ]);
 

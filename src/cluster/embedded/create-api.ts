@@ -71,7 +71,7 @@ export const clusterIpRangeOf = ({ apiServer }: ApiOptions) =>
  * The built-in metrics API. It has no APIService, so that metrics-server can be installed in its
  * place.
  */
-const standInsOf = ({ nodes }: ApiOptions) => (nodes.length > 0 ? metricsResources : []);
+const builtInMetricsOf = ({ nodes }: ApiOptions) => (nodes.length > 0 ? metricsResources : []);
 
 /** Upstream runs the scheduler as a separate component. */
 function componentsOf(controllers: ApiOptions['controllers']): ReadonlySet<ComponentName> {
@@ -145,7 +145,7 @@ export function createApi(
     store,
     clock,
     identity,
-    standIns: standInsOf(options),
+    standIns: builtInMetricsOf(options),
   });
   const handler = createApiHandler({
     store,
@@ -194,7 +194,7 @@ export function createApiServer(
     audit: auditLog && { ...auditLog, random },
     version: versionInfo(options.emulatedVersion),
     customResources: () => api.customResources.resources(),
-    resources: [...builtinResources, ...standInsOf(options)],
+    resources: [...builtinResources, ...builtInMetricsOf(options)],
     healthChecks,
     componentMetrics: metrics,
     tls: { key: certificates.serverKey, cert: certificates.serverCertificate, ca },

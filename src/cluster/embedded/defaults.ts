@@ -47,7 +47,7 @@ const DEFINITION = 'apps.ordinal.dev/definition';
  * Owns only our annotation, so that applying the upstream project's CRDs server-side causes no
  * field conflict.
  */
-const ONLY_THE_MARK = [
+const ANNOTATION_OWNERSHIP = [
   {
     manager: OUR_AGENT,
     operation: 'Update',
@@ -145,7 +145,7 @@ export function definitionsFor({
     const mark = { [DEFINITION]: crc32(JSON.stringify(definition.spec)).toString(16) };
     const annotations = { ...definition.metadata.annotations, ...mark };
     const isOfUpstream = [GATEWAY_GROUP, MULTICLUSTER_GROUP].includes(definition.spec.group);
-    const owners = isOfUpstream ? { managedFields: ONLY_THE_MARK } : {};
+    const owners = isOfUpstream ? { managedFields: ANNOTATION_OWNERSHIP } : {};
     return { ...definition, metadata: { ...definition.metadata, annotations, ...owners } };
   });
 }

@@ -44,11 +44,11 @@ export interface EmbeddedNode {
   /** The node's own address. */
   readonly address: string;
   /** Absent if the node's pods use the host network. */
-  readonly podCable?: PodCable | undefined;
+  readonly podCable?: PodNetworkLink | undefined;
 }
 
 /** The network link between a node's pods and the rest of the cluster. */
-export interface PodCable {
+export interface PodNetworkLink {
   /** The source address from which the kubelet reaches its pods, even during a partition. */
   readonly agentAddress: string;
   /** Partitions the node's pods. Throws OrdinalError on failure. */

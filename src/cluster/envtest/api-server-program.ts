@@ -3,7 +3,7 @@ import { isIP } from 'node:net';
 import { gitVersion } from '../../core/api/emulated-version.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { createConsoleLogger } from '../../core/base/console-logger.ts';
-import { MORE_AUTHORITIES } from '../host/network/more-authorities.ts';
+import { MORE_AUTHORITIES } from '../host/network/extra-cas.ts';
 import type { ProgramHost } from '../host/run-program.ts';
 import { findDataDirectory } from './find-data-directory.ts';
 import { flagError, Flags } from './flags.ts';

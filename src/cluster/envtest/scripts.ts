@@ -1,7 +1,7 @@
 // The shell scripts that envtest runs as `etcd`, `kube-apiserver` and `kubectl`. They answer
 // `--help` themselves, because envtest asks for it before every start.
 import { shellQuote } from '../../core/base/pure/shell-words.ts';
-import { MORE_AUTHORITIES } from '../host/network/more-authorities.ts';
+import { MORE_AUTHORITIES } from '../host/network/extra-cas.ts';
 
 /** The second line of each script. */
 export const SCRIPT_MARK = '# Written by `ordinal envtest`.';

@@ -6,7 +6,7 @@ import { selectControllers } from '../embedded/controller-names.ts';
 import { startEmbedded } from '../embedded/embedded.ts';
 import { withoutNodes } from '../embedded/without-nodes.ts';
 import { createAuditFile, readAuditPolicyFile } from '../host/lifecycle/audit-file.ts';
-import { moreAuthorities, moreAuthoritiesPath } from '../host/network/more-authorities.ts';
+import { moreAuthorities, moreAuthoritiesPath } from '../host/network/extra-cas.ts';
 import { createMemoryStore } from '../storage/memory-store.ts';
 import type { HeldPort } from './hold-port.ts';
 import type { Started } from './run-until-stopped.ts';

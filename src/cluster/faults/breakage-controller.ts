@@ -31,7 +31,7 @@ import { createKillController } from './kill-controller.ts';
 import { annotationAfter, planBreakage, type BreakageOutcome } from './plan/plan-breakage.ts';
 
 /** Faults are reapplied periodically, because a snapshot may have resumed a frozen process. */
-const LOOK_AGAIN_MS = 10_000;
+const POLL_MS = 10_000;
 
 /**
  * Applies or heals a fault, and returns whether it is active. Throws Error if that is impossible.
@@ -124,7 +124,7 @@ function keeper<T extends KubernetesObject>(
           if (!isNotFound(error)) throw error;
         });
       }
-      return isAnyBroken && resource.kind === 'Pod' ? { requeueAfterMs: LOOK_AGAIN_MS } : {};
+      return isAnyBroken && resource.kind === 'Pod' ? { requeueAfterMs: POLL_MS } : {};
     },
   });
 }

@@ -8,7 +8,7 @@ import type { TrafficContent } from './services/traffic-feeder.ts';
 import type { AccessPolicy } from './egress/plan/access.ts';
 
 /** The full configuration. Its DNS records and Service traffic replace all earlier ones. */
-export interface Orders {
+export interface NetworkConfig {
   readonly policy: AccessPolicy;
   /** `cluster.local` */
   readonly domain: string;
@@ -19,7 +19,7 @@ export interface Orders {
 }
 
 export type ServerMessage =
-  | ({ readonly kind: 'serve' } & Orders)
+  | ({ readonly kind: 'serve' } & NetworkConfig)
   | { readonly kind: 'names'; readonly owner: string; readonly records: readonly DnsRecord[] }
   | { readonly kind: 'traffic'; readonly owner: string; readonly traffic: Traffic }
   /** Whether the kernel routes the pods' Service traffic, which is the default. */

@@ -38,7 +38,7 @@ export interface EvictionGuardOptions extends StorageUseOptions {
 }
 
 /** The kubelet's monitoring interval. */
-const LOOK_MS = 10_000;
+const POLL_MS = 10_000;
 /** The pause after an eviction, in which that pod's resources are freed. */
 const RELIEF_MS = 30_000;
 /** The pause if no pod could be evicted, because other programs may fill the machine for days. */
@@ -67,7 +67,7 @@ export class EvictionGuard implements Runnable {
     const { signal } = this.#abort;
     const { clock, logger } = this.#options;
     for (;;) {
-      await sleep(clock, LOOK_MS, signal);
+      await sleep(clock, POLL_MS, signal);
       if (signal.aborted) return;
       try {
         await this.#checkLimits();

@@ -16,7 +16,7 @@ export interface ImageGarbageOptions {
 }
 
 /** A check costs one system call; a large pull fills a disk within minutes. */
-const LOOK_MS = 60_000;
+const POLL_MS = 60_000;
 /** An event holds 1024 bytes. */
 const NAMES_MAX = 8;
 
@@ -60,7 +60,7 @@ export class ImageGarbage implements Runnable {
   async #repeat(): Promise<void> {
     const { signal } = this.#abort;
     for (;;) {
-      await sleep(this.#options.clock, LOOK_MS, signal);
+      await sleep(this.#options.clock, POLL_MS, signal);
       if (signal.aborted) return;
       await this.makeRoom();
     }

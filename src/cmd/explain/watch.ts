@@ -3,7 +3,7 @@ import { systemClock } from '../../core/base/clock.ts';
 import { systemRandom } from '../../core/base/random.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
-import type { Happening } from '../../tools/explain/plan/happening.ts';
+import type { ClusterEvent } from '../../tools/explain/plan/cluster-event.ts';
 import { watch as follow } from '../../tools/explain/watch.ts';
 import type { WhyOptions } from '../../tools/explain/why.ts';
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
@@ -37,14 +37,14 @@ export async function watch(words: readonly string[], options: WatchCommandOptio
         `${terminalLine(`watching ${what} in ${where}, until Ctrl-C${blind}`)}\n`,
       );
     },
-    tell(happening, atMs) {
-      if (concerns(happening, object))
-        process.stdout.write(`${lineOf(happening, atMs, options)}\n`);
+    tell(clusterEvent, atMs) {
+      if (concerns(clusterEvent, object))
+        process.stdout.write(`${lineOf(clusterEvent, atMs, options)}\n`);
     },
   });
 }
 
-function concerns({ object, owners }: Happening, wanted: WhyOptions['object']): boolean {
+function concerns({ object, owners }: ClusterEvent, wanted: WhyOptions['object']): boolean {
   if (!wanted || object === '') return true;
   const { kind, name } = wanted;
   return [object, ...owners].some((one) =>
@@ -52,10 +52,11 @@ function concerns({ object, owners }: Happening, wanted: WhyOptions['object']): 
   );
 }
 
-function lineOf(happening: Happening, atMs: number, options: WatchCommandOptions): string {
+function lineOf(clusterEvent: ClusterEvent, atMs: number, options: WatchCommandOptions): string {
   const time = new Date(atMs);
-  if (options.output === 'json') return JSON.stringify({ time: time.toISOString(), ...happening });
-  const { namespace, message, isTrouble } = happening;
+  if (options.output === 'json')
+    return JSON.stringify({ time: time.toISOString(), ...clusterEvent });
+  const { namespace, message, isTrouble } = clusterEvent;
   const place = options.allNamespaces && namespace !== '' ? `${namespace}: ` : '';
   // With tenths of a second: a whole set starts in less than one.
   const clock = `${time.toTimeString().slice(0, 8)}.${Math.floor(time.getMilliseconds() / 100)}`;

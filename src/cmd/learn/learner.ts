@@ -4,7 +4,7 @@ import type { Readable } from 'node:stream';
 import { sleep, type Clock } from '../../core/base/clock.ts';
 
 /** The timeout for a pipe that stays open without sending anything. */
-const PIPE_PATIENCE_MS = 3000;
+const PIPE_TIMEOUT_MS = 3000;
 
 export interface Learner {
   /** The index of a choice; undefined: no guess. */
@@ -32,7 +32,7 @@ export function createLearner({ input, write, clock }: LearnerOptions): Learner 
       ({ done, value }) => (done ? undefined : value.trim().toLowerCase()),
       () => undefined,
     );
-    const late = isPerson ? [] : [sleep(clock, isSilent ? 0 : PIPE_PATIENCE_MS).then(() => null)];
+    const late = isPerson ? [] : [sleep(clock, isSilent ? 0 : PIPE_TIMEOUT_MS).then(() => null)];
     const line = await Promise.race([pending, ...late]);
     isSilent = line === null;
     if (line === null) return undefined;

@@ -15,7 +15,7 @@ import {
   STANDS_FOR,
 } from '../../core/api/ordinal/move-record.ts';
 import type { Preview } from '../../tools/move/preview.ts';
-import type { Journey } from '../../tools/move/situation.ts';
+import type { MoveRequest } from '../../tools/move/situation.ts';
 import { textTable } from '../text-table.ts';
 
 /** A plan changes nothing, so it can't measure the bandwidth between the clusters. */
@@ -50,7 +50,7 @@ export function eventText(event: MoveEvent): string {
 
 /** `left` is the state of the cluster that the set has left, and `access` selects that cluster. */
 export function arrivalText(
-  { from, to, name }: Journey,
+  { from, to, name }: MoveRequest,
   left: SideView | undefined,
   access: ClusterOptions,
 ): string {
@@ -75,7 +75,7 @@ export function arrivalText(
 }
 
 export function planText(
-  { from, to, name }: Journey,
+  { from, to, name }: MoveRequest,
   { objects, remarks, record }: Preview,
   members: readonly MemberForecast[],
 ): string {

@@ -13,11 +13,11 @@ import { programPath } from '../../cluster/host/program-path.ts';
 import type { PodOperations } from '../../tools/move/pod-operations.ts';
 import { move } from '../../tools/move/move.ts';
 import { forecastOf } from '../../tools/move/plan/forecast.ts';
-import type { Wishes } from '../../tools/move/plan/obstacles.ts';
+import type { MoveSettings } from '../../tools/move/plan/obstacles.ts';
 import { helperPodOperations } from '../../tools/move/helper-pod-operations.ts';
 import { preview } from '../../tools/move/preview.ts';
 import { readSide, type Site } from '../../tools/move/site.ts';
-import type { Journey } from '../../tools/move/situation.ts';
+import type { MoveRequest } from '../../tools/move/situation.ts';
 import { fillOf, summaries } from '../df.ts';
 import { printFirstLine } from '../first-line.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
@@ -71,8 +71,8 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
     client: there.client,
   };
   const isBack = options.back === true;
-  const journey = { from: isBack ? second : first, to: isBack ? first : second, name, isBack };
-  const wishes = { isAtOnce: options.oneByOne ? false : options.atOnce, storageClass };
+  const request = { from: isBack ? second : first, to: isBack ? first : second, name, isBack };
+  const settings = { isAtOnce: options.oneByOne ? false : options.atOnce, storageClass };
   let passed = 0;
   const onPassed = (bytes: number) => void (passed += bytes);
   const said = new Set<string>();
@@ -82,15 +82,15 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
   const agent = readFileSync(programPath('move-agent'));
   const clusterOf = (site: Site) => (site === first ? here : there);
   const operations = helperPodOperations({ ...work, clusterOf, set: name, agent, onPassed });
-  if (options.dryRun) return await printPlan(journey, wishes, operations);
+  if (options.dryRun) return await printPlan(request, settings, operations);
 
   // This interval also keeps the process alive, which timers of the system clock do not.
   setInterval(() => {
     if (passed >= PROGRESS_BYTES_MIN) print(`  ${formatBytes(passed)} so far, compressed\n`);
   }, PROGRESS_MS);
-  const arrival = await move(journey, {
+  const arrival = await move(request, {
     ...work,
-    ...wishes,
+    ...settings,
     operations,
     clock: systemClock,
     mover: `${hostname()}-${process.pid}-${nameSuffix(systemRandom)}`,
@@ -99,9 +99,9 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
       print(eventText(event));
     },
   });
-  const left = arrival.left && (await readSide(journey.from, arrival.left));
+  const left = arrival.left && (await readSide(request.from, arrival.left));
   // The current context may have the live set, now or by the time that the command is pasted.
-  print(arrivalText(journey, left, isBack ? other : { ...options, ...(context && { context }) }));
+  print(arrivalText(request, left, isBack ? other : { ...options, ...(context && { context }) }));
   if (arrival.losses) throw lossOf(arrival.losses);
 }
 
@@ -112,20 +112,20 @@ function lossOf(losses: readonly string[]): OrdinalError {
 }
 
 async function printPlan(
-  journey: Journey,
-  wishes: Wishes,
+  request: MoveRequest,
+  settings: MoveSettings,
   operations: PodOperations,
 ): Promise<void> {
-  const seen = await preview(journey, wishes, operations);
+  const seen = await preview(request, settings, operations);
   if (!seen)
     return print(
-      `${journey.name.name} already runs in ${journey.to.name}; there is nothing to move\n`,
+      `${request.name.name} already runs in ${request.to.name}; there is nothing to move\n`,
     );
   // Without permission to query nodes, the PVCs' sizes are used.
-  const fills = fillOf(seen.side.claims, await summaries(journey.from.client).catch(() => []));
+  const fills = fillOf(seen.side.claims, await summaries(request.from.client).catch(() => []));
   const usedBytes = new Map(
     fills.flatMap(({ claim, usedBytes: used }) => (used === undefined ? [] : [[claim, used]])),
   );
   const members = forecastOf({ ...seen, usedBytes, bytesPerSecond: ASSUMED_BYTES_PER_SECOND });
-  print(planText(journey, seen, members));
+  print(planText(request, seen, members));
 }

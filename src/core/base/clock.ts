@@ -76,7 +76,7 @@ function steadyNow(): number {
   return 'clock' in Date ? Date.now() : performance.timeOrigin + performance.now();
 }
 
-const JUMP_LOOK_MS = 5000;
+const JUMP_POLL_MS = 5000;
 /** Smaller differences are ordinary clock slewing. */
 const JUMP_MS_MIN = 1000;
 
@@ -93,7 +93,7 @@ function createJumpWatch(): (listener: () => void) => () => void {
   return (listener) => {
     if (listeners.size === 0) {
       offsetMs = Date.now() - steadyNow();
-      timer = setInterval(look, JUMP_LOOK_MS).unref();
+      timer = setInterval(look, JUMP_POLL_MS).unref();
     }
     listeners.add(listener);
     return () => {

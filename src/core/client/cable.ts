@@ -13,7 +13,7 @@ export interface Cable {
 }
 
 /** A kubelet's request timeout. */
-const PATIENCE_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 /** Announced as a watch's delay, so that waiting to open does not count as silence. */
 const FOREVER_MS = 1e12;
 
@@ -36,7 +36,7 @@ class CuttableCable implements Cable {
     this.#clock = clock;
     this.transport = {
       request: async (request) => {
-        if (this.#isCut) await this.#wait(request.signal, PATIENCE_MS);
+        if (this.#isCut) await this.#wait(request.signal, TIMEOUT_MS);
         return await inner.request(request);
       },
       watch: async (request, handler) => {

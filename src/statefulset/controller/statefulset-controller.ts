@@ -87,7 +87,7 @@ export function createStatefulSetController(
   };
   const effects = { client, clock, logger, recorder };
   const enqueueAfter = (key: string, delayMs: number) => controller.enqueueAfter(key, delayMs);
-  const beside = workBeside(kind, { ...effects, writes, claims: caches.claims, enqueueAfter });
+  const beside = workersOf(kind, { ...effects, writes, claims: caches.claims, enqueueAfter });
   const nodes = new CordonedNodes(context, { sets: caches.sets, enqueueAfter });
   const claimNames = new ClaimNames({ client, sets: caches.sets });
   const engine = { ...context, ...effects, kind, options, decide, caches, claimNames, onPlan };
@@ -144,7 +144,7 @@ interface BesideContext extends LostPodsOptions, Pick<VolumeWatcherOptions, 'cla
 }
 
 /** Creates the background workers for tasks that are too slow for a sync. */
-function workBeside({ runInPod, measureVolumes }: SetKind, { writes, ...context }: BesideContext) {
+function workersOf({ runInPod, measureVolumes }: SetKind, { writes, ...context }: BesideContext) {
   const record =
     (cache: 'pods' | 'claims') => (set: AnySet, written: Pod | PersistentVolumeClaim) =>
       writes.record({ key: keyOf(set), uid: uidOf(set) }, cache, written);

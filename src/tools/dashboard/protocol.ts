@@ -29,7 +29,7 @@ export interface ClusterView {
 }
 
 /** A compact replica card. */
-export interface Mini {
+export interface CompactCard {
   readonly ordinal: number;
   readonly tone: Tone;
   /** The usage of the member's fullest volume, in percent. */
@@ -42,7 +42,7 @@ export interface Row extends Ref {
   readonly sinceMs: number | undefined;
   readonly ready: number;
   readonly wanted: number;
-  readonly minis: readonly Mini[];
+  readonly minis: readonly CompactCard[];
   /** The number of members that have no card. */
   readonly more: number;
 }
@@ -215,7 +215,7 @@ export interface EventView {
 }
 
 /** A sentence of `ordinal watch`. */
-export interface HappeningView {
+export interface ClusterEventView {
   readonly atMs: number;
   readonly message: string;
   readonly isTrouble: boolean;
@@ -407,7 +407,7 @@ export interface Topics {
   readonly film: Topic<Ref, FilmView | null>;
   readonly figures: Topic<Ref, FiguresView | null>;
   readonly events: Topic<Ref, readonly EventView[]>;
-  readonly happenings: Topic<Ref, readonly HappeningView[]>;
+  readonly happenings: Topic<Ref, readonly ClusterEventView[]>;
   readonly volumes: Topic<Filter, Listed<VolumeRow>>;
   /** Changing `round` repeats the audit. */
   readonly audit: Topic<{ readonly namespace: string; readonly round: number }, RiskView>;

@@ -5,8 +5,8 @@ import { errorMessage } from '../../core/base/errors.ts';
 import type { Random } from '../../core/base/random.ts';
 import { unlessAborted } from '../../core/client/abort.ts';
 import type { Client } from '../../core/client/client.ts';
-import { Narrator } from './narrator.ts';
-import type { Happening } from './plan/happening.ts';
+import { EventReporter } from './event-reporter.ts';
+import type { ClusterEvent } from './plan/cluster-event.ts';
 import { readServer } from './read-facts.ts';
 
 export interface WatchOptions {
@@ -19,7 +19,7 @@ export interface WatchOptions {
   /** Called once the watches are established. `unread` lists the forbidden resources. */
   readonly begun?: (unread: readonly string[]) => void;
   /** Called for each event, in the order of observation. */
-  readonly tell: (happening: Happening, atMs: number) => void;
+  readonly tell: (clusterEvent: ClusterEvent, atMs: number) => void;
 }
 
 /** The interval between checks of waits and of the cluster's reachability. */
@@ -36,25 +36,25 @@ const ANSWER_MS = 10_000;
 export async function watch(client: Client, options: WatchOptions): Promise<void> {
   const { clock, signal } = options;
   const server = await readServer(client);
-  const narrator = new Narrator({ ...options, client, server });
+  const reporter = new EventReporter({ ...options, client, server });
   try {
-    const unread = await unlessAborted(narrator.start(), signal);
+    const unread = await unlessAborted(reporter.start(), signal);
     options.begun?.(unread ?? []);
     let isLost = false;
     while (!signal.aborted) {
       const startMs = steadyMs(clock);
-      if (!isLost) narrator.look();
+      if (!isLost) reporter.look();
       await sleep(clock, Math.max(PERIOD_MS, (steadyMs(clock) - startMs) / SHARE), signal);
       const fault = await faultOf(client, signal);
       if (signal.aborted || isLost === (fault !== undefined)) continue;
       isLost = !isLost;
-      narrator.say(connectionNews(fault));
-      if (!isLost) await narrator.reconnect();
+      reporter.say(connectionNews(fault));
+      if (!isLost) await reporter.reconnect();
     }
   } catch (error) {
     if (!signal.aborted) throw error;
   } finally {
-    await narrator.stop();
+    await reporter.stop();
   }
 }
 
@@ -71,7 +71,7 @@ async function faultOf(client: Client, signal: AbortSignal): Promise<string | un
   }
 }
 
-function connectionNews(fault: string | undefined): Happening {
+function connectionNews(fault: string | undefined): ClusterEvent {
   return {
     object: '',
     namespace: '',

@@ -7,7 +7,7 @@ import { errorMessage } from '../../core/base/errors.ts';
 import { parseTime } from '../../core/base/pure/time.ts';
 import { explanationText } from '../explain/explanation-text.ts';
 import { kubectlWords, type Command } from '../explain/plan/command.ts';
-import type { Happening } from '../explain/plan/happening.ts';
+import type { ClusterEvent } from '../explain/plan/cluster-event.ts';
 import { why } from '../explain/why.ts';
 import { isReady } from '../../core/workload/plan/pod-state.ts';
 import type { Journal } from './journal.ts';
@@ -19,7 +19,7 @@ export type LessonEvent =
   | { readonly type: 'command'; readonly command: Command }
   /** The last command's output, or a summary of it. */
   | { readonly type: 'output'; readonly lines: readonly string[] }
-  | { readonly type: 'happening'; readonly happening: Happening };
+  | { readonly type: 'happening'; readonly happening: ClusterEvent };
 
 /** An extra wait after a pod's grace period, to show that the pod is not merely late. */
 const OUTWAIT_MS = 1000;

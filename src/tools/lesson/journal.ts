@@ -1,7 +1,7 @@
 // What has happened in the lesson's cluster, as `ordinal watch` tells it.
 import type { Pod } from '../../core/api/generated/types.ts';
 import { isTerminating, uidOf } from '../../core/api/meta/object.ts';
-import type { Happening } from '../explain/plan/happening.ts';
+import type { ClusterEvent } from '../explain/plan/cluster-event.ts';
 import { isReady } from '../../core/workload/plan/pod-state.ts';
 
 /** Event reasons that are irrelevant to the lesson. */
@@ -9,24 +9,24 @@ const UNTOLD = ['Placed', 'Settled', 'Bound'];
 
 export class Journal {
   /** The events of the running experiment. */
-  #told: Happening[] = [];
-  #listener: ((happening: Happening) => void) | undefined;
+  #told: ClusterEvent[] = [];
+  #listener: ((clusterEvent: ClusterEvent) => void) | undefined;
   /** The last reported state of each existing pod, by UID. */
   readonly #pods = new Map<string, string>();
 
-  note(happening: Happening): void {
-    const { object, reason, uid = '' } = happening;
+  note(clusterEvent: ClusterEvent): void {
+    const { object, reason, uid = '' } = clusterEvent;
     if (object.startsWith('Pod/')) {
       if (reason === 'Gone') this.#pods.delete(uid);
       else if (['Made', 'Ready', 'Stopping'].includes(reason)) this.#pods.set(uid, reason);
     }
     if (!this.#listener || UNTOLD.includes(reason)) return;
-    this.#told.push(happening);
-    this.#listener(happening);
+    this.#told.push(clusterEvent);
+    this.#listener(clusterEvent);
   }
 
   /** Clears the journal. Without a listener, no events are kept. */
-  listen(listener: ((happening: Happening) => void) | undefined): void {
+  listen(listener: ((clusterEvent: ClusterEvent) => void) | undefined): void {
     this.#told = [];
     this.#listener = listener;
   }

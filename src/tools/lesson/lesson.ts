@@ -5,7 +5,7 @@ import type { Random } from '../../core/base/random.ts';
 import { watch } from '../explain/watch.ts';
 import { Bench, type LessonEvent } from './bench.ts';
 import { Journal } from './journal.ts';
-import { PERFORMANCES, type Performance } from './performances.ts';
+import { EXPERIMENT_SCRIPTS, type ExperimentScript } from './experiment-scripts.ts';
 import { NAMESPACE, Stage, type LessonCluster } from './stage.ts';
 import { STEPS } from './steps.ts';
 
@@ -62,7 +62,7 @@ export async function startLesson(
         const bench = new Bench(stage, journal, report);
         await stage.reset(experiment.needs);
         await bench.catchUp();
-        journal.listen((happening) => report({ type: 'happening', happening }));
+        journal.listen((clusterEvent) => report({ type: 'happening', happening: clusterEvent }));
         const verdicts = await experiment.perform(bench).finally(() => journal.listen(undefined));
         return Object.entries(experiment.claims).map(([name, claim]) => ({
           claim,
@@ -78,7 +78,7 @@ export async function startLesson(
 
 function experimentOf(id: string) {
   const experiment = STEPS.flatMap(({ experiments }) => experiments).find((one) => one.id === id);
-  const performances: Readonly<Record<string, Performance>> = PERFORMANCES;
+  const performances: Readonly<Record<string, ExperimentScript>> = EXPERIMENT_SCRIPTS;
   const performance = experiment && performances[id];
   if (performance) return { ...experiment, ...performance };
   throw new OrdinalError('ORD_LESSON_WHAT', `the lesson has no experiment ${JSON.stringify(id)}`);

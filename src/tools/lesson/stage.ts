@@ -49,7 +49,7 @@ const RESOURCES: readonly ResourceDefinition[] = [
 ];
 const POLL_MS = 50;
 /** Everything takes a second or two, unless the machine is very busy. */
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 
 const namespace = NAMESPACE;
 const objectsIn = (file: ManifestName) => objectsOf(MANIFESTS[file], file);
@@ -67,7 +67,7 @@ export class Stage {
 
   /** Throws OrdinalError `ORD_LESSON_STUCK`, and the reason of the signal. */
   async until(what: string, isSo: () => Promise<boolean> | boolean): Promise<void> {
-    const endMs = steadyMs(this.clock) + PATIENCE_MS;
+    const endMs = steadyMs(this.clock) + TIMEOUT_MS;
     for (;;) {
       this.#signal.throwIfAborted();
       if (await isSo()) return;

@@ -1,4 +1,4 @@
-// The texts of the lesson on StatefulSets. Its actions are in performances.ts.
+// The texts of the lesson on StatefulSets. Its actions are in experiment-scripts.ts.
 import type { Experiment, LessonStep } from './experiment.ts';
 
 export const WELCOME =

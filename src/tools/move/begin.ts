@@ -10,7 +10,7 @@ import type { PodOperations } from './pod-operations.ts';
 import { heldOwnersOf } from './plan/held-owners.ts';
 import { emptyTwin } from './plan/new-objects.ts';
 import { obstaclesOf, remarksOn, sharedClaims } from './plan/obstacles.ts';
-import type { Survey, Wishes } from './plan/obstacles.ts';
+import type { Survey, MoveSettings } from './plan/obstacles.ts';
 import {
   annotationOf,
   askedOf,
@@ -26,15 +26,15 @@ import { hashesOf } from './plan/updates.ts';
 import { changeSet, patchSet, placeOf, readSet, setsAt, isSameSet } from './site.ts';
 import { surveyOf, type Route } from './survey.ts';
 
-export interface Beginning extends Wishes {
+export interface Beginning extends MoveSettings {
   readonly operations: PodOperations;
   readonly mover: string;
   readonly warn: (message: string) => void;
 }
 
 /** Throws OrdinalError `ORD_MOVE_REFUSED` for the first obstacle. */
-export function refuseObstacles(survey: Survey, wishes: Wishes): void {
-  const [obstacle] = obstaclesOf(survey, wishes);
+export function refuseObstacles(survey: Survey, settings: MoveSettings): void {
+  const [obstacle] = obstaclesOf(survey, settings);
   if (obstacle) throw new OrdinalError('ORD_MOVE_REFUSED', obstacle.message, obstacle);
 }
 
@@ -93,7 +93,11 @@ export async function begin(route: Route, set: AnySet, options: Beginning): Prom
   return true;
 }
 
-async function makeTwin({ to, name }: Route, survey: Survey, wishes: Wishes): Promise<AnySet> {
+async function makeTwin(
+  { to, name }: Route,
+  survey: Survey,
+  settings: MoveSettings,
+): Promise<AnySet> {
   const { set } = survey.source;
   const shape = shapeOf(set.kind, heldFieldsOf(set), []);
   let twin = survey.target.set;
@@ -103,7 +107,7 @@ async function makeTwin({ to, name }: Route, survey: Survey, wishes: Wishes): Pr
     const spec = { ...patchTo(twin, shape), ...gatePatch(twin, false) };
     twin = await changeSet(to, twin, { annotations, spec });
   } else {
-    const classes = { known: survey.target.classes, chosen: wishes.storageClass };
+    const classes = { known: survey.target.classes, chosen: settings.storageClass };
     const [plain] = portableOf([set]) as [AnySet];
     const { metadata: all, ...rest } = emptyTwin(set, plain, classes);
     const { uid: _uid, ownerReferences: _owners, managedFields, ...metadata } = all;

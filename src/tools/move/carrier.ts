@@ -12,8 +12,8 @@ import { steadyMs, type Clock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { copyOrderOf, type CopyRoute } from './copy-order.ts';
 import type { Copy, PodOperations } from './pod-operations.ts';
-import { claimFor, roomOf, COPIED_FROM, reasonToOverwrite } from './plan/new-objects.ts';
-import type { Passage, Progress, View } from './plan/view.ts';
+import { claimFor, effectiveSizeOf, COPIED_FROM, reasonToOverwrite } from './plan/new-objects.ts';
+import type { Transfer, Progress, View } from './plan/view.ts';
 import { isCopyOf } from './plan/obstacles.ts';
 import { otherSide, type Side, COPY_OF, annotationOf } from '../../core/api/ordinal/move-record.ts';
 import type { Site } from './site.ts';
@@ -54,7 +54,7 @@ export class Carrier {
     this.#options = options;
   }
 
-  async open(sites: Record<Side, Site>, view: View, { from, ordinals }: Passage): Promise<void> {
+  async open(sites: Record<Side, Site>, view: View, { from, ordinals }: Transfer): Promise<void> {
     // The helper pods of a copy that lacks a PVC still have the other volumes.
     if (this.#copies.length > 0) await this.close();
     const to = otherSide(from);
@@ -121,7 +121,7 @@ export class Carrier {
   }
 
   /** No member is stopped before pods for its copy have been seen to run. */
-  async tryOut(sites: Record<Side, Site>, view: View, { from, ordinals }: Passage): Promise<void> {
+  async tryOut(sites: Record<Side, Site>, view: View, { from, ordinals }: Transfer): Promise<void> {
     const orders = ordinals.map((ordinal) => copyOrderOf(routeOf(sites, view, from), ordinal));
     for (const order of orders)
       if (order.claims.length > 0) await this.#options.operations.tryOut(order);
@@ -136,7 +136,7 @@ export class Carrier {
     const api = site.client.resource(persistentVolumeClaims);
     const name = namespacedName(claim);
     const there = view[to].claims.find((one) => nameOf(one) === name.name);
-    const [room, original] = [roomOf(claim), view.home.set];
+    const [room, original] = [effectiveSizeOf(claim), view.home.set];
     if (!there) {
       await finishReturns(site.client, this.#options.clock);
       const classes = { known: await classesAt(site), chosen: this.#options.storageClass };
@@ -147,7 +147,7 @@ export class Carrier {
       throw new OrdinalError('ORD_MOVE_REFUSED', `the PVC ${name.name} in ${site.name} ${why}`, {
         action: 'run the command again when that PVC is gone',
       });
-    } else if (compareQuantities(parseQuantity(roomOf(there)), parseQuantity(room)) < 0) {
+    } else if (compareQuantities(parseQuantity(effectiveSizeOf(there)), parseQuantity(room)) < 0) {
       const body = { spec: { resources: { requests: { storage: room } } } };
       // A failed expansion is only a warning, because the data may still fit.
       await api.patch(name, { type: 'merge', body }).catch((error: unknown) => {

@@ -17,7 +17,7 @@ import type { Site } from './site.ts';
 const RENEWAL_MS = 500;
 /** Short: a member may be down until the next command has taken over from a killed one. */
 const DURATION_SECONDS = 3;
-const LOOK_MS = 250;
+const POLL_MS = 250;
 
 export interface LockOptions {
   readonly mover: string;
@@ -51,7 +51,7 @@ export async function lock(site: Site, set: SetName, options: LockOptions) {
   // One more renewal may have been on its way when its command was killed.
   const times = new Set([renewTime]);
   while (seen && seen.spec?.holderIdentity !== mover && steadyMs(clock) < untilMs) {
-    await sleep(clock, LOOK_MS, signal);
+    await sleep(clock, POLL_MS, signal);
     signal.throwIfAborted();
     seen = await read();
     if (seen && times.add(seen.spec?.renewTime).size > 2) throw anotherMover(set);

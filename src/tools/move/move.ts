@@ -24,8 +24,8 @@ import type { PodOperations } from './pod-operations.ts';
 import { anotherMover, lock } from './lock.ts';
 import { drainHold } from './plan/new-objects.ts';
 import { nextStep } from './plan/next-step.ts';
-import type { Passage, Step, View } from './plan/view.ts';
-import type { Wishes } from './plan/obstacles.ts';
+import type { Transfer, Step, View } from './plan/view.ts';
+import type { MoveSettings } from './plan/obstacles.ts';
 import {
   annotationOf,
   askedOf,
@@ -39,7 +39,7 @@ import {
 import { placeholderFor } from './plan/placeholders.ts';
 import { patchOfFields, patchTo } from './plan/shape.ts';
 import { changeSet, deletePod, patchSet, readSide, confirmSet, type Site } from './site.ts';
-import { situationOf, type Journey, type Situation, type UnderWay } from './situation.ts';
+import { situationOf, type MoveRequest, type Situation, type UnderWay } from './situation.ts';
 import { surveyOf } from './survey.ts';
 import { Waiter } from './waiter.ts';
 
@@ -50,7 +50,7 @@ export type MoveEvent =
   | { readonly type: 'updated'; readonly fields: readonly string[]; readonly at: string }
   | { readonly type: 'starts'; readonly pods: string[]; readonly at: string };
 
-export interface MoveOptions extends Work, Wishes {
+export interface MoveOptions extends Work, MoveSettings {
   readonly operations: PodOperations;
   readonly clock: Clock;
   /** A unique ID of this command. */
@@ -83,11 +83,11 @@ const UNCONDITIONAL_STEPS = new Set<Step['type']>([
 ]);
 
 /** Throws OrdinalError or StatusError. Then no member is left stopped, if the clusters answer. */
-export async function move(journey: Journey, options: MoveOptions): Promise<Arrival> {
+export async function move(request: MoveRequest, options: MoveOptions): Promise<Arrival> {
   // Obvious problems are reported before anything is written.
-  await situationOf(journey);
-  const unlock = await lock(journey.isBack ? journey.to : journey.from, journey.name, options);
-  const mover = new Mover(journey, options);
+  await situationOf(request);
+  const unlock = await lock(request.isBack ? request.to : request.from, request.name, options);
+  const mover = new Mover(request, options);
   try {
     return await mover.run();
   } catch (error) {
@@ -103,7 +103,7 @@ export async function move(journey: Journey, options: MoveOptions): Promise<Arri
 
 class Mover {
   readonly carrier: Carrier;
-  readonly #journey: Journey;
+  readonly #request: MoveRequest;
   readonly #options: MoveOptions;
   #waiter: Waiter;
   /** The UIDs of the sets that were seen with this command's mover ID. */
@@ -117,8 +117,8 @@ class Mover {
   /** The record is of a move in the other direction, which has to end before ours can begin. */
   #endsOppositeMove = false;
 
-  constructor(journey: Journey, options: MoveOptions) {
-    [this.#journey, this.#options] = [journey, options];
+  constructor(request: MoveRequest, options: MoveOptions) {
+    [this.#request, this.#options] = [request, options];
     this.#waiter = this.#waiterFor(options);
     this.carrier = new Carrier(options);
   }
@@ -126,7 +126,7 @@ class Mover {
   async run(): Promise<Arrival> {
     for (;;) {
       const arrival = await this.#persist(async () => {
-        const situation = await situationOf(this.#journey);
+        const situation = await situationOf(this.#request);
         if (situation.type === 'under-way') return void (await this.#advance(situation, true));
         const wasReversed = this.#taken.size > 0 && !this.#endsOppositeMove;
         if (situation.type === 'not-begun' && wasReversed) throw reversedMove(situation.set);
@@ -147,7 +147,7 @@ class Mover {
     this.#waiter = this.#waiterFor({ signal, timeoutMs: GIVING_UP_MS });
     for (let isDone = this.#taken.size === 0; !isDone;) {
       const rested = await this.#persist(async () => {
-        const situation = await situationOf(this.#journey);
+        const situation = await situationOf(this.#request);
         if (situation.type !== 'under-way' || !this.#isOurs(situation.sets.home)) return true;
         return await this.#advance(situation, false);
       });
@@ -163,7 +163,7 @@ class Mover {
     } catch (error) {
       this.#waiter.signal.throwIfAborted();
       if (isConflict(error) || isAlreadyExists(error)) await this.#waiter.pause('a write succeeds');
-      else if (isPassing(error)) {
+      else if (isTransient(error)) {
         this.#options.warn(`${errorMessage(error)}; trying again`);
         await this.#waiter.pause('both clusters answer', { pauseMs: RETRY_MS });
       } else throw error;
@@ -174,12 +174,12 @@ class Mover {
   async #withoutRecord(situation: Exclude<Situation, UnderWay>): Promise<Arrival | undefined> {
     const { set } = situation;
     if (situation.type === 'deserted') {
-      const { to: site } = this.#journey;
+      const { to: site } = this.#request;
       const home = await readSide(site, set);
       await confirmSet(site, set);
       await endAtHome(site, home, situation.record);
     } else if (situation.type === 'not-begun') {
-      const hasBegun = await begin(this.#journey, set, this.#options);
+      const hasBegun = await begin(this.#request, set, this.#options);
       if (!hasBegun) await this.#waiter.pause(`the old ${nameOf(set)} is gone`);
     } else if ((set.status?.availableReplicas ?? 0) >= askedOf(set).length) return situation;
     else await this.#waiter.pause(`all members of ${nameOf(set)} are available`);
@@ -197,7 +197,7 @@ class Mover {
     for (const side of sides) {
       const set = sets[side];
       if (this.#isOurs(set)) this.#taken.add(uidOf(set));
-      else if (this.#taken.has(uidOf(set))) throw anotherMover(this.#journey.name);
+      else if (this.#taken.has(uidOf(set))) throw anotherMover(this.#request.name);
       else {
         await changeSet(sites[side], set, { annotations: { [MOVER]: this.#options.mover } });
         this.#taken.add(uidOf(set));
@@ -264,7 +264,7 @@ class Mover {
     else if (step.type === 'create-placeholder') await this.#createPlaceholder(sites, view, step);
     else if (step.type === 'copy-update') await this.#copyUpdate(sites, view, step.fields);
     else if (step.type === 'open-copy' || step.type === 'copy') await this.#copy(sites, view, step);
-    else if (step.type === 'try-out') await carrier.tryOut(sites, view, step.passage);
+    else if (step.type === 'try-out') await carrier.tryOut(sites, view, step.transfer);
     else if (step.type === 'shape') {
       const { set } = view[step.side];
       await changeSet(sites[step.side], set, { spec: patchTo(set, step.shape) });
@@ -308,7 +308,7 @@ class Mover {
     if (step.type === 'keep-claims') await this.#keepClaims(site, step.claims);
     else await site.client.resource(podDisruptionBudgets).create(drainHold(set));
     // If another command has ended the move while this one was suspended, nobody else cleans up.
-    const now = await situationOf(this.#journey);
+    const now = await situationOf(this.#request);
     if (now.type === 'under-way' && !now.record.isEnding) return;
     await releaseHolds(site, await readSide(site, set), view.record);
   }
@@ -328,7 +328,7 @@ class Mover {
 
   /** Brings the objects that have been added since the move began, such as a Helm revision. */
   async #bringObjects(sites: UnderWay['sites'], { home }: View): Promise<void> {
-    const route = { from: sites.home, to: sites.away, name: this.#journey.name };
+    const route = { from: sites.home, to: sites.away, name: this.#request.name };
     await bringObjects(route, await surveyOf(route, home.set), this.#options.warn);
   }
 
@@ -342,7 +342,7 @@ class Mover {
 
   async #write(sites: UnderWay['sites'], view: View, step: Extract<Step, { record: object }>) {
     const { type, record } = step;
-    const passage = 'passage' in step ? step.passage : undefined;
+    const transfer = 'transfer' in step ? step.transfer : undefined;
     if (record.isEnding && record.atHome === 0) await this.#bringObjects(sites, view);
     this.#refusedPlaceholders = [];
     const annotations = { [MOVE]: JSON.stringify(record) };
@@ -355,7 +355,7 @@ class Mover {
       if (type === 'give' && !isConflict(error)) this.carrier.drop();
       throw error;
     }
-    const { ordinals = [] } = passage ?? view.record.stopped ?? {};
+    const { ordinals = [] } = transfer ?? view.record.stopped ?? {};
     const names = podNames(view, { ordinals: ordinals.filter((one) => !isAtRest(record, one)) });
     const tell: MoveOptions['tell'] = (event) => names.length > 0 && this.#options.tell(event);
     if (type === 'stop') tell({ type: 'stops', pods: names });
@@ -363,7 +363,7 @@ class Mover {
     else if (type === 'give') {
       this.carrier.drop();
       this.#copyFailures = 0;
-      const at = (passage?.from === 'home' ? sites.away : sites.home).name;
+      const at = (transfer?.from === 'home' ? sites.away : sites.home).name;
       tell({ type: 'starts', pods: names, at });
     }
   }
@@ -375,12 +375,12 @@ class Mover {
   ): Promise<void> {
     try {
       if (step.type === 'open-copy') {
-        this.#options.tell({ type: 'copies', pods: podNames(view, step.passage) });
-        return await this.carrier.open(sites, view, step.passage);
+        this.#options.tell({ type: 'copies', pods: podNames(view, step.transfer) });
+        return await this.carrier.open(sites, view, step.transfer);
       }
-      const { isLast, passage } = step;
+      const { isLast, transfer } = step;
       const pass = await this.carrier.pass(isLast);
-      this.#options.tell({ type: 'copied', pods: podNames(view, passage), isLast, ...pass });
+      this.#options.tell({ type: 'copied', pods: podNames(view, transfer), isLast, ...pass });
     } catch (error) {
       // In-flight data must not arrive after the next copy has scanned the volume.
       this.carrier.drop();
@@ -427,11 +427,11 @@ const hasRequiredAntiAffinity = (set: AnySet) =>
     return podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.length;
   });
 
-const podNames = ({ home }: View, { ordinals }: Pick<Passage, 'ordinals'>) =>
+const podNames = ({ home }: View, { ordinals }: Pick<Transfer, 'ordinals'>) =>
   ordinals.map((ordinal) => podNameOf(home.set, ordinal));
 
 /** Whether the error is transient: from the network or a busy server, not a rejection or a bug. */
-function isPassing(error: unknown): boolean {
+function isTransient(error: unknown): boolean {
   if (error instanceof StatusError) return error.code >= 500 || error.code === 429;
   if (error instanceof OrdinalError) return error.code === 'ORD_CONNECTION';
   return !(error instanceof TypeError || error instanceof RangeError);

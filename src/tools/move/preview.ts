@@ -4,7 +4,7 @@ import { checkAdmission, refuseObstacles } from './begin.ts';
 import { copyOrderOf } from './copy-order.ts';
 import type { PodOperations } from './pod-operations.ts';
 import type { ForecastFacts } from './plan/forecast.ts';
-import { remarksOn, sharedClaims, type Wishes } from './plan/obstacles.ts';
+import { remarksOn, sharedClaims, type MoveSettings } from './plan/obstacles.ts';
 import {
   heldFieldsOf,
   membersAt,
@@ -12,7 +12,7 @@ import {
   otherSide,
 } from '../../core/api/ordinal/move-record.ts';
 import { readSide } from './site.ts';
-import { situationOf, type Journey } from './situation.ts';
+import { situationOf, type MoveRequest } from './situation.ts';
 import { surveyOf } from './survey.ts';
 
 export interface Preview extends Pick<ForecastFacts, 'side' | 'record' | 'ordinals'> {
@@ -23,11 +23,11 @@ export interface Preview extends Pick<ForecastFacts, 'side' | 'record' | 'ordina
 
 /** Returns undefined if no member has to move. Throws the same refusals as the move itself. */
 export async function preview(
-  journey: Journey,
-  wishes: Wishes,
+  request: MoveRequest,
+  settings: MoveSettings,
   operations: PodOperations,
 ): Promise<Preview | undefined> {
-  const situation = await situationOf(journey);
+  const situation = await situationOf(request);
   if (situation.type === 'under-way') {
     const { sites, sets, record, goal } = situation;
     const from = otherSide(goal);
@@ -41,7 +41,7 @@ export async function preview(
     }
     return {
       side,
-      record: { ...record, isAtOnce: wishes.isAtOnce ?? record.isAtOnce },
+      record: { ...record, isAtOnce: settings.isAtOnce ?? record.isAtOnce },
       ordinals: goal === 'away' ? left.toReversed() : left,
       objects: [],
       remarks: [],
@@ -49,11 +49,11 @@ export async function preview(
   }
   if (situation.type !== 'not-begun') return undefined;
   const { set } = situation;
-  const survey = await surveyOf(journey, set);
-  refuseObstacles(survey, wishes);
-  await checkAdmission(journey, survey, operations);
+  const survey = await surveyOf(request, set);
+  refuseObstacles(survey, settings);
+  await checkAdmission(request, survey, operations);
   const own = heldFieldsOf(set);
-  const record = { own, shared: sharedClaims(survey), isAtOnce: wishes.isAtOnce === true };
+  const record = { own, shared: sharedClaims(survey), isAtOnce: settings.isAtOnce === true };
   const service = survey.canExport && set.spec?.serviceName;
   const objects = survey.objects.map((object) => `${object.kind}/${nameOf(object)}`);
   const exported = objects.includes(`Service/${service}`) ? [`ServiceExport/${service}`] : [];
@@ -62,6 +62,6 @@ export async function preview(
     record,
     ordinals: membersOf(record).toReversed(),
     objects: [...objects, ...exported, `${set.kind}/${nameOf(set)}`],
-    remarks: remarksOn(survey, wishes),
+    remarks: remarksOn(survey, settings),
   };
 }

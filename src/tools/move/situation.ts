@@ -31,7 +31,7 @@ export type Situation =
   /** `left` is the set in the cluster that the members have left. */
   | { readonly type: 'arrived'; readonly set: AnySet; readonly left: AnySet | undefined };
 
-export interface Journey extends Route {
+export interface MoveRequest extends Route {
   /** The user asked to move back, which never starts a move for a set that has not moved. */
   readonly isBack: boolean;
 }
@@ -40,7 +40,7 @@ const refusal = (message: string, action: string) =>
   new OrdinalError('ORD_MOVE_REFUSED', message, { action });
 
 /** Throws OrdinalError `ORD_MOVE_REFUSED`. */
-export async function situationOf({ from, to, name, isBack }: Journey): Promise<Situation> {
+export async function situationOf({ from, to, name, isBack }: MoveRequest): Promise<Situation> {
   const [source, target] = await Promise.all([readSet(from, name), readSet(to, name)]);
   if (source && target && uidOf(source) === uidOf(target)) {
     throw refusal(

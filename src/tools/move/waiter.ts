@@ -4,9 +4,9 @@ import { sleep, steadyMs, type Clock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 
 /** A short interval, because polling delays add to a member's downtime. */
-const LOOK_MS = 20;
-const STOPPED_LOOK_MS_MAX = 100;
-const LOOK_MS_MAX = 500;
+const POLL_MS = 20;
+const STOPPED_POLL_MS_MAX = 100;
+const POLL_MS_MAX = 500;
 /** Shorter waits are not reported. */
 const QUIET_WAIT_MS = 3000;
 
@@ -55,7 +55,7 @@ export class Waiter {
       waiting.isTold = true;
       if (!how.isUrgent) onIdle();
     }
-    const mostMs = how.isUrgent ? STOPPED_LOOK_MS_MAX : LOOK_MS_MAX;
-    await sleep(clock, how.pauseMs ?? Math.min(LOOK_MS + waitedMs / 10, mostMs), this.signal);
+    const mostMs = how.isUrgent ? STOPPED_POLL_MS_MAX : POLL_MS_MAX;
+    await sleep(clock, how.pauseMs ?? Math.min(POLL_MS + waitedMs / 10, mostMs), this.signal);
   }
 }

@@ -147,11 +147,11 @@ export class Ledger {
     const all = this.members();
     const own = all.find((one) => uidOf(one.pod) === uidOf(pod));
     if (hook !== 'hand-over' || own?.pod.metadata.labels?.['role'] !== LEADS.role) return;
-    const heirs = all.filter((one) => one !== own && works(one.pod));
-    const heir = heirs[this.#options.random.integer(Math.max(heirs.length, 1))];
-    if (!heir) throw new Error('nobody can take over');
+    const successors = all.filter((one) => one !== own && works(one.pod));
+    const successor = successors[this.#options.random.integer(Math.max(successors.length, 1))];
+    if (!successor) throw new Error('nobody can take over');
     await this.lead(own, null);
-    await this.lead(heir, LEADS.role);
+    await this.lead(successor, LEADS.role);
   }
 
   operationsOf(process: SimulatedProcess): PodOperations {

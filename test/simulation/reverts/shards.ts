@@ -196,12 +196,12 @@ export class Shards {
   }
 
   #elect(candidates: readonly Pod[]): boolean {
-    const heir = candidates.find(
+    const successor = candidates.find(
       (pod) => isReady(pod) && !isTerminating(pod) && !this.#left.has(uidOf(pod)),
     );
-    if (!heir) return false;
-    for (const pod of [heir, ...this.#members().filter(isPrimary)]) {
-      const labels = { role: pod === heir ? 'primary' : null };
+    if (!successor) return false;
+    for (const pod of [successor, ...this.#members().filter(isPrimary)]) {
+      const labels = { role: pod === successor ? 'primary' : null };
       this.#cluster.users.patch(pods, pod, { metadata: { labels } }).catch(() => {});
     }
     return true;
@@ -244,8 +244,8 @@ export class Shards {
       return { exitCode: 1, output: 'not now' };
     }
     if (hook === 'hand-over' && isPrimary(pod)) {
-      const hasHeir = this.#elect(this.#members().filter((one) => uidOf(one) !== uidOf(pod)));
-      if (!hasHeir) return { exitCode: 1, output: 'nobody can take over' };
+      const hasSuccessor = this.#elect(this.#members().filter((one) => uidOf(one) !== uidOf(pod)));
+      if (!hasSuccessor) return { exitCode: 1, output: 'nobody can take over' };
     }
     if (hook === 'leave') {
       this.#left.add(uidOf(pod));

@@ -10,7 +10,7 @@ import { encodeObject, forgetView, viewOf } from './stored-view.ts';
 const EVENT_LIFE_MS = 60 * 60 * 1000;
 /** A busy hour can produce ten times as many events. */
 const EVENTS_MAX = 10_000;
-const LOOK_MS = 60_000;
+const POLL_MS = 60_000;
 /** The batch size of deletions, between which other writes can run. */
 const CHUNK = 250;
 
@@ -25,7 +25,7 @@ export function expireEvents({ store, clock }: { store: Store; clock: Clock }): 
   const marks: Mark[] = [];
   return {
     name: 'events that expire',
-    everyMs: LOOK_MS,
+    everyMs: POLL_MS,
     async run() {
       const nowMs = clock.now();
       marks.push({ revision: store.revision, timeMs: nowMs });

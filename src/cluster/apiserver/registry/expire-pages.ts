@@ -3,7 +3,7 @@
 import type { Store } from '../../storage/store.ts';
 import type { UpkeepTask } from '../upkeep.ts';
 
-const LOOK_MS = 300_000;
+const POLL_MS = 300_000;
 
 export interface PageExpiry extends UpkeepTask {
   /** Continue tokens of older revisions have expired. */
@@ -15,7 +15,7 @@ export function expirePages(store: Store): PageExpiry {
   let lastRevision = 0;
   return {
     name: 'lists in pages that expire',
-    everyMs: LOOK_MS,
+    everyMs: POLL_MS,
     async run() {
       oldestRevision = lastRevision;
       lastRevision = store.revision;

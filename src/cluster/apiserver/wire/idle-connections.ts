@@ -6,7 +6,7 @@ import { steadyMs, type Clock } from '../../../core/base/clock.ts';
 
 /** Longer than clients keep theirs (90 s), so that it is they who close. */
 const IDLE_MS_MAX = 120_000;
-const LOOK_EVERY_MS = 30_000;
+const POLL_MS = 30_000;
 
 interface Connection {
   /** Requests that are being answered. */
@@ -26,7 +26,7 @@ export function endIdleConnections(http: Http2SecureServer, clock: Clock): void 
     for (const { open, idleSinceMs, end } of connections.values()) {
       if (open === 0 && idleSinceMs <= latestMs) end();
     }
-    if (connections.size > 0) timer = clock.schedule(LOOK_EVERY_MS, look);
+    if (connections.size > 0) timer = clock.schedule(POLL_MS, look);
   };
   const forget = (key: object) => {
     connections.delete(key);
@@ -37,7 +37,7 @@ export function endIdleConnections(http: Http2SecureServer, clock: Clock): void 
   const add = (key: Duplex | ServerHttp2Session, end: () => void) => {
     connections.set(key, { open: 0, idleSinceMs: steadyMs(clock), end });
     key.once('close', () => forget(key));
-    timer ??= clock.schedule(LOOK_EVERY_MS, look);
+    timer ??= clock.schedule(POLL_MS, look);
   };
 
   http.on('secureConnection', (socket: TLSSocket) => {

@@ -21,7 +21,7 @@ import { answered, obstacle, type Surroundings, type Verdict } from './plan/avai
 export type CheckDiscovery = (apiServiceName: string) => Promise<void>;
 
 /** Polls at upstream's interval, because a server can fail without any event. */
-const LOOK_AGAIN_MS = 30_000;
+const POLL_MS = 30_000;
 /** The first retry delay, which then doubles. A pod is often ready before its server is. */
 const RETRY_MS_MIN = 250;
 const BY_SERVICE = 'service';
@@ -102,11 +102,11 @@ export function createAvailabilityController(
     if (verdict.status === 'True' || missing) {
       failures.delete(name);
       // An event announces the missing object when it is created.
-      return missing ? undefined : { requeueAfterMs: LOOK_AGAIN_MS };
+      return missing ? undefined : { requeueAfterMs: POLL_MS };
     }
     const count = failures.get(name) ?? 0;
     failures.set(name, count + 1);
-    return { requeueAfterMs: Math.min(RETRY_MS_MIN * 2 ** count, LOOK_AGAIN_MS) };
+    return { requeueAfterMs: Math.min(RETRY_MS_MIN * 2 ** count, POLL_MS) };
   };
 
   const controller = createController({

@@ -29,7 +29,7 @@ import { OwnWrites } from '../../../core/workload/own-writes.ts';
 import { planCronJob, withoutJobs, withStarted, type CronPlan } from './plan/plan-cronjob.ts';
 
 /** Timers stop while a laptop sleeps, so recheck at least this often. */
-const LOOK_MS_MAX = 300_000;
+const POLL_MS_MAX = 300_000;
 
 interface SyncContext extends Pick<ControllerContext, 'client' | 'clock'> {
   readonly recorder: EventRecorder;
@@ -81,7 +81,7 @@ async function syncCronJob(
   );
   if (removed.length < plan.remove.length) throw new Error('not all old jobs could be deleted');
   if (plan.nextInMs === undefined) return;
-  return { requeueAfterMs: Math.min(plan.nextInMs, LOOK_MS_MAX) };
+  return { requeueAfterMs: Math.min(plan.nextInMs, POLL_MS_MAX) };
 }
 
 /** Returns the Jobs that are gone. A failure is reported in an event. */

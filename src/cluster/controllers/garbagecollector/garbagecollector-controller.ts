@@ -25,7 +25,7 @@ import { OwnerGraph, nodeKey, type Node } from './owner-graph.ts';
 
 const WORKERS = 20;
 /** The recheck delay, by which stale caches have usually caught up. */
-const LOOK_AGAIN_MS = 5_000;
+const POLL_MS = 5_000;
 
 export function createGarbageCollector(
   context: ControllerContext,
@@ -40,7 +40,7 @@ export function createGarbageCollector(
     client,
     graph,
     enqueue,
-    onUnseenOwner: (node) => controller.enqueueAfter(nodeKey(node), LOOK_AGAIN_MS),
+    onUnseenOwner: (node) => controller.enqueueAfter(nodeKey(node), POLL_MS),
     onForeignOwner: ({ object }, reference) =>
       recorder.event(object, 'Warning', {
         reason: 'OwnerRefInvalidNamespace',

@@ -19,7 +19,7 @@ import { deletionConditions, type RemainingContent } from './plan/deletion-condi
 
 const FINALIZER = 'kubernetes';
 /** The polling interval, because the contents are not watched. */
-const LOOK_AGAIN_MS = 500;
+const POLL_MS = 500;
 
 export function createNamespaceController(
   context: ControllerContext,
@@ -62,7 +62,7 @@ export function createNamespaceController(
     } catch (error) {
       if (!isNotFoundOrConflict(error)) throw error;
     }
-    return isDone ? undefined : { requeueAfterMs: LOOK_AGAIN_MS };
+    return isDone ? undefined : { requeueAfterMs: POLL_MS };
   };
 
   return createController({

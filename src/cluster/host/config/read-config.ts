@@ -11,11 +11,11 @@ import { readAdmission } from './read-admission.ts';
 import { addLabel, addTaint, newNode, readMount, readPort, type NodeDraft } from './read-nodes.ts';
 import { readRegistries, registryPortOf } from './read-registries.ts';
 
-type Said = 'name' | 'port' | 'emulatedVersion' | 'httpPort' | 'httpsPort' | 'registryPort';
+type ConfigOption = 'name' | 'port' | 'emulatedVersion' | 'httpPort' | 'httpsPort' | 'registryPort';
 
 export interface ClusterConfig {
   readonly options: Pick<UpOptions, 'nodes' | 'featureGates' | 'layout'> & {
-    readonly [Name in Said]?: UpOptions[Name] | undefined;
+    readonly [Name in ConfigOption]?: UpOptions[Name] | undefined;
   };
   /** The text of a registries.yaml. */
   readonly registries: string | undefined;

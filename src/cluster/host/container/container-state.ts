@@ -2,7 +2,7 @@
 // that run in it.
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { ContainerRecord } from './container-record.ts';
-import { askEngine, findEngine, type Engine } from './engine.ts';
+import { tryEngine, findEngine, type Engine } from './engine.ts';
 
 export interface ContainerState {
   /** `running`, `exited`, `paused` …; `absent`: there is none. */
@@ -12,7 +12,7 @@ export interface ContainerState {
 
 export async function containerState(engine: Engine, name: string): Promise<ContainerState> {
   const format = '--format={{.State.Status}} {{.RestartCount}}';
-  const { isDone, stdout, stderr } = await askEngine(engine, [
+  const { isDone, stdout, stderr } = await tryEngine(engine, [
     'container',
     'inspect',
     format,

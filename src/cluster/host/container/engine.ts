@@ -27,7 +27,7 @@ const OUTPUT_BYTES_MAX = 64 * 1024 * 1024;
 const settings = () => ({ windowsHide: true, env: { ...process.env, DOCKER_CLI_HINTS: 'false' } });
 
 /** Never rejects. */
-export function askEngine(
+export function tryEngine(
   { command }: Pick<Engine, 'command'>,
   args: readonly string[],
   timeoutMs = ANSWER_MS,
@@ -49,8 +49,8 @@ export function askEngine(
 /**
  * Runs a command of the container engine and returns its stdout. Throws OrdinalError `ORD_ENGINE`.
  */
-export async function tellEngine(engine: Engine, args: readonly string[]): Promise<string> {
-  const { isDone, stdout, stderr } = await askEngine(engine, args);
+export async function runEngine(engine: Engine, args: readonly string[]): Promise<string> {
+  const { isDone, stdout, stderr } = await tryEngine(engine, args);
   if (isDone) return stdout;
   throw new OrdinalError('ORD_ENGINE', `${engine.command} ${args[0]} failed: ${oneLine(stderr)}`);
 }
@@ -91,7 +91,7 @@ export async function findEngine(
 ): Promise<Engine> {
   const problems: OrdinalError[] = [];
   for (const command of commands) {
-    const found = await greet(command);
+    const found = await probeEngine(command);
     if (found instanceof OrdinalError) problems.push(found);
     else if (found) return found;
   }
@@ -101,11 +101,11 @@ export async function findEngine(
 }
 
 /** Returns undefined if the command is not installed. */
-async function greet(command: EngineCommand): Promise<Engine | OrdinalError | undefined> {
-  const version = await askEngine({ command }, ['--version'], GREETING_MS);
+async function probeEngine(command: EngineCommand): Promise<Engine | OrdinalError | undefined> {
+  const version = await tryEngine({ command }, ['--version'], GREETING_MS);
   if (!version.isInstalled) return undefined;
   const engine = { command, isPodman: /podman/i.test(version.stdout) };
-  const { isDone, stderr } = await askEngine(engine, ['ps', '--quiet'], GREETING_MS);
+  const { isDone, stderr } = await tryEngine(engine, ['ps', '--quiet'], GREETING_MS);
   if (isDone) return (await runsWindows(engine)) ? forWindows(command) : engine;
   const isMachine = engine.isPodman && process.platform !== 'linux';
   const message = `${command} does not respond: ${oneLine(stderr)}`;
@@ -115,7 +115,7 @@ async function greet(command: EngineCommand): Promise<Engine | OrdinalError | un
 
 async function runsWindows(engine: Engine): Promise<boolean> {
   if (engine.isPodman || process.platform !== 'win32') return false;
-  const { stdout } = await askEngine(engine, ['version', '--format', '{{.Server.Os}}']);
+  const { stdout } = await tryEngine(engine, ['version', '--format', '{{.Server.Os}}']);
   return stdout.trim() === 'windows';
 }
 

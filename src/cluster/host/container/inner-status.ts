@@ -4,7 +4,7 @@ import type { ListedLink } from '../../multicluster/link/list-links.ts';
 import type { ServerRecord } from '../directory/server-record.ts';
 import type { ContainerRecord } from './container-record.ts';
 import { execArguments } from './container-state.ts';
-import { askEngine, type Engine } from './engine.ts';
+import { tryEngine, type Engine } from './engine.ts';
 
 export interface Counts {
   readonly nodes: number;
@@ -22,7 +22,7 @@ export type InnerStatus = { readonly running: boolean } & Partial<
 
 /** Throws OrdinalError `ORD_CONTAINER`. */
 export async function innerStatus(engine: Engine, record: ContainerRecord): Promise<InnerStatus> {
-  const { stdout, stderr } = await askEngine(
+  const { stdout, stderr } = await tryEngine(
     engine,
     execArguments(record, ['status', '--output=json']),
   );

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { VERSION } from '../../../core/base/version.ts';
-import { askEngine, exitCodeOf, startEngine, type Engine } from './engine.ts';
+import { tryEngine, exitCodeOf, startEngine, type Engine } from './engine.ts';
 
 export interface ImageRecipe {
   /** The folder of the package. */
@@ -31,7 +31,7 @@ export async function ensureImage(engine: Engine, recipe: ImageRecipe): Promise<
   }
   // Images named `localhost/…` are never pulled from a remote registry.
   const tag = `localhost/ordinal:${VERSION}-${hash.digest('hex').slice(0, 12)}`;
-  if ((await askEngine(engine, ['image', 'inspect', tag])).isDone) return tag;
+  if ((await tryEngine(engine, ['image', 'inspect', tag])).isDone) return tag;
   process.stderr.write(
     `ordinal: building the cluster image in ${engine.command}; this is needed only once\n`,
   );

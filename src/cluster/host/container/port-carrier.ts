@@ -28,8 +28,8 @@ export interface CarriedPorts {
 
 /** The delay between attempts to reach the engine, and to open ports that are in use. */
 const AGAIN_MS = 3000;
-const END_LOOKS = 250;
-const LOOK_MS = 20;
+const END_POLLS = 250;
+const POLL_MS = 20;
 
 /** Returns undefined if the forwarding process is not running. */
 export function readCarriedPorts({ portsFile }: DataDirectory): CarriedPorts | undefined {
@@ -44,8 +44,8 @@ export function readCarriedPorts({ portsFile }: DataDirectory): CarriedPorts | u
 export async function endCarrier(directory: DataDirectory): Promise<void> {
   const carrier = readCarriedPorts(directory)?.process;
   if (carrier) signalProcess(carrier, 'SIGKILL');
-  for (let look = 0; look < END_LOOKS && isRunning(carrier); look++)
-    await sleep(systemClock, LOOK_MS);
+  for (let look = 0; look < END_POLLS && isRunning(carrier); look++)
+    await sleep(systemClock, POLL_MS);
   rmSync(directory.portsFile, { force: true });
 }
 

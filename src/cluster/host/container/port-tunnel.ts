@@ -8,7 +8,7 @@ import type { Clock } from '../../../core/base/clock.ts';
 import { join } from '../../net/transport/flow.ts';
 import { connectSession, openStream, serveSession } from '../../net/transport/multiplexer.ts';
 
-const LOOK_MS = 250;
+const POLL_MS = 250;
 
 /** `127.0.0.1:30080` */
 export type PortAddress = string;
@@ -41,7 +41,7 @@ export function offerPorts(
       if (stream.destroyed) return;
       const line = `${JSON.stringify(ports())}\n`;
       if (line !== before) stream.write(line);
-      clock.schedule(LOOK_MS, () => tell(line));
+      clock.schedule(POLL_MS, () => tell(line));
     };
     tell('');
   });

@@ -6,7 +6,7 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import { systemRandom } from '../../../core/base/random.ts';
 import { readContainerRecord, type ContainerRecord } from './container-record.ts';
 import { execArguments, lookAt } from './container-state.ts';
-import { askEngine, exitCodeOf, startEngine, tellEngine, type Engine } from './engine.ts';
+import { tryEngine, exitCodeOf, startEngine, runEngine, type Engine } from './engine.ts';
 import { dataDirectory } from '../directory/data-directory.ts';
 import { assertNoFileName, saveFromEngine } from '../image/engine-image.ts';
 import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
@@ -91,14 +91,14 @@ async function loadSource(
     // The copy keeps the file name, because an unnamed image is named after its file.
     const folder = `/var/tmp/load-${systemRandom.uuid()}`;
     const copy = `${folder}/${basename(resolve(source))}`;
-    await tellEngine(engine, ['exec', record.name, 'mkdir', '-p', folder]);
+    await runEngine(engine, ['exec', record.name, 'mkdir', '-p', folder]);
     try {
       const code = await exitCodeOf(
         startEngine(engine, ['cp', realpathSync(source), `${record.name}:${copy}`]),
       );
       return code === 0 ? await execute(running, [...load, copy]) : code;
     } finally {
-      await askEngine(engine, ['exec', record.name, 'rm', '-rf', folder]);
+      await tryEngine(engine, ['exec', record.name, 'rm', '-rf', folder]);
     }
   }
   assertNoFileName(source);

@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { writeContainerRecord, type ContainerRecord } from './container-record.ts';
 import { containerState, execArguments } from './container-state.ts';
-import { askEngine, exitCodeOf, startEngine, tellEngine, type Engine } from './engine.ts';
+import { tryEngine, exitCodeOf, startEngine, runEngine, type Engine } from './engine.ts';
 import { endCarrier } from './port-carrier.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
 import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
@@ -34,9 +34,9 @@ export async function stopContainer(
   writeContainerRecord(directory, { ...record, isStopped: true });
   if (status === 'running') await stopPods(engine, record, options);
   if (status !== 'absent') {
-    const log = await askEngine(engine, ['logs', `--tail=${LOG_LINES_KEPT}`, record.name]);
+    const log = await tryEngine(engine, ['logs', `--tail=${LOG_LINES_KEPT}`, record.name]);
     if (log.isDone) writeFileSync(directory.logFile, log.stderr, { mode: 0o600 });
-    await tellEngine(engine, ['rm', '--force', record.name]);
+    await runEngine(engine, ['rm', '--force', record.name]);
   }
   await endCarrier(directory);
   return status === 'running';
@@ -67,7 +67,7 @@ export async function stopPods(
 
 /** Throws OrdinalError `ORD_ENGINE`. */
 export async function removeVolume(engine: Engine, { name }: ContainerRecord): Promise<void> {
-  const { isDone, stderr } = await askEngine(engine, ['volume', 'rm', name]);
+  const { isDone, stderr } = await tryEngine(engine, ['volume', 'rm', name]);
   if (isDone || /no such/i.test(stderr)) return;
   throw new OrdinalError('ORD_ENGINE', `cannot remove the volume ${name}: ${stderr.trim()}`);
 }

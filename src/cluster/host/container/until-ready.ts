@@ -6,13 +6,13 @@ import type { ErrorCode } from '../../../core/base/error-codes.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { ContainerRecord } from './container-record.ts';
 import { containerState } from './container-state.ts';
-import { askEngine, type Engine } from './engine.ts';
+import { tryEngine, type Engine } from './engine.ts';
 
 const READY_MS = 120_000;
 const ANSWER_MS = 2000;
-const LOOK_MS = 100;
+const POLL_MS = 100;
 /** The container's state is polled less often than the port, because it is slower to query. */
-const LOOKS_PER_STATE = 10;
+const POLLS_PER_STATE = 10;
 
 /** Throws the OrdinalError of `up` in the container, or `ORD_CONTAINER`. */
 export async function untilReady(engine: Engine, { name, port }: ContainerRecord): Promise<void> {
@@ -20,11 +20,11 @@ export async function untilReady(engine: Engine, { name, port }: ContainerRecord
   let restartsBefore: number | undefined;
   for (let look = 0; steadyMs(systemClock) < endMs; look++) {
     if (await isReady(port)) return;
-    if (look % LOOKS_PER_STATE === 0) {
+    if (look % POLLS_PER_STATE === 0) {
       const { status, restarts } = await containerState(engine, name);
       restartsBefore ??= restarts;
       if (status !== 'running' || restarts > restartsBefore) {
-        const { stdout, stderr } = await askEngine(engine, ['logs', '--tail=1', name]);
+        const { stdout, stderr } = await tryEngine(engine, ['logs', '--tail=1', name]);
         const said = `${stdout}${stderr}`.trim().replace(/^ordinal: /, '');
         const [, message = '', code] = /^(.*) \[(ORD_\w+)\]$/.exec(said) ?? [];
         if (code !== undefined) throw new OrdinalError(code as ErrorCode, message);
@@ -34,7 +34,7 @@ export async function untilReady(engine: Engine, { name, port }: ContainerRecord
         );
       }
     }
-    await sleep(systemClock, LOOK_MS);
+    await sleep(systemClock, POLL_MS);
   }
   throw new OrdinalError(
     'ORD_CONTAINER',

@@ -14,11 +14,11 @@ import {
 } from './container-record.ts';
 import { containerState, execArguments } from './container-state.ts';
 import {
-  askEngine,
+  tryEngine,
   findEngine,
   startEngine,
   exitCodeOf,
-  tellEngine,
+  runEngine,
   type Engine,
 } from './engine.ts';
 import { innerStatus } from './inner-status.ts';
@@ -125,7 +125,7 @@ async function ensureContainer(start: Start) {
   words.push(...(await takenPortWords(options)));
   await create(start, { record, words, isNew: !last });
   // The container engine refuses to remove an image that another cluster still uses.
-  if (last && last.image !== image) await askEngine(engine, ['rmi', last.image]);
+  if (last && last.image !== image) await tryEngine(engine, ['rmi', last.image]);
   return { record, isOld: false };
 }
 
@@ -134,7 +134,7 @@ async function ensureContainer(start: Start) {
  * loss.
  */
 async function assertVolume({ engine, directory }: Start, { name }: ContainerRecord) {
-  if ((await askEngine(engine, ['volume', 'inspect', name])).isDone) return;
+  if ((await tryEngine(engine, ['volume', 'inspect', name])).isDone) return;
   const wipe = ordinalCommand('down', '--wipe', ...placeArguments(directory.root));
   throw new OrdinalError(
     'ORD_NO_VOLUME',
@@ -173,14 +173,14 @@ async function create(
   { engine, directory }: Start,
   { record, words, isNew }: { record: ContainerRecord; words: string[]; isNew: boolean },
 ): Promise<void> {
-  if (isNew) await tellEngine(engine, ['volume', 'create', record.name]);
+  if (isNew) await runEngine(engine, ['volume', 'create', record.name]);
   writeContainerRecord(directory, record);
   try {
-    await tellEngine(engine, runArguments(engine, record, words));
+    await runEngine(engine, runArguments(engine, record, words));
     await untilReady(engine, record);
   } catch (error) {
     await stopContainer(engine, record, { directory, now: true }).catch(() => {});
-    const isRemoved = isNew && (await askEngine(engine, ['volume', 'rm', record.name])).isDone;
+    const isRemoved = isNew && (await tryEngine(engine, ['volume', 'rm', record.name])).isDone;
     if (isRemoved) rmSync(directory.containerFile);
     throw error;
   }
@@ -196,7 +196,7 @@ async function connect(
 ): Promise<void> {
   const address = `127.0.0.1:${record.port}`;
   const [text, { runtime = 'none', nodes = 0 }] = await Promise.all([
-    tellEngine(engine, execArguments(record, ['kubeconfig', `--server=${address}`])),
+    runEngine(engine, execArguments(record, ['kubeconfig', `--server=${address}`])),
     innerStatus(engine, record),
     ensureCarrier(directory),
   ]);
@@ -217,8 +217,8 @@ async function connect(
   await report(ready, { options, directory, version: options.emulatedVersion, isOld });
 }
 
-const CARRIER_LOOKS = 1200;
-const LOOK_MS = 25;
+const CARRIER_POLLS = 1200;
+const POLL_MS = 25;
 
 /**
  * Starts the port forwarder and waits until it records its PID. Otherwise the next `up` would start
@@ -235,9 +235,9 @@ async function ensureCarrier(directory: DataDirectory): Promise<void> {
     windowsHide: true,
   });
   child.on('error', () => {}).unref();
-  for (let look = 0; look < CARRIER_LOOKS && child.exitCode === null; look++) {
+  for (let look = 0; look < CARRIER_POLLS && child.exitCode === null; look++) {
     if (readCarriedPorts(directory)) return;
-    await sleep(systemClock, LOOK_MS);
+    await sleep(systemClock, POLL_MS);
   }
   process.stderr.write(
     'ordinal: node ports are not forwarded to this machine; run `ordinal up` again to retry\n',

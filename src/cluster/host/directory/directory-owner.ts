@@ -73,16 +73,16 @@ export interface DiskAbilities {
   readonly lock: (descriptor: number) => Promise<LockResult>;
 }
 
-const LOOK_MS = 250;
+const POLL_MS = 250;
 /**
  * An owner whose process is not visible counts as dead after this many polls (15 s) without a
  * heartbeat. Polls are counted because clocks can jump.
  */
-const SILENT_LOOKS = 60;
+const SILENT_POLLS = 60;
 /** Another `up` may be between taking the lock and writing its owner record. */
-const SETTLE_LOOKS = 4;
+const SETTLE_POLLS = 4;
 /** The number of polls that a live owner gets to notice that it lost the directory. */
-const LEAVE_LOOKS = 20;
+const LEAVE_POLLS = 20;
 
 /**
  * Acquires the directory. Resolves with undefined while a visible process owns it, whether running,
@@ -123,8 +123,8 @@ async function acquire(
     }
     closeSync(file.descriptor);
     if (verdict === 'here') return undefined;
-    if (verdict === 'unknown' || look >= SETTLE_LOOKS) throw inUse(root, owner);
-    await sleep(clock, LOOK_MS);
+    if (verdict === 'unknown' || look >= SETTLE_POLLS) throw inUse(root, owner);
+    await sleep(clock, POLL_MS);
   }
 }
 
@@ -244,9 +244,9 @@ async function replace(
   if (owner && pidNamespace === here.pidNamespace && isRunning(owner)) {
     signalProcess(owner, 'SIGKILL');
   }
-  for (let look = 0; look < LEAVE_LOOKS; look++) {
+  for (let look = 0; look < LEAVE_POLLS; look++) {
     if (IS_LINUX && (await disk.lock(old.descriptor)) === 'locked') break;
-    await sleep(clock, LOOK_MS);
+    await sleep(clock, POLL_MS);
   }
   if (IS_LINUX) closeSync(old.descriptor);
   // Without locks, another process may have taken over at the same time.
@@ -259,8 +259,8 @@ async function replace(
 /** Watches the record for a change. */
 async function isSilent(path: string, clock: Clock): Promise<boolean> {
   const before = readFileSync(path, 'utf8');
-  for (let look = 0; look < SILENT_LOOKS; look++) {
-    await sleep(clock, LOOK_MS);
+  for (let look = 0; look < SILENT_POLLS; look++) {
+    await sleep(clock, POLL_MS);
     if (readFileSync(path, 'utf8') !== before) return false;
   }
   return true;

@@ -6,7 +6,7 @@ import { isDiskFull } from '../../../core/base/errors.ts';
 import { readDirectoryOrEmpty, readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
 import { readRecord, writeRecord } from '../../node/runtime/disk-record.ts';
 import type { ContainerRecord } from '../../node/runtime/records.ts';
-import { partsOf } from './copied-traces.ts';
+import { partsOf } from './copied-process-records.ts';
 import type { DataDirectory } from './data-directory.ts';
 
 /** Stores the data directory path that the records refer to. Earlier releases did not write it. */

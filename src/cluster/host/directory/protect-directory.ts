@@ -7,7 +7,7 @@ import { isOurName, type DataDirectory } from './data-directory.ts';
 
 const PRIVATE = 0o700;
 /** Other users may traverse the folder but not list it. */
-const PASSABLE = 0o711;
+const TRAVERSABLE = 0o711;
 const PRIVATE_FILE = 0o600;
 /** The permissions of other users to read or write. */
 const OTHERS = 0o066;
@@ -18,7 +18,7 @@ const OTHERS = 0o066;
  */
 export function protectDirectory(directory: DataDirectory, hasGuests: boolean): void {
   const { root, store, pki, images, nodes, runtime, volumes, ...files } = directory;
-  const passable = hasGuests ? PASSABLE : PRIVATE;
+  const passable = hasGuests ? TRAVERSABLE : PRIVATE;
   // A folder that also has the user's files keeps its mode. Ordinal's entries are protected
   // individually.
   const isOnlyOurs = readdirSync(root).every((name) => isOurName(directory, name));
@@ -42,8 +42,8 @@ export function protectDirectory(directory: DataDirectory, hasGuests: boolean): 
  */
 export function protectNode(stateDir: string): void {
   for (const path of [stateDir, join(stateDir, 'pods')]) {
-    mkdirSync(path, { recursive: true, mode: PASSABLE });
-    setMode(path, PASSABLE, () => true);
+    mkdirSync(path, { recursive: true, mode: TRAVERSABLE });
+    setMode(path, TRAVERSABLE, () => true);
   }
 }
 

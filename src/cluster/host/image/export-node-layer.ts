@@ -6,7 +6,7 @@ import { join, posix } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { formatReference, parseImageReference } from '../../node/image/reference.ts';
 import { TarReader } from '../../../core/archive/tar-reader.ts';
-import { askEngine, tellEngine, type Engine } from '../container/engine.ts';
+import { tryEngine, runEngine, type Engine } from '../container/engine.ts';
 import type { NodeLayer } from './program-image.ts';
 
 interface BaseImage {
@@ -35,7 +35,7 @@ export async function exportNodeLayer(engine: Engine, base: BaseImage): Promise<
 async function exportFiles(engine: Engine, { image, platform }: BaseImage): Promise<Buffer> {
   const name = formatReference(parseImageReference(image));
   const create = ['create', `--platform=${platform}`, '--network=none', name, 'node'];
-  const created = await askEngine(engine, create, CREATE_TIMEOUT_MS);
+  const created = await tryEngine(engine, create, CREATE_TIMEOUT_MS);
   if (!created.isDone) {
     const cause = created.stderr.trim().split('\n').at(-1);
     const message = `${engine.command} could not fetch ${name} for ${platform}: ${cause}`;
@@ -46,11 +46,11 @@ async function exportFiles(engine: Engine, { image, platform }: BaseImage): Prom
   const folder = mkdtempSync(join(tmpdir(), 'ordinal-image-'));
   try {
     const file = join(folder, 'base.tar');
-    await tellEngine(engine, ['export', `--output=${file}`, container]);
+    await runEngine(engine, ['export', `--output=${file}`, container]);
     return readFileSync(file);
   } finally {
     rmSync(folder, { recursive: true, force: true });
-    await askEngine(engine, ['rm', '--volumes', container]);
+    await tryEngine(engine, ['rm', '--volumes', container]);
   }
 }
 

@@ -21,9 +21,9 @@ import { errorMessage, OrdinalError, systemErrorCode } from '../../../core/base/
 import { replaceFile } from '../directory/replace-file.ts';
 import { isOfCaller } from '../directory/sudo-caller.ts';
 
-const LOOK_MS = 50;
+const POLL_MS = 50;
 /** A lock holder only writes a small file, so a lock that is held for two seconds is stale. */
-const LOOKS_MAX = 40;
+const POLLS_MAX = 40;
 
 /** The file's new content. Undefined leaves it unchanged. */
 export type Change = Buffer | 'remove' | undefined;
@@ -56,14 +56,14 @@ export async function changeLocked(
 
 /** Creates the same lock file that kubectl creates while it writes. */
 async function takeLock(path: string): Promise<string> {
-  for (let look = 0; look < LOOKS_MAX; look++) {
+  for (let look = 0; look < POLLS_MAX; look++) {
     try {
       closeSync(openSync(path, 'wx', 0));
       return path;
     } catch (error) {
       if (systemErrorCode(error) !== 'EEXIST') throw error;
     }
-    await sleep(systemClock, LOOK_MS);
+    await sleep(systemClock, POLL_MS);
   }
   throw new OrdinalError(
     'ORD_KUBECONFIG',

@@ -5,7 +5,7 @@ import { systemClock } from '../../../core/base/clock.ts';
 import type { Logger } from '../../../core/base/logger.ts';
 import { systemRandom } from '../../../core/base/random.ts';
 import { readDirectoryOrEmpty } from '../../../core/base/read-or-empty.ts';
-import type { EmbeddedNode, PodCable } from '../../embedded/machines.ts';
+import type { EmbeddedNode, PodNetworkLink } from '../../embedded/machines.ts';
 import { addressPlan, type AddressPlan } from '../../node/runtime/cluster-network.ts';
 import { commandRunner } from '../../node/runtime/command-runner.ts';
 import { dnsFile } from '../../node/runtime/process/pod-programs.ts';
@@ -60,7 +60,7 @@ export async function createNodes(
 }
 
 /** The pod network link of a node. The server must run in the cluster namespace. */
-function podCableOf(plan: AddressPlan, index: number): PodCable {
+function podCableOf(plan: AddressPlan, index: number): PodNetworkLink {
   const runner = commandRunner();
   return {
     agentAddress: agentAddress(plan, index),

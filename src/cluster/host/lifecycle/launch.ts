@@ -13,7 +13,7 @@ import { listenOnBoth } from '../../net/dns/listen-on-both.ts';
 import { withToolPath } from '../../node/runtime/command-runner.ts';
 import { clusterNamespaceCommand } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import type { LogSettings } from '../../../core/base/console-logger.ts';
-import { MORE_AUTHORITIES } from '../network/more-authorities.ts';
+import { MORE_AUTHORITIES } from '../network/extra-cas.ts';
 import { NETWORK_PROCESS_FLAG } from '../network/network-files.ts';
 import { serverEnvironment, serverFlags } from './process-settings.ts';
 import { IS_LINUX } from '../process/known-process.ts';

@@ -23,7 +23,7 @@ export function createLogSink(options: LogSinkOptions): (line: string) => void {
   return (line) => {
     try {
       if (bytes >= bytesMax) {
-        putAside(path, descriptor);
+        rotate(path, descriptor);
         bytes = 0;
       }
       const note = lost > 0 ? `(${lost} lines are missing here: they could not be written)\n` : '';
@@ -38,7 +38,7 @@ export function createLogSink(options: LogSinkOptions): (line: string) => void {
 /**
  * Rotates by copying and truncating, so that the descriptor stays valid for Node.js's crash output.
  */
-function putAside(path: string, descriptor: number): void {
+function rotate(path: string, descriptor: number): void {
   const old = `${path}.1`;
   try {
     copyFileSync(path, old);

@@ -37,7 +37,7 @@ import { dataDirectory, type DataDirectory } from '../directory/data-directory.t
 import { hostResolvers } from '../network/host-resolvers.ts';
 import { keepDirectory, type DirectoryKeeper } from '../directory/keep-directory.ts';
 import { leaveDirectory } from '../directory/leave-directory.ts';
-import { moreAuthorities } from '../network/more-authorities.ts';
+import { moreAuthorities } from '../network/extra-cas.ts';
 import { machineImages } from '../image/place-images.ts';
 import { announceRegistry, startRegistry, type LocalRegistry } from '../registry/local-registry.ts';
 import {

@@ -2,7 +2,7 @@
 // separate cluster: the paths and processes that it records are corrected or forgotten.
 import { existsSync, rmSync } from 'node:fs';
 import { endAtLogin } from './at-login.ts';
-import { forgetCopiedTraces } from '../directory/copied-traces.ts';
+import { forgetCopiedTraces } from '../directory/copied-process-records.ts';
 import { dataDirectory, type DataDirectory } from '../directory/data-directory.ts';
 import { keepLastStart, readLastStart, rememberForCopy } from './last-options.ts';
 import { bringRecordsHere } from '../directory/moved-records.ts';

@@ -13,7 +13,7 @@ import { askToStop } from './stop-request.ts';
 
 /** The shutdown timeout for the server, in addition to its pods' grace periods. */
 const STOP_MS_MAX = 120_000;
-const LOOK_MS = 50;
+const POLL_MS = 50;
 
 /** Returns false if the cluster was not running. */
 export async function stopRootCluster(
@@ -46,6 +46,6 @@ async function endServer(
         action,
       });
     }
-    await sleep(systemClock, LOOK_MS);
+    await sleep(systemClock, POLL_MS);
   }
 }

@@ -14,11 +14,11 @@ import { readServerRecord, type ServerRecord } from '../directory/server-record.
 
 export type Found = { readonly running: ServerRecord } | { readonly held: HeldDirectory };
 
-const LOOK_MS = 50;
+const POLL_MS = 50;
 /** The number of polls for a starting or stopping server: two minutes. */
-const LOOKS_MAX = 2400;
+const POLLS_MAX = 2400;
 /** The number of polls before a waiting message is printed. */
-const QUIET_LOOKS = 40;
+const QUIET_POLLS = 40;
 
 /**
  * Takes the directory for this process unless a server of ours runs there. With `takeOver` that
@@ -32,7 +32,7 @@ export async function takeDirectory(
   // Reading a UUID from the kernel is faster than loading node:crypto.
   const id = readTextOrEmpty('/proc/sys/kernel/random/uuid').trim() || crypto().randomUUID();
   const options = { clock: systemClock, id, takeOver, onWait: say };
-  for (let look = 0; look < LOOKS_MAX; look++) {
+  for (let look = 0; look < POLLS_MAX; look++) {
     const found = readServerRecord(directory);
     const isStopping = found?.record.stopping !== undefined;
     if (found?.alive && !isStopping && !takeOver) return { running: found.record };
@@ -42,13 +42,13 @@ export async function takeDirectory(
       settleDirectory(directory);
       return { held };
     }
-    if (look === QUIET_LOOKS) {
+    if (look === QUIET_POLLS) {
       say(
         `waiting for another command that ${isStopping ? 'is stopping' : 'is starting or stopping'} the ` +
           `cluster in ${directory.root}`,
       );
     }
-    await sleep(systemClock, LOOK_MS);
+    await sleep(systemClock, POLL_MS);
   }
   const force = ordinalCommand('up', '--take-over', ...placeArguments(directory.root));
   throw new OrdinalError('ORD_DATA_DIR_IN_USE', `${directory.root} is in use by another command`, {

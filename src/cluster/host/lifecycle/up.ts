@@ -29,7 +29,7 @@ import { httpWishes, registryPorts } from './machine-ports.ts';
 import { notePlace } from './known-clusters.ts';
 import { likeLastTime, readLastStart, rememberAtLogin, rememberStart } from './last-options.ts';
 import { launchServer } from './launched-server.ts';
-import { moreAuthoritiesPath } from '../network/more-authorities.ts';
+import { moreAuthoritiesPath } from '../network/extra-cas.ts';
 import {
   assertFileTakesContext,
   placeContext,

@@ -14,7 +14,7 @@ import type {
   ImagesMessage,
   StartRequest,
 } from './dial-host.ts';
-import { MORE_AUTHORITIES } from './more-authorities.ts';
+import { MORE_AUTHORITIES } from './extra-cas.ts';
 import { NETWORK_PROCESS_FLAG } from './network-files.ts';
 import { programPath } from '../program-path.ts';
 

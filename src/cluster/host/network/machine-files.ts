@@ -6,7 +6,7 @@ import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
 /** The host's nameservers and search domains. */
 export const RESOLV_CONF = '/etc/resolv.conf';
 /** The minimum interval between checks for a changed file. */
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 
 /** Returns a getter for the file's current parsed content. A missing file is parsed as ''. */
 export function machineFile<T>(path: string, parse: (text: string) => T): () => T {
@@ -14,7 +14,7 @@ export function machineFile<T>(path: string, parse: (text: string) => T): () => 
   let lookedMs = -Infinity;
   return () => {
     const nowMs = performance.now();
-    if (known && nowMs - lookedMs < LOOK_MS) return known.value;
+    if (known && nowMs - lookedMs < POLL_MS) return known.value;
     lookedMs = nowMs;
     const version = versionOf(path);
     if (known?.version !== version) known = { version, value: parse(readTextOrEmpty(path)) };

@@ -17,9 +17,9 @@ import { machineDns, openNetworkService, type NetworkService } from './network-s
 import { programMark } from '../program-path.ts';
 
 /** The interval between checks that the cluster still exists. */
-const LOOK_MS = 10_000;
+const POLL_MS = 10_000;
 /** Polls resolv.conf, so that new pods get the host's current search domains. */
-const RESOLV_CONF_LOOK_MS = 2000;
+const RESOLV_CONF_POLL_MS = 2000;
 /** How long to wait for the server that started this process, which normally connects at once. */
 const FIRST_ORDER_MS = 30_000;
 
@@ -46,8 +46,8 @@ setTimeout(() => {
 const holder = clusterNamespaceHolder(runtimeDir);
 setInterval(() => {
   if (!isAlive(holder)) end();
-}, LOOK_MS).unref();
-watchFile(RESOLV_CONF, { interval: RESOLV_CONF_LOOK_MS, persistent: false }, () => {
+}, POLL_MS).unref();
+watchFile(RESOLV_CONF, { interval: RESOLV_CONF_POLL_MS, persistent: false }, () => {
   if (orderer) writeLine(orderer, { kind: 'dns', dns: machineDns() });
 });
 

@@ -14,7 +14,7 @@ import type { DnsRecord } from '../../net/dns/plan/record.ts';
 import type { ResolveOptions } from '../../net/dns/resolve.ts';
 import { answerConnection, answerDatagrams } from '../../net/dns/server.ts';
 import { Zone } from '../../net/dns/zone.ts';
-import type { MachineDns, Orders } from '../../net/control-channel.ts';
+import type { MachineDns, NetworkConfig } from '../../net/control-channel.ts';
 import type { ListenerSockets } from '../../net/services/listener-sockets.ts';
 import { LINK_LISTENER } from '../../net/transport/flow.ts';
 import { acceptForRelay } from '../../net/transport/relay.ts';
@@ -39,7 +39,7 @@ import { machineFile, RESOLV_CONF } from './machine-files.ts';
 
 export interface NetworkService extends Pick<Services, 'redirect' | 'setCarrier'> {
   /** Applies a new configuration, and resolves once it is in effect. */
-  serve(orders: Orders): Promise<MachineDns>;
+  serve(orders: NetworkConfig): Promise<MachineDns>;
   /** Replaces the DNS records that belong to `owner`. */
   rename(owner: string, records: readonly DnsRecord[]): void;
   /** Sets the CIDRs at which pods of linked clusters are reached. */
@@ -67,7 +67,7 @@ export function machineDns(): MachineDns {
 /** `runtimeDir` is where the cluster namespace keeps its holder's identity. Throws OrdinalError. */
 export async function openNetworkService(
   runtimeDir: string,
-  orders: Orders,
+  orders: NetworkConfig,
   report: ServiceProxyOptions['report'],
 ): Promise<NetworkService> {
   const enter = enterClusterNamespace(runtimeDir);
@@ -162,7 +162,7 @@ function socketsOfNodes(options: Omit<NamespaceSocketsOptions, 'namespace'>): Li
   };
 }
 
-function zoneOf({ domain, names }: Orders): Zone {
+function zoneOf({ domain, names }: NetworkConfig): Zone {
   const zone = new Zone(domain);
   for (const [owner, records] of names) zone.replace(owner, records);
   return zone;

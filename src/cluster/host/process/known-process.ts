@@ -14,9 +14,9 @@ import { fileId, hasOpenFiles } from '../../storage/open-files.ts';
 import {
   askWitness,
   ownWitness,
-  testifyUse,
+  recordUse,
   type StopSignal,
-  type Testimony,
+  type LivenessReply,
   type WitnessAddress,
 } from './witness.ts';
 
@@ -45,7 +45,7 @@ export function isRunning(known: KnownProcess | undefined): boolean {
 /** Lets `usesDirectory` in other processes find this one. */
 export function declareUse(directory: string): void {
   const id = IS_LINUX ? undefined : fileId(directory);
-  if (id !== undefined) testifyUse(id);
+  if (id !== undefined) recordUse(id);
 }
 
 /**
@@ -75,7 +75,7 @@ export const lockIdentities: Identities | undefined = IS_LINUX
       },
     };
 
-function ask(pid: number, witness: WitnessAddress): Testimony {
+function ask(pid: number, witness: WitnessAddress): LivenessReply {
   // Windows takes seconds to refuse a connection.
   try {
     process.kill(pid, 0);

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { askWitness, ownWitness, testifyUse } from './witness.ts';
+import { askWitness, ownWitness, recordUse } from './witness.ts';
 
 test('a process answers while its main thread waits, with the places that it uses', () => {
-  testifyUse('1:2');
+  recordUse('1:2');
   expect(askWitness(ownWitness())).toEqual({ state: 'there', places: ['1:2'] });
 });
 

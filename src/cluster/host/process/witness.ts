@@ -12,7 +12,7 @@ export interface WitnessAddress {
   readonly token: string;
 }
 
-export type Testimony =
+export type LivenessReply =
   /** The process is alive. `places` has the file IDs of the directories that it uses. */
   | { readonly state: 'there'; readonly places: readonly string[] }
   /** The port is open but does not respond, so the process is presumably suspended. */
@@ -89,14 +89,14 @@ export function ownWitness(): WitnessAddress {
 }
 
 /** Adds a directory's file ID to this process's responses. */
-export function testifyUse(place: string): void {
+export function recordUse(place: string): void {
   (thread ??= startThread()).call({ use: place });
 }
 
 /** Queries a process, which handles `signal` as if the operating system had delivered it. */
-export function askWitness({ port, token }: WitnessAddress, signal?: StopSignal): Testimony {
+export function askWitness({ port, token }: WitnessAddress, signal?: StopSignal): LivenessReply {
   if (!Number.isInteger(port) || port < 1 || port > 65_535) return { state: 'gone' };
-  return (thread ??= startThread()).call({ ask: { port, token, signal } }) as Testimony;
+  return (thread ??= startThread()).call({ ask: { port, token, signal } }) as LivenessReply;
 }
 
 function startThread() {

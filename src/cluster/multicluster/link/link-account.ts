@@ -38,7 +38,7 @@ import { removeLinkBindings, syncLinkBindings } from './link-bindings.ts';
 /** The binding of `ordinal install`. */
 const ENGINE = 'ordinal-controller';
 const RBAC = 'rbac.authorization.k8s.io';
-const LOOK_MS = 50;
+const POLL_MS = 50;
 const TOKEN_MS_MAX = 30_000;
 /** A cluster that is gone must not hold up the removal of its link for long. */
 const ANSWER_MS_MAX = 10_000;
@@ -133,7 +133,7 @@ export async function untilSecret(
   { is, ms }: { is: (secret: Secret) => boolean; ms: number },
 ): Promise<Secret> {
   const look = () => client.resource(secrets).get({ namespace, name });
-  return (await poll(look, is, { timeoutMs: ms, intervalMs: LOOK_MS })).last;
+  return (await poll(look, is, { timeoutMs: ms, intervalMs: POLL_MS })).last;
 }
 
 /** Removes all that a cluster has of its link to the one of this name; false: there was nothing. */

@@ -29,7 +29,7 @@ const ALIASES_MAX = 8;
  * Some resolvers leave AAAA queries unanswered, and answer others. Pods have no IPv6, but programs
  * wait for both answers.
  */
-const IPV6_PATIENCE_MS = 1000;
+const IPV6_TIMEOUT_MS = 1000;
 const FLAG_RECURSION_DESIRED = 1 << 8;
 const RCODE_MASK = 15;
 
@@ -78,11 +78,11 @@ async function unlessIgnored(
   { clock, forwarder }: ResolveOptions,
   answer: Promise<Buffer | undefined>,
 ): Promise<Buffer | 'ignored' | undefined> {
-  const sinceMs = steadyMs(clock) - IPV6_PATIENCE_MS;
+  const sinceMs = steadyMs(clock) - IPV6_TIMEOUT_MS;
   for (;;) {
     let timer: Timer | undefined;
     const patience = new Promise<'late'>((done) => {
-      timer = clock.schedule(IPV6_PATIENCE_MS, () => done('late'));
+      timer = clock.schedule(IPV6_TIMEOUT_MS, () => done('late'));
     });
     const first = await Promise.race([answer, patience]);
     timer?.cancel();

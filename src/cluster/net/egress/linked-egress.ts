@@ -3,12 +3,12 @@ import type { Socket } from 'node:net';
 import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import { readMessages, withLength } from '../dns/tcp-messages.ts';
 import { datagramOf, udpHeader, type Packet } from './packet.ts';
-import type { Wire } from './packet-socket.ts';
+import type { VxlanSocket } from './packet-socket.ts';
 import { askForFlow, failure, type Flow } from '../transport/flow.ts';
 
 export interface LinkedEgressOptions {
   readonly clock: Clock;
-  readonly wire: Pick<Wire, 'send'>;
+  readonly wire: Pick<VxlanSocket, 'send'>;
   /** Connects to the server's link listener. Throws Node's error. */
   readonly dialLinkListener: () => Promise<Socket>;
 }

@@ -14,7 +14,7 @@ export interface WireAddresses {
   readonly mac: string;
 }
 
-export interface Wire {
+export interface VxlanSocket {
   /** Injects one packet, given as several buffers, as if it came from outside. */
   send(...packet: readonly Buffer[]): void;
   close(): void;
@@ -33,7 +33,7 @@ export function openWire(
   socket: Socket,
   { address, port, network, mac }: WireAddresses,
   onPacket: (packet: Packet) => void,
-): Wire {
+): VxlanSocket {
   const fragments = new Fragments();
   const header = Buffer.alloc(HEADER_BYTES);
   header[0] = HAS_NETWORK;

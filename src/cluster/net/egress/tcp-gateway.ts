@@ -6,10 +6,10 @@ import { systemErrorCode } from '../../../core/base/errors.ts';
 import { finishChecksum, refusal, unreachable, type Packet } from './packet.ts';
 import type { Decision, Destination } from './plan/access.ts';
 import { acceptForRelay, relay } from '../transport/relay.ts';
-import type { Wire } from './packet-socket.ts';
+import type { VxlanSocket } from './packet-socket.ts';
 
 export interface TcpGatewayOptions {
-  readonly wire: Pick<Wire, 'send'>;
+  readonly wire: Pick<VxlanSocket, 'send'>;
   readonly clock: Clock;
   /** `client` is the source pod's address. */
   readonly decide: (destination: Destination, client: string) => Decision;

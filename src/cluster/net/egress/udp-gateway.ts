@@ -5,10 +5,10 @@ import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import { systemErrorCode } from '../../../core/base/errors.ts';
 import { datagramOf, udpHeader, unreachable, type Packet } from './packet.ts';
 import type { AccessDecision, Destination } from './plan/access.ts';
-import type { Wire } from './packet-socket.ts';
+import type { VxlanSocket } from './packet-socket.ts';
 
 export interface UdpGatewayOptions {
-  readonly wire: Pick<Wire, 'send'>;
+  readonly wire: Pick<VxlanSocket, 'send'>;
   readonly clock: Clock;
   readonly decide: (destination: Destination) => AccessDecision;
   /** A socket in the machine's network, not bound yet. */

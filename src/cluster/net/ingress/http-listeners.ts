@@ -1,17 +1,17 @@
 // Manages the host ports of Ingresses and Gateways. A port that the user did not specify is opened
 // with the first such object, and released when a pod needs it.
 import { errorMessage, OrdinalError, systemErrorCode } from '../../../core/base/errors.ts';
-import type { Entrance } from './plan/change-request.ts';
+import type { RequestListener } from './plan/change-request.ts';
 import { LOOPBACK, type PortPlan } from './plan/plan-ports.ts';
 import { SCHEMES, usualPorts, type Scheme } from './plan/routes.ts';
 import type { PortMapping } from '../services/plan/map-ports.ts';
 
-export type Ports = Entrance['ports'];
+export type Ports = RequestListener['ports'];
 
 export interface HttpListener {
   readonly port: number;
   /** Sets the routes for all subsequent requests. */
-  serve(content: Pick<Entrance, 'site' | 'ports'>): void;
+  serve(content: Pick<RequestListener, 'site' | 'ports'>): void;
   /** Requests in progress continue. */
   close(): void;
 }
@@ -86,7 +86,7 @@ export class HttpListeners {
     }
   }
 
-  serveShared(siteOf: (scheme: Scheme) => Entrance['site']): void {
+  serveShared(siteOf: (scheme: Scheme) => RequestListener['site']): void {
     const { ports } = this;
     for (const [scheme, listener] of this.#shared) listener.serve({ site: siteOf(scheme), ports });
   }

@@ -69,7 +69,7 @@ async function createWall(...from: object[]): Promise<void> {
 }
 
 const admitted = () =>
-  plans.at(-1)?.ingress.passages.flatMap(({ from }) => from.map(([first]) => ipv4Text(first)));
+  plans.at(-1)?.ingress.allowRules.flatMap(({ from }) => from.map(([first]) => ipv4Text(first)));
 
 it('without policies pods wait for nothing, and nothing is planned for them', async () => {
   expect((await startPod('x/a', '10.244.0.2')).guarded).toBeUndefined();

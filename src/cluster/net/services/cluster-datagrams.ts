@@ -4,7 +4,7 @@ import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import type { Target } from './plan/traffic.ts';
 import { datagramOf, udpHeader, type Packet } from '../egress/packet.ts';
 import { isSame } from './service-table.ts';
-import type { Wire } from '../egress/packet-socket.ts';
+import type { VxlanSocket } from '../egress/packet-socket.ts';
 
 export interface Asked {
   /** Identifies the client and the address that it sent to. */
@@ -18,7 +18,7 @@ export interface Asked {
 }
 
 export interface ClusterDatagramsOptions {
-  readonly wire: Pick<Wire, 'send'>;
+  readonly wire: Pick<VxlanSocket, 'send'>;
   readonly clock: Clock;
   /** The source address that pods see. */
   readonly address: string;

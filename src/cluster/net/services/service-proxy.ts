@@ -13,12 +13,12 @@ import { datagramOf, udpHeader, unreachable, type Packet } from '../egress/packe
 import type { Decision, Destination } from '../egress/plan/access.ts';
 import { acceptForRelay, relay } from '../transport/relay.ts';
 import { ServiceTable } from './service-table.ts';
-import type { Wire } from '../egress/packet-socket.ts';
+import type { VxlanSocket } from '../egress/packet-socket.ts';
 
 export interface ServiceProxyOptions extends Pick<PortListenersOptions, 'report'> {
   readonly clock: Clock;
   readonly random: Random;
-  readonly wire: Pick<Wire, 'send'>;
+  readonly wire: Pick<VxlanSocket, 'send'>;
   /** The source address that pods see on datagrams. */
   readonly address: string;
   /** Connects in the cluster; throws Node's error. */

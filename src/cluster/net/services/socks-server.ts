@@ -20,12 +20,12 @@ const ANSWER = { done: 0, failed: 1, network: 3, host: 4, refused: 5, command: 7
 const GREETING_BYTES = 2;
 const REQUEST_BYTES = 4;
 /** The timeout for a client's handshake. */
-const PATIENCE_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 
 export function createSocksServer({ port, connect, onError }: SocksOptions): Server {
   const server = createServer({ allowHalfOpen: true }, (client) => {
     client.on('error', () => {});
-    client.setTimeout(PATIENCE_MS, () => client.destroy());
+    client.setTimeout(TIMEOUT_MS, () => client.destroy());
     void serve(client, connect).catch(() => client.destroy());
   });
   return server.on('error', onError).listen(port, '127.0.0.1');

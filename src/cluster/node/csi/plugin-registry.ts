@@ -34,7 +34,7 @@ export interface PluginRegistryOptions extends NodeOfDrivers {
 /** Registration backs off, because a dead driver leaves its socket until it restarts. */
 const RETRY = { initialMs: 250, maxMs: 30_000 };
 /** The polling interval, in case the machine has run out of inotify watches. */
-const LOOK_MS = 5000;
+const POLL_MS = 5000;
 
 /** A socket of the directory. */
 interface Plugin {
@@ -127,7 +127,7 @@ export class PluginRegistry implements Runnable {
     if (this.#isStopped) return;
     const waiting = [...this.#plugins.values()].filter(({ driver }) => driver === undefined);
     const times = waiting.map(({ retryAtMs }) => retryAtMs);
-    if (this.#watcher === undefined) times.push(steadyMs(clock) + LOOK_MS);
+    if (this.#watcher === undefined) times.push(steadyMs(clock) + POLL_MS);
     if (times.length === 0) return;
     const delayMs = Math.max(Math.min(...times) - steadyMs(clock), 0);
     this.#timer = clock.schedule(delayMs, () => this.#look(undefined));

@@ -26,7 +26,7 @@ import type { Ticker } from './ticker.ts';
 /** How often to check for a killed shim, which leaves its exit file empty. */
 export const LIVENESS_CHECK_MS = 2000;
 /** Every nth check also reads the shim's files, because the kernel may drop inotify events. */
-const LOOKS_A_CHECK = 30;
+const POLLS_PER_CHECK = 30;
 /** The time allowed for the shim to write its first line on a busy machine. */
 const SHIM_WAIT_MS_MAX = 2000;
 const START_POLL_MS = 10;
@@ -252,7 +252,7 @@ export class Container {
 
   #look(): void {
     const isQuiet = this.#watcher && this.#init && this.#shim?.isAlive();
-    if (!isQuiet || ++this.#looks % LOOKS_A_CHECK === 0) this.#check();
+    if (!isQuiet || ++this.#looks % POLLS_PER_CHECK === 0) this.#check();
   }
 
   #readStart(): void {

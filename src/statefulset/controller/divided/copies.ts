@@ -21,14 +21,14 @@ import { errorMessage } from '../../../core/base/errors.ts';
 import { isReleased, unaccounted } from '../plan/divided/division.ts';
 import { straysIn } from '../plan/divided/plan-members.ts';
 import { membersIn } from '../plan/divided/observation.ts';
-import { storedSet, tellStatus, type Turn } from './turn.ts';
+import { storedSet, reportStatus, type MultiClusterSync } from './multi-cluster-sync.ts';
 
 /** Keeps the set in its home cluster until its copies are deleted. */
 const FINALIZER = 'apps.ordinal.dev/clusters';
 
 /** Returns whether the finalizers changed. */
 export async function setFinalizer(
-  { observation, engine }: Turn,
+  { observation, engine }: MultiClusterSync,
   isWanted: boolean,
 ): Promise<boolean> {
   const set = storedSet(observation);
@@ -47,8 +47,11 @@ export function specOfCopies({ spec }: AnySet, { home }: Division): AnySet['spec
 }
 
 /** Updates the copies in all reachable clusters. Returns the errors by cluster. */
-export async function keepCopies(turn: Turn, division: Division): Promise<Map<string, string>> {
-  const { observation, memory } = turn;
+export async function keepCopies(
+  sync: MultiClusterSync,
+  division: Division,
+): Promise<Map<string, string>> {
+  const { observation, memory } = sync;
   const troubles = new Map<string, string>();
   const others = division.clusters.filter(({ context }) => context !== observation.self);
   const keep = async (share: (typeof others)[number]) => {
@@ -58,8 +61,8 @@ export async function keepCopies(turn: Turn, division: Division): Promise<Map<st
       const isDone =
         isReleased(observation, division, share) && membersIn(observation, context).length === 0;
       // Orphaning keeps the objects that the members left in that cluster.
-      if (isDone) await deleteCopy(turn, context, 'Orphan');
-      else await writeCopy(turn, context, division);
+      if (isDone) await deleteCopy(sync, context, 'Orphan');
+      else await writeCopy(sync, context, division);
     } catch (error) {
       if (!isConflict(error)) troubles.set(context, errorMessage(error));
     }
@@ -74,7 +77,11 @@ export async function keepCopies(turn: Turn, division: Division): Promise<Map<st
   return troubles;
 }
 
-async function writeCopy({ observation, memory }: Turn, context: string, division: Division) {
+async function writeCopy(
+  { observation, memory }: MultiClusterSync,
+  context: string,
+  division: Division,
+) {
   const api = memory.clientOf(context).resource(ordinalSets);
   const own = storedSet(observation);
   const spec = specOfCopies(own, division);
@@ -95,7 +102,7 @@ async function writeCopy({ observation, memory }: Turn, context: string, divisio
 }
 
 async function deleteCopy(
-  { observation, memory }: Turn,
+  { observation, memory }: MultiClusterSync,
   context: string,
   propagationPolicy: string,
 ) {
@@ -109,26 +116,26 @@ async function deleteCopy(
 /**
  * Deletes the copies of a terminating set, which stays until each is gone or its cluster is fenced.
  */
-export async function deleteCopies(turn: Turn, division: Division): Promise<void> {
-  const { observation } = turn;
+export async function deleteCopies(sync: MultiClusterSync, division: Division): Promise<void> {
+  const { observation } = sync;
   const { self, set, seen } = observation;
   const known = division.clusters.map(({ context }) => context).filter((one) => one !== self);
   const left = known.filter((context) => {
     const copy = seen.get(context)?.set;
     return copy !== undefined && isDivided(copy);
   });
-  const policy = left.length > 0 && (await leavesOrphans(turn)) ? 'Orphan' : 'Background';
-  for (const context of left) await deleteCopy(turn, context, policy);
+  const policy = left.length > 0 && (await leavesOrphans(sync)) ? 'Orphan' : 'Background';
+  for (const context of left) await deleteCopy(sync, context, policy);
   const isAwaited = unaccounted(observation, division).some((context) => known.includes(context));
-  if (left.length > 0 || isAwaited) await tellStatus(turn, set.status);
-  else await setFinalizer(turn, false);
+  if (left.length > 0 || isAwaited) await reportStatus(sync, set.status);
+  else await setFinalizer(sync, false);
 }
 
 /**
  * The garbage collector removes the `orphan` finalizer when it is done. After that, the set's
  * revision shows whether it was orphaned.
  */
-async function leavesOrphans({ observation: { set }, engine }: Turn): Promise<boolean> {
+async function leavesOrphans({ observation: { set }, engine }: MultiClusterSync): Promise<boolean> {
   if (set.metadata.finalizers?.includes('orphan')) return true;
   const name = set.status?.updateRevision;
   if (name === undefined) return false;
@@ -142,7 +149,7 @@ async function leavesOrphans({ observation: { set }, engine }: Turn): Promise<bo
  * twice.
  */
 export async function removeStrays(
-  { observation, memory }: Turn,
+  { observation, memory }: MultiClusterSync,
   division: Division,
   context: string,
 ) {

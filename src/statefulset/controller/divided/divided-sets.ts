@@ -10,14 +10,14 @@ import {
   contextsOf,
   type Seen,
   type ClusterObservation,
-  type Silence,
+  type Unreachable,
 } from '../plan/divided/observation.ts';
 import { SYNC_FAILED } from '../plan/rollout/conditions.ts';
 import { readCluster, versionOf } from './look.ts';
 import { Peers } from './peers.ts';
 import { type DividedEngine, type Reach, SetMemory } from './set-memory.ts';
 import { syncDivided } from './sync-divided.ts';
-import { tellStatus, type Turn } from './turn.ts';
+import { reportStatus, type MultiClusterSync } from './multi-cluster-sync.ts';
 import type { DividedSets, Engine } from './when-needed.ts';
 
 /** The polling interval after a change. It backs off while nothing changes. */
@@ -79,17 +79,17 @@ async function syncKey(key: string, engine: DividedEngine, memories: Map<string,
 }
 
 /** OS-105. A sync that has written the status makes this write fail; the next one shows it. */
-async function syncAndReport(turn: Turn): Promise<void> {
-  const { observation, memory } = turn;
+async function syncAndReport(sync: MultiClusterSync): Promise<void> {
+  const { observation, memory } = sync;
   try {
-    await syncDivided(turn);
+    await syncDivided(sync);
     memory.failure = memory.failures.note(observation.set, undefined);
   } catch (error) {
     if (isConflict(error)) throw error;
     memory.failure = memory.failures.note(observation.set, error) ?? memory.failure;
     const isShown = findCondition(observation.set.status?.conditions, SYNC_FAILED) !== undefined;
     if (memory.failure !== undefined && !isShown) {
-      await tellStatus(turn, observation.set.status).catch(() => {});
+      await reportStatus(sync, observation.set.status).catch(() => {});
     }
     throw error;
   }
@@ -118,7 +118,7 @@ async function look(
   const asked = new Set([self, ...others]);
   if (!contextsOf(set, set.status?.division).every((one) => asked.has(one))) return undefined;
   const seen = new Map<string, Seen>([[self, own]]);
-  const silent = new Map<string, Silence>();
+  const silent = new Map<string, Unreachable>();
   for (const [at, answer] of answers.entries()) {
     if ('cause' in answer) silent.set(others[at] as string, answer);
     else seen.set(others[at] as string, answer);

@@ -24,14 +24,18 @@ import { createSetEvents } from '../status/set-events.ts';
 import { settleRevisions, truncate } from '../sync-set.ts';
 import { removeStrays } from './copies.ts';
 import { supply } from './supply.ts';
-import { tellStatus, type Turn } from './turn.ts';
+import { reportStatus, type MultiClusterSync } from './multi-cluster-sync.ts';
 
 /** `troubles` has the errors so far, by cluster. */
-export async function runMembers(turn: Turn, division: Division, troubles: Map<string, string>) {
-  const { observation, engine, memory } = turn;
+export async function runMembers(
+  sync: MultiClusterSync,
+  division: Division,
+  troubles: Map<string, string>,
+) {
+  const { observation, engine, memory } = sync;
   const { set, nowMs } = observation;
   const { client, clock, options, caches } = engine;
-  const { revisions, ...history } = await settleRevisions(set, await ownRevisions(turn), engine);
+  const { revisions, ...history } = await settleRevisions(set, await ownRevisions(sync), engine);
   const placement = { observation, division, agreed: memory.agreed };
   const members = [...observation.seen.keys()].flatMap((context) =>
     membersIn(observation, context),
@@ -51,10 +55,10 @@ export async function runMembers(turn: Turn, division: Division, troubles: Map<s
   engine.onPlan(decided.snapshot, decided.plan);
   // OS-326: this write starts the next sync, which then acts.
   const record = recordAhead(set, decided.plan);
-  if (record) return await tellStatus(turn, record, troubles);
+  if (record) return await reportStatus(sync, record, troubles);
   const prepare = async (context: string) => {
     try {
-      await prepareCluster(turn, { context, division, decided });
+      await prepareCluster(sync, { context, division, decided });
       return true;
     } catch (error) {
       const isRace = isConflict(error) || error instanceof TransientError;
@@ -63,15 +67,18 @@ export async function runMembers(turn: Turn, division: Division, troubles: Map<s
     }
   };
   const prepared = await Promise.all([...observation.seen.keys()].map(prepare));
-  const { updateDeletions, error } = await carryOut(turn, decided, prepared.every(Boolean));
+  const { updateDeletions, error } = await carryOut(sync, decided, prepared.every(Boolean));
   const { status } = decided.plan;
   const finished = finishStatus(set, status, { updateDeletions, options });
-  await tellStatus(turn, { ...finished, division }, troubles);
+  await reportStatus(sync, { ...finished, division }, troubles);
   await truncate(set, { ...history, pods: members }, { client });
   if (error !== undefined && !(error instanceof TransientError)) throw error;
 }
 
-async function ownRevisions({ observation: { set }, engine: { client, caches } }: Turn) {
+async function ownRevisions({
+  observation: { set },
+  engine: { client, caches },
+}: MultiClusterSync) {
   const selector = parsedSelector(set.spec?.selector);
   const isOwn = (revision: ControllerRevision) => selector && belongsTo(set, selector, revision);
   await patchableRevisions(set, caches.revisions(set).filter(isOwn), client);
@@ -85,13 +92,13 @@ async function ownRevisions({ observation: { set }, engine: { client, caches } }
 
 /** Writes one cluster's PDB and its pods' dependencies, before the plan is applied. */
 async function prepareCluster(
-  turn: Turn,
+  sync: MultiClusterSync,
   { context, division, decided }: { context: string; division: Division; decided: MembersPlan },
 ): Promise<void> {
-  const { observation, engine, memory } = turn;
+  const { observation, engine, memory } = sync;
   const { set: copy, budget } = observation.seen.get(context) ?? {};
   if (!copy || !isDivided(copy) || isTerminating(copy) || !shareOf(division, context)) return;
-  await removeStrays(turn, division, context);
+  await removeStrays(sync, division, context);
   if (isFenced(division, context)) return;
   const client = memory.clientOf(context);
   const members = membersIn(observation, context);
@@ -104,12 +111,12 @@ async function prepareCluster(
     const error = await keepBudget(owner, decided.floors.get(context), tools);
     if (error !== undefined) throw error;
   }
-  await supply(turn, { context, copy, revisions: decided.snapshot.revisions });
+  await supply(sync, { context, copy, revisions: decided.snapshot.revisions });
 }
 
 /** Unless all clusters are prepared (`isReady`), pods are created but none is taken down. */
 async function carryOut(
-  { observation, engine, memory }: Turn,
+  { observation, engine, memory }: MultiClusterSync,
   decided: MembersPlan,
   isReady: boolean,
 ) {

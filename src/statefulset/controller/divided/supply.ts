@@ -17,7 +17,7 @@ import { steadyMs } from '../../../core/base/clock.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { copyOf, needsOf } from '../plan/divided/needs.ts';
 import type { Snapshot } from '../plan/snapshot.ts';
-import type { Turn } from './turn.ts';
+import type { MultiClusterSync } from './multi-cluster-sync.ts';
 
 /**
  * The longest delay before a changed ConfigMap or Secret is copied, similar to the kubelet's own.
@@ -31,7 +31,10 @@ interface Target {
   readonly revisions: Snapshot['revisions'];
 }
 
-export async function supply({ observation, engine, memory }: Turn, target: Target): Promise<void> {
+export async function supply(
+  { observation, engine, memory }: MultiClusterSync,
+  target: Target,
+): Promise<void> {
   const { context, copy } = target;
   const { set, self } = observation;
   const { current, update } = target.revisions;

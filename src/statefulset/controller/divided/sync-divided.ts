@@ -25,58 +25,59 @@ import { entryOf, isGated, membersIn } from '../plan/divided/observation.ts';
 import { podNameOf } from '../plan/identity.ts';
 import { deleteCopies, keepCopies, removeStrays, setFinalizer, specOfCopies } from './copies.ts';
 import { runMembers, withoutGate } from './run-members.ts';
-import { storedSet, tellStatus, type Turn } from './turn.ts';
+import { storedSet, reportStatus, type MultiClusterSync } from './multi-cluster-sync.ts';
 
-export async function syncDivided(turn: Turn): Promise<void> {
-  const { observation, engine } = turn;
+export async function syncDivided(sync: MultiClusterSync): Promise<void> {
+  const { observation, engine } = sync;
   const { set } = observation;
   const role = roleOf(observation);
   if (isTerminating(set)) {
-    if (role.type === 'home') return await deleteCopies(turn, role.division);
-    return void (await setFinalizer(turn, false));
+    if (role.type === 'home') return await deleteCopies(sync, role.division);
+    return void (await setFinalizer(sync, false));
   }
-  if (role.type === 'learn') return await learn(turn, role);
-  if (role.type === 'copy') return await follow(turn, role.division);
+  if (role.type === 'learn') return await learn(sync, role);
+  if (role.type === 'copy') return await follow(sync, role.division);
   const faults = [...engine.kind.faultsOf(set), ...linkFaults(observation)];
   const shared = faults.length === 0 ? await engine.claimNames.fault(set) : undefined;
-  if (faults.length > 0 || shared) return await refuse(turn, shared ?? faults.join('; '));
-  if (role.type === 'wait') return await tellStatus(turn, { replicas: 0, ...withoutRefusal(turn) });
-  if (role.type === 'begin') return await divide(turn, nextDivision(observation, role.division));
-  return await decide(turn, role.division);
+  if (faults.length > 0 || shared) return await refuse(sync, shared ?? faults.join('; '));
+  if (role.type === 'wait')
+    return await reportStatus(sync, { replicas: 0, ...withoutRefusal(sync) });
+  if (role.type === 'begin') return await divide(sync, nextDivision(observation, role.division));
+  return await decide(sync, role.division);
 }
 
-async function decide(turn: Turn, division: Division): Promise<void> {
-  const { observation, memory } = turn;
+async function decide(sync: MultiClusterSync, division: Division): Promise<void> {
+  const { observation, memory } = sync;
   const { self, set, seen } = observation;
-  const isToldOff = [...seen.values()].some(
+  const isFencedByPeer = [...seen.values()].some(
     ({ set: copy }) => copy?.status?.division?.home === self && entryOf(copy, self)?.fenced,
   );
-  if (isToldOff) {
+  if (isFencedByPeer) {
     // The `fenced` flag is propagated to the copies unless it was set on one. A copy then takes
     // over.
-    const isOwnWord = entryOf(set, self)?.fenced === true;
-    const troubles = isOwnWord ? await keepCopies(turn, division) : new Map<string, string>();
+    const isFencedLocally = entryOf(set, self)?.fenced === true;
+    const troubles = isFencedLocally ? await keepCopies(sync, division) : new Map<string, string>();
     troubles.set(
       self,
       'this cluster is marked as fenced, and is waiting for another cluster to take over',
     );
-    return await tellStatus(turn, set.status, troubles);
+    return await reportStatus(sync, set.status, troubles);
   }
   const next = nextDivision(observation, division);
-  if (next !== division) return await divide(turn, next);
+  if (next !== division) return await divide(sync, next);
   const isAlone = !set.spec?.clusters && division.clusters.length === 1;
-  if (await setFinalizer(turn, !isAlone)) return;
-  if (isAlone) return await unite(turn);
+  if (await setFinalizer(sync, !isAlone)) return;
+  if (isAlone) return await unite(sync);
   if (awaitsRestore(observation) && awaitedOrdinals(observation, division).length === 0) {
-    return await endRestore(turn);
+    return await endRestore(sync);
   }
   memory.fenceLost(observation, division);
-  const troubles = await keepCopies(turn, division);
-  await runMembers(turn, division, troubles);
+  const troubles = await keepCopies(sync, division);
+  await runMembers(sync, division, troubles);
 }
 
 /** From now on, a member whose PVC is missing gets a new one, as in any set. */
-async function endRestore({ observation, engine }: Turn): Promise<void> {
+async function endRestore({ observation, engine }: MultiClusterSync): Promise<void> {
   const set = storedSet(observation);
   const { [AWAITS_RESTORE]: _done, ...annotations } = set.metadata.annotations ?? {};
   const metadata = { ...set.metadata, annotations };
@@ -84,15 +85,15 @@ async function endRestore({ observation, engine }: Turn): Promise<void> {
 }
 
 /** A member that starts in another cluster has other volumes: it joins as a new member. */
-async function divide(turn: Turn, division: Division): Promise<void> {
-  const { observation, engine } = turn;
+async function divide(sync: MultiClusterSync, division: Division): Promise<void> {
+  const { observation, engine } = sync;
   const { set } = observation;
   const before = set.status?.division;
   const moved = before ? movedOrdinals(before, division) : [];
   const stays = (ordinal: number) => !moved.some((one) => one.ordinal === ordinal);
   const members = formatOrdinals(ordinalsIn(parseOrdinals(set.status?.members)).filter(stays));
-  const status = { replicas: 0, ...withoutRefusal(turn), members: members || undefined, division };
-  await tellStatus(turn, status);
+  const status = { replicas: 0, ...withoutRefusal(sync), members: members || undefined, division };
+  await reportStatus(sync, status);
   const warn = (reason: string, message: string) =>
     engine.recorder.event(set, 'Warning', { reason, message });
   if (before && before.home !== division.home) {
@@ -109,7 +110,7 @@ async function divide(turn: Turn, division: Division): Promise<void> {
 }
 
 /** Turns the set back into a single-cluster set once all members are local. */
-async function unite({ observation, engine }: Turn): Promise<void> {
+async function unite({ observation, engine }: MultiClusterSync): Promise<void> {
   // Afterwards nothing would remove the scheduling gate of a pod that was just created.
   for (const pod of membersIn(observation, observation.self).filter(isGated)) {
     await engine.client.resource(pods).update(withoutGate(pod));
@@ -122,8 +123,11 @@ async function unite({ observation, engine }: Turn): Promise<void> {
   await engine.client.resource(ordinalSets).updateStatus({ ...storedSet(observation), status });
 }
 
-async function learn(turn: Turn, role: Extract<Role, { type: 'learn' }>): Promise<void> {
-  const { observation, engine, memory } = turn;
+async function learn(
+  sync: MultiClusterSync,
+  role: Extract<Role, { type: 'learn' }>,
+): Promise<void> {
+  const { observation, engine, memory } = sync;
   const { division, from, withSpec } = role;
   const api = engine.client.resource(ordinalSets);
   const source = observation.seen.get(from)?.set;
@@ -141,11 +145,11 @@ async function learn(turn: Turn, role: Extract<Role, { type: 'learn' }>): Promis
 }
 
 /** Syncs a copy. It mirrors the home cluster's counts while they are available. */
-async function follow(turn: Turn, division: Division): Promise<void> {
-  const { observation, memory } = turn;
+async function follow(sync: MultiClusterSync, division: Division): Promise<void> {
+  const { observation, memory } = sync;
   const { self, set, seen } = observation;
-  if (isFenced(division, self)) await removeStrays(turn, division, self);
-  if (await setFinalizer(turn, false)) return;
+  if (isFenced(division, self)) await removeStrays(sync, division, self);
+  if (await setFinalizer(sync, false)) return;
   memory.fenceLost(observation, division);
   const home = seen.get(division.home);
   const ready = readyMembers(observation);
@@ -157,19 +161,19 @@ async function follow(turn: Turn, division: Division): Promise<void> {
     : (set.status ?? {});
   const lacks =
     home && !home.set ? [[division.home, 'the home cluster has no such set'] as const] : [];
-  await tellStatus(turn, { replicas: 0, ...told, observedGeneration, division }, new Map(lacks));
+  await reportStatus(sync, { replicas: 0, ...told, observedGeneration, division }, new Map(lacks));
 }
 
-async function refuse(turn: Turn, message: string): Promise<void> {
-  const { set, nowMs } = turn.observation;
+async function refuse(sync: MultiClusterSync, message: string): Promise<void> {
+  const { set, nowMs } = sync.observation;
   const refused = { type: 'Progressing', status: 'False', reason: 'InvalidSpec', message };
   const now = formatTime(nowMs);
   const conditions = [...setCondition<AnySetCondition>(set.status?.conditions, refused, now)];
   const observedGeneration = set.metadata.generation;
-  await tellStatus(turn, { replicas: 0, ...set.status, observedGeneration, conditions });
+  await reportStatus(sync, { replicas: 0, ...set.status, observedGeneration, conditions });
 }
 
-function withoutRefusal({ observation: { set } }: Turn): Partial<AnySetStatus> {
+function withoutRefusal({ observation: { set } }: MultiClusterSync): Partial<AnySetStatus> {
   const conditions = set.status?.conditions?.map((condition) =>
     condition.type === 'Progressing' && condition.reason === 'InvalidSpec'
       ? pendingCondition('Progressing', 'Unknown')

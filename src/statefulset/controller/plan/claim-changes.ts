@@ -57,9 +57,9 @@ export function claimChanges(
 ): ClaimChanges {
   const { set, claim } = snapshot;
   const podName = podNameOf(set, ordinal);
-  const goesForGood = pod !== undefined && isLeaving(set, pod) && hasLeft(pod);
+  const isRemovedPermanently = pod !== undefined && isLeaving(set, pod) && hasLeft(pod);
   const uid = pod ? uidOf(pod) : '';
-  const owner = { name: podName, uid, ordinal, goesForGood, isNeeded };
+  const owner = { name: podName, uid, ordinal, goesForGood: isRemovedPermanently, isNeeded };
   const names = claimNames(set, ordinal);
   const existing = names.map(claim).filter((found) => found !== undefined);
   const outdated = existing.filter((found) => !claimMatchesPolicy(set, found, owner));

@@ -5,7 +5,7 @@ import { isForbidden, isNotFound } from '../../../core/api/meta/status-error.ts'
 import { statefulSets } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { Lister } from '../../../core/client/informer.ts';
-import { rivalsOf, sharedClaims, type Rival } from '../plan/volumes/same-claims.ts';
+import { nameCollisionsOf, sharedClaims, type NameCollision } from '../plan/volumes/same-claims.ts';
 
 export interface ClaimNamesOptions {
   readonly client: Client;
@@ -25,13 +25,13 @@ export class ClaimNames {
 
   /** Returns the error for a PVC name collision. Most sets need no API request. */
   async fault(set: AnySet): Promise<string | undefined> {
-    const rivals = set.kind === 'OrdinalSet' ? rivalsOf(set) : [];
-    if (rivals.length === 0) return undefined;
+    const collisions = set.kind === 'OrdinalSet' ? nameCollisionsOf(set) : [];
+    if (collisions.length === 0) return undefined;
     const version = `${uidOf(set)} ${set.metadata.generation}`;
     if (this.#alone.get(keyOf(set)) === version) return undefined;
-    for (const rival of rivals) {
-      for (const other of await this.#named(namespaceOf(set), rival)) {
-        const fault = sharedClaims(set, rival, other);
+    for (const collision of collisions) {
+      for (const other of await this.#named(namespaceOf(set), collision)) {
+        const fault = sharedClaims(set, collision, other);
         if (fault !== undefined) return fault;
       }
     }
@@ -43,7 +43,7 @@ export class ClaimNames {
     this.#alone.delete(key);
   }
 
-  async #named(namespace: string, { set: name }: Rival): Promise<AnySet[]> {
+  async #named(namespace: string, { set: name }: NameCollision): Promise<AnySet[]> {
     const { client, sets } = this.#options;
     const own = sets.get({ namespace, name });
     try {

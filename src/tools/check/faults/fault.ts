@@ -11,7 +11,7 @@ import { lackOfDisks, lackOfSandbox } from './machine-limits.ts';
 const SEE_DOCTOR = '(see `ordinal doctor`)';
 
 /** A step's target, resolved when the step runs. */
-export interface Aim {
+export interface ResolvedTarget {
   readonly step: Injection;
   readonly members: readonly Member[];
   readonly groups: readonly PodGroup[];
@@ -23,7 +23,7 @@ export interface Aim {
 }
 
 /** A fault that lasts until it is healed. */
-export interface Lasting {
+export interface ActiveFault {
   /** Returns when Kubernetes has noticed the fault. */
   readonly untilNoticed?: () => Promise<void>;
   /** A description of the unavailable members, if others should take over their writes. */
@@ -32,7 +32,7 @@ export interface Lasting {
 }
 
 /** Returns when the fault has taken effect, and throws if it has not. */
-export type Fault = (run: Run, aim: Aim) => Promise<Lasting | undefined>;
+export type Fault = (run: Run, aim: ResolvedTarget) => Promise<ActiveFault | undefined>;
 
 export const podTarget = (pod: Pod): Target => ({ resource: pods, ...objectName(pod) });
 

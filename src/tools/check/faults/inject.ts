@@ -9,7 +9,7 @@ import type { Member, Subject } from '../plan/subject.ts';
 import type { Run } from '../run/run.ts';
 import { diskFull } from './disk-full.ts';
 import { drain } from './drain.ts';
-import { NotApplicable, type Fault, type Lasting } from './fault.ts';
+import { NotApplicable, type Fault, type ActiveFault } from './fault.ts';
 import { partition, powerLoss } from './nodes.ts';
 import { crash, pause } from './processes.ts';
 import { backUpAndRestore } from './restore.ts';
@@ -50,7 +50,7 @@ export function beyondNamespace(schedule: Schedule): string | undefined {
   return `the fault ${step.fault} ${need}, and --context touches only its own namespace`;
 }
 
-export async function inject(run: Run, step: Injection): Promise<Lasting | undefined> {
+export async function inject(run: Run, step: Injection): Promise<ActiveFault | undefined> {
   const state = await run.application.read();
   const target = step.target ?? { role: 'all' };
   const members = membersFor(run, state, target);

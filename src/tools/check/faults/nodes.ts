@@ -4,7 +4,7 @@ import { nodes } from '../../../core/api/resources.ts';
 import { healTarget } from '../../../cluster/faults/inject-faults.ts';
 import { allMembers, isServing } from '../plan/application-state.ts';
 import type { Run } from '../run/run.ts';
-import { breakAll, type Fault, type Lasting } from './fault.ts';
+import { breakAll, type Fault, type ActiveFault } from './fault.ts';
 import { untilRestarted } from './processes.ts';
 
 const targetsOf = (names: readonly string[]) => names.map((name) => ({ resource: nodes, name }));
@@ -39,7 +39,11 @@ export const partition: Fault = async (run, { nodes: names, members, begin }) =>
   return outage(run, names, () => Promise.all(stops.map((stop) => stop())));
 };
 
-function outage(run: Run, names: readonly string[], afterReturn: () => Promise<unknown>): Lasting {
+function outage(
+  run: Run,
+  names: readonly string[],
+  afterReturn: () => Promise<unknown>,
+): ActiveFault {
   const away = names.join(', ');
   const isNodeReady = async (name: string) =>
     isConditionTrue((await run.client.resource(nodes).get({ name })).status?.conditions, 'Ready');

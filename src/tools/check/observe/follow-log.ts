@@ -11,7 +11,7 @@ import type { Application } from './application.ts';
 const LINES_MAX = 200;
 const LINE_LENGTH_MAX = 300;
 /** The log only improves advice, so a node that does not answer must not delay a fault. */
-const PATIENCE_MS = 2000;
+const TIMEOUT_MS = 2000;
 
 /** Runs `stop`, and returns the last errors that the main container has logged until its end. */
 export async function errorsUntilStopped(
@@ -21,7 +21,7 @@ export async function errorsUntilStopped(
 ): Promise<string[]> {
   const [lines, done] = [[] as string[], new AbortController()];
   const atMost = (wait: Promise<void>) =>
-    Promise.race([wait, sleep(systemClock, PATIENCE_MS, done.signal)]);
+    Promise.race([wait, sleep(systemClock, TIMEOUT_MS, done.signal)]);
   let onOpen = () => {};
   const opened = new Promise<void>((resolve) => (onOpen = resolve));
   const ended = readLogLines(cluster.connection, {

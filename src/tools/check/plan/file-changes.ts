@@ -58,11 +58,13 @@ function pairFiles(history: History): FileChange[] {
     .filter(({ member, mounts }) => mounts.length > 0 && !damaged.includes(member))
     .map((before) => {
       const claims = before.mounts.map(({ claim }) => claim);
-      const heirs = last.members.filter(({ mounts }) =>
+      const successors = last.members.filter(({ mounts }) =>
         mounts.some(({ claim }) => claims.includes(claim)),
       );
       const after =
-        heirs.length > 0 ? heirs : last.members.filter(({ member }) => member === before.member);
+        successors.length > 0
+          ? successors
+          : last.members.filter(({ member }) => member === before.member);
       const { name } =
         history.layout.databases.find(({ groups }) => groups.includes(before.group)) ?? {};
       const { final } = outcomes.find(({ database }) => database === name) ?? {};

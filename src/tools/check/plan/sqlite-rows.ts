@@ -3,13 +3,13 @@
 import type { MemberFiles, SqliteState, TableRows } from './history.ts';
 
 /** Tables whose rows expire or are consumed. */
-const PASSING_TABLE =
+const TRANSIENT_TABLE =
   /(^|[^a-z])(session|lock|cache|queue|job|task|token|te?mp|log|lease|event|heartbeat|nonce)s?($|[^a-z])/;
 /** A start may well rewrite this many rows of a small table, such as a counter and a process ID. */
 const REWRITTEN_ROWS_MAX = 2;
 
-const isPassing = (table: string) =>
-  PASSING_TABLE.test(table.replaceAll(/(?<=[a-z])(?=[A-Z])/g, '_').toLowerCase());
+const isTransient = (table: string) =>
+  TRANSIENT_TABLE.test(table.replaceAll(/(?<=[a-z])(?=[A-Z])/g, '_').toLowerCase());
 
 const isSame = (left: TableRows, right: TableRows | undefined) =>
   left.count === right?.count && left.digests.join() === right.digests.join();
@@ -39,7 +39,7 @@ export interface TableChange {
 export function tableChanges(old: SqliteState, now: SqliteState): TableChange[] {
   const later = new Map(Object.entries(now.rows ?? {}));
   return Object.entries(old.rows ?? {})
-    .filter(([table]) => now.rows && Object.hasOwn(now.tables, table) && !isPassing(table))
+    .filter(([table]) => now.rows && Object.hasOwn(now.tables, table) && !isTransient(table))
     .map(([table, before]) => {
       const after = later.get(table) ?? { count: 0, digests: [] };
       const [known, present] = [new Set(before.digests), new Set(after.digests)];

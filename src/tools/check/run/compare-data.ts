@@ -12,10 +12,10 @@ import type { Run } from './run.ts';
 /** A restarted member may accept writes until it notices that it cannot reach its peers. */
 const WRITABLE_MS = 2000;
 /** How long a member may make no progress: a leader, and one that lagged before any fault. */
-const LEADER_PATIENCE_MS = 2000;
-const SHORT_PATIENCE_MS = 10_000;
+const LEADER_TIMEOUT_MS = 2000;
+const SHORT_TIMEOUT_MS = 10_000;
 /** The limit for other members, once the run has failed regardless of their progress. */
-const FAILED_PATIENCE_MS = 20_000;
+const FAILED_TIMEOUT_MS = 20_000;
 const REREAD_MS = 200;
 
 export async function compareData(run: Run, workload: Workload): Promise<void> {
@@ -39,7 +39,7 @@ async function checkWrites(run: Run, workload: Workload) {
   if (!areWritesStopped(run)) await workload.pause();
   const fromMs = systemClock.now();
   await workload.reconnect();
-  const firstMs = areWritesOverdue(run) ? Math.min(timeoutMs, SHORT_PATIENCE_MS) : timeoutMs;
+  const firstMs = areWritesOverdue(run) ? Math.min(timeoutMs, SHORT_TIMEOUT_MS) : timeoutMs;
   if (!(await run.untilWritten(workload, fromMs, firstMs))) return 'none';
   const isLasting = await run.untilWritten(
     workload,
@@ -74,9 +74,8 @@ async function readUntilSettled(run: Run, workload: Workload): Promise<MemberRea
     const hasLeader = readable.some(({ role }) => role === 'leader');
     // Writes that a leader lacks do not come back, so that failure is certain at once.
     const isCertain = lost.length > 0 && hasLeader;
-    const brief = isCertain && !isBehind ? LEADER_PATIENCE_MS : SHORT_PATIENCE_MS;
-    const long =
-      isCertain && options.limits.maxLossMs === undefined ? FAILED_PATIENCE_MS : Infinity;
+    const brief = isCertain && !isBehind ? LEADER_TIMEOUT_MS : SHORT_TIMEOUT_MS;
+    const long = isCertain && options.limits.maxLossMs === undefined ? FAILED_TIMEOUT_MS : Infinity;
     const patienceMs = Math.min(isBehind && !lagging.has(workload) ? long : brief, timeoutMs);
     if (nowMs - progressMs > patienceMs) return reads;
     report(() => `not all members of ${workload.database.name} have all writes yet`);

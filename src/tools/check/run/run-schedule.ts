@@ -1,7 +1,7 @@
 // Carries out a schedule on a prepared cluster, and returns its history. It judges nothing.
 import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
-import { NotApplicable, type Lasting } from '../faults/fault.ts';
+import { NotApplicable, type ActiveFault } from '../faults/fault.ts';
 import { inject } from '../faults/inject.ts';
 import { diagnose } from '../observe/diagnose.ts';
 import { listFilesAtRest, listStoredFiles } from '../observe/member-files.ts';
@@ -125,7 +125,7 @@ function unlessEnded(error: unknown): void {
 class Execution {
   readonly #run: Run;
   readonly #startMs: number;
-  readonly #lasting = new Map<Lasting, number>();
+  readonly #lasting = new Map<ActiveFault, number>();
   /** The faults that run beside the other steps. They return their errors. */
   readonly #beside: Promise<{ error: unknown } | undefined>[] = [];
   readonly #omitted: string[] = [];
@@ -192,7 +192,7 @@ class Execution {
 
   async #inject(step: Injection): Promise<void> {
     const run = this.#run;
-    const lasting = await inject(run, step).catch((error: unknown) => {
+    const active = await inject(run, step).catch((error: unknown) => {
       run.setting.options.signal.throwIfAborted();
       // Among overlapping faults, one may find its member already down.
       const isOverlap =
@@ -202,17 +202,17 @@ class Execution {
         this.#omitted.push(`The step "${stepText(step)}" was left out: ${errorMessage(error)}`);
       else throw error;
     });
-    if (!lasting) return;
-    this.#lasting.set(lasting, systemClock.now());
+    if (!active) return;
+    this.#lasting.set(active, systemClock.now());
     if (step.forMs === undefined) return;
     await run.pause(step.forMs);
-    if (this.#lasting.delete(lasting)) await lasting.heal();
+    if (this.#lasting.delete(active)) await active.heal();
   }
 
   async #heal(): Promise<void> {
-    for (const lasting of this.#lasting.keys()) {
-      this.#lasting.delete(lasting);
-      await lasting.heal();
+    for (const active of this.#lasting.keys()) {
+      this.#lasting.delete(active);
+      await active.heal();
     }
   }
 

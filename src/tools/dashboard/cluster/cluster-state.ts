@@ -3,7 +3,7 @@ import type { Pod } from '../../../core/api/generated/types.ts';
 import type { Clock } from '../../../core/base/clock.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
 import type { Ref } from '../protocol.ts';
-import { Chronicle } from './chronicle.ts';
+import { EventHistory } from './event-history.ts';
 import { ClusterCache } from './cluster-cache.ts';
 import { FilmRecorder } from './film-recorder.ts';
 import { CrashLogs } from './crash-logs.ts';
@@ -16,7 +16,7 @@ export class ClusterState implements Runnable {
   readonly cache: ClusterCache;
   readonly usage: UsageHistory;
   readonly film = new FilmRecorder();
-  readonly chronicle: Chronicle;
+  readonly eventHistory: EventHistory;
   readonly #crashLogs: CrashLogs;
   readonly #wordListeners: ((pod: Pod) => void)[] = [];
   readonly #stopping = new AbortController();
@@ -30,7 +30,7 @@ export class ClusterState implements Runnable {
       for (const listener of this.#wordListeners) listener(pod);
       this.cache.changed();
     });
-    this.chronicle = new Chronicle(this.cache, () => this.circumstances());
+    this.eventHistory = new EventHistory(this.cache, () => this.circumstances());
     const { pods } = this.cache.kinds;
     pods.listen(({ object: pod, isGone }) => {
       this.film.note(pod, { isGone, atMs: pods.isSettled ? clock.now() : undefined });

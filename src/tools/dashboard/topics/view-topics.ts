@@ -69,7 +69,7 @@ export function viewTopics(
       showOf(ref, channel, (workload) => filmView(workload, state.film.lanesOf(ref))),
     figures: (ref, channel) => showOf(ref, channel, (workload) => figuresView(workload, usage)),
     events: (ref, channel) => show(channel, () => eventViews(eventsOf(state, ref))),
-    happenings: (ref, channel) => show(channel, () => state.chronicle.of(ref)),
+    happenings: (ref, channel) => show(channel, () => state.eventHistory.of(ref)),
     ...listTopics(state, write),
   };
 }

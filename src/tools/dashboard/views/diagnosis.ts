@@ -101,16 +101,16 @@ function whoOf({ object, ordinals: { first, last } }: MemberReport): string {
 }
 
 /** Whether the reason needs the user. Waiting for another object is not a root cause. */
-export const needsHand = ({ byItself, waitsFor }: Reason): boolean =>
+export const needsUser = ({ byItself, waitsFor }: Reason): boolean =>
   !byItself && waitsFor === undefined;
 
 function worstFirst(findings: readonly Finding[]): Finding[] {
-  const rank = ({ reason }: Finding) => (needsHand(reason) ? 0 : reason.waitsFor ? 2 : 1);
+  const rank = ({ reason }: Finding) => (needsUser(reason) ? 0 : reason.waitsFor ? 2 : 1);
   return findings.toSorted((left, right) => rank(left) - rank(right));
 }
 
 function toneOf(findings: readonly Finding[], counts: { ready: number; wanted: number }): Tone {
-  if (findings.some(({ reason }) => needsHand(reason))) return 'bad';
+  if (findings.some(({ reason }) => needsUser(reason))) return 'bad';
   if (findings.length > 0 || counts.ready < counts.wanted) return 'wait';
   return counts.wanted === 0 ? 'rest' : 'ok';
 }

@@ -3,10 +3,10 @@ import { parseTime } from '../../../core/base/pure/time.ts';
 import { readySinceMs } from '../../../core/workload/plan/pod-state.ts';
 import type { Usage } from '../cluster/usage-history.ts';
 import type { Workload } from '../cluster/workloads.ts';
-import type { Mini, Row } from '../protocol.ts';
+import type { CompactCard, Row } from '../protocol.ts';
 import { claimView } from './claim-view.ts';
 import { diagnose } from './diagnosis.ts';
-import { mailboxesOf, type Mailbox } from './mailboxes.ts';
+import { replicaCardsOf, type ReplicaCard } from './replica-cards.ts';
 
 const MINIS_MAX = 7;
 
@@ -14,7 +14,7 @@ export function overviewRow(workload: Workload, usage: Usage): Row {
   const { ref, set, pods } = workload;
   const diagnosis = diagnose(workload);
   const { tone, summary, ready, wanted, findings } = diagnosis;
-  const boxes = set ? mailboxesOf(set, workload, diagnosis) : [];
+  const boxes = set ? replicaCardsOf(set, workload, diagnosis) : [];
   const minis = shown(boxes).map((box) => miniOf(box, usage));
   const counts = { tone, ready, wanted, minis, more: boxes.length - minis.length };
   const [worst] = findings;
@@ -29,16 +29,16 @@ export function overviewRow(workload: Workload, usage: Usage): Row {
 }
 
 /** If there are too many to show, those with problems are included. */
-function shown(boxes: readonly Mailbox[]): readonly Mailbox[] {
+function shown(boxes: readonly ReplicaCard[]): readonly ReplicaCard[] {
   if (boxes.length <= MINIS_MAX) return boxes;
-  const rank = ({ tone }: Mailbox) => ['bad', 'wait', 'ok', 'rest'].indexOf(tone);
+  const rank = ({ tone }: ReplicaCard) => ['bad', 'wait', 'ok', 'rest'].indexOf(tone);
   return boxes
     .toSorted((left, right) => rank(left) - rank(right))
     .slice(0, MINIS_MAX)
     .toSorted((left, right) => (left.ordinal ?? 0) - (right.ordinal ?? 0));
 }
 
-function miniOf({ ordinal = 0, tone, claims }: Mailbox, usage: Usage): Mini {
+function miniOf({ ordinal = 0, tone, claims }: ReplicaCard, usage: Usage): CompactCard {
   const levels = claims.flatMap((claim) => claimView(claim, usage).full ?? []);
   return { ordinal, tone, full: levels.length === 0 ? undefined : Math.max(...levels) };
 }

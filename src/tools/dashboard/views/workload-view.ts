@@ -14,7 +14,7 @@ import { refOf, type Workload } from '../cluster/workloads.ts';
 import type { MemberView, RevisionMark, WorkloadView } from '../protocol.ts';
 import { claimView } from './claim-view.ts';
 import { diagnose, updateRevisionOf, waitView, type Diagnosis } from './diagnosis.ts';
-import { boxOfPod, mailboxesOf, type Mailbox } from './mailboxes.ts';
+import { cardOfPod, replicaCardsOf, type ReplicaCard } from './replica-cards.ts';
 import { revisionMarks } from './revision-views.ts';
 
 const PAGE_SIZE = 20;
@@ -57,7 +57,7 @@ function pageOf(workload: Workload, diagnosis: Diagnosis, asked: number | undefi
     return { boxes: all.slice(from, from + PAGE_SIZE), page };
   };
   if (workload.set) {
-    const all = mailboxesOf(workload.set, workload, diagnosis);
+    const all = replicaCardsOf(workload.set, workload, diagnosis);
     const at = (wanted: string) => all.findIndex(({ tone }) => tone === wanted);
     return paged(all, at('bad') >= 0 ? at('bad') : at('wait'));
   }
@@ -66,7 +66,7 @@ function pageOf(workload: Workload, diagnosis: Diagnosis, asked: number | undefi
     pods,
     pods.findIndex((pod) => !isRunningReady(pod)),
   );
-  return { boxes: boxes.map((pod) => boxOfPod(pod, workload)), page };
+  return { boxes: boxes.map((pod) => cardOfPod(pod, workload)), page };
 }
 
 const collator = new Intl.Collator('en', { numeric: true });
@@ -77,7 +77,7 @@ export const byName = (left: string, right: string): number => collator.compare(
 export const podsInOrder = (pods: readonly Pod[]): Pod[] =>
   pods.toSorted((left, right) => byName(nameOf(left), nameOf(right)));
 
-function memberView(box: Mailbox, { set, facts }: Workload, { usage, write }: ViewTools) {
+function memberView(box: ReplicaCard, { set, facts }: Workload, { usage, write }: ViewTools) {
   const { name, ordinal, tone, state, pod, claims, reasons } = box;
   const { containers = [], initContainers = [], nodeName } = pod?.spec ?? {};
   const node = facts.nodes?.find((one) => nameOf(one) === nodeName);
@@ -138,7 +138,7 @@ export function rolloutAhead(set: AnySet, { pods, facts }: Workload): Rollout | 
 const isUpdating = (set: AnySet, pods: readonly Pod[]) =>
   updateRevisionOf(set) !== '' && pods.some((pod) => revisionOf(pod) !== updateRevisionOf(set));
 
-function turnsOf(set: AnySet, workload: Workload): (box: Mailbox) => string | undefined {
+function turnsOf(set: AnySet, workload: Workload): (box: ReplicaCard) => string | undefined {
   if (!isUpdating(set, workload.pods)) return () => undefined;
   const steps = rolloutAhead(set, workload)?.steps ?? [];
   const coming = steps.filter(({ does }) => does === 'restart' || does === 'resize');

@@ -15,10 +15,10 @@ import { isReady, isTerminal } from '../../../core/workload/plan/pod-state.ts';
 import { containerStatusesOf } from '../../../core/workload/plan/working-pods.ts';
 import { howItEnded, lastLinesOf } from './explain-crash.ts';
 import type { Facts } from './facts.ts';
-import { ownersOf, subjectOf, type Happening } from './happening.ts';
+import { ownersOf, subjectOf, type ClusterEvent } from './cluster-event.ts';
 
 /** `text` follows the name of the object. */
-interface Change extends Pick<Happening, 'reason' | 'lastLines'> {
+interface Change extends Pick<ClusterEvent, 'reason' | 'lastLines'> {
   readonly text: string;
   readonly isTrouble?: boolean;
 }
@@ -31,9 +31,9 @@ export function describeChange<T extends KubernetesObject>(
   before: T | undefined,
   after: T | undefined,
   facts: Facts,
-): Happening[] {
+): ClusterEvent[] {
   const object = after ?? before;
-  const teller = object && TELLERS.get(object.kind);
+  const teller = object && DESCRIBERS.get(object.kind);
   if (!teller) return [];
   if (before && after && uidOf(before) !== uidOf(after)) {
     return [
@@ -200,17 +200,17 @@ function tellNode(before: types.Node | undefined, node: types.Node): Change[] {
   ];
 }
 
-type Teller = (
+type Describer = (
   before: KubernetesObject | undefined,
   after: KubernetesObject,
   facts: Facts,
 ) => Change[];
 
-const TELLERS = new Map<string, Teller>([
-  ['Pod', tellPod as Teller],
-  ['PersistentVolumeClaim', tellClaim as Teller],
-  ['Job', tellJob as Teller],
-  ['Node', tellNode as Teller],
+const DESCRIBERS = new Map<string, Describer>([
+  ['Pod', tellPod as Describer],
+  ['PersistentVolumeClaim', tellClaim as Describer],
+  ['Job', tellJob as Describer],
+  ['Node', tellNode as Describer],
   ...['StatefulSet', 'OrdinalSet', 'Deployment', 'DaemonSet'].map(
     (kind) => [kind, tellWorkload] as const,
   ),

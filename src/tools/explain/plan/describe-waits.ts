@@ -13,7 +13,7 @@ import { plan } from '../../../statefulset/controller/plan/plan.ts';
 import { isTerminating } from '../../../core/workload/plan/pod-state.ts';
 import { snapshotOf } from './engine-view.ts';
 import type { Facts } from './facts.ts';
-import { subjectOf, type Happening } from './happening.ts';
+import { subjectOf, type ClusterEvent } from './cluster-event.ts';
 import type { Explained, Reason } from './reason.ts';
 
 /** For each ordering gate: which end of an ordinal range is next, and the wording of the wait. */
@@ -30,8 +30,8 @@ const TURNS: Partial<Record<GateName, { next: 'first' | 'last'; what: string; un
  * Describes which member is next and which member it waits for. Needs only the set's pods and
  * revisions.
  */
-export function describeTurns(set: AnySet, facts: Facts): Map<string, Happening> {
-  const told = new Map<string, Happening>();
+export function describeTurns(set: AnySet, facts: Facts): Map<string, ClusterEvent> {
+  const told = new Map<string, ClusterEvent>();
   const isInvalid = faultsOf(set).length > 0;
   // The pods of other clusters would look as if they were missing.
   if (isInvalid || isDivided(set) || set.metadata.deletionTimestamp !== undefined) return told;
@@ -75,8 +75,8 @@ export function describeWaits({
   namespace,
   waits,
   members,
-}: Explained): Map<string, Happening> {
-  const told = new Map<string, Happening>();
+}: Explained): Map<string, ClusterEvent> {
+  const told = new Map<string, ClusterEvent>();
   const parts = [{ object, waits }, ...members];
   for (const part of parts) {
     for (const wait of part.waits.filter(isWorthTelling)) {

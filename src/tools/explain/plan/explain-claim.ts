@@ -70,7 +70,7 @@ function explainUnbound(claim: PersistentVolumeClaim, facts: Facts): Reason | un
   const selected = claim.metadata.annotations?.[SELECTED_NODE] ?? '';
   if (waitsForConsumer(storageClass) && selected === '') return undefined;
   const provisioner = storageClass?.provisioner ?? 'its provisioner';
-  if (provisioner === NO_PROVISIONER) return explainByHand(claim, className);
+  if (provisioner === NO_PROVISIONER) return explainNoProvisioner(claim, className);
   return makeReason('VolumeNotProvisioned', {
     message: `PVC ${nameOf(claim)} is waiting for a volume from ${provisioner}${said}`,
     since,
@@ -84,7 +84,7 @@ function explainUnbound(claim: PersistentVolumeClaim, facts: Facts): Reason | un
 }
 
 /** Explains a PVC that no volume matches and whose class has no provisioner. */
-function explainByHand(claim: PersistentVolumeClaim, className: string): Reason {
+function explainNoProvisioner(claim: PersistentVolumeClaim, className: string): Reason {
   return makeReason('NoVolume', {
     message:
       `no volume of class ${className} matches PVC ` +
@@ -98,7 +98,7 @@ function explainByHand(claim: PersistentVolumeClaim, className: string): Reason 
 function explainNoClass(claim: PersistentVolumeClaim, facts: Facts): Reason {
   const since = claim.metadata.creationTimestamp;
   const classes = facts.storageClasses ?? [];
-  if (claim.spec?.storageClassName === '') return explainByHand(claim, '""');
+  if (claim.spec?.storageClassName === '') return explainNoProvisioner(claim, '""');
   const usual = defaultClassOf(classes);
   const first = classes.find(({ provisioner }) => provisioner !== NO_PROVISIONER) ?? classes[0];
   if (usual || !first) {

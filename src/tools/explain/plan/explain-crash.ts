@@ -8,7 +8,7 @@ import { goDurationMs } from '../../../core/api/meta/go-duration.ts';
 import { formatTime, parseTime } from '../../../core/base/pure/time.ts';
 import { LOGGED_CAUSES } from '../../catalog/plan/log-signs.ts';
 import { suspectedClaims } from './explain-full-volume.ts';
-import { containerOf, deadlyProbe, otherPort, probeCause, probeTarget } from './failed-probe.ts';
+import { containerOf, killingProbe, otherPort, probeCause, probeTarget } from './failed-probe.ts';
 import { logKey, type Facts } from './facts.ts';
 import { kubectl, logsCommand } from './command.ts';
 import { makeReason, type Reason } from './reason.ts';
@@ -50,7 +50,7 @@ export function explainCrashLoops(pod: Pod, facts: Facts): Reason[] {
     const isFresh = facts.nowMs - startedMs < LOOP.runsMs && restartCount >= LOOP.restartsMin;
     const ended = lastState?.terminated;
     if (!isFresh || !ended || wasLostWithNode(ended)) return [];
-    if (ended.exitCode === 0 && !deadlyProbe(pod, status, facts)) return [];
+    if (ended.exitCode === 0 && !killingProbe(pod, status, facts)) return [];
     return makeReason('ContainerRestarts', {
       message:
         `container ${name} ${howItEnded(pod, status, facts)}; it is ` +
@@ -72,7 +72,7 @@ export function howItEnded(pod: Pod, status: ContainerStatus, facts: Facts): str
     const limit = containerOf(pod, status.name)?.resources?.limits?.['memory'];
     return `was killed because it used more memory than its limit${limit ? ` of ${limit}` : ''}`;
   }
-  const deadly = deadlyProbe(pod, status, facts);
+  const deadly = killingProbe(pod, status, facts);
   if (deadly) {
     const cause = probeCause(shortened(deadly.said), otherPort(pod, status.name, deadly));
     return `was killed because its ${deadly.probe} probe failed${probeTarget(pod, status.name, deadly.probe)}${cause && `: ${cause}`}`;
@@ -146,7 +146,7 @@ export function mayRefuseItsData(pod: Pod, status: ContainerStatus, facts: Facts
   const said = outputOf(pod, status, facts);
   const { cause = 'version' } = LOGGED_CAUSES.find(({ sign }) => sign.test(said)) ?? {};
   const isOutside = OUTSIDE.some(([pattern]) => pattern.test(said));
-  return cause === 'version' && !isOutside && !deadlyProbe(pod, status, facts);
+  return cause === 'version' && !isOutside && !killingProbe(pod, status, facts);
 }
 
 function remedyOf(pod: Pod, status: ContainerStatus, facts: Facts): { opens: string } {
@@ -173,7 +173,7 @@ function remedyOf(pod: Pod, status: ContainerStatus, facts: Facts): { opens: str
   if (outside) return { opens: outside[1](() => suspectedClaims(pod, said, facts)) };
   const logged = LOGGED_CAUSES.find(({ sign }) => sign.test(said));
   if (logged) return { opens: `${logged.advice} See the logs:` };
-  const deadly = deadlyProbe(pod, status, facts);
+  const deadly = killingProbe(pod, status, facts);
   if (deadly) {
     const remedy = otherPort(pod, status.name, deadly)?.remedy ?? 'give the probe more time';
     return { opens: `${remedy}, or check why the application does not respond; see the logs:` };

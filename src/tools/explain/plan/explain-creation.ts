@@ -38,7 +38,7 @@ export function explainCreation(snapshot: Snapshot, creation: Creation, facts: F
   const podName = nameOf(creation.pod);
   const other = facts.pods.find((pod) => nameOf(pod) === podName);
   const owner = other && controllerOf(other);
-  if (owner) return explainRival(set, owner);
+  if (owner) return explainCollision(set, owner);
   if (other && hasMovedGate(other.spec)) {
     return makeReason('Moved', {
       message: 'a move has stopped this member, and a placeholder pod keeps it from starting here',
@@ -65,7 +65,7 @@ export function explainCreation(snapshot: Snapshot, creation: Creation, facts: F
 }
 
 /** Deleting the pod would only disrupt its other owner, which would recreate it. */
-function explainRival(set: AnySet, { kind, name }: OwnerReference): Reason {
+function explainCollision(set: AnySet, { kind, name }: OwnerReference): Reason {
   return makeReason('NameTaken', {
     message: `the pod with this name belongs to ${kind.toLowerCase()}/${name}`,
     opens: `two objects want this pod, so delete one. This command deletes the ${set.kind} and keeps all pods and PVCs:`,

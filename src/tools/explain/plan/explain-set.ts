@@ -16,7 +16,7 @@ import { desiredOrdinals } from '../../../statefulset/controller/plan/ordinals.t
 import { plan } from '../../../statefulset/controller/plan/plan.ts';
 import type { Plan, Snapshot, Wait } from '../../../statefulset/controller/plan/snapshot.ts';
 import {
-  rivalsOf,
+  nameCollisionsOf,
   sharedClaims,
 } from '../../../statefulset/controller/plan/volumes/same-claims.ts';
 import { podObject } from '../../../statefulset/controller/plan/waits/waits.ts';
@@ -124,10 +124,10 @@ function severityOfSet(waits: readonly Reason[], members: readonly MemberReport[
 
 /** OS-409: two sets whose claims have the same names would share volumes. */
 function claimFaults(set: AnySet, { sets = [] }: Facts): string[] {
-  return rivalsOf(set).flatMap((rival) =>
+  return nameCollisionsOf(set).flatMap((collision) =>
     sets
-      .filter((other) => nameOf(other) === rival.set)
-      .flatMap((other) => sharedClaims(set, rival, other) ?? []),
+      .filter((other) => nameOf(other) === collision.set)
+      .flatMap((other) => sharedClaims(set, collision, other) ?? []),
   );
 }
 

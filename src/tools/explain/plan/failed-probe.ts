@@ -47,7 +47,7 @@ function fitsProbe(probe: Probe, runSeconds: number): boolean {
 const STOPPED = new Set([0, 137, 143]);
 
 /** The probe whose failure made the kubelet kill the container. */
-export function deadlyProbe(
+export function killingProbe(
   pod: Pod,
   { name, state, lastState }: ContainerStatus,
   facts: Facts,

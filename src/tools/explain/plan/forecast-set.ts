@@ -16,7 +16,10 @@ import {
 } from '../../../statefulset/controller/plan/identity.ts';
 import { retentionPolicy } from '../../../statefulset/controller/plan/retention.ts';
 import { explainGate } from './explain-gate.ts';
-import { rivalsOf, type Rival } from '../../../statefulset/controller/plan/volumes/same-claims.ts';
+import {
+  nameCollisionsOf,
+  type NameCollision,
+} from '../../../statefulset/controller/plan/volumes/same-claims.ts';
 import type { Snapshot, Wait } from '../../../statefulset/controller/plan/snapshot.ts';
 import { changedFields, type FieldChange } from '../../../core/api/meta/changed-fields.ts';
 import { warningsOfRelease } from './deleted-claims.ts';
@@ -26,7 +29,7 @@ import { isOfLeaving, notesOnLeaving, stuckAtLeaving } from './explain-leaving.t
 import { createPlacement } from './explain-placement.ts';
 import { explainPod } from './explain-pod.ts';
 import type { Facts } from './facts.ts';
-import { foresee, type ForecastStep } from './foresee.ts';
+import { simulateRollout, type ForecastStep } from './simulate-rollout.ts';
 import { type Command, kubectl } from './command.ts';
 import { explainReverts, podsLackingVolumes } from './outdated-pods.ts';
 import { timingsOf } from './pod-timings.ts';
@@ -205,7 +208,7 @@ function rolloutOf(snapshot: Snapshot, known: readonly Pod[], facts: Facts): Rol
       )
       .map((pod) => [nameOf(pod), pod]),
   );
-  const seen = foresee(snapshot, {
+  const seen = simulateRollout(snapshot, {
     timings,
     broken: new Set(broken.keys()),
     placement: createPlacement(facts),
@@ -294,7 +297,7 @@ interface Change {
   readonly facts: Facts;
 }
 
-const mountsOurs = ({ set, template }: Rival, pod: Pod) =>
+const mountsOurs = ({ set, template }: NameCollision, pod: Pod) =>
   parsePodName(nameOf(pod)).parent === set &&
   mountedClaim(pod, template) === `${template}-${nameOf(pod)}`;
 
@@ -343,9 +346,11 @@ function notesOn({ live, wanted, fields, facts }: Change): string[] {
   if (live && !wanted.spec?.volumeMigration) {
     notes.push(...fields.flatMap((change) => storageClassNote(change, live) ?? []));
   }
-  const rival = rivalsOf(wanted).find((one) => facts.pods.some((pod) => mountsOurs(one, pod)));
-  if (rival) {
-    const { set, ofOurs } = rival;
+  const collision = nameCollisionsOf(wanted).find((one) =>
+    facts.pods.some((pod) => mountsOurs(one, pod)),
+  );
+  if (collision) {
+    const { set, ofOurs } = collision;
     notes.push(
       `The pods of ${set} use PVCs with the same names, so both sets would write ` +
         `to one volume. Rename the volume claim template ${ofOurs}.`,

@@ -7,7 +7,7 @@ import { identityOf } from './object-names.ts';
 import { nextContainer, successionsOf } from './successors.ts';
 import { allContainers } from './workload.ts';
 
-export interface Heir {
+export interface ContainerPair {
   readonly old: Running;
   readonly next: Running;
 }
@@ -38,35 +38,35 @@ export function keptMountsOf(running: Running) {
  * For each workload with a successor, its containers that have data, each with the one that takes
  * over. A PVC with a new name counts too, because the user will give it the old volume.
  */
-export function heirsOf(change: Change): readonly (readonly Heir[])[] {
-  const heirs = HEIRS.get(change) ?? findHeirs(change);
-  HEIRS.set(change, heirs);
-  return heirs;
+export function containerPairsOf(change: Change): readonly (readonly ContainerPair[])[] {
+  const pairs = PAIRS.get(change) ?? findPairs(change);
+  PAIRS.set(change, pairs);
+  return pairs;
 }
 
 /** Cached, because five rules need the result. */
-const HEIRS = new WeakMap<Change, Heir[][]>();
+const PAIRS = new WeakMap<Change, ContainerPair[][]>();
 
-function findHeirs(change: Change): Heir[][] {
+function findPairs(change: Change): ContainerPair[][] {
   const { before, after } = change;
   const withoutClaims = [...before.workloads.values()]
     .filter(({ disks }) => disks.length === 0)
     .map((old) => ({ old, next: after.workloads.get(identityOf(old.object)) }));
   return [...successionsOf(change), ...withoutClaims].flatMap(({ old, next }) => {
     if (!next) return [];
-    const heirs = (old.pod.containers ?? []).flatMap((container) => {
-      const heir = nextContainer(container, next);
-      if (!heir) return [];
+    const pairs = (old.pod.containers ?? []).flatMap((container) => {
+      const successor = nextContainer(container, next);
+      if (!successor) return [];
       return {
         old: { container, workload: old, application: before },
-        next: { container: heir, workload: next, application: after },
+        next: { container: successor, workload: next, application: after },
       };
     });
-    return [heirs.filter(inheritsFiles)];
+    return [pairs.filter(inheritsFiles)];
   });
 }
 
-function inheritsFiles({ old, next }: Heir): boolean {
+function inheritsFiles({ old, next }: ContainerPair): boolean {
   const sources = (next.container.volumeMounts ?? []).map(
     ({ name }) => locateVolume(name, next.workload).source,
   );

@@ -6,7 +6,7 @@ import { nameOf } from '../../../core/api/meta/object.ts';
 import { parseQuantity, quantityToNumber } from '../../../core/api/meta/quantity.ts';
 import { parseTime } from '../../../core/base/pure/time.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
-import { roomOf } from './new-objects.ts';
+import { effectiveSizeOf } from './new-objects.ts';
 import { isForOnePod } from '../../../core/volume-copy/plan/helper-pod.ts';
 import type { SideView } from './view.ts';
 import {
@@ -53,7 +53,8 @@ export function forecastOf(facts: ForecastFacts): MemberForecast[] {
     const names = claimNamesOf(set, ordinal, record);
     const claims = side.claims.filter((claim) => names.includes(nameOf(claim)));
     const sizes = claims.map(
-      (claim) => usedBytes.get(nameOf(claim)) ?? quantityToNumber(parseQuantity(roomOf(claim))),
+      (claim) =>
+        usedBytes.get(nameOf(claim)) ?? quantityToNumber(parseQuantity(effectiveSizeOf(claim))),
     );
     const bytes = sizes.reduce((sum, size) => sum + size, 0);
     const pod = side.pods.find((one) => nameOf(one) === podNameOf(set, ordinal));

@@ -16,7 +16,7 @@ function check(step: Step, { home = [], away = [] }: { home?: Pod[]; away?: Pod[
   return () => assertKeepsData(view, step);
 }
 
-const passage = { from: 'home', ordinals: [2] } as const;
+const transfer = { from: 'home', ordinals: [2] } as const;
 
 test('a member starts at the target only when the source neither runs nor wants it', () => {
   const start = (ordinals: number[]): Step => ({
@@ -34,7 +34,7 @@ test('no set may delete PVCs during a move', () => {
 });
 
 test('the last pass needs a stopped source, and every pass an unused target', () => {
-  const copy = (isLast: boolean): Step => ({ type: 'copy', passage, isLast });
+  const copy = (isLast: boolean): Step => ({ type: 'copy', transfer, isLast });
   expect(check(copy(false), { home: [pod(2)] })).not.toThrow();
   expect(check(copy(true), { home: [pod(2)] })).toThrow('has stopped at the source');
   expect(check(copy(false), { away: [pod(2)] })).toThrow('has no pod at the target');

@@ -21,8 +21,8 @@ export function assertKeepsData(view: View, step: Step): void {
     }
   }
   if (step.type !== 'copy' && step.type !== 'open-copy' && step.type !== 'give') return;
-  assert(step.passage, 'the step names its members');
-  const { from, ordinals } = step.passage;
+  assert(step.transfer, 'the step names its members');
+  const { from, ordinals } = step.transfer;
   const isFinal = step.type === 'give' || (step.type === 'copy' && step.isLast);
   for (const ordinal of ordinals) {
     assert(!hasPod(view[otherSide(from)], ordinal), `member ${ordinal} has no pod at the target`);

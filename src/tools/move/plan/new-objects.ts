@@ -64,7 +64,7 @@ export function emptyTwin(set: AnySet, portable: AnySet, classes: Classes): AnyS
 }
 
 /** The PVC's effective size. Its capacity may exceed its request. */
-export function roomOf({ spec, status }: PersistentVolumeClaim): string | number {
+export function effectiveSizeOf({ spec, status }: PersistentVolumeClaim): string | number {
   const asked = spec?.resources?.requests?.['storage'] ?? '0';
   const given = status?.capacity?.['storage'] ?? asked;
   return compareQuantities(parseQuantity(given), parseQuantity(asked)) > 0 ? given : asked;

@@ -149,7 +149,7 @@ test('drains are held on both sides before a member of a set with a budget stops
 test('a member that does not get ready away holds up the move, but not the way back', () => {
   const view = viewOf({ atHome: 2 }, { away: { pods: [pod(2, false)] } });
   expect(stepOf(view)).toEqual({ type: 'wait', what: 'pod web-2 is ready' });
-  expect(stepOf(view, 'home')).toMatchObject({ type: 'stop', passage: { from: 'away' } });
+  expect(stepOf(view, 'home')).toMatchObject({ type: 'stop', transfer: { from: 'away' } });
 });
 
 test('the name of a stopped member is taken before the last pass, and freed for its return', () => {

@@ -27,7 +27,7 @@ import { assertKeepsData } from './invariants.ts';
 import { claimsToKeep } from './kept-claims.ts';
 import { hasShape, shapeOf } from './shape.ts';
 import { followUpdates, isOutOfStep, isRollingOut } from './updates.ts';
-import type { Passage, Progress, SideView, Step, View } from './view.ts';
+import type { Transfer, Progress, SideView, Step, View } from './view.ts';
 import { secondPods, warnOfDeletedClaims } from './warnings.ts';
 
 const SIDES = ['home', 'away'] as const;
@@ -67,12 +67,12 @@ function chooseStep(view: View, goal: Side | undefined, progress: Progress): Ste
     return waiting ?? { type: 'note', record: { ...record, isEnding: true } };
   }
   const next = goal === 'away' ? left.slice(-1) : left.slice(0, 1);
-  const passage = { from: otherSide(goal), ordinals: record.isAtOnce ? left : next };
+  const transfer = { from: otherSide(goal), ordinals: record.isAtOnce ? left : next };
   return (
-    refuseSharing(view, passage) ??
+    refuseSharing(view, transfer) ??
     holdDrains(view) ??
-    keepClaims(view, passage, progress) ??
-    prepare(view, passage, progress)
+    keepClaims(view, transfer, progress) ??
+    prepare(view, transfer, progress)
   );
 }
 
@@ -158,7 +158,7 @@ function holdLeft(view: View, progress: Progress): Step | undefined {
   return holdNames(view, { from: 'home', ordinals: runningAt(view.record, 'away') }, progress);
 }
 
-function holdNames(view: View, { from, ordinals }: Passage, progress: Progress): Step | undefined {
+function holdNames(view: View, { from, ordinals }: Transfer, progress: Progress): Step | undefined {
   const ordinal = ordinals.find(
     (one) =>
       !isAtRest(view.record, one) &&
@@ -168,7 +168,7 @@ function holdNames(view: View, { from, ordinals }: Passage, progress: Progress):
   return ordinal === undefined ? undefined : { type: 'create-placeholder', side: from, ordinal };
 }
 
-function refuseSharing(view: View, { ordinals }: Passage): Step | undefined {
+function refuseSharing(view: View, { ordinals }: Transfer): Step | undefined {
   const claims = ordinals.flatMap((ordinal) => claimNamesOf(view.home.set, ordinal, view.record));
   const user = otherUserOf(claims, view.home) ?? otherUserOf(claims, view.away);
   if (user === undefined) return undefined;
@@ -216,7 +216,7 @@ function holdDrains(view: View): Step | undefined {
   return side && { type: 'hold-drains', side };
 }
 
-function keepClaims(view: View, { from: side }: Passage, progress: Progress): Step | undefined {
+function keepClaims(view: View, { from: side }: Transfer, progress: Progress): Step | undefined {
   const claims = progress.cannotKeepClaims ? [] : claimsToKeep(view, side);
   return claims.length > 0 ? { type: 'keep-claims', side, claims } : undefined;
 }
@@ -233,7 +233,7 @@ function untilAvailable(view: View, side: Side): Step | undefined {
 }
 
 /** The existing PVCs of the members in transit. */
-function claimsOf(view: View, { from, ordinals }: Passage): PersistentVolumeClaim[] {
+function claimsOf(view: View, { from, ordinals }: Transfer): PersistentVolumeClaim[] {
   const { set, claims } = view[from];
   const names = new Set(ordinals.flatMap((ordinal) => claimNamesOf(set, ordinal, view.record)));
   return claims.filter((claim) => names.has(nameOf(claim)) && claim.status?.phase !== 'Pending');
@@ -246,9 +246,9 @@ function copyOf(claims: readonly PersistentVolumeClaim[], progress: Progress): P
 }
 
 /** The steps that are taken while the members still run. */
-function prepare(view: View, passage: Passage, progress: Progress): Step {
+function prepare(view: View, transfer: Transfer, progress: Progress): Step {
   const { record } = view;
-  const { from, ordinals } = passage;
+  const { from, ordinals } = transfer;
   const pods = ordinals.flatMap((ordinal) => podOf(view[from], ordinal) ?? []);
   const pod = !record.isAtOnce && works(pods[0]) ? pods[0] : undefined;
   // A member that is unhealthy at the target returns immediately, because the others may be waiting
@@ -262,7 +262,7 @@ function prepare(view: View, passage: Passage, progress: Progress): Step {
     (isOrderly ? untilAvailable(view, otherSide(from)) : undefined) ??
     (pod && untilSpared(view, labels));
   if (waiting) return waiting;
-  const claims = claimsOf(view, passage);
+  const claims = claimsOf(view, transfer);
   const doomed = pods.length > 0 && claims.find(({ metadata }) => metadata.deletionTimestamp);
   if (doomed) {
     const message = `PVC ${nameOf(doomed)} is being deleted, and would lose its data when its pod stops`;
@@ -270,19 +270,20 @@ function prepare(view: View, passage: Passage, progress: Progress): Step {
   }
   const copy = copyOf(claims, progress);
   if (claims.length > 0 && !claims.some(isForOnePod) && copy !== 'close') {
-    if (copy === 'none') return { type: 'open-copy', passage };
-    return { type: 'copy', passage, isLast: false };
+    if (copy === 'none') return { type: 'open-copy', transfer };
+    return { type: 'copy', transfer, isLast: false };
   }
-  if (claims.some(isForOnePod) && !progress.isTriedOut) return { type: 'try-out', passage };
+  if (claims.some(isForOnePod) && !progress.isTriedOut) return { type: 'try-out', transfer };
   if (pod && hook && progress.handedOver !== uidOf(pod)) {
-    const isHeir = (ordinal: number) =>
+    const canTakeOver = (ordinal: number) =>
       ordinal !== ordinals[0] && SIDES.some((side) => works(podOf(view[side], ordinal)));
-    if (!membersOf(record).some(isHeir)) return wait(`a member can take over from ${nameOf(pod)}`);
+    if (!membersOf(record).some(canTakeOver))
+      return wait(`a member can take over from ${nameOf(pod)}`);
     return { type: 'hand-over', side: from, pod, hook };
   }
   const nodes = [...new Set(pods.flatMap(({ spec }) => spec?.nodeName ?? []))];
   const stopped = { ordinals: [...ordinals], nodes };
-  return { type: 'stop', record: { ...record, stopped }, passage };
+  return { type: 'stop', record: { ...record, stopped }, transfer };
 }
 
 /** The hook, if the pod leads and is not the only member. */
@@ -303,9 +304,9 @@ function untilSpared(view: View, labels: Record<string, string> | undefined): St
 }
 
 /** The steps that are taken while the members stop, and afterwards. */
-function carryOver(view: View, passage: Passage, progress: Progress): Step {
+function carryOver(view: View, transfer: Transfer, progress: Progress): Step {
   const { record } = view;
-  const { from, ordinals } = passage;
+  const { from, ordinals } = transfer;
   const pods = ordinals.flatMap((ordinal) => podOf(view[from], ordinal) ?? []);
   const pod = pods.find((one) => !isTerminating(one)) ?? pods[0];
   if (pod) return untilGone(view, from, pod);
@@ -314,20 +315,20 @@ function carryOver(view: View, passage: Passage, progress: Progress): Step {
     untilObserved(view[from]) ??
     (silent && wait(`node ${nameOf(silent)} is ready or out of service: its pod may still run`));
   // From here on, no pod can write to the volumes during the final pass.
-  const before = waiting ?? holdNames(view, passage, progress);
+  const before = waiting ?? holdNames(view, transfer, progress);
   if (before) return before;
-  const claims = claimsOf(view, passage);
+  const claims = claimsOf(view, transfer);
   const copy = copyOf(claims, progress);
   if (claims.length > 0 && copy !== 'whole') {
     return copy === 'none'
-      ? { type: 'open-copy', passage }
-      : { type: 'copy', passage, isLast: true };
+      ? { type: 'open-copy', transfer }
+      : { type: 'copy', transfer, isLast: true };
   }
   const atHome = record.atHome + (from === 'home' ? -ordinals.length : ordinals.length);
-  const warning = warnOfDeletedClaims(view, passage);
+  const warning = warnOfDeletedClaims(view, transfer);
   const losses = warning && { losses: [...(record.losses ?? []), warning] };
   const given = { ...record, atHome, stopped: undefined, ...losses };
-  return { type: 'give', record: given, passage, warning };
+  return { type: 'give', record: given, transfer, warning };
 }
 
 function isSilent({ spec, status }: Node): boolean {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { claimFor, emptyTwin } from './new-objects.ts';
 import type { SideView } from './view.ts';
-import { obstaclesOf, remarksOn, type Survey, type Wishes } from './obstacles.ts';
+import { obstaclesOf, remarksOn, type Survey, type MoveSettings } from './obstacles.ts';
 import { COPY_OF } from '../../../core/api/ordinal/move-record.ts';
 import { budget, claim, pod, setWith, sideOf } from './views.fixture.ts';
 
@@ -25,8 +25,8 @@ function surveyOf({ source, target, ...rest }: Changes): Survey {
   };
 }
 
-const messagesOf = (changes: Changes, wishes: Wishes = {}) =>
-  obstaclesOf(surveyOf(changes), wishes).map(({ message }) => message);
+const messagesOf = (changes: Changes, settings: MoveSettings = {}) =>
+  obstaclesOf(surveyOf(changes), settings).map(({ message }) => message);
 
 const owner = { apiVersion: 'x/v1', kind: 'Cassandra', name: 'c', uid: 'c', controller: true };
 const rules = [{ resources: ['configmaps'], verbs: ['patch'] }];
@@ -37,7 +37,7 @@ const left = {
   metadata: { name: 'data-web-1', annotations: { [COPY_OF]: 'set' } },
 };
 
-test.each<[string, Changes, Wishes?]>([
+test.each<[string, Changes, MoveSettings?]>([
   ['belongs to Cassandra c', { source: { set: setWith({}, { ownerReferences: [owner] }) } }],
   ['has no members', { source: { set: setWith({ replicas: 0 }), pods: [] } }],
   ['the autoscaler h', { autoscalers: ['h'] }],
@@ -56,11 +56,11 @@ test.each<[string, Changes, Wishes?]>([
   ['no StorageClass slow', {}, { storageClass: 'slow' }],
   ['no member may stop', tight],
   ['its own leader', { objects: [role] }],
-])('refused: %s', (message, changes, wishes) => {
-  expect(messagesOf(changes, wishes)).toEqual([expect.stringContaining(message)]);
+])('refused: %s', (message, changes, settings) => {
+  expect(messagesOf(changes, settings)).toEqual([expect.stringContaining(message)]);
 });
 
-test.each<[string, Changes, Wishes?]>([
+test.each<[string, Changes, MoveSettings?]>([
   ['an empty set that people have made', { target: { set: setWith({ replicas: 0 }) } }],
   ['claims that a move has left', { target: { claims: [left] } }],
   ['a shared claim that the target has', { named: ['f'], target: { claims: [claim('f')] } }],
@@ -70,8 +70,8 @@ test.each<[string, Changes, Wishes?]>([
   ],
   ['a tight budget with --at-once', tight, { isAtOnce: true }],
   ['a role to elect with --one-by-one', { objects: [role] }, { isAtOnce: false }],
-])('not refused: %s', (_, changes, wishes) => {
-  expect(messagesOf(changes, wishes)).toEqual([]);
+])('not refused: %s', (_, changes, settings) => {
+  expect(messagesOf(changes, settings)).toEqual([]);
 });
 
 test('old PVCs that a scale-up at the target would use are reported', () => {

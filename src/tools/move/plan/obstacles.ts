@@ -52,7 +52,7 @@ export interface Survey {
   readonly isLinked: boolean;
 }
 
-export interface Wishes {
+export interface MoveSettings {
   /**
    * Moves all members together. By default they move one by one, unless that is known to do harm.
    */
@@ -75,12 +75,12 @@ export function sharedClaims({ source, target, named }: Survey): string[] {
   return named.filter((name) => !isAnother(name));
 }
 
-export function obstaclesOf(survey: Survey, wishes: Wishes): Obstacle[] {
+export function obstaclesOf(survey: Survey, settings: MoveSettings): Obstacle[] {
   const found = [
     ...ofSource(survey),
-    ...ofTarget(survey, wishes),
+    ...ofTarget(survey, settings),
     ...ofSharing(survey),
-    ...ofPace(survey, wishes),
+    ...ofPace(survey, settings),
   ];
   return found.flatMap((one) => (one ? [{ message: one[0], action: one[1] }] : []));
 }
@@ -127,7 +127,7 @@ function ofSource(survey: Survey): Found[] {
   ];
 }
 
-function ofTarget(survey: Survey, { storageClass }: Wishes): Found[] {
+function ofTarget(survey: Survey, { storageClass }: MoveSettings): Found[] {
   const { source, target } = survey;
   const { set } = source;
   const name = nameOf(set);
@@ -187,7 +187,7 @@ function ofSharing(survey: Survey): Found[] {
   ];
 }
 
-function ofPace({ source, objects }: Survey, { isAtOnce }: Wishes): Found[] {
+function ofPace({ source, objects }: Survey, { isAtOnce }: MoveSettings): Found[] {
   if (isAtOnce === true) return [];
   const { set } = source;
   const record = { own: heldFieldsOf(set) };
@@ -224,7 +224,7 @@ function mayElect(object: KubernetesObject, { spec }: AnySet): boolean {
 }
 
 /** Warnings that do not prevent the move. */
-export function remarksOn(survey: Survey, { isAtOnce }: Wishes): string[] {
+export function remarksOn(survey: Survey, { isAtOnce }: MoveSettings): string[] {
   const { source, target } = survey;
   const { set } = source;
   const members = membersOf({ own: heldFieldsOf(set) });

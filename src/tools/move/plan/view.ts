@@ -39,7 +39,7 @@ export interface Progress {
 }
 
 /** The members in transit. */
-export interface Passage {
+export interface Transfer {
   readonly from: Side;
   readonly ordinals: readonly number[];
 }
@@ -53,13 +53,13 @@ export type Step =
   | { type: 'hold-drains'; side: Side }
   | { type: 'keep-claims'; side: Side; claims: readonly PersistentVolumeClaim[] }
   | { type: 'tell-joined'; members: string }
-  | { type: 'open-copy'; passage: Passage }
-  | { type: 'try-out'; passage: Passage }
-  | { type: 'copy'; passage: Passage; isLast: boolean }
+  | { type: 'open-copy'; transfer: Transfer }
+  | { type: 'try-out'; transfer: Transfer }
+  | { type: 'copy'; transfer: Transfer; isLast: boolean }
   | { type: 'hand-over'; side: Side; pod: Pod; hook: SetHook }
   | { type: 'delete-pod'; side: Side; pod: Pod }
-  | { type: 'stop' | 'restart'; record: MoveRecord; passage?: Passage }
-  | { type: 'give'; record: MoveRecord; passage: Passage; warning?: string | undefined }
+  | { type: 'stop' | 'restart'; record: MoveRecord; transfer?: Transfer }
+  | { type: 'give'; record: MoveRecord; transfer: Transfer; warning?: string | undefined }
   | { type: 'note'; record: MoveRecord; warning?: string | undefined }
   | { type: 'end' }
   | { type: 'rest' };

@@ -2,10 +2,10 @@
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { claimNamesOf, membersAt, otherSide } from '../../../core/api/ordinal/move-record.ts';
 import { podNameOf, type Side } from '../../../core/api/ordinal/move-record.ts';
-import type { Passage, View } from './view.ts';
+import type { Transfer, View } from './view.ts';
 
 /** An earlier copy, if there is one, is all that is left, so the member still gets it. */
-export function warnOfDeletedClaims(view: View, { from, ordinals }: Passage): string | undefined {
+export function warnOfDeletedClaims(view: View, { from, ordinals }: Transfer): string | undefined {
   const has = (side: Side, name: string) => view[side].claims.some((one) => nameOf(one) === name);
   // A member that never ran may never have had a PVC.
   const hasRun = ordinals.length === 1 && !!view.record.stopped?.nodes.length;

@@ -76,11 +76,16 @@ export function exportConditions(
   );
 }
 
-type Said = readonly [type: string, holds: boolean, reason: string, message: string];
+type ConditionFields = readonly [type: string, holds: boolean, reason: string, message: string];
 
-const NO_CONFLICT: Said = ['Conflict', false, 'NoConflicts', 'no other export differs from it'];
+const NO_CONFLICT: ConditionFields = [
+  'Conflict',
+  false,
+  'NoConflicts',
+  'no other export differs from it',
+];
 
-function saidOf(outcome: Refusal | readonly Conflict[]): Said[] {
+function saidOf(outcome: Refusal | readonly Conflict[]): ConditionFields[] {
   if ('reason' in outcome) {
     const { reason, message } = outcome;
     return [['Valid', false, reason, message], ['Ready', false, 'Failed', message], NO_CONFLICT];

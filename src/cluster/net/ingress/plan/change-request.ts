@@ -28,7 +28,7 @@ export function changedPath(change: UrlChange | undefined, { match }: Rule, path
 }
 
 /** The listener on which a request arrived. */
-export interface Entrance {
+export interface RequestListener {
   readonly site: Site;
   readonly scheme: Scheme;
   readonly port: number;
@@ -39,7 +39,7 @@ export interface Entrance {
 /** The address that the client is sent to. */
 export function redirectLocation(
   redirect: NonNullable<Changes['redirect']>,
-  { rule, request, entrance }: { rule: Rule; request: RequestFacts; entrance: Entrance },
+  { rule, request, entrance }: { rule: Rule; request: RequestFacts; entrance: RequestListener },
 ): string {
   const scheme = (redirect.scheme ?? entrance.scheme) as Scheme;
   const host = redirect.hostname ?? request.host;

@@ -12,7 +12,7 @@ import type { Target } from '../../services/plan/traffic.ts';
 import type { Content } from './exchange.ts';
 import { sendHeadersNow, withLengthLast, withSeparateChallenges } from './node-headers.ts';
 
-export interface Question {
+export interface BackendRequest {
   readonly method: string;
   readonly path: string;
   readonly authority: string;
@@ -25,7 +25,7 @@ export interface Question {
   readonly onBroken: () => void;
 }
 
-export interface Answer {
+export interface BackendResponse {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly content?: Content | undefined;
@@ -34,8 +34,8 @@ export interface Answer {
 }
 
 /** The connection failed before the request was sent, so another pod may be tried. */
-export class NotAsked extends Error {
-  override name = 'NotAsked';
+export class NotSent extends Error {
+  override name = 'NotSent';
 }
 
 /** Request line and headers, in bytes: cookies of single sign-on are long. */
@@ -48,7 +48,7 @@ const IDLE_MS = 4000;
  * Only these methods use keep-alive connections, because they can be resent if the connection was
  * closed.
  */
-const HARMLESS = new Set(['GET', 'HEAD', 'OPTIONS']);
+const SAFE_METHODS = new Set(['GET', 'HEAD', 'OPTIONS']);
 
 type Protocol = Upstream['protocol'];
 
@@ -63,21 +63,25 @@ export class BackendClient {
     this.#resolve = resolve;
   }
 
-  /** Resolves with the response headers. Throws NotAsked, or Node's error. */
-  async ask(target: Target, protocol: Protocol, question: Question): Promise<Answer> {
+  /** Resolves with the response headers. Throws NotSent, or Node's error. */
+  async ask(
+    target: Target,
+    protocol: Protocol,
+    backendRequest: BackendRequest,
+  ): Promise<BackendResponse> {
     if (protocol === 'h2c' || protocol === 'h2') {
-      return await askOnSession(await this.#session(target, protocol), question);
+      return await askOnSession(await this.#session(target, protocol), backendRequest);
     }
-    const { method, path, body, upgrade, signal } = question;
-    const mayRepeat = !body && !upgrade && HARMLESS.has(method);
+    const { method, path, body, upgrade, signal } = backendRequest;
+    const mayRepeat = !body && !upgrade && SAFE_METHODS.has(method);
     const agent = (mayRepeat ? this.#keeping : this.#single)[protocol];
     const options = { agent, method, path, host: target.address, port: target.port };
     for (;;) {
       signal.throwIfAborted();
-      const headers = plainHeaders(question);
+      const headers = plainHeaders(backendRequest);
       const sent = request({ ...options, headers, maxHeaderSize: HEADER_BYTES_MAX });
       try {
-        return await answerTo(sent, question);
+        return await answerTo(sent, backendRequest);
       } catch (error) {
         if (!sent.reusedSocket) throw error;
       }
@@ -149,12 +153,12 @@ export class BackendClient {
         .on('error', () => {});
     } catch (cause) {
       socket?.destroy();
-      throw new NotAsked(errorMessage(cause), { cause });
+      throw new NotSent(errorMessage(cause), { cause });
     }
   }
 }
 
-function plainHeaders({ headers, authority, body, upgrade }: Question) {
+function plainHeaders({ headers, authority, body, upgrade }: BackendRequest) {
   return {
     host: authority,
     ...withLengthLast(headers),
@@ -163,7 +167,10 @@ function plainHeaders({ headers, authority, body, upgrade }: Question) {
   };
 }
 
-function answerTo(sent: ClientRequest, { body, signal, onBroken }: Question): Promise<Answer> {
+function answerTo(
+  sent: ClientRequest,
+  { body, signal, onBroken }: BackendRequest,
+): Promise<BackendResponse> {
   return new Promise((resolve, reject) => {
     const abort = () => sent.destroy();
     signal.addEventListener('abort', abort, { once: true });
@@ -191,8 +198,11 @@ function answerTo(sent: ClientRequest, { body, signal, onBroken }: Question): Pr
   });
 }
 
-function askOnSession(session: ClientHttp2Session, question: Question): Promise<Answer> {
-  const { method, path, authority, headers, body, signal, onBroken } = question;
+function askOnSession(
+  session: ClientHttp2Session,
+  backendRequest: BackendRequest,
+): Promise<BackendResponse> {
+  const { method, path, authority, headers, body, signal, onBroken } = backendRequest;
   signal.throwIfAborted();
   const own = { ':method': method, ':path': path, ':authority': authority };
   const stream = session.request({ ...Object.fromEntries(headers), ...own }, { endStream: !body });

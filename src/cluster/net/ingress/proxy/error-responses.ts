@@ -1,6 +1,6 @@
 // The responses that the proxy writes itself when no pod can answer.
 import { isLoopback } from '../../../../core/api/meta/ip-address.ts';
-import type { Entrance } from '../plan/change-request.ts';
+import type { RequestListener } from '../plan/change-request.ts';
 import type { RequestFacts } from '../plan/match-request.ts';
 import { USUAL_PORT, type Refusal } from '../plan/routes.ts';
 import type { Exchange } from './exchange.ts';
@@ -37,7 +37,11 @@ function say(exchange: Exchange, status: number, { type, text }: { type: string;
 /** The maximum number of entries on the error page. */
 const LISTED_MAX = 200;
 
-export function answerUnknown(exchange: Exchange, request: RequestFacts, entrance: Entrance): void {
+export function answerUnknown(
+  exchange: Exchange,
+  request: RequestFacts,
+  entrance: RequestListener,
+): void {
   const { site, scheme, port } = entrance;
   const title = `No Ingress or route serves ${request.host}${request.path}`;
   // Any web page can point a name of its own at this machine, and must not learn what runs here.

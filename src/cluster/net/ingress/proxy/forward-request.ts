@@ -5,12 +5,17 @@ import {
   changedPath,
   modifyHeaders,
   redirectLocation,
-  type Entrance,
+  type RequestListener,
   type Headers,
 } from '../plan/change-request.ts';
 import { chooseBackend, findRule, type RequestFacts } from '../plan/match-request.ts';
 import type { Changes, Rule, Upstream } from '../plan/routes.ts';
-import { NotAsked, type Answer, type BackendClient, type Question } from './backend-client.ts';
+import {
+  NotSent,
+  type BackendResponse,
+  type BackendClient,
+  type BackendRequest,
+} from './backend-client.ts';
 import type { Exchange } from './exchange.ts';
 import { endToEnd, forwardedHeaders } from './headers.ts';
 import { answerUnknown, isGrpc, refuse } from './error-responses.ts';
@@ -24,7 +29,7 @@ export interface Carrier {
 
 interface Routed {
   readonly exchange: Exchange;
-  readonly entrance: Entrance;
+  readonly entrance: RequestListener;
   readonly request: RequestFacts;
   readonly rule: Rule;
   /** The filters of the rule, followed by those of its backend. */
@@ -39,7 +44,7 @@ const HOPS_MAX = 20;
 /** Never throws. */
 export async function forwardRequest(
   exchange: Exchange,
-  entrance: Entrance,
+  entrance: RequestListener,
   carrier: Carrier,
 ): Promise<void> {
   try {
@@ -49,7 +54,11 @@ export async function forwardRequest(
   }
 }
 
-async function route(exchange: Exchange, entrance: Entrance, carrier: Carrier): Promise<void> {
+async function route(
+  exchange: Exchange,
+  entrance: RequestListener,
+  carrier: Carrier,
+): Promise<void> {
   const request = factsOf(exchange);
   if (!request) return refuse(exchange, { status: 400, message: 'a path must start with /' });
   if (String(request.headers['x-forwarded-for']).split(',').length > HOPS_MAX) {
@@ -130,7 +139,7 @@ async function forward(routed: Routed, upstream: Upstream, carrier: Carrier): Pr
 function questionOf(
   { exchange, entrance, request, rule, changes }: Routed,
   signal: AbortSignal,
-): Question {
+): BackendRequest {
   const headers = forwardedHeaders(exchange, entrance).set('host', exchange.authority);
   modifyHeaders(
     headers,
@@ -161,21 +170,21 @@ function answerHeaders(headers: Headers, { changes }: Routed): Headers {
 
 async function askInTurn(
   { name, targets, protocol: said }: Upstream,
-  question: Question,
+  backendRequest: BackendRequest,
   carrier: Carrier & { readonly exchange: Exchange },
-): Promise<Answer> {
+): Promise<BackendResponse> {
   const isTls = said === 'https' || said === 'h2';
   // gRPC requires HTTP/2 and upgrades require HTTP/1.1, whatever the Service specifies.
-  const isHttp2 = !question.upgrade && (said.startsWith('h2') || isGrpc(carrier.exchange));
+  const isHttp2 = !backendRequest.upgrade && (said.startsWith('h2') || isGrpc(carrier.exchange));
   const protocol = isHttp2 ? (isTls ? 'h2' : 'h2c') : isTls ? 'https' : 'http';
   const first = carrier.turn(name) % targets.length;
   let failure: unknown;
   for (const target of [...targets.slice(first), ...targets.slice(0, first)].slice(0, TRIES_MAX)) {
     try {
-      return await carrier.client.ask(target, protocol, question);
+      return await carrier.client.ask(target, protocol, backendRequest);
     } catch (error) {
       failure = error;
-      if (!(error instanceof NotAsked)) break;
+      if (!(error instanceof NotSent)) break;
     }
   }
   throw failure;
@@ -183,7 +192,7 @@ async function askInTurn(
 
 function openTunnel(
   { tunnel: near }: Exchange,
-  answer: Answer & Required<Pick<Answer, 'tunnel'>>,
+  answer: BackendResponse & Required<Pick<BackendResponse, 'tunnel'>>,
   headers: Headers,
 ): void {
   const far = answer.tunnel;

@@ -1,6 +1,6 @@
 // Which headers pass a proxy, and which it adds.
 import type { IncomingHttpHeaders } from 'node:http';
-import type { Entrance, Headers } from '../plan/change-request.ts';
+import type { RequestListener, Headers } from '../plan/change-request.ts';
 import type { Exchange } from './exchange.ts';
 
 /** Hop-by-hop headers. Node has answered `expect` itself. */
@@ -27,7 +27,7 @@ export function endToEnd(all: IncomingHttpHeaders): Headers {
 }
 
 /** Omits `host`, which HTTP/2 calls `:authority`. */
-export function forwardedHeaders(exchange: Exchange, { scheme, port }: Entrance): Headers {
+export function forwardedHeaders(exchange: Exchange, { scheme, port }: RequestListener): Headers {
   const { headers: own, authority, client } = exchange;
   const headers = endToEnd(own);
   headers.delete('host');

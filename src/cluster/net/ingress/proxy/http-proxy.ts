@@ -5,7 +5,7 @@ import { createServer as createHttp2Server } from 'node:http2';
 import type { AddressInfo, Server, Socket } from 'node:net';
 import type { Clock } from '../../../../core/base/clock.ts';
 import type { HttpListener, HttpProxy } from '../http-listeners.ts';
-import type { Entrance } from '../plan/change-request.ts';
+import type { RequestListener } from '../plan/change-request.ts';
 import { NO_SITE } from '../plan/routes.ts';
 import type { ListenerSockets } from '../../services/listener-sockets.ts';
 import { BackendClient, HEADER_BYTES_MAX } from './backend-client.ts';
@@ -39,10 +39,10 @@ export function createHttpProxy({ listen, issue, resolve, clock }: HttpProxyOpti
     turns.set(name, count + 1);
     return count;
   };
-  const openListener = (server: Server, scheme: Entrance['scheme']): HttpListener => {
+  const openListener = (server: Server, scheme: RequestListener['scheme']): HttpListener => {
     const { port } = server.address() as AddressInfo;
-    let entrance: Entrance = { scheme, port, site: NO_SITE, ports: {} };
-    const { speak, stop } = createSpeaker(
+    let entrance: RequestListener = { scheme, port, site: NO_SITE, ports: {} };
+    const { speak, stop } = createHttpServers(
       (exchange) => void forwardRequest(exchange, entrance, { client, clock, turn }),
     );
     const tls = new TlsTermination({
@@ -97,7 +97,7 @@ class Request extends IncomingMessage {
 }
 
 /** Takes connections whose protocol is known. */
-function createSpeaker(onExchange: (exchange: Exchange) => void) {
+function createHttpServers(onExchange: (exchange: Exchange) => void) {
   const plain = createPlainServer({
     IncomingMessage: Request,
     maxHeaderSize: HEADER_BYTES_MAX,

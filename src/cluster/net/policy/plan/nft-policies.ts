@@ -3,7 +3,7 @@
 import { prefixOf } from '../../../../core/api/core/node/pod-network.ts';
 import { ipv4Text } from '../../../../core/api/meta/ip-address.ts';
 import type { Range } from './address-ranges.ts';
-import type { Passage, PolicyPlan } from './plan-policies.ts';
+import type { AllowRule, PolicyPlan } from './plan-policies.ts';
 
 export interface PolicyNetwork {
   /** The interface on which all pod traffic arrives. */
@@ -47,10 +47,14 @@ export function nftPolicies(plan: PolicyPlan, network: PolicyNetwork): string {
     'jump egress',
   ];
   const chains = {
-    egress: [...forAddresses('saddr', egress.open, 'return'), ...egress.passages.map(pass), 'drop'],
+    egress: [
+      ...forAddresses('saddr', egress.open, 'return'),
+      ...egress.allowRules.map(pass),
+      'drop',
+    ],
     ingress: [
       ...forAddresses('daddr', ingress.open, 'return'),
-      ...ingress.passages.map(pass),
+      ...ingress.allowRules.map(pass),
       ...forAddresses('daddr', plan.pods, 'drop'),
       // As without policies, a connection to a deleted pod gets an error.
       'reject with icmp type host-unreachable',
@@ -83,7 +87,7 @@ function forAddresses(field: string, ranges: readonly Range[], verdict: string):
   return ranges.length === 0 ? [] : [`ip ${field} ${setOf(ranges, ipv4Text)} ${verdict}`];
 }
 
-function pass({ from, to, at }: Passage): string {
+function pass({ from, to, at }: AllowRule): string {
   const ends = `ip saddr ${setOf(from, ipv4Text)} ip daddr ${setOf(to, ipv4Text)}`;
   if (!at) return `${ends} return`;
   const ports = `meta l4proto ${PROTOCOL_NUMBERS[at.protocol]} th dport ${setOf(at.ports, String)}`;

@@ -15,9 +15,9 @@ import { policyMembers } from './policy-members.ts';
 function passes(plan: PolicyPlan | undefined, connection: Connection): boolean {
   const [from, to] = [connection.from, connection.to].map(({ address }) => addressNumber(address));
   if (!plan || plan.own.some(([one, other]) => one === from && other === to)) return true;
-  const allows = ({ open, passages }: DirectionPlan, own: number | undefined) =>
+  const allows = ({ open, allowRules }: DirectionPlan, own: number | undefined) =>
     isInRanges(open, own) ||
-    passages.some(
+    allowRules.some(
       ({ at, ...ends }) =>
         isInRanges(ends.from, from) &&
         isInRanges(ends.to, to) &&
@@ -195,9 +195,9 @@ test('a name of a port is each server’s own', () => {
   expect([reaches(other, 80), reaches(other, 8080)]).toEqual([false, true]);
 });
 
-test('policies that allow the same share a passage', () => {
+test('policies that allow the same share a rule', () => {
   const plan = planPolicies(snapshotOf(['x/a', 'y/b'].map((one) => outOf(one, at(53, 'UDP')))));
-  expect(plan?.egress.passages.map((passage) => passage.from.length)).toEqual([2]);
+  expect(plan?.egress.allowRules.map((allowRule) => allowRule.from.length)).toEqual([2]);
 });
 
 test('policies that isolate nobody need no rules', () => {

@@ -31,7 +31,7 @@ export interface PolicySnapshot {
   readonly dns: Party;
 }
 
-export interface Passage {
+export interface AllowRule {
   readonly from: readonly Range[];
   readonly to: readonly Range[];
   /** Absent if all protocols and ports are allowed. */
@@ -42,7 +42,7 @@ export interface DirectionPlan {
   /** Pods that no policy isolates. As an allowlist, it blocks pods that are not known yet. */
   readonly open: readonly Range[];
   /** The allowed traffic of isolated pods. */
-  readonly passages: readonly Passage[];
+  readonly allowRules: readonly AllowRule[];
 }
 
 export interface PolicyPlan {
@@ -76,7 +76,7 @@ function planDirection({ policies, members, dns }: PolicySnapshot, direction: Di
   for (const member of members) append(neighbours, namespaceOf(member.pod), member);
   const isolated = new Set<Member>();
   const ordered = policies.toSorted((one, other) => (keyOf(one) < keyOf(other) ? -1 : 1));
-  const passages = ordered.flatMap((policy) => {
+  const allowRules = ordered.flatMap((policy) => {
     const near = neighbours.get(namespaceOf(policy)) ?? [];
     const selected = near.filter(({ pod }) => isolates(policy, direction, pod));
     if (selected.length === 0) return [];
@@ -84,26 +84,28 @@ function planDirection({ policies, members, dns }: PolicySnapshot, direction: Di
     const own = { parties: selected, ranges: rangesOf(selected) };
     return rulesOf(policy, direction).flatMap((rule) => {
       const peers = peersOf(policy, rule, parties);
-      return direction === 'Ingress' ? passagesOf(rule, peers, own) : passagesOf(rule, own, peers);
+      return direction === 'Ingress'
+        ? allowRulesOf(rule, peers, own)
+        : allowRulesOf(rule, own, peers);
     });
   });
   const open = rangesOf(members.filter((member) => !isolated.has(member)));
-  return { isolated, plan: { open, passages: joined(passages, direction) } };
+  return { isolated, plan: { open, allowRules: joined(allowRules, direction) } };
 }
 
 /**
  * Many policies allow the same traffic, such as DNS, so their pods share a rule. The kernel accepts
  * only a limited number of rules at once from a non-root user.
  */
-function joined(passages: readonly Passage[], direction: Direction): Passage[] {
+function joined(allowRules: readonly AllowRule[], direction: Direction): AllowRule[] {
   const [own, peers] =
     direction === 'Ingress' ? (['to', 'from'] as const) : (['from', 'to'] as const);
-  const alike = new Map<string, Passage>();
-  for (const passage of passages) {
-    const key = JSON.stringify([passage[peers], passage.at]);
+  const alike = new Map<string, AllowRule>();
+  for (const allowRule of allowRules) {
+    const key = JSON.stringify([allowRule[peers], allowRule.at]);
     alike.set(key, {
-      ...passage,
-      [own]: merged([...(alike.get(key)?.[own] ?? []), ...passage[own]]),
+      ...allowRule,
+      [own]: merged([...(alike.get(key)?.[own] ?? []), ...allowRule[own]]),
     });
   }
   return [...alike.values()];
@@ -122,7 +124,7 @@ function peersOf(policy: NetworkPolicy, rule: PolicyRule, all: readonly Party[])
   return { ranges: merged([...blocks, ...rangesOf(parties)]), parties };
 }
 
-function passagesOf({ ports }: PolicyRule, { ranges: from }: End, servers: End): Passage[] {
+function allowRulesOf({ ports }: PolicyRule, { ranges: from }: End, servers: End): AllowRule[] {
   if (from.length === 0 || servers.ranges.length === 0) return [];
   if (ports.length === 0) return [{ from, to: servers.ranges }];
   return PROTOCOLS.flatMap((protocol) => {

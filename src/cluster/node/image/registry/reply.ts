@@ -59,8 +59,8 @@ export async function failureOf(
     return new RegistryFailure('unreachable', 'the proxy requires credentials', { advice });
   }
   if (statusCode === 429) return tooMany(reply, { host, said, nowMs });
-  const isPassing = statusCode === 408 || (statusCode >= 500 && statusCode !== 501);
-  const details: FailureDetails = isPassing
+  const isTransient = statusCode === 408 || (statusCode >= 500 && statusCode !== 501);
+  const details: FailureDetails = isTransient
     ? { retryAfterMs: retryAfterMs(headers['retry-after'], nowMs) ?? 0 }
     : {};
   const status = text === '' ? '' : ` (status ${statusCode})`;

@@ -36,7 +36,7 @@ const MTU = 65_535;
  * How long the kernel queues pods' first packets while the egress process starts. After that they
  * are rejected.
  */
-const PATIENCE_SECONDS = 20;
+const TIMEOUT_SECONDS = 20;
 
 /**
  * Runs in the new namespace. Without vxlan, or if neither `tc` nor `nft` works, DNS still works and
@@ -120,7 +120,7 @@ link add ${CABLE} address ${CLUSTER_MAC} mtu ${MTU} type veth \\
 link set ${CABLE} up
 route add default via ${EGRESS_ADDRESS} dev ${CABLE} onlink src ${gateway}
 END
-  echo ${PATIENCE_SECONDS} >neigh/${CABLE}/mcast_solicit
+  echo ${TIMEOUT_SECONDS} >neigh/${CABLE}/mcast_solicit
   vxlan="type vxlan id ${WIRE.network} dstport ${WIRE.port} remote ${EGRESS_ADDRESS} nolearning"
   problem=$(
     ip link add wire netns $space address ${WIRE.mac} $vxlan 2>&1 || lacks=vxlan

@@ -6,7 +6,7 @@ import { buildSet, NOW_MS } from '../testing/set-builder.ts';
 import { awaitedOrdinals } from './awaited-members.ts';
 import { floorsOf } from './floors.ts';
 import { dueFences, roleOf } from './role.ts';
-import type { ClusterObservation, Silence } from './observation.ts';
+import type { ClusterObservation, Unreachable } from './observation.ts';
 
 function setOf(spec: Partial<AnySetSpec>, division?: Division): AnySet {
   const set = buildSet({ replicas: 5 });
@@ -60,12 +60,12 @@ test('OS-709: the budgets together ask for the quorum, and nobody may go without
   }
 });
 
-const LOST: Silence = { cause: 'Lost', message: '', forMs: 60_000 };
+const LOST: Unreachable = { cause: 'Lost', message: '', forMs: 60_000 };
 
 function observationOf(
   self: string,
   set: AnySet,
-  silent: Record<string, Silence>,
+  silent: Record<string, Unreachable>,
 ): ClusterObservation {
   const near = (set.spec?.clusters ?? []).filter(({ context }) => !silent[context]);
   const own = { set, pods: [], claims: [], budget: undefined };
@@ -79,7 +79,7 @@ const divisionOf = (...ranges: string[]): Division => {
   return { home: 'a', epoch: 1, since: '', serial: 1, clusters };
 };
 
-test.each<[string[], string, Record<string, Silence>, string[]]>([
+test.each<[string[], string, Record<string, Unreachable>, string[]]>([
   [['0-2', '3-4'], 'a', { b: LOST }, ['b']],
   [['0-2', '3-4'], 'b', { a: LOST }, []],
   [['0-1', '2-4'], 'a', { b: LOST }, []],
@@ -102,7 +102,7 @@ test.each<[string[], string, Record<string, Silence>, string[]]>([
 
 test('OS-706: a copy takes over only when every other cluster answers or is fenced', () => {
   const division = divisionOf('0-1', '2-3', '4');
-  const roleWith = (fenced: string, silent: Record<string, Silence>) => {
+  const roleWith = (fenced: string, silent: Record<string, Unreachable>) => {
     const clusters = division.clusters.map((one) => ({
       ...one,
       fenced: fenced.includes(one.context),

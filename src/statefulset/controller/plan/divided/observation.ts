@@ -23,7 +23,7 @@ export interface Seen {
   readonly budgets?: readonly PodDisruptionBudget[];
 }
 
-export interface Silence {
+export interface Unreachable {
   /**
    * `Refuses`: the cluster responds but denies access. Only a `Lost` cluster is fenced by a hook.
    */
@@ -39,7 +39,7 @@ export interface ClusterObservation {
   readonly set: AnySet;
   /** The reachable clusters by name, including the local one. */
   readonly seen: ReadonlyMap<string, Seen>;
-  readonly silent: ReadonlyMap<string, Silence>;
+  readonly silent: ReadonlyMap<string, Unreachable>;
   /** Clusters for which the hook `fence` has succeeded since they last answered. */
   readonly fencedByHook: ReadonlySet<string>;
   readonly nowMs: number;

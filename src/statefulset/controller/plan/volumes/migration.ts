@@ -29,7 +29,7 @@ export const UNCHECKED = 'apps.ordinal.dev/unchecked';
 export const NEXT_OF = 'apps.ordinal.dev/next-of';
 
 /** The polling interval during a migration, because the helper pod triggers no sync. */
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 
 /** The name of the new PVC and of the helper pod. */
 export const nextName = (claim: string) => `${claim}-next`;
@@ -112,7 +112,7 @@ const isOn = (volume: string, claim: PersistentVolumeClaim | undefined) =>
  * The PVCs from the templates, each at least as large as the existing one, which may have grown
  * (OS-404).
  */
-function roomyClaims({ set, claim }: Snapshot, ordinal: number): PersistentVolumeClaim[] {
+function enlargedClaims({ set, claim }: Snapshot, ordinal: number): PersistentVolumeClaim[] {
   return buildClaims(set, ordinal).map((wanted) => withRoomOf(wanted, claim(nameOf(wanted))));
 }
 
@@ -127,7 +127,7 @@ export function migrationOf(snapshot: Snapshot, member: Member): ClaimMigration 
     return nextOf(snapshot, name) ?? (pod && hasOldVolume(claim(name)));
   });
   if (!hasBegun) return undefined;
-  for (const wanted of roomyClaims(snapshot, ordinal)) {
+  for (const wanted of enlargedClaims(snapshot, ordinal)) {
     const step = stepOf(snapshot, wanted, member);
     if (step) return migration(snapshot, ordinal, { step, claim: wanted });
   }
@@ -154,7 +154,7 @@ export function planReservations(snapshot: Snapshot, updates: Task[]): Reservati
   const planned: Reservations = { tasks: [], waits: [], updates: [] };
   for (const update of updates) {
     const { ordinal } = update;
-    const migrations = roomyClaims(snapshot, ordinal).flatMap((wanted) => {
+    const migrations = enlargedClaims(snapshot, ordinal).flatMap((wanted) => {
       if (!needsClass(set, claim(nameOf(wanted)), wanted)) return [];
       const next = nextOf(snapshot, nameOf(wanted));
       if (next && !isUnchecked(next)) return [];
@@ -190,7 +190,7 @@ export function planLeftCopies(snapshot: Snapshot): Stage {
 export function nextLookMs({ set, nowMs }: Snapshot, stages: readonly Stage[]): number | undefined {
   if (set.kind !== 'OrdinalSet') return undefined;
   const actions = stages.flatMap(({ tasks }) => tasks).flatMap((task) => task.actions);
-  return actions.some(({ type }) => type === 'migrate-claim') ? nowMs + LOOK_MS : undefined;
+  return actions.some(({ type }) => type === 'migrate-claim') ? nowMs + POLL_MS : undefined;
 }
 
 function migration(

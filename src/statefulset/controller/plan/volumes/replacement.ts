@@ -13,7 +13,7 @@ import type { Action, Snapshot } from '../snapshot.ts';
 import { isProven } from './proven.ts';
 
 /** Nothing tells the set that a node was deleted. */
-const LOOK_EVERY_MS = 10_000;
+const POLL_MS = 10_000;
 
 export const isToBeReplaced = ({ metadata }: PersistentVolumeClaim) =>
   metadata.annotations?.[REPLACE] === 'true';
@@ -127,5 +127,5 @@ function withdrawn(claim: PersistentVolumeClaim): PersistentVolumeClaim {
 /** When a set with `memberReplacement` has to look at the volumes of its pending pods again. */
 export function replacementDueMs({ set, pods, nowMs }: Snapshot): number | undefined {
   const isWatching = set.spec?.memberReplacement && pods.some(({ spec }) => !spec?.nodeName);
-  return isWatching ? nowMs + LOOK_EVERY_MS : undefined;
+  return isWatching ? nowMs + POLL_MS : undefined;
 }

@@ -4,31 +4,37 @@ import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 
 /** A set and template that would produce the same PVC names, if they exist. */
-export interface Rival {
+export interface NameCollision {
   readonly set: string;
   readonly template: string;
   /** This set's template with the colliding names. */
   readonly ofOurs: string;
 }
 
-export function rivalsOf(set: AnySet): Rival[] {
+export function nameCollisionsOf(set: AnySet): NameCollision[] {
   return (set.spec?.volumeClaimTemplates ?? []).map(nameOf).flatMap((ofOurs) => {
     const parts = `${ofOurs}-${nameOf(set)}`.split('-');
     return parts.slice(1).flatMap((_, at) => {
       const template = parts.slice(0, at + 1).join('-');
-      const rival = { set: parts.slice(at + 1).join('-'), template, ofOurs };
-      return rival.set === nameOf(set) || template === '' || rival.set === '' ? [] : [rival];
+      const collision = { set: parts.slice(at + 1).join('-'), template, ofOurs };
+      return collision.set === nameOf(set) || template === '' || collision.set === ''
+        ? []
+        : [collision];
     });
   });
 }
 
-/** Returns the error if `other` is that rival and is the older set. */
-export function sharedClaims(set: AnySet, rival: Rival, other: AnySet): string | undefined {
+/** Returns the error if `other` is the colliding set and is older. */
+export function sharedClaims(
+  set: AnySet,
+  collision: NameCollision,
+  other: AnySet,
+): string | undefined {
   const templates = other.spec?.volumeClaimTemplates ?? [];
-  if (!templates.some((template) => nameOf(template) === rival.template)) return undefined;
+  if (!templates.some((template) => nameOf(template) === collision.template)) return undefined;
   const age = ({ metadata }: AnySet) => `${metadata.creationTimestamp ?? ''} ${metadata.uid ?? ''}`;
   if (age(other) > age(set)) return undefined;
-  const whose = `the ${other.kind} ${rival.set} has PVCs with the same names`;
-  const example = `${rival.ofOurs}-${nameOf(set)}-0`;
-  return `spec.volumeClaimTemplates: ${whose} (${example}): rename the template ${rival.ofOurs}`;
+  const whose = `the ${other.kind} ${collision.set} has PVCs with the same names`;
+  const example = `${collision.ofOurs}-${nameOf(set)}-0`;
+  return `spec.volumeClaimTemplates: ${whose} (${example}): rename the template ${collision.ofOurs}`;
 }

@@ -26,7 +26,7 @@ class Dice {
   }
 }
 
-interface Strike {
+interface TimedFault {
   readonly fault: FaultName;
   readonly role: Role;
   readonly atMs: number;
@@ -53,7 +53,7 @@ export function randomSchedule({ databases }: Layout, draw: Draw): Injection[] {
  * One member falls behind. As it returns, a second one restarts and a third one goes away, so the
  * first two must decide what was written. Independent times would rarely line up like that.
  */
-function relay(dice: Dice): Strike[] {
+function relay(dice: Dice): TimedFault[] {
   const [first, second, third] = dice.pick<readonly [Role, Role, Role]>([
     ['follower', 'follower', 'leader'],
     ['follower', 'leader', 'follower'],
@@ -70,7 +70,7 @@ function relay(dice: Dice): Strike[] {
   ];
 }
 
-function scattered(dice: Dice): Strike[] {
+function scattered(dice: Dice): TimedFault[] {
   const strike = (fault: FaultName, role: Role) => {
     return { fault, role, atMs: LEAD_MS + dice.ms(0, 8000), forMs: dice.ms(500, 10_000) };
   };

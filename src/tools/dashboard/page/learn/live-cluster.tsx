@@ -3,7 +3,7 @@ import type { Ref } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
 import { sorted } from '../overview/rows.ts';
 import { go, refOf, wordsOf } from '../place.ts';
-import { Mailboxes } from '../workload/mailboxes.tsx';
+import { ReplicaCards } from '../workload/replica-cards.tsx';
 
 export function LiveCluster() {
   // Sorted by name rather than severity, so that rows do not move.
@@ -32,7 +32,7 @@ function Workload({ target }: { target: Ref }) {
       <p class="soft">
         {view.kind} <b>{view.name}</b> · {view.summary}
       </p>
-      <Mailboxes members={view.members} onChoose={() => go(...wordsOf(target))} />
+      <ReplicaCards members={view.members} onChoose={() => go(...wordsOf(target))} />
     </div>
   );
 }

@@ -1,5 +1,5 @@
 // The overview of all sets, unhealthy ones first, each with a one-line reason.
-import type { Mini, Row } from '../../protocol.ts';
+import type { CompactCard, Row } from '../../protocol.ts';
 import { Age, CommandLine, State } from '../parts/marks.tsx';
 import { chosenNamespace, linkTo, search, wordsOf } from '../place.ts';
 import { counted } from '../words.ts';
@@ -109,7 +109,7 @@ function SetRow({ row }: { row: Row }) {
   );
 }
 
-function MiniBox({ mini: { ordinal, tone, full } }: { mini: Mini }) {
+function MiniBox({ mini: { ordinal, tone, full } }: { mini: CompactCard }) {
   const label = `member ${ordinal}: ${WORDS[tone]}${full === undefined ? '' : `, ${full} % full`}`;
   return (
     <i

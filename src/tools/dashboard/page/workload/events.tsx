@@ -34,19 +34,19 @@ export function Events({ target }: { target: Ref }) {
 
 /** The latest events, worded as in `ordinal watch`. */
 export function Happenings({ target, count }: { target: Ref; count: number }) {
-  const { data: happenings } = useTopic('happenings', target);
+  const { data: clusterEvents } = useTopic('happenings', target);
   const box = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
     box.current?.scrollTo({ top: box.current.scrollHeight });
-  }, [happenings]);
+  }, [clusterEvents]);
   return (
     <section class="card stack" aria-label="Activity">
       <h2>Activity</h2>
-      {happenings?.length === 0 && (
+      {clusterEvents?.length === 0 && (
         <p class="soft">Nothing has happened since the dashboard started.</p>
       )}
       <div ref={box} class="log" role="log" tabIndex={0} aria-label="Activity log" aria-live="off">
-        {happenings?.slice(-count).map(({ atMs, message, isTrouble }, at) => (
+        {clusterEvents?.slice(-count).map(({ atMs, message, isTrouble }, at) => (
           <div key={at}>
             <span class="soft">{clockText(atMs)}</span>
             <span class="told">

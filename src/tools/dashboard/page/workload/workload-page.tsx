@@ -9,7 +9,7 @@ import { linkTo, refOf, wordsOf } from '../place.ts';
 import { Events, Happenings } from './events.tsx';
 import { Film } from './film.tsx';
 import { Logs } from './logs.tsx';
-import { Mailboxes } from './mailboxes.tsx';
+import { ReplicaCards } from './replica-cards.tsx';
 import { MemberPanel } from './member-panel.tsx';
 import { SetButtons } from './set-buttons.tsx';
 import { YamlTab } from './yaml-tab.tsx';
@@ -52,7 +52,7 @@ export function WorkloadPage({ target, tab }: { target: Ref; tab: string | undef
       {view && (
         <>
           <Verdict view={view} />
-          <Mailboxes members={view.members} chosen={chosen} onChoose={choose} />
+          <ReplicaCards members={view.members} chosen={chosen} onChoose={choose} />
           <Pager page={view.page} onTurn={setFrom} />
           {member && <MemberPanel view={view} member={member} />}
           <Tabs view={view} tab={tab} member={member} />

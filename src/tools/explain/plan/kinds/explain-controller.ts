@@ -4,7 +4,7 @@ import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.
 import { counted } from '../../../../core/base/pure/text.ts';
 import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { kubectlWords, unfinalizeCommand } from '../command.ts';
-import { PATIENCE_MS } from '../controller-silence.ts';
+import { TIMEOUT_MS } from '../controller-silence.ts';
 import { explainRefusal } from '../explain-creation.ts';
 import { newestEvent, type Facts } from '../facts.ts';
 import { makeReason, type Reason } from '../reason.ts';
@@ -37,7 +37,7 @@ export function explainUnseen(object: KubernetesObject, { nowMs }: Facts): Reaso
   const { creationTimestamp, managedFields = [] } = object.metadata;
   const times = [creationTimestamp, ...managedFields.map(({ time }) => time)];
   const changedMs = Math.max(0, ...times.map((time) => parseTime(time) ?? 0));
-  const isLate = nowMs - changedMs > PATIENCE_MS;
+  const isLate = nowMs - changedMs > TIMEOUT_MS;
   return makeReason(isLate ? 'ControllerSilent' : 'NotSeenYet', {
     message: isLate
       ? `no ${object.kind} controller has observed the latest spec`

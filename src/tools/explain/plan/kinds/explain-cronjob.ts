@@ -5,7 +5,7 @@ import { formatTime } from '../../../../core/base/pure/time.ts';
 import { dueTime, type DueTime } from '../../../../cluster/controllers/cronjob/plan/due-time.ts';
 import { endOf } from '../../../../core/workload/plan/job-end.ts';
 import { kubectl, kubectlWords, patchCommand } from '../command.ts';
-import { PATIENCE_MS } from '../controller-silence.ts';
+import { TIMEOUT_MS } from '../controller-silence.ts';
 import { explainDeletion } from './explain-controller.ts';
 import { explainJob } from './explain-job.ts';
 import { newestWarning, type Facts } from '../facts.ts';
@@ -92,7 +92,7 @@ function explainSchedule(
       }),
     ];
   }
-  if (facts.nowMs - due.dueMs <= PATIENCE_MS) return [];
+  if (facts.nowMs - due.dueMs <= TIMEOUT_MS) return [];
   const said = newestWarning(facts, cronJob)?.message;
   return [
     makeReason('StartMissed', {

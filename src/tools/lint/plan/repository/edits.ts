@@ -75,7 +75,7 @@ function marking(object: KubernetesObject, application: RenderedApplication, mar
 }
 
 function againstRemoval(found: Case, removal: Removal): Edit[] {
-  const { object, pair, reason, heir } = removal;
+  const { object, pair, reason, newOwner } = removal;
   const old = pair.old ?? pair.application;
   const { what, place } = marking(object, old, keepingMarkOf(old));
   const cause = causeOf(found);
@@ -85,7 +85,7 @@ function againstRemoval(found: Case, removal: Removal): Edit[] {
     return [{ how, place: declarationPlace(pair.application) }];
   }
   const whole = reason.is === 'ended' ? sparing(rootOf(removal).pair.old ?? old) : undefined;
-  const isTakenOver = heir !== undefined || found.change.after.objects.has(identityOf(object));
+  const isTakenOver = newOwner !== undefined || found.change.after.objects.has(identityOf(object));
   const afterwards = isTakenOver
     ? `The ${nounOf(object)} is then taken over as it is.`
     : `The ${nounOf(object)} then stays in the cluster. If it is no longer needed, accept this finding instead.`;

@@ -8,14 +8,14 @@ import { titleOf, toolNameOf } from './tools.ts';
 
 /** A sentence without its full stop, which ends with "deletes it". */
 export function removalText(removal: Removal): string {
-  const { object, pair, reason, heir } = removal;
+  const { object, pair, reason, newOwner } = removal;
   const { application } = pair;
   const [noun, title, tool] = [nounOf(object), titleOf(application), toolNameOf(application)];
   const moves =
-    heir && `This ${noun} moves to ${titleOf(heir.application)}, which may come too late. `;
+    newOwner && `This ${noun} moves to ${titleOf(newOwner.application)}, which may come too late. `;
   switch (reason.is) {
     case 'pruned':
-      return heir
+      return newOwner
         ? `${moves}If ${title} prunes first, ${tool} deletes it`
         : `This ${noun} leaves ${title}${lateSetting(removal)}, so ${tool} deletes it`;
     case 'ended':

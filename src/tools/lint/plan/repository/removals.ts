@@ -28,7 +28,7 @@ export interface Removal {
   /** As in `Fate`. */
   readonly condition?: string | undefined;
   /** Another application, which has the object after the change but did not before. */
-  readonly heir?: Pair | undefined;
+  readonly newOwner?: Pair | undefined;
 }
 
 type Ending = Pick<Removal, 'reason' | 'condition'>;
@@ -89,18 +89,19 @@ export class Removals {
   #amongOthers(removal: Removal, old: RenderedApplication): Removal | undefined {
     const { object, pair, reason } = removal;
     const others = (this.#holders.get(identityOf(object)) ?? []).filter((one) => one !== pair);
-    const heirs = others.filter((one) => !has(one.old?.objects, object));
+    const newOwners = others.filter((one) => !has(one.old?.objects, object));
     // Without a declaration, a folder that moves is the same application.
-    if (!old.declaration && reason.is === 'ended') return heirs.length > 0 ? undefined : removal;
+    if (!old.declaration && reason.is === 'ended')
+      return newOwners.length > 0 ? undefined : removal;
     const isNear = ({ application }: Pair) => application.cluster === old.cluster;
-    const sharer = others.find((one) => isNear(one) && !heirs.includes(one));
+    const sharer = others.find((one) => isNear(one) && !newOwners.includes(one));
     // Argo CD and Flux delete only what has their own mark of ownership, but Helm does not check.
     if (sharer && /argocd|flux/.test(engineOf(old))) {
       const condition = `unless ${titleOf(sharer.application)}, which has it too, was the last to apply it`;
       return { ...removal, condition: removal.condition ?? condition };
     }
-    const heir = heirs.find(isNear);
-    return heir && old.deployer === 'kubectl' ? undefined : { ...removal, heir };
+    const newOwner = newOwners.find(isNear);
+    return newOwner && old.deployer === 'kubectl' ? undefined : { ...removal, newOwner };
   }
 
   #endingOf(pair: Pair): Ending | undefined {

@@ -9,20 +9,20 @@ import {
   type Running,
 } from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
-import { containersWithFiles, heirsOf, keptVolumesOf } from '../kept-files.ts';
+import { containersWithFiles, containerPairsOf, keptVolumesOf } from '../kept-files.ts';
 
 export const filesDeleted: Rule = (change) =>
-  heirsOf(change).flatMap(([heir]): Problem[] => {
-    const deletions = heir ? deletionsIn(heir.next) : [];
-    if (!heir || deletions.length === 0) return [];
-    const known = new Set(deletionsIn(heir.old).map(({ place }) => place));
+  containerPairsOf(change).flatMap(([pair]): Problem[] => {
+    const deletions = pair ? deletionsIn(pair.next) : [];
+    if (!pair || deletions.length === 0) return [];
+    const known = new Set(deletionsIn(pair.old).map(({ place }) => place));
     const added = deletions.find(({ place }) => !known.has(place));
     if (!added) return [];
     return [
       {
         // The manifests do not decide the conditions of a script.
         severity: 'warning',
-        object: heir.next.workload.object,
+        object: pair.next.workload.object,
         message: `A new script of container ${added.container} can delete ${added.path}, where the data is.`,
         steps: [
           { how: 'Read under which conditions it does, and take a backup before you upgrade.' },

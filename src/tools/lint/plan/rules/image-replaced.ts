@@ -12,7 +12,7 @@ import type { Rule } from '../change.ts';
 import { locateVolume, outlivesPod } from '../data-directories.ts';
 import { dataPathsOf, isAboutData, placeOf, settingsText, type Running } from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
-import { containersWithFiles, heirsOf, type Heir } from '../kept-files.ts';
+import { containersWithFiles, containerPairsOf, type ContainerPair } from '../kept-files.ts';
 
 interface Danger {
   readonly why: string;
@@ -20,18 +20,20 @@ interface Danger {
 }
 
 export const imageReplaced: Rule = (change) =>
-  heirsOf(change).flatMap((heirs) => heirs.flatMap((heir) => problemOf(heir) ?? []).slice(0, 1));
+  containerPairsOf(change).flatMap((pairs) =>
+    pairs.flatMap((pair) => problemOf(pair) ?? []).slice(0, 1),
+  );
 
-function problemOf(heir: Heir): Problem | undefined {
-  const [old, next] = [heir.old.container, heir.next.container];
+function problemOf(pair: ContainerPair): Problem | undefined {
+  const [old, next] = [pair.old.container, pair.next.container];
   const database = databaseOf(old);
   // The rule major-version reports another database.
-  if (!database || databaseOf(next) !== database || losesClaims(heir)) return undefined;
-  const danger = otherFamily(heir, database) ?? otherLibc(heir, database);
+  if (!database || databaseOf(next) !== database || losesClaims(pair)) return undefined;
+  const danger = otherFamily(pair, database) ?? otherLibc(pair, database);
   if (!danger) return undefined;
   return {
     severity: danger.isCertain ? 'error' : 'warning',
-    object: heir.next.workload.object,
+    object: pair.next.workload.object,
     message: `The image of ${database.name} changes from ${old.image} to ${next.image}. ${danger.why}`,
     steps: [
       {
@@ -42,11 +44,11 @@ function problemOf(heir: Heir): Problem | undefined {
   };
 }
 
-const losesClaims = ({ old, next }: Heir) =>
+const losesClaims = ({ old, next }: ContainerPair) =>
   old.workload.disks.length > 0 && next.workload.disks.length === 0;
 
-function otherFamily(heir: Heir, database: Database): Danger | undefined {
-  const { old, next } = heir;
+function otherFamily(pair: ContainerPair, database: Database): Danger | undefined {
+  const { old, next } = pair;
   const [from, to] = [old, next].map(({ container }) => familyOf(container.image, database));
   // An unknown image of the same name is probably a copy. Others mostly extend the official one.
   const isCopy = imageNameOf(old.container) === imageNameOf(next.container);
@@ -91,7 +93,7 @@ function placeOfFiles({ container, workload, application }: Running, database: D
   return place.path === '/' ? 'at the root of the volume' : `at ${place.path} on the volume`;
 }
 
-function otherLibc({ old, next }: Heir, { files }: Database): Danger | undefined {
+function otherLibc({ old, next }: ContainerPair, { files }: Database): Danger | undefined {
   const images = [old.container.image, next.container.image];
   const changes = images.every(isDockerOfficial) && isAlpine(images[0]) !== isAlpine(images[1]);
   if (!changes || !files?.onOtherLibc) return undefined;

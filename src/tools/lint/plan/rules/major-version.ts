@@ -6,14 +6,14 @@ import { adviceFor, isBefore, judgeImages, versionOf } from '../../../catalog/pl
 import type { Change, Rule } from '../change.ts';
 import { variablesOf, type Running } from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
-import { heirsOf, keptVolumesOf, type Heir } from '../kept-files.ts';
+import { containerPairsOf, keptVolumesOf, type ContainerPair } from '../kept-files.ts';
 import { nextContainer } from '../successors.ts';
 import { allContainers, containersOn } from '../workload.ts';
 import { operatedVersions } from './operated-versions.ts';
 
 export const majorVersion: Rule = (change) => {
   // A sidecar often has the image of the database too.
-  const onDisks = heirsOf(change).flatMap((heirs) => heirs.flatMap(problemOf).slice(0, 1));
+  const onDisks = containerPairsOf(change).flatMap((pairs) => pairs.flatMap(problemOf).slice(0, 1));
   // Several workloads of an application use one database.
   const said = new Set(onDisks.map(({ message }) => message));
   const elsewhere = containersIn(change, migratesDatabase)
@@ -35,30 +35,34 @@ export const majorVersion: Rule = (change) => {
 const IF_PERSISTENT =
   'With these values the previous version has no PVC, so this applies only if the installed one has.';
 
-const migratesDatabase = ({ old }: Heir) => entryOf(old.container)?.application === 'with-database';
+const migratesDatabase = ({ old }: ContainerPair) =>
+  entryOf(old.container)?.application === 'with-database';
 
-const gainsDisk = (heir: Heir) =>
-  keptVolumesOf(heir.old).length === 0 &&
-  containersOn(heir.next.workload, heir.next.workload.disks).includes(heir.next.container) &&
-  !migratesDatabase(heir);
+const gainsDisk = (pair: ContainerPair) =>
+  keptVolumesOf(pair.old).length === 0 &&
+  containersOn(pair.next.workload, pair.next.workload.disks).includes(pair.next.container) &&
+  !migratesDatabase(pair);
 
 /** Pairs the containers of the workloads that keep their names, whether or not they have a PVC. */
-function containersIn({ before, after }: Change, isWanted: (heir: Heir) => boolean): Heir[] {
-  const heirs = [...before.workloads].flatMap(([identity, workload]) => {
+function containersIn(
+  { before, after }: Change,
+  isWanted: (pair: ContainerPair) => boolean,
+): ContainerPair[] {
+  const pairs = [...before.workloads].flatMap(([identity, workload]) => {
     const next = after.workloads.get(identity);
     return (workload.pod.containers ?? []).flatMap((container) => {
-      const heir = next && nextContainer(container, next);
-      if (!next || !heir) return [];
+      const successor = next && nextContainer(container, next);
+      if (!next || !successor) return [];
       return {
         old: { container, workload, application: before },
-        next: { container: heir, workload: next, application: after },
+        next: { container: successor, workload: next, application: after },
       };
     });
   });
-  return heirs.filter(isWanted);
+  return pairs.filter(isWanted);
 }
 
-function problemOf({ old, next }: Heir): Problem[] {
+function problemOf({ old, next }: ContainerPair): Problem[] {
   const [source, target] = [entryOf(old.container), entryOf(next.container)];
   if (!source || !target) return [];
   const found = judgeImages(

@@ -3,15 +3,17 @@ import type { Rule } from '../change.ts';
 import { hasPvc } from '../data-directories.ts';
 import type { Running } from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
-import { databaseIn, heirsOf, scriptsOnFiles, type Heir } from '../kept-files.ts';
+import { databaseIn, containerPairsOf, scriptsOnFiles, type ContainerPair } from '../kept-files.ts';
 
 export const modeRejected: Rule = (change) =>
-  heirsOf(change).flatMap((heirs) => heirs.flatMap((heir) => problemOf(heir) ?? []).slice(0, 1));
+  containerPairsOf(change).flatMap((pairs) =>
+    pairs.flatMap((pair) => problemOf(pair) ?? []).slice(0, 1),
+  );
 
 const correctsMode = (running: Running) =>
   /\bchmod\s+(-\w+\s+)*(0*7[05]0|g[o]?-r?w|og-r?w)/.test(scriptsOnFiles(running));
 
-function problemOf({ old, next }: Heir): Problem | undefined {
+function problemOf({ old, next }: ContainerPair): Problem | undefined {
   const { fsGroup, fsGroupChangePolicy } = next.workload.pod.securityContext ?? {};
   if (fsGroup === undefined || fsGroupChangePolicy === 'OnRootMismatch') return undefined;
   // fsGroup does not apply to a host path or to NFS.

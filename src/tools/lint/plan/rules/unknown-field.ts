@@ -12,7 +12,7 @@ import type { Problem } from '../finding.ts';
 import { meantField } from '../meant-field.ts';
 import { isBuiltIn } from '../object-names.ts';
 
-interface Slip {
+interface FieldMistake {
   readonly path: ValuePath;
   readonly message: string;
   readonly how: string;
@@ -32,12 +32,12 @@ export const unknownField: Rule = ({ after, applied, deployer, renders }) => {
   // `ordinal plan` asks the cluster, which knows its own version.
   if (renders.live) return [];
   return [...after.manifests].flatMap(([identity, object]) => {
-    const slips = slipsIn(object);
-    const old = slips.length > 0 && applied.manifests.get(identity);
+    const mistakes = slipsIn(object);
+    const old = mistakes.length > 0 && applied.manifests.get(identity);
     const standing = new Set(old ? slipsIn(old).map(keyOf) : []);
-    return slips.map((slip): Problem => {
-      const { path, message, how, isCertain, isSerious } = slip;
-      const isUnchanged = standing.has(keyOf(slip));
+    return mistakes.map((mistake): Problem => {
+      const { path, message, how, isCertain, isSerious } = mistake;
+      const isUnchanged = standing.has(keyOf(mistake));
       const breaks = isCertain && (isSerious || deployer === kubectlDeployer);
       const severity = breaks && !isUnchanged && !isHook(object) ? 'error' : 'warning';
       return { severity, object, path, message, steps: [{ how }], isUnchanged };
@@ -46,9 +46,9 @@ export const unknownField: Rule = ({ after, applied, deployer, renders }) => {
 };
 
 /** Ignores list indexes, so that inserting an item does not make later items' mistakes look new. */
-const keyOf = ({ path }: Slip) => path.filter((key) => typeof key === 'string').join('.');
+const keyOf = ({ path }: FieldMistake) => path.filter((key) => typeof key === 'string').join('.');
 
-function slipsIn(object: KubernetesObject): Slip[] {
+function slipsIn(object: KubernetesObject): FieldMistake[] {
   if (!isBuiltIn(object)) return [];
   const served = RESOURCES.filter((one) => groupVersion(one) === object.apiVersion);
   const resource = served.find(({ kind }) => kind === object.kind);
@@ -67,7 +67,7 @@ function slipsIn(object: KubernetesObject): Slip[] {
 const valueAt = (object: unknown, path: ValuePath) =>
   path.reduce((value, key) => (value as Record<string, unknown>)[key], object);
 
-function fieldSlip({ kind }: KubernetesObject, path: ValuePath): Slip {
+function fieldSlip({ kind }: KubernetesObject, path: ValuePath): FieldMistake {
   const meant = meantField(kind, path);
   return {
     path,
@@ -81,12 +81,12 @@ function fieldSlip({ kind }: KubernetesObject, path: ValuePath): Slip {
   };
 }
 
-function kindSlips(object: KubernetesObject, served: readonly string[]): Slip[] {
+function kindSlips(object: KubernetesObject, served: readonly string[]): FieldMistake[] {
   const { apiVersion, kind } = object;
   // Whether a cluster has an add-on, or an alpha or beta version, is not in the manifests.
   if (served.length === 0 && /\.|alpha|beta/.test(apiVersion)) return [];
   const meant = meantKind(object, served);
-  const slip = {
+  const mistake = {
     path: [meant?.kind === kind ? 'apiVersion' : 'kind'],
     message: `The kind ${kind} is unknown in ${apiVersion}, and a cluster that lacks it rejects the object.`,
     how: meant
@@ -95,5 +95,5 @@ function kindSlips(object: KubernetesObject, served: readonly string[]): Slip[] 
     isCertain: meant !== undefined && (served.length > 0 || /(^|\/)v1$/i.test(apiVersion)),
     isSerious: true,
   };
-  return [slip];
+  return [mistake];
 }

@@ -8,21 +8,23 @@ import type { Problem } from '../finding.ts';
 import {
   containersWithFiles,
   databaseIn,
-  heirsOf,
+  containerPairsOf,
   keptMountsOf,
   scriptsOnFiles,
-  type Heir,
+  type ContainerPair,
 } from '../kept-files.ts';
 
 export const userChanged: Rule = (change) =>
-  heirsOf(change).flatMap((heirs) => heirs.flatMap((heir) => problemOf(heir) ?? []).slice(0, 1));
+  containerPairsOf(change).flatMap((pairs) =>
+    pairs.flatMap((pair) => problemOf(pair) ?? []).slice(0, 1),
+  );
 
 const settingOf = <Key extends 'runAsUser' | 'runAsNonRoot'>(
   { container, workload }: Running,
   key: Key,
 ) => container.securityContext?.[key] ?? workload.pod.securityContext?.[key];
 
-function problemOf({ old, next }: Heir): Problem | undefined {
+function problemOf({ old, next }: ContainerPair): Problem | undefined {
   const user = settingOf(next, 'runAsUser');
   // Root opens any file.
   if (user === 0 || user === settingOf(old, 'runAsUser') || !writesFiles(next)) return undefined;
@@ -65,7 +67,7 @@ function problemOf({ old, next }: Heir): Problem | undefined {
 }
 
 /** Without runAsUser, only the image knows its user, so this is never certain. */
-function leftToImage({ old, next }: Heir): Problem | undefined {
+function leftToImage({ old, next }: ContainerPair): Problem | undefined {
   const owner = settingOf(old, 'runAsUser');
   const usual = ownerOfFiles(next.container.image, databaseOf(next.container), undefined);
   if (!owner || owner === usual || containersWithFiles(next).some(changesOwner)) return undefined;

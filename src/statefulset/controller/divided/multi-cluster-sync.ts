@@ -9,7 +9,7 @@ import { newFailures } from '../plan/rollout/progress.ts';
 import { createSetEvents } from '../status/set-events.ts';
 import type { DividedEngine, SetMemory } from './set-memory.ts';
 
-export interface Turn {
+export interface MultiClusterSync {
   readonly observation: ClusterObservation;
   readonly engine: DividedEngine;
   readonly memory: SetMemory;
@@ -23,8 +23,8 @@ export const storedSet = ({ seen, self, set }: ClusterObservation): AnySet =>
  * Writes only over the version that was read, without retries, because the status records which
  * cluster decides. `troubles` has the errors by cluster.
  */
-export async function tellStatus(
-  { observation, engine, memory }: Turn,
+export async function reportStatus(
+  { observation, engine, memory }: MultiClusterSync,
   given: AnySetStatus | undefined,
   troubles?: ReadonlyMap<string, string>,
 ): Promise<void> {

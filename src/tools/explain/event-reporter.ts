@@ -15,7 +15,7 @@ import type { Random } from '../../core/base/random.ts';
 import type { Client } from '../../core/client/client.ts';
 import { FollowedObjects } from './followed-objects.ts';
 import { logKey, type Facts } from './plan/facts.ts';
-import type { Happening } from './plan/happening.ts';
+import type { ClusterEvent } from './plan/cluster-event.ts';
 import { newCrashes, describeChange } from './plan/describe-change.ts';
 import { describeTurns, describeWaits } from './plan/describe-waits.ts';
 import { readFills } from './read-fills.ts';
@@ -51,23 +51,23 @@ const LOGS_MAX = 10;
 /**
  * Watches of different kinds lag each other, so a problem is reported only after this many polls.
  */
-const LOOKS_TO_TELL = 2;
+const POLLS_TO_REPORT = 2;
 /** A problem that returns within this many polls counts as the same problem. */
-const LOOKS_TO_FORGET = 3;
+const POLLS_TO_FORGET = 3;
 /** The number of polls between measurements of volume usage. */
-const LOOKS_TO_MEASURE = 15;
+const POLLS_TO_MEASURE = 15;
 
-interface NarratorOptions {
+interface EventReporterOptions {
   readonly client: Client;
   readonly clock: Clock;
   readonly random: Random;
   readonly namespace?: string;
   readonly server: Pick<Facts, 'options'>;
-  readonly tell: (happening: Happening, atMs: number) => void;
+  readonly tell: (clusterEvent: ClusterEvent, atMs: number) => void;
 }
 
-export class Narrator {
-  readonly #options: NarratorOptions;
+export class EventReporter {
+  readonly #options: EventReporterOptions;
   readonly #objects: FollowedObjects;
   /** Keeps the order while logs are read. */
   #telling = Promise.resolve();
@@ -76,10 +76,10 @@ export class Narrator {
   #looks = 0;
   #fills: Facts['fills'];
   /** The reported ordering waits, by the UID of the set. */
-  readonly #turns = new Map<string, ReadonlyMap<string, Happening>>();
+  readonly #turns = new Map<string, ReadonlyMap<string, ClusterEvent>>();
   readonly #waits = new Map<string, { seen: number; lastLook: number }>();
 
-  constructor(options: NarratorOptions) {
+  constructor(options: EventReporterOptions) {
     const { client, clock, random, namespace } = options;
     this.#options = options;
     const changed = this.#changed.bind(this);
@@ -107,28 +107,28 @@ export class Narrator {
     await this.#telling;
   }
 
-  say(...happenings: readonly Happening[]): void {
-    if (happenings.length > 0) this.#sayLater(Promise.resolve(happenings));
+  say(...clusterEvents: readonly ClusterEvent[]): void {
+    if (clusterEvents.length > 0) this.#sayLater(Promise.resolve(clusterEvents));
   }
 
   /** Reports the waits that have begun since the previous polls. */
   look(): void {
     const facts = this.#facts();
-    if (this.#looks++ % LOOKS_TO_MEASURE === 0) {
+    if (this.#looks++ % POLLS_TO_MEASURE === 0) {
       void readFills(this.#options.client, facts.pods).then((fills) => (this.#fills = fills));
     }
     this.#reportTurns(facts.sets ?? []);
-    for (const [key, happening] of explainAll(facts).flatMap((one) => [...describeWaits(one)])) {
+    for (const [key, clusterEvent] of explainAll(facts).flatMap((one) => [...describeWaits(one)])) {
       // At the first poll, all caches are equally fresh.
-      const unseen = { seen: this.#looks === 1 ? LOOKS_TO_TELL - 1 : 0, lastLook: 0 };
+      const unseen = { seen: this.#looks === 1 ? POLLS_TO_REPORT - 1 : 0, lastLook: 0 };
       const { seen, lastLook } = this.#waits.get(key) ?? unseen;
-      const counts = seen >= LOOKS_TO_TELL || lastLook === this.#looks - 1;
+      const counts = seen >= POLLS_TO_REPORT || lastLook === this.#looks - 1;
       const now = counts ? seen + 1 : 1;
       this.#waits.set(key, { seen: now, lastLook: this.#looks });
-      if (now === LOOKS_TO_TELL) this.say(happening);
+      if (now === POLLS_TO_REPORT) this.say(clusterEvent);
     }
     for (const [key, { lastLook }] of this.#waits) {
-      if (this.#looks - lastLook >= LOOKS_TO_FORGET) this.#waits.delete(key);
+      if (this.#looks - lastLook >= POLLS_TO_FORGET) this.#waits.delete(key);
     }
   }
 
@@ -148,7 +148,7 @@ export class Narrator {
     if (this.#objects.count(core.pods) <= PODS_AT_ONCE_MAX) this.#reportTurns(sets);
   }
 
-  async #tellCrash(before: Pod | undefined, pod: Pod): Promise<Happening[]> {
+  async #tellCrash(before: Pod | undefined, pod: Pod): Promise<ClusterEvent[]> {
     this.#logsAsked++;
     const logs = newCrashes(before, pod).map(async ({ name: container, state }) => {
       const read = (previous: boolean) =>
@@ -180,11 +180,11 @@ export class Narrator {
     }
   }
 
-  #sayLater(happenings: Promise<readonly Happening[]>): void {
+  #sayLater(clusterEvents: Promise<readonly ClusterEvent[]>): void {
     const { clock, tell } = this.#options;
     const atMs = clock.now();
     this.#telling = this.#telling.then(async () => {
-      for (const happening of await happenings) tell(happening, atMs);
+      for (const clusterEvent of await clusterEvents) tell(clusterEvent, atMs);
     });
   }
 

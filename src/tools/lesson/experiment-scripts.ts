@@ -6,7 +6,7 @@ import type { Bench } from './bench.ts';
 import type { ManifestName } from './manifests.ts';
 import type { Verdicts } from './steps.ts';
 
-export interface Performance<V = Readonly<Record<string, boolean>>> {
+export interface ExperimentScript<V = Readonly<Record<string, boolean>>> {
   /** The only manifest of the lesson that is running when the experiment begins. */
   readonly needs?: ManifestName;
   perform(bench: Bench): Promise<V>;
@@ -39,7 +39,9 @@ async function scaleSet(bench: Bench, replicas: number): Promise<void> {
   await bench.rollout('statefulset/db');
 }
 
-export const PERFORMANCES: { readonly [Id in keyof Verdicts]: Performance<Verdicts[Id]> } = {
+export const EXPERIMENT_SCRIPTS: {
+  readonly [Id in keyof Verdicts]: ExperimentScript<Verdicts[Id]>;
+} = {
   'pods-come-and-go': {
     async perform(bench) {
       const { isOther, note } = await replaceOnlyPod(bench, 'shop');

@@ -11,7 +11,7 @@ import { parsePodName } from '../../../statefulset/controller/plan/identity.ts';
 import type { Facts } from './facts.ts';
 import { workloadKeyOf } from './owned-pods.ts';
 
-export interface Happening {
+export interface ClusterEvent {
   /** `Pod/web-1`. */
   readonly object: string;
   /** Set if the object itself changed. Distinguishes a pod from its successor of the same name. */

@@ -1,9 +1,9 @@
 // Records each workload's events since the dashboard started, worded as in `ordinal watch`.
 import { namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
-import type { Happening } from '../../explain/plan/happening.ts';
+import type { ClusterEvent } from '../../explain/plan/cluster-event.ts';
 import { describeChange } from '../../explain/plan/describe-change.ts';
 import { describeTurns } from '../../explain/plan/describe-waits.ts';
-import type { HappeningView, Ref } from '../protocol.ts';
+import type { ClusterEventView, Ref } from '../protocol.ts';
 import type { ClusterCache } from './cluster-cache.ts';
 import type { Change } from './watched-kind.ts';
 import {
@@ -24,13 +24,13 @@ const WORKLOADS_MAX = 2000;
  */
 const TURNS_MEMBERS_MAX = 50;
 
-interface Story {
-  readonly sentences: HappeningView[];
-  turns: ReadonlyMap<string, Happening>;
+interface WorkloadHistory {
+  readonly sentences: ClusterEventView[];
+  turns: ReadonlyMap<string, ClusterEvent>;
 }
 
-export class Chronicle {
-  readonly #stories = new Map<string, Story>();
+export class EventHistory {
+  readonly #stories = new Map<string, WorkloadHistory>();
   readonly #cache: ClusterCache;
   readonly #circumstances: () => Circumstances;
 
@@ -50,7 +50,7 @@ export class Chronicle {
   }
 
   /** A workload's events, oldest first. */
-  of(ref: Ref): readonly HappeningView[] {
+  of(ref: Ref): readonly ClusterEventView[] {
     return this.#stories.get(refKey(ref))?.sentences ?? [];
   }
 
@@ -61,7 +61,7 @@ export class Chronicle {
     const sets = object.kind === 'PersistentVolumeClaim' ? setsIn(cache, namespace) : [];
     const facts = { ...circumstances, ...cache.server, pods: [], sets };
     const told = describeChange(before, isGone ? undefined : object, facts);
-    for (const happening of told) this.#note(happening, circumstances.nowMs);
+    for (const clusterEvent of told) this.#note(clusterEvent, circumstances.nowMs);
     const ref = workloadRefOf(cache, object);
     const owner = cache.find(ref);
     const set = owner && asSet(owner);
@@ -75,14 +75,14 @@ export class Chronicle {
     story.turns = turns;
   }
 
-  #note({ object, owners, namespace, message, isTrouble }: Happening, atMs: number): void {
+  #note({ object, owners, namespace, message, isTrouble }: ClusterEvent, atMs: number): void {
     const [kind = '', name = ''] = (owners[0] ?? object).split('/');
     const { sentences } = this.#story(refKey({ kind, namespace, name }));
     if (sentences.push({ atMs, message, isTrouble }) > SENTENCES_MAX) sentences.shift();
   }
 
   /** Gets a workload's record. The least recently active record is evicted first. */
-  #story(key: string): Story {
+  #story(key: string): WorkloadHistory {
     const story = this.#stories.get(key) ?? { sentences: [], turns: new Map() };
     this.#stories.delete(key);
     this.#stories.set(key, story);

@@ -12,9 +12,9 @@ import { explainPod, stateOf } from '../../explain/plan/explain-pod.ts';
 import type { Reason } from '../../explain/plan/reason.ts';
 import type { Workload } from '../cluster/workloads.ts';
 import type { Tone } from '../protocol.ts';
-import { needsHand, type Diagnosis } from './diagnosis.ts';
+import { needsUser, type Diagnosis } from './diagnosis.ts';
 
-export interface Mailbox {
+export interface ReplicaCard {
   readonly name: string;
   readonly ordinal: number | undefined;
   readonly pod: Pod | undefined;
@@ -28,7 +28,11 @@ export interface Mailbox {
 const GAP_BOXES_MAX = 3;
 
 /** By ordinal: members, terminating members, offline members with their PVCs, and gaps. */
-export function mailboxesOf(set: AnySet, workload: Workload, { reports }: Diagnosis): Mailbox[] {
+export function replicaCardsOf(
+  set: AnySet,
+  workload: Workload,
+  { reports }: Diagnosis,
+): ReplicaCard[] {
   const places = desiredOrdinals(set);
   const pods = new Map(workload.pods.map((pod) => [ordinalOf(pod), pod]));
   const claims = new Map(workload.claims.map((claim) => [nameOf(claim), claim]));
@@ -54,14 +58,14 @@ export function mailboxesOf(set: AnySet, workload: Workload, { reports }: Diagno
       const waits = reasons.get(ordinal) ?? [];
       const box = { name: podNameOf(set, ordinal), ordinal, pod, claims: own, reasons: waits };
       if (places.indexOf(ordinal) >= 0) return { ...box, ...lookOf(pod, waits) };
-      if (pod) return { ...box, tone: waits.some(needsHand) ? 'bad' : 'wait', state: 'leaving' };
+      if (pod) return { ...box, tone: waits.some(needsUser) ? 'bad' : 'wait', state: 'leaving' };
       if (places.isMember(ordinal)) return { ...box, tone: 'rest', state: 'offline' };
       return { ...box, tone: 'rest', state: own.length > 0 ? 'scaled down' : 'removed' };
     });
 }
 
 /** The card of a pod without an ordinal. */
-export function boxOfPod(pod: Pod, { claims, facts }: Workload): Mailbox {
+export function cardOfPod(pod: Pod, { claims, facts }: Workload): ReplicaCard {
   const names = claimsOfPod(pod);
   const isDone = pod.status?.phase === 'Succeeded';
   const reasons = isDone ? [] : explainPod(pod, facts);
@@ -77,10 +81,13 @@ export function boxOfPod(pod: Pod, { claims, facts }: Workload): Mailbox {
 
 const WORDS = { missing: 'waiting' } as const;
 
-function lookOf(pod: Pod | undefined, reasons: readonly Reason[]): Pick<Mailbox, 'tone' | 'state'> {
+function lookOf(
+  pod: Pod | undefined,
+  reasons: readonly Reason[],
+): Pick<ReplicaCard, 'tone' | 'state'> {
   const state = stateOf(pod);
   // A ready member that waits for its turn in an update is healthy.
-  if (state === 'ready' && !reasons.some(needsHand)) return { tone: 'ok', state };
-  if (reasons.some(needsHand)) return { tone: 'bad', state };
+  if (state === 'ready' && !reasons.some(needsUser)) return { tone: 'ok', state };
+  if (reasons.some(needsUser)) return { tone: 'bad', state };
   return { tone: 'wait', state: state in WORDS ? WORDS[state as keyof typeof WORDS] : state };
 }

@@ -51,7 +51,7 @@ export interface ForecastStep {
   readonly takesMs?: number;
 }
 
-export interface Foresight {
+export interface SimulatedRollout {
   readonly steps: readonly ForecastStep[];
   /** The fewest members that are available at once, from now on. */
   readonly leastAvailable: number;
@@ -92,7 +92,7 @@ export interface Surroundings {
   readonly canGrow: (claim: PersistentVolumeClaim) => boolean;
 }
 
-export function foresee(snapshot: Snapshot, surroundings: Surroundings): Foresight {
+export function simulateRollout(snapshot: Snapshot, surroundings: Surroundings): SimulatedRollout {
   const { broken } = surroundings;
   const world = new World(snapshot, surroundings);
   for (const pod of snapshot.pods) if (!broken.has(nameOf(pod))) world.expect(pod);
@@ -233,7 +233,7 @@ class World {
     return true;
   }
 
-  result(waits: readonly Wait[]): Foresight {
+  result(waits: readonly Wait[]): SimulatedRollout {
     return {
       steps: this.#steps.map((step) => ({ ...step })),
       leastAvailable: this.#leastAvailable,

@@ -13,7 +13,7 @@ interface Props {
 
 const awaited = ({ waits }: MemberView) => waits.find(({ waitsFor }) => waitsFor)?.waitsFor;
 
-export function Mailboxes({ members, chosen, onChoose }: Props) {
+export function ReplicaCards({ members, chosen, onChoose }: Props) {
   const row = useRef<HTMLUListElement>(null);
   const [arrows, setArrows] = useState('');
   useLayoutEffect(() => {
@@ -30,7 +30,11 @@ export function Mailboxes({ members, chosen, onChoose }: Props) {
       </svg>
       <ul ref={row} aria-label="Members">
         {members.map((member) => (
-          <Mailbox key={member.name} {...{ member, onChoose }} isChosen={member.name === chosen} />
+          <ReplicaCard
+            key={member.name}
+            {...{ member, onChoose }}
+            isChosen={member.name === chosen}
+          />
         ))}
       </ul>
     </div>
@@ -55,7 +59,7 @@ function arrowsOf(members: readonly MemberView[], boxes: readonly Element[]): st
   return paths.join('');
 }
 
-function Mailbox(props: { member: MemberView; isChosen: boolean } & Pick<Props, 'onChoose'>) {
+function ReplicaCard(props: { member: MemberView; isChosen: boolean } & Pick<Props, 'onChoose'>) {
   const { member, isChosen, onChoose } = props;
   const { name, ordinal, tone, state, role, revision, node, address, restarts, claims, turn } =
     member;
