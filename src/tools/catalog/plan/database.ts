@@ -33,9 +33,9 @@ export interface Database {
   readonly operators?: readonly Operator[];
   /** Matches `KIND.GROUP` of the custom resources of other operators. */
   readonly otherKinds?: RegExp;
-  /** It reads its password at each start instead of storing it. */
+  /** The database reads its password at each start instead of storing it. */
   readonly forgetsPassword?: true;
-  /** It is often a cache, whose files need not last. */
+  /** The database is often a cache, whose files need not last. */
   readonly mayBeCache?: true;
   /** The ways in which it writes its data to files. With all of them off, it stores nothing. */
   readonly persistence?: { readonly ways: readonly WayToPersist[]; readonly advice: string };
@@ -66,7 +66,9 @@ export interface Versions {
   readonly oldestOpened?: Readonly<Record<number, string>>;
   /** The versions within a series that have changed the format of the files. */
   readonly formats?: readonly string[];
-  /** It refuses the files of any version that is later in its first two or three numbers. */
+  /**
+   * The database refuses the files of any version that is later in its first two or three numbers.
+   */
   readonly refusesLater?: 2 | 3;
   /** Like `refusesLater`, where the refusal depends on the release or on the state of the data. */
   readonly mayRefuseLater?: 2 | 3;
@@ -101,7 +103,7 @@ export interface Files {
   readonly noneIf?: RegExp;
   /** The user that owns the files of Docker's official image, and of its Alpine variant. */
   readonly owner?: { readonly user: number; readonly onAlpine?: number };
-  /** It refuses files of another user, and a directory that its group can write. */
+  /** The database refuses files of another user, and a directory that its group can write. */
   readonly mustOwn?: true;
   /** Why other families cannot use the files of this one, and a setting that makes up for it. */
   readonly boundTo?: Partial<Record<Family, { readonly why: string; readonly unless: RegExp }>>;
@@ -125,7 +127,7 @@ export interface Backends {
 }
 
 export interface WayToPersist {
-  /** Its name in a configuration file, and after `--` on a command line. */
+  /** The option's name in a configuration file, and after `--` on a command line. */
   readonly option: string;
   /** Matches the option value that disables it. */
   readonly off: RegExp;
@@ -135,8 +137,8 @@ export interface WayToPersist {
 
 export interface Members {
   /**
-   * It needs a majority of the members that it has stored. A pattern matches the settings of those
-   * sets whose members vote.
+   * The database needs a majority of the members that it has stored. A pattern matches the settings
+   * of those sets whose members vote.
    */
   readonly quorum?: true | RegExp;
   /** Each member has a part of the data. */

@@ -7,7 +7,10 @@ export interface EphemeralResource {
   /** `KIND.GROUP`. */
   readonly kinds: readonly string[];
   readonly name: string;
-  /** It has no PVC if a field has a value, a section has only an `emptyDir`, or no field is set. */
+  /**
+   * The resource has no PVC if a field has a value, a section has only an `emptyDir`, or no field
+   * is set.
+   */
   readonly when:
     | Condition
     | { readonly emptyDirIn: FieldPath }

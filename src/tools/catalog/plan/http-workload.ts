@@ -13,7 +13,7 @@ export interface HttpStep {
 export interface HttpWorkload {
   /** These requests create the table or folder, and are repeated after each failed write. */
   readonly prepare?: readonly HttpStep[];
-  /** Its success is the acknowledgement. */
+  /** The request that writes an ID. A successful response acknowledges the write. */
   readonly write: HttpStep;
   /** A request that makes recent writes visible before each read. Its status is ignored. */
   readonly refresh?: HttpStep;

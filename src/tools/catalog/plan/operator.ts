@@ -9,7 +9,7 @@ export type FieldPath = string;
 export interface Reaction {
   /** An error where the upgrade fails, or the database stops or loses data. */
   readonly severity: 'error' | 'warning';
-  /** It follows the name of the operator, as in "CloudNativePG rejects that". */
+  /** A phrase that follows the name of the operator, as in "CloudNativePG rejects that". */
   readonly effect: string;
   readonly advice?: string;
 }
@@ -18,11 +18,11 @@ export interface FieldRule extends Reaction {
   readonly fields: readonly FieldPath[];
   /** `shrinks` is for sizes, and `loses-majority` for numbers of members. */
   readonly when: 'shrinks' | 'changes' | 'is-removed' | 'loses-majority' | 'falls';
-  /** It is an error if no item of the list stays, as when the only one is renamed. */
+  /** Reports an error if no item of the list stays, as when the only one is renamed. */
   readonly needsOne?: true;
 }
 
-/** It holds if one of the fields has a matching value. */
+/** A condition that holds if one of the fields has a matching value. */
 export interface Condition {
   readonly fields: readonly FieldPath[];
   readonly value: RegExp;
@@ -36,14 +36,14 @@ export interface Operator {
   readonly version?: readonly FieldPath[];
   /** Absent: it only replaces the image, and the database decides. */
   readonly onUpgrade?: Reaction;
-  /** It rejects an upgrade to a major version before this one. */
+  /** The operator rejects an upgrade to a major version before this one. */
   readonly oldestUpgradeTarget?: string;
   readonly onDowngrade?: Reaction;
-  /** It rejects a change that the database would not survive. */
+  /** The operator rejects a change that the database would not survive. */
   readonly guardsVersion?: true;
   /** The kind of the object that makes it convert the files. */
   readonly upgradeKind?: string;
-  /** It prepares the files for the next series. */
+  /** Under this condition, the operator prepares the files for the next release series. */
   readonly prepares?: Condition;
   readonly changes: readonly FieldRule[];
   /** Whether the PVCs are deleted with the custom resource. */

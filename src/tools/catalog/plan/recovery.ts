@@ -6,7 +6,7 @@ export type Path = readonly string[];
 export const field = (path: string): Path => path.split('.');
 export const annotation = (key: string): Path => ['metadata', 'annotations', key];
 
-/** It holds if the field is set, and matches `value` if there is one. */
+/** A condition that holds if the field is set, and matches `value` if there is one. */
 export interface Match {
   readonly path: Path;
   readonly value?: RegExp;

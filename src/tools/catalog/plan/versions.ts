@@ -7,7 +7,7 @@ export type Version = readonly number[];
 
 export interface Verdict {
   readonly kind: 'downgrade' | 'incompatible' | 'skip' | 'unprepared' | 'one-way' | 'unknown';
-  /** It follows "which", as in "which cannot open the existing files". */
+  /** A phrase that follows "which", as in "which cannot open the existing files". */
   readonly effect: string;
   readonly isCertain: boolean;
 }

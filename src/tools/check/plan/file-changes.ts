@@ -7,7 +7,7 @@ import { writeOutcomes } from './write-outcome.ts';
 
 export interface StoredFile extends WrittenFile {
   readonly mount: ClaimMount;
-  /** Its PVC and its path on the volume, which stay when the mount path changes. */
+  /** The file's PVC and its path on the volume, which stay when the mount path changes. */
   readonly key: string;
 }
 
@@ -20,7 +20,7 @@ export interface FileChange {
   readonly present: readonly StoredFile[];
   /** A workload has found all its writes in this member's database. */
   readonly isVerified: boolean;
-  /** Its database was read at the end, whatever the result was. */
+  /** The file's database was read at the end, whatever the result was. */
   readonly wasRead: boolean;
 }
 

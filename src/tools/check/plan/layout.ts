@@ -12,7 +12,7 @@ import type { Database } from './workloads/find-databases.ts';
 export interface GroupLayout {
   readonly object: string;
   readonly isStore: boolean;
-  /** It has no PVC, but an emptyDir that is named as a volume for data. */
+  /** The group has no PVC, but an emptyDir that is named as a volume for data. */
   readonly hasDataOnEmptyDir?: boolean;
   /** The data and log directories of a known database that are deleted with its pod. */
   readonly transientDirectories?: readonly string[];

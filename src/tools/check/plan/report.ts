@@ -143,7 +143,7 @@ export type Verified = (typeof EVIDENCE)[number];
 
 interface OfStore {
   readonly store: string;
-  /** Its files were compared, but only writes could have been lost in this scenario. */
+  /** The store's files were compared, but only writes could have been lost in this scenario. */
   readonly lacksWrites?: true;
 }
 
@@ -174,7 +174,9 @@ interface ScenarioFacts {
   readonly verified: Verified;
   readonly compared: readonly Compared[];
   readonly skipReason?: string;
-  /** It was skipped because of an error, and not because of a known limit of the machine. */
+  /**
+   * The scenario was skipped because of an error, and not because of a known limit of the machine.
+   */
   readonly isError?: true;
   /** That error is Ctrl-C or SIGTERM. */
   readonly isInterrupted?: true;

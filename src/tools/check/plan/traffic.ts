@@ -18,7 +18,7 @@ export interface WriteRun {
   readonly error?: string;
   /** The member that answered, if the client knows it. */
   readonly member?: string;
-  /** It came from a node that was cut off, so it does not show what other clients saw. */
+  /** The writes came from a node that was cut off, so they do not show what other clients saw. */
   readonly isFromCutNode?: boolean;
 }
 

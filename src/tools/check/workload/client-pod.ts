@@ -12,7 +12,7 @@ import { CLIENT_LABELS } from '../plan/subject.ts';
 import { clientPolicies, type ClientPlace } from '../plan/workloads/client-pods.ts';
 import type { WorkloadSetting } from './workload.ts';
 
-/** Its image may have to be pulled. */
+/** Long enough to pull the client pod's image. */
 const START_MS_MAX = 300_000;
 
 export interface ClientRequest {

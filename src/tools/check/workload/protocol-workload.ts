@@ -33,7 +33,7 @@ export interface LoggedIn {
   readonly access: Access & { readonly login: Credentials['logins'][number] };
   /** The part of the usual rate at which it writes. */
   readonly share: number;
-  /** Its position among the independent servers of a group. */
+  /** The server's position among the independent servers of a group. */
   readonly index: number;
 }
 

@@ -14,7 +14,7 @@ type Found = Pick<Finding, 'object' | 'from' | 'severity'> & { readonly rule: st
 
 export interface UnexaminedAcceptance {
   readonly application: string;
-  /** It accepts one change that may delete data: the one from the version with this digest. */
+  /** Accepts one change that may delete data: the one from the version with this digest. */
   readonly from?: string | undefined;
   readonly reason: string;
 }

@@ -34,7 +34,7 @@ export type Storage =
 
 export interface Location {
   readonly storage: Storage;
-  /** Its name in the pod. */
+  /** The volume's name in the pod. */
   readonly volume?: string;
   /** The directory of the node, `SERVER:PATH` for NFS, or the path of the image's volume. */
   readonly source?: string;

@@ -116,7 +116,9 @@ export function withSubPaths(container: Container, workload: Workload, applicati
   return { ...container, volumeMounts };
 }
 
-/** Its command line, and the files of the ConfigMaps that it mounts, without comments. */
+/**
+ * The container's command line, and the files of the ConfigMaps that it mounts, without comments.
+ */
 export function textsOf(container: Container, workload: Workload, application: Application) {
   const { command = [], args = [], volumeMounts = [] } = container;
   const files = (workload.pod.volumes ?? [])
@@ -127,7 +129,7 @@ export function textsOf(container: Container, workload: Workload, application: A
   );
 }
 
-/** Its command line, its configuration files, and its variables as `NAME=VALUE`. */
+/** The container's command line, its configuration files, and its variables as `NAME=VALUE`. */
 export function settingsText({ container, workload, application }: Running): string {
   const variables = [...variablesOf(container, workload, application)];
   return [

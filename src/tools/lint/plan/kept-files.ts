@@ -28,7 +28,7 @@ export function keptVolumesOf({ workload, application }: Pods): string[] {
   return [...claims, ...others.flatMap(({ volume, source }) => (volume && source ? volume : []))];
 }
 
-/** Its mounts of the volumes with data. */
+/** The container's mounts of the volumes with data. */
 export function keptMountsOf(running: Running) {
   const volumes = keptVolumesOf(running);
   return (running.container.volumeMounts ?? []).filter(({ name }) => volumes.includes(name));

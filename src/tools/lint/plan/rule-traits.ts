@@ -2,13 +2,13 @@
 import type { RuleName } from './finding.ts';
 
 interface Traits {
-  /** It reports a deletion or its consequence, so it names the application that deletes. */
+  /** The rule reports a deletion or its consequence, so it names the application that deletes. */
   readonly isAboutDeletion: boolean;
-  /** It also runs when a chart has no previous version, and is upgraded to itself. */
+  /** The rule also runs when a chart has no previous version, and is upgraded to itself. */
   readonly isOfEachUpgrade: boolean;
   /** Most new applications get this warning, so it alone causes no comment on a pull request. */
   readonly isCommon: boolean;
-  /** It needs neither a previous version nor a Secret, so `ordinal audit` applies it too. */
+  /** The rule needs neither a previous version nor a Secret, so `ordinal audit` applies it too. */
   readonly isStanding: boolean;
   /** The fields at whose changed line a finding points, unless it names its own. */
   readonly fields?: RegExp;

@@ -12,7 +12,7 @@ import { isBuiltIn } from './object-names.ts';
 
 /** A volume of the pods that is a PVC. */
 export interface Disk {
-  /** Its name in the pod. */
+  /** The volume's name in the pod. */
   readonly volume: string;
   /** One PVC, or one for each member of a set. */
   readonly claims: readonly string[];

@@ -29,7 +29,7 @@ export interface ChartSource extends Capabilities {
   readonly setString?: readonly string[];
   /** With absolute paths of regular files. */
   readonly setFile?: readonly string[];
-  /** It was pulled from a registry on this machine that has no TLS. */
+  /** The chart was pulled from a registry on this machine that has no TLS. */
   readonly usesPlainHttp?: boolean;
 }
 

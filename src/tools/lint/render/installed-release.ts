@@ -13,7 +13,7 @@ export interface InstalledRelease {
   /** The values that the user supplied. */
   readonly values: JsonObject;
   readonly revision: number;
-  /** It is higher than `revision` after a failed upgrade. */
+  /** Higher than `revision` after a failed upgrade. */
   readonly lastRevision: number;
 }
 

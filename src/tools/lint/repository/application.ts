@@ -62,7 +62,7 @@ export interface Application {
    * The folders that the application manages. Files in them that are not inputs count as disabled.
    */
   readonly folders?: readonly string[] | undefined;
-  /** Its objects may declare applications, although none of its inputs shows that. */
+  /** The rendered objects may declare more applications, although no input file shows that. */
   readonly mayDeclare?: boolean | undefined;
   /** The releases and namespaces that its declaration names. `targetsOf` adds those in files. */
   readonly targets?: (() => readonly string[]) | undefined;
@@ -105,7 +105,7 @@ export interface DeclaredSource {
   readonly namespace: string;
   /** The fields of `spec` of which a complete declaration has one, as a patch need not. */
   readonly fields: readonly string[];
-  /** It names folders of a repository, so the tree is followed through it in each run. */
+  /** The source names folders of a repository, so the tree is followed through it in each run. */
   readonly isBranch: boolean;
   applications(declaration: KubernetesObject, scope: Scope): Application[] | Promise<Application[]>;
 }
@@ -115,7 +115,7 @@ export interface FileSource {
   matches(file: string, revision: Revision): boolean;
   /** What its applications read, as far as that is known without running a program. */
   inputs(file: string, revision: Revision): readonly string[];
-  /** Its applications may read any file, so it comes before the others. */
+  /** The source's applications may read any file, so it comes before the other sources. */
   readonly leadsAnywhere?: boolean;
   /** Each may be for a cluster of its own, such as one for each environment. */
   variants(file: string, revision: Revision): Variant[] | Promise<Variant[]>;

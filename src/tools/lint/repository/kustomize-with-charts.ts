@@ -27,7 +27,7 @@ export async function kustomizeWithCharts(given: string, tools: ToolsWithFolder)
   return [...(await buildKustomization(kustomization, revision))];
 }
 
-/** It lists no entries, because it may be the whole disk. */
+/** This tree lists no entries, because it may be the whole disk. */
 function diskTree(root: string): FileTree {
   const realPath = (path: string) => {
     if (path.startsWith('/') || !statSync(join(root, path), { throwIfNoEntry: false }))

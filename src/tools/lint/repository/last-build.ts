@@ -31,7 +31,7 @@ interface Comparison {
 /** An application that the change repairs. */
 interface Repair {
   readonly id: string;
-  /** Its own files. */
+  /** The application's own files. */
   readonly paths: ReadonlySet<string>;
   /** The files of the applications that it declares, whose tool has kept deploying them. */
   readonly pathsBelow: readonly string[];

@@ -10,7 +10,7 @@ export interface Root {
   /** Names the installation, if the file describes several. */
   readonly variant?: string | undefined;
   readonly isGuess?: boolean | undefined;
-  /** Its file declares its applications, which are otherwise plain ones. */
+  /** The root's file declares its applications, which are otherwise plain ones. */
   readonly isDeclared: boolean;
   /** All applications below this root, by `key`. */
   readonly nodes: Map<string, Node>;
@@ -26,7 +26,7 @@ export interface Node {
   readonly twin: Node | undefined;
   /** The cluster that gets its objects, as seen from the root. */
   readonly destination: string;
-  /** It may declare applications that name folders, so it is rendered in each run. */
+  /** The application may declare applications that name folders, so it is rendered in each run. */
   readonly isBranch: boolean;
   readonly render: () => Promise<Output | Release | OrdinalError>;
   /** Set once `render` has ended. */

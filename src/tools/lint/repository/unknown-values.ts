@@ -16,7 +16,7 @@ const PLACEHOLDER = /unknown-[\da-f]{8}/g;
 const namesOf = (workspace: Workspace) =>
   shared(workspace, 'unknown', () => new Map<string, string>());
 
-/** It is valid in names and labels, and is the same for the same `identity`. */
+/** The placeholder is valid in names and labels, and is the same for the same `identity`. */
 export function placeholderFor(name: string, identity: string, workspace: Workspace): string {
   const placeholder = `unknown-${digestOf(identity).slice(0, 8)}`;
   namesOf(workspace).set(placeholder, name);

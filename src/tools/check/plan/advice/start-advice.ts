@@ -7,7 +7,7 @@ import type { Finding } from '../report.ts';
 import { advising, databaseIn, groupOfFinding, type Advice } from './advice.ts';
 
 interface Cause {
-  /** It is looked for in the evidence, the logs and the output of `ordinal why`. */
+  /** The pattern to search for in the evidence, the logs and the output of `ordinal why`. */
   readonly sign: RegExp;
   /** The cause is only possible after one of these faults. */
   readonly after?: readonly string[];

@@ -2,7 +2,7 @@
 import type { FaultName } from './schedule.ts';
 
 interface Traits {
-  /** It touches only the application's namespace, so it also runs with `--context`. */
+  /** The fault touches only the application's namespace, so it also runs with `--context`. */
   readonly isWithinNamespace: boolean;
   /**
    * The files that it destroys are not reported as `files-lost`. `old-writes` means files too, but

@@ -44,9 +44,9 @@ export interface Injection {
   readonly fault: FaultName;
   /** Default: all members. */
   readonly target?: Target;
-  /** It begins this long after the start of the run, while the following steps run. */
+  /** The fault begins this long after the start of the run, while the following steps run. */
   readonly atMs?: number;
-  /** It heals by itself after this long. Otherwise it lasts until the next `heal`. */
+  /** The fault heals by itself after this long. Otherwise it lasts until the next `heal`. */
   readonly forMs?: number;
   /** The file to damage: 0 is the one that has grown most. */
   readonly file?: number;

@@ -15,7 +15,7 @@ export interface MemberAddress extends Address {
 }
 
 export interface Login {
-  /** It is empty for a protocol that needs no user. */
+  /** Empty for a protocol that needs no user. */
   readonly user: string;
   readonly password?: string | undefined;
   readonly database?: string | undefined;

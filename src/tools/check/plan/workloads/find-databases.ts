@@ -18,7 +18,7 @@ export interface WorkloadChoice extends GivenCredentials {
 }
 
 export interface Database {
-  /** It is unique within the application. */
+  /** Unique within the application. */
   readonly name: string;
   readonly workload: WorkloadName | 'commands';
   /** The `object` of each of its groups. */

@@ -60,7 +60,7 @@ export function sentinelPortOf(container: Container): number | undefined {
   return isSentinel && ports.length === 0 ? SENTINEL_PORT : undefined;
 }
 
-/** Its declared ports, or else those to which Services send. */
+/** The container's declared ports, or else the target ports of its Services. */
 function portsOf(subject: Subject, group: PodGroup, container: Container) {
   if (container.ports?.length || container !== group.podSpec.containers[0])
     return container.ports ?? [];

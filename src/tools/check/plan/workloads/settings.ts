@@ -10,7 +10,7 @@ export interface Setting {
   readonly value: string | undefined;
   /** Where it comes from, in words. */
   readonly source: string;
-  /** It is a whole value of this Secret. */
+  /** The Secret that has this setting as the whole value of a key. */
   readonly secret?: string;
   /** Where it is mounted. */
   readonly path?: string;

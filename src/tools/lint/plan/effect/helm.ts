@@ -16,7 +16,7 @@ export interface HelmRelease {
   readonly name: string;
   readonly namespace: string;
   readonly helmVersion: HelmVersion;
-  /** It adopts objects that exist, as with `--take-ownership`. */
+  /** Helm adopts objects that exist, as with `--take-ownership`. */
   readonly takesOwnership?: boolean;
   /** As with `--no-hooks`. */
   readonly skipsHooks?: boolean;

@@ -26,11 +26,11 @@ export type Cause =
       readonly setting: string;
       readonly rejection: Rejection | undefined;
     }
-  /** It is a hook, and its deletion policy applies. */
+  /** The object is a hook, and its deletion policy applies. */
   | { readonly is: 'hook'; readonly by?: string }
   /** The script of the hook `of` seems to delete it. Only a run could show that for certain. */
   | { readonly is: 'script'; readonly of: KubernetesObject }
-  /** It is deleted with `of`, which is its Namespace, its CRD or its owner. */
+  /** The object is deleted with `of`, which is its Namespace, its CRD or its owner. */
   | { readonly is: 'dependent'; readonly of: KubernetesObject }
   /** The set `of` loses the member, and its retention policy deletes the PVC. */
   | { readonly is: 'scaled'; readonly of: KubernetesObject };
@@ -53,13 +53,13 @@ export type Refusal = {
   readonly sequel?: string;
 } & (
   | { readonly is: 'immutable'; readonly rejection: Rejection }
-  /** It is a PVC that grows, although its storage does not allow that. */
+  /** The object is a PVC that grows, although its storage does not allow that. */
   | ({ readonly is: 'cannot-expand' } & Growth)
-  /** It exists, but does not belong to the deployer. */
+  /** The object exists, but does not belong to the deployer. */
   | { readonly is: 'foreign' }
-  /** It exists, and the deployer can only create it. */
+  /** The object exists, and the deployer can only create it. */
   | { readonly is: 'exists' }
-  /** Its CRD is a part of the application, but is not installed. */
+  /** The object's CRD is a part of the application, but is not installed. */
   | { readonly is: 'undefined-kind'; readonly definition: KubernetesObject }
 );
 

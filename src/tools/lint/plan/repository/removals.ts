@@ -11,7 +11,7 @@ import type { RenderedApplication } from './rendered-application.ts';
 import { engineOf, fateOnDeletion, fateOnPrune, fateOnUninstall, titleOf } from './tools.ts';
 
 export type Reason =
-  /** It leaves the application. */
+  /** The object is no longer a part of the application. */
   | { readonly is: 'pruned' }
   /** The application is deleted, because of `through` if a parent deletes its declaration. */
   | { readonly is: 'ended'; readonly through?: Removal }

@@ -18,7 +18,7 @@ interface FieldMistake {
   readonly how: string;
   /** A known field or kind was clearly meant, so this is not a feature of a newer Kubernetes. */
   readonly isCertain: boolean;
-  /** It fails or costs data even with a deployer that drops unknown fields. */
+  /** The mistake causes a failure or costs data even with a deployer that drops unknown fields. */
   readonly isSerious: boolean;
 }
 

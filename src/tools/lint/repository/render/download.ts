@@ -20,7 +20,7 @@ export interface RemoteChart {
   /** A URL, or `@NAME` for a repository that the user has added to Helm. */
   readonly repository: string;
   readonly name: string;
-  /** It may be a range. Without one, the latest is taken. */
+  /** A version or a range. Default: the latest. */
   readonly version?: string | undefined;
 }
 

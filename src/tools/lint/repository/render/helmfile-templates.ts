@@ -63,7 +63,7 @@ function helpersFor({ text, file }: HelmfileTemplate, { tree }: Revision): strin
   return files.map((one) => `${tree.text(one)}\n`).join('');
 }
 
-/** It takes the place of `readFile`, and fails with the name of a file that it lacks. */
+/** A template that replaces `readFile`, and fails with the name of a file that it lacks. */
 const readerOf = (files: Readonly<Record<string, string>>, template: string) =>
   template.includes('include "read"')
     ? `{{ define "read" }}{{ $all := fromYaml ${encoded(jsonText(files))} }}{{ if hasKey $all . }}` +

@@ -20,12 +20,12 @@ const KUSTOMIZATION_NAMES = ['kustomization.yaml', 'kustomization.yml', 'Kustomi
 export const isKustomizationFile = (file: string) =>
   KUSTOMIZATION_NAMES.includes(posix.basename(file));
 
-/** Their entries are files, folders or URLs. */
+/** The fields whose entries are files, folders or URLs. */
 const RESOURCE_FIELDS = ['resources', 'bases', 'components', 'crds', 'configurations'];
-/** Their entries are objects with paths. */
+/** The fields whose entries are objects with paths. */
 const OBJECT_FIELDS = `patches patchesJson6902 replacements configMapGenerator secretGenerator
   openapi`.split(/\s+/);
-/** Their entries have the configurations of plugins, or are such a configuration. */
+/** The fields whose entries have the configurations of plugins, or are such a configuration. */
 export const PLUGIN_FIELDS = ['generators', 'transformers', 'validators'];
 const OTHER_FIELDS = `apiVersion kind metadata namePrefix nameSuffix namespace commonLabels labels
   commonAnnotations patchesStrategicMerge images imageTags replicas vars sortOptions helmGlobals

@@ -50,7 +50,10 @@ function definitionsInText(text: string): Definition[] {
     .flatMap((document) => definitionsIn(document, undefined));
 }
 
-/** It is a ConfigManagementPlugin, an item of argocd-cm, or a member of the chart's values. */
+/**
+ * A plugin's definition is a ConfigManagementPlugin, an item of argocd-cm, or a member of the
+ * chart's values.
+ */
 function definitionsIn(value: Json, outerName: string | undefined): Definition[] {
   if (typeof value === 'string') return definitionsInText(value);
   if (Array.isArray(value)) return value.flatMap((item) => definitionsIn(item, undefined));

@@ -73,7 +73,7 @@ async function providersOf(entry: JsonObject, set: KubernetesObject, scope: Scop
   );
 }
 
-/** Its actions are in `<< >>`, and `inputs` is a function. */
+/** A ResourceSet's template has its actions in `<< >>`, and `inputs` is a function. */
 const asGoTemplate = (template: string) =>
   template.replaceAll(/<<(?!:)(.*?)>>|\{\{/gs, (_, action?: string) =>
     action === undefined
