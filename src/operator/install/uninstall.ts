@@ -2,6 +2,7 @@
 // their PVCs are never touched.
 import { defineResource } from '../../core/api/define-resource.ts';
 import type { ClusterRole, CustomResourceDefinition } from '../../core/api/generated/types.ts';
+import { HELM_RELEASE_NAME, HELM_RELEASE_NAMESPACE } from '../../core/api/meta/helm-release.ts';
 import { keyOf, nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { ignoring, isForbidden, isNotFound } from '../../core/api/meta/status-error.ts';
 import { DATABASES_GROUP, OPERATOR_NAMES } from '../../core/api/ordinal/operator-names.ts';
@@ -98,9 +99,9 @@ function grantsDatabases(object: KubernetesObject): boolean {
 
 function assertNotManagedByHelm(objects: readonly KubernetesObject[]): void {
   for (const { metadata } of objects) {
-    const release = metadata.annotations?.['meta.helm.sh/release-name'];
+    const release = metadata.annotations?.[HELM_RELEASE_NAME];
     if (release === undefined) continue;
-    const namespace = metadata.annotations?.['meta.helm.sh/release-namespace'];
+    const namespace = metadata.annotations?.[HELM_RELEASE_NAMESPACE];
     throw new OrdinalError('ORD_UNINSTALL', `the Helm release ${release} manages the controller`, {
       action: `run helm uninstall ${release} --namespace ${namespace}, which keeps CRDs and sets`,
     });

@@ -13,14 +13,14 @@ const ifValid = (name: string | undefined) =>
 export const releaseNameOf = ({ metadata }: KubernetesObject) =>
   metadata.annotations?.[HELM_RELEASE_NAME];
 
-const releaseNamespaceOf = ({ metadata }: KubernetesObject) =>
+export const releaseNamespaceOf = ({ metadata }: KubernetesObject) =>
   metadata.annotations?.[HELM_RELEASE_NAMESPACE];
 
 /** The release name for use in printed commands, so an invalid name is ignored. */
 export const helmReleaseOf = (object: KubernetesObject) => ifValid(releaseNameOf(object));
 
 /** Whether the object is a Secret or ConfigMap in which Helm stores a revision of a release. */
-const isReleaseRecord = ({ kind, metadata }: KubernetesObject) =>
+export const isReleaseRecord = ({ kind, metadata }: KubernetesObject) =>
   (kind === 'Secret' || kind === 'ConfigMap') && metadata.labels?.['owner'] === 'helm';
 
 /** The label selector for the records of a release. */

@@ -1,12 +1,17 @@
 // What Helm 3 and 4 store about a release: a Secret or a ConfigMap for each revision. Pure.
 import type { Secret } from '../../../core/api/generated/types.ts';
+import {
+  isReleaseRecord,
+  releaseNameOf,
+  releaseNamespaceOf,
+} from '../../../core/api/meta/helm-release.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { decodeHelmRecord } from '../../../core/archive/helm-record.ts';
-import { groupKindOf } from './stored-objects.ts';
+import { groupOf } from './stored-objects.ts';
 
 export const isRecord = (object: KubernetesObject) =>
-  ['/Secret', '/ConfigMap'].includes(groupKindOf(object)) &&
-  object.metadata.labels?.['owner'] === 'helm' &&
+  isReleaseRecord(object) &&
+  groupOf(object) === '' &&
   nameOf(object).startsWith('sh.helm.release.');
 
 export const isRecordOf = (object: KubernetesObject, release: string) =>
@@ -14,9 +19,7 @@ export const isRecordOf = (object: KubernetesObject, release: string) =>
 
 /** The release in the object's own namespace that has rendered it. */
 export function releaseOf(object: KubernetesObject): string | undefined {
-  const { annotations = {} } = object.metadata;
-  const isNear = annotations['meta.helm.sh/release-namespace'] === namespaceOf(object);
-  return isNear ? annotations['meta.helm.sh/release-name'] : undefined;
+  return releaseNamespaceOf(object) === namespaceOf(object) ? releaseNameOf(object) : undefined;
 }
 
 export const isRenderedBy = (object: KubernetesObject, release: string) =>

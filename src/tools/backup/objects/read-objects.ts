@@ -1,4 +1,5 @@
 // Lists the objects of a cluster or around one set, and reports the kinds that cannot be read.
+import { releaseRecordSelector } from '../../../core/api/meta/helm-release.ts';
 import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { isForbidden, isNotFound, StatusError } from '../../../core/api/meta/status-error.ts';
 import { ordinalSets, type AnySet } from '../../../core/api/ordinal/any-set.ts';
@@ -107,7 +108,7 @@ function ownAccountOf(objects: readonly KubernetesObject[], set: SetName): strin
 
 /** Lists the kinds that a Helm release has, and those that its workloads may need. */
 export async function readRelease(client: Client, { namespace, name }: SetName): Promise<Reading> {
-  const selection = { namespace, labelSelector: `owner=helm,name=${name}` };
+  const selection = { namespace, labelSelector: releaseRecordSelector(name) };
   const records = [
     ...(await listAll(client.resource(secrets), selection)).items,
     ...(await listAll(client.resource(configMaps), selection)).items,

@@ -1,6 +1,7 @@
 // Gives the objects of a backup other names, so that a restored copy can run beside the original.
 // Pure.
 import type { RoleBinding, Service } from '../../../core/api/generated/types.ts';
+import { HELM_RELEASE_NAMESPACE } from '../../../core/api/meta/helm-release.ts';
 import {
   isJsonObject,
   nameOf,
@@ -17,7 +18,6 @@ import { groupKindOf } from './stored-objects.ts';
 import { isSet, memberClaimParts, ordinalInName } from './set-objects.ts';
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
-const HELM_NAMESPACE = 'meta.helm.sh/release-namespace';
 const NAMESPACE_LABEL = 'kubernetes.io/metadata.name';
 
 /** Moves the objects to another namespace, and drops the cluster-scoped ones. */
@@ -47,8 +47,8 @@ export function inNamespace(
 /** Helm takes over only objects that name the namespace of their release. */
 function withReleaseIn(moved: KubernetesObject, old: string): KubernetesObject {
   const { annotations } = moved.metadata;
-  if (annotations?.[HELM_NAMESPACE] !== old) return moved;
-  const changed = { ...annotations, [HELM_NAMESPACE]: namespaceOf(moved) };
+  if (annotations?.[HELM_RELEASE_NAMESPACE] !== old) return moved;
+  const changed = { ...annotations, [HELM_RELEASE_NAMESPACE]: namespaceOf(moved) };
   return withMetadata(moved, { annotations: changed });
 }
 

@@ -1,6 +1,6 @@
 // Finds the events, such as an uninstall or a prune, that would delete a volume's data.
 import type { PersistentVolume } from '../../../core/api/generated/types.ts';
-import { HELM_RELEASE_NAME } from '../../../core/api/meta/helm-release.ts';
+import { releaseNameOf } from '../../../core/api/meta/helm-release.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { deletesClaims, operatedStoreOf } from '../../catalog/plan/operated-store.ts';
@@ -40,9 +40,6 @@ export interface Deleters {
 }
 
 const HELM_UNINSTALL = 'helm uninstall';
-
-export const releaseOf = ({ metadata }: KubernetesObject) =>
-  metadata.annotations?.[HELM_RELEASE_NAME];
 
 export function deletersOf(held: HeldClaim, find: FindObject): Deleters {
   const { persistent, set } = held;
@@ -128,7 +125,7 @@ function deployerActions(object: KubernetesObject): string[] {
 }
 
 const isUninstalled = (object: KubernetesObject) =>
-  releaseOf(object) !== undefined && !isKeptByChart(object);
+  releaseNameOf(object) !== undefined && !isKeptByChart(object);
 
 /** `helm uninstall` reads the annotation from the release, and ignores one that kubectl added. */
 const isKeptByChart = (object: KubernetesObject) =>

@@ -1,6 +1,7 @@
 // Some applications, such as Patroni, record their leader and its position in the annotations of
 // empty ConfigMaps. With records that are newer than its data, no member would take the lead.
 import type { ConfigMap } from '../../../../core/api/generated/types.ts';
+import { HELM_RELEASE_NAME } from '../../../../core/api/meta/helm-release.ts';
 import { matches, selectorFromObject } from '../../../../core/api/meta/labels.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../../core/api/meta/status-error.ts';
@@ -11,10 +12,7 @@ import { listAll } from '../../../../core/client/list-all.ts';
 import { groupKindOf } from '../../objects/stored-objects.ts';
 import { objectMaker } from '../objects/create-objects.ts';
 
-const OF_MANIFESTS = [
-  'kubectl.kubernetes.io/last-applied-configuration',
-  'meta.helm.sh/release-name',
-];
+const OF_MANIFESTS = ['kubectl.kubernetes.io/last-applied-configuration', HELM_RELEASE_NAME];
 
 /** It has a set's labels, annotations and no data, and no manifest or owner manages it. */
 function isCoordinationRecord(object: KubernetesObject, sets: readonly AnySet[]): boolean {

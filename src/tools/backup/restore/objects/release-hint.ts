@@ -1,4 +1,5 @@
 // A workload that is restored without its Helm release runs, but `helm upgrade` no longer finds it.
+import { releaseRecordSelector } from '../../../../core/api/meta/helm-release.ts';
 import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { configMaps, secrets } from '../../../../core/api/resources.ts';
 import type { Client } from '../../../../core/client/client.ts';
@@ -33,7 +34,7 @@ export async function warnOfMissingRelease(
 const isWorkload = (object: KubernetesObject) => isSet(object) || object.kind === 'Deployment';
 
 async function isInstalled(client: Client, namespace: string, release: string): Promise<boolean> {
-  const selection = { namespace, labelSelector: `owner=helm,name=${release}`, limit: 1 };
+  const selection = { namespace, labelSelector: releaseRecordSelector(release), limit: 1 };
   const lists = await Promise.allSettled([
     client.resource(secrets).list(selection),
     client.resource(configMaps).list(selection),

@@ -1,4 +1,5 @@
 // The names by which `ordinal backup` reaches a volume, and whether they did so at an earlier time.
+import { releaseNameOf, releaseNamespaceOf } from '../../../../../core/api/meta/helm-release.ts';
 import {
   controllerOf,
   nameOf,
@@ -9,7 +10,6 @@ import {
 import { append } from '../../../../lint/plan/application.ts';
 import { fieldOf, listAt } from '../../../../lint/plan/effect/fields.ts';
 import { labelOf } from '../../../../lint/plan/object-names.ts';
-import { releaseOf } from '../../../../owners/plan/deleters.ts';
 import { createdMsOf, lacksAny, objectsOf, type Inventory } from '../../inventory.ts';
 import type { Volume } from '../../volume.ts';
 import { isUnchangedSince } from '../edits.ts';
@@ -42,8 +42,8 @@ function operatorOf(workload: KubernetesObject): string[] {
 
 /** A release of that name in another namespace is another release. */
 function releasesOf(object: KubernetesObject): string[] {
-  const [name, own] = [releaseOf(object), namespaceOf(object)];
-  const namespace = object.metadata.annotations?.['meta.helm.sh/release-namespace'] ?? own;
+  const [name, own] = [releaseNameOf(object), namespaceOf(object)];
+  const namespace = releaseNamespaceOf(object) ?? own;
   return name !== undefined && namespace === own ? [`release/${name}`] : [];
 }
 
