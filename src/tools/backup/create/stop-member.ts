@@ -6,6 +6,7 @@ import {
   ignoring,
   isConflict,
   isNotFound,
+  isNotFoundOrConflict,
   isTooManyRequests,
 } from '../../../core/api/meta/status-error.ts';
 import type { StatusError } from '../../../core/api/meta/status-error.ts';
@@ -63,11 +64,12 @@ export interface Stoppable {
 export async function markOutgoing({ client }: OpenCluster, pod: Pod, isOutgoing: boolean) {
   const { namespace = '', name = '', uid } = pod.metadata;
   const body = { metadata: { uid, labels: { [OUTGOING]: isOutgoing ? 'true' : null } } };
-  const isReplaced = (error: unknown) => isNotFound(error) || isConflict(error);
   const api = client.resource(pods);
   const present = await api.get({ namespace, name }).catch(ignoring(isNotFound));
   if (present?.metadata.uid !== uid) return;
-  await api.patch({ namespace, name }, { type: 'merge', body }).catch(ignoring(isReplaced));
+  await api
+    .patch({ namespace, name }, { type: 'merge', body })
+    .catch(ignoring(isNotFoundOrConflict));
 }
 
 export function stoppableMember(

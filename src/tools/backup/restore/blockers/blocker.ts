@@ -12,8 +12,8 @@ import {
 import {
   ignoring,
   isAlreadyExists,
-  isConflict,
   isForbidden,
+  isNotFoundOrConflict,
 } from '../../../../core/api/meta/status-error.ts';
 import { isNotFound, StatusError } from '../../../../core/api/meta/status-error.ts';
 import { blockerSelects } from '../../../../core/api/ordinal/restore-blocker.ts';
@@ -51,7 +51,6 @@ const REMOVAL_MS_MAX = 60_000;
 /** The deletion of their pods costs nothing: it neither counts as a failure nor ends the pod. */
 const RECREATES_PODS = /^(ReplicaSet|ReplicationController|DaemonSet|StatefulSet|OrdinalSet)$/;
 
-const isGone = (error: unknown) => isNotFound(error) || isConflict(error);
 const placeOf = (pod: Pod) => ({ namespace: namespaceOf(pod), name: nameOf(pod) });
 
 /** A repeated restore finds the blocker of the one before by this name. */
@@ -190,14 +189,14 @@ export async function patchPod(client: Client, pod: Pod, metadata: object) {
   return await client
     .resource(pods)
     .patch(placeOf(pod), { type: 'merge', body })
-    .catch(ignoring(isGone));
+    .catch(ignoring(isNotFoundOrConflict));
 }
 
 export async function removeBlocker(client: Client, blocker: Pod): Promise<void> {
   const api = client.resource(pods);
   const deletion = { gracePeriodSeconds: 0, preconditions: { uid: uidOf(blocker) } };
   try {
-    await api.delete(placeOf(blocker), deletion).catch(ignoring(isGone));
+    await api.delete(placeOf(blocker), deletion).catch(ignoring(isNotFoundOrConflict));
   } catch (error) {
     if (!isForbidden(error)) throw error;
     // A restore needs no permission to delete pods: the garbage collector removes an orphan.
@@ -226,6 +225,6 @@ export async function replacePendingPods(client: Client, blockers: readonly Pod[
     await client
       .resource(pods)
       .delete(placeOf(pod), { preconditions })
-      .catch(ignoring((error) => isGone(error) || isForbidden(error)));
+      .catch(ignoring((error) => isNotFoundOrConflict(error) || isForbidden(error)));
   }
 }

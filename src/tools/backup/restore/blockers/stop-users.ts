@@ -1,7 +1,7 @@
 // Stops the pods that run on some PVCs, once a blocker keeps their successors pending.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { controllerOf, isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
-import { ignoring, isConflict, isNotFound } from '../../../../core/api/meta/status-error.ts';
+import { ignoring, isNotFoundOrConflict } from '../../../../core/api/meta/status-error.ts';
 import { pods } from '../../../../core/api/resources.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
@@ -39,7 +39,7 @@ export async function stopUsers(
       await client
         .resource(pods)
         .delete({ namespace, name: nameOf(pod) }, { preconditions: { uid: uidOf(pod) } })
-        .catch(ignoring((error) => isNotFound(error) || isConflict(error)));
+        .catch(ignoring(isNotFoundOrConflict));
     }
     return users.length === 0 ? all : undefined;
   };

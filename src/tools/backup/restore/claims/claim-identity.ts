@@ -9,9 +9,9 @@ import {
 } from '../../../../core/api/meta/object.ts';
 import {
   ignoring,
-  isConflict,
   isInvalid,
   isNotFound,
+  isNotFoundOrConflict,
 } from '../../../../core/api/meta/status-error.ts';
 import { persistentVolumeClaims } from '../../../../core/api/resources.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
@@ -52,7 +52,7 @@ export async function patchClaim(client: Client, claim: PersistentVolumeClaim, m
   const patched = await client
     .resource(persistentVolumeClaims)
     .patch(name, { type: 'strategic', body })
-    .catch(ignoring((error) => isNotFound(error) || isConflict(error) || isInvalid(error)));
+    .catch(ignoring((error) => isNotFoundOrConflict(error) || isInvalid(error)));
   if (!patched || isTerminating(patched)) throw disturbed(claim, DELETED);
 }
 
