@@ -2,7 +2,13 @@
 // outlive it. Only those that this run has created are deleted. A name proves nothing, so what only
 // looks like the copy of an earlier run is reported.
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
-import { isTerminating, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import {
+  isTerminating,
+  nameOf,
+  namespacedName,
+  namespaceOf,
+  uidOf,
+} from '../../../core/api/meta/object.ts';
 import { ignoring, isHidden, isNotFound } from '../../../core/api/meta/status-error.ts';
 import { jobs } from '../../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
@@ -95,7 +101,7 @@ export async function stopRetaining(
   client: Client,
   snapshot: VolumeSnapshot | VolumeGroupSnapshot,
 ): Promise<void> {
-  const name = { namespace: namespaceOf(snapshot), name: nameOf(snapshot) };
+  const name = namespacedName(snapshot);
   const change = async <T extends Content>(kind: ResourceDefinition<T>, bound?: string) => {
     const content = bound && (await client.resource(kind).get({ name: bound }));
     if (!content || sourceOf(content).uid !== uidOf(snapshot) || !isRetained(content)) return;

@@ -5,6 +5,7 @@ import {
   controllerOf,
   controllerReference,
   isControlledBy,
+  namespacedName,
 } from '../../../core/api/meta/object.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFound, StatusError } from '../../../core/api/meta/status-error.ts';
@@ -119,7 +120,7 @@ export function withoutMembers(earlier: AnySet): AnySet {
 /** Gives a set that was created `withoutMembers` its spec. Throws OrdinalError `ORD_TIMEOUT`. */
 export async function resumeRollout(client: Client, set: AnySet, signal?: AbortSignal) {
   const api = client.resource(set.kind === 'OrdinalSet' ? ordinalSets : statefulSets);
-  const name = { namespace: namespaceOf(set), name: nameOf(set) };
+  const name = namespacedName(set);
   await untilSeen(async () => (await api.get(name)).status?.currentRevision || undefined, {
     what: `the controller has recorded the old revision of ${titleOf(set)}`,
     timeoutMs: FIRST_STATUS_MS_MAX,

@@ -1,6 +1,6 @@
 // `ordinal backup verify`: tries a backup, stores the result with it, and applies the retention.
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
-import { keyOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { keyOf, nameOf, namespacedName } from '../../../core/api/meta/object.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { patientCluster } from '../../../core/client/patient-cluster.ts';
@@ -239,7 +239,7 @@ async function subjectOf({ client }: OpenCluster, backup: ReadBackup): Promise<S
   const object = owner ?? (sets.length === 1 ? sets[0] : undefined);
   const custom = owner && (await findCustomKind(client, `${owner.kind}.${groupOf(owner)}`));
   if (object && (custom || !owner)) {
-    const place = { namespace: namespaceOf(object), name: nameOf(object) };
+    const place = namespacedName(object);
     return { kind: object.kind, ...place, ...(custom && { custom }) };
   }
   const message = owner

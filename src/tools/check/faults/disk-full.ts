@@ -1,7 +1,7 @@
 // The fault `disk-full` fills the volumes of a member, and is healed by expanding them.
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { isConditionTrue } from '../../../core/api/meta/conditions.ts';
-import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { nameOf, namespacedName, namespaceOf } from '../../../core/api/meta/object.ts';
 import {
   addQuantities,
   formatQuantity,
@@ -14,7 +14,7 @@ import { systemClock } from '../../../core/base/clock.ts';
 import { healTarget } from '../../../cluster/faults/inject-faults.ts';
 import { isServing, restartsOf } from '../plan/application-state.ts';
 import { claimsOf } from '../plan/subject.ts';
-import { objectName, type Run } from '../run/run.ts';
+import type { Run } from '../run/run.ts';
 import { breakAll, type Fault } from './fault.ts';
 import { kill } from './processes.ts';
 
@@ -72,7 +72,7 @@ async function expand(run: Run, claim: PersistentVolumeClaim): Promise<void> {
   const body = { spec: { resources: { requests: { storage } } } };
   try {
     const api = run.client.resource(persistentVolumeClaims);
-    await api.patch(objectName(claim), { type: 'merge', body });
+    await api.patch(namespacedName(claim), { type: 'merge', body });
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
     const message = `The full PVC ${nameOf(claim)} cannot be expanded.`;
@@ -83,7 +83,7 @@ async function expand(run: Run, claim: PersistentVolumeClaim): Promise<void> {
 
 async function untilGrown(run: Run, claim: PersistentVolumeClaim, storage: string) {
   const isGrown = async () => {
-    const { status } = await run.client.resource(persistentVolumeClaims).get(objectName(claim));
+    const { status } = await run.client.resource(persistentVolumeClaims).get(namespacedName(claim));
     const capacity = parseQuantity(status?.capacity?.['storage'] ?? 0);
     if (compareQuantities(capacity, parseQuantity(storage)) >= 0) return true;
     if (!isConditionTrue(status?.conditions, 'FileSystemResizePending')) return false;

@@ -5,6 +5,7 @@ import {
   controllerOf,
   isTerminating,
   nameOf,
+  namespacedName,
   namespaceOf,
   uidOf,
 } from '../../../core/api/meta/object.ts';
@@ -12,7 +13,7 @@ import { isConflict, isNotFound, StatusError } from '../../../core/api/meta/stat
 import { nodes, podDisruptionBudgets, pods } from '../../../core/api/resources.ts';
 import { allMembers, isUnschedulable } from '../plan/application-state.ts';
 import { recover } from '../run/recover.ts';
-import { objectName, type Run } from '../run/run.ts';
+import type { Run } from '../run/run.ts';
 import type { Fault } from './fault.ts';
 
 /** How long a budget may refuse while everything is ready. Its status may be out of date. */
@@ -82,11 +83,11 @@ async function tryEviction(run: Run, pod: Pod): Promise<string | undefined> {
   const eviction = {
     apiVersion: 'policy/v1',
     kind: 'Eviction',
-    metadata: objectName(pod),
+    metadata: namespacedName(pod),
     deleteOptions: { preconditions: { uid: uidOf(pod) } },
   };
   try {
-    const name = { ...objectName(pod), subresource: 'eviction' };
+    const name = { ...namespacedName(pod), subresource: 'eviction' };
     await run.client.resource(pods).createSubresource(name, eviction);
     return undefined;
   } catch (error) {

@@ -1,11 +1,12 @@
 // The interface of a fault, and the helpers that inject faults into an embedded cluster.
 import type { Pod } from '../../../core/api/generated/types.ts';
+import { namespacedName } from '../../../core/api/meta/object.ts';
 import type { Breakage } from '../../../core/api/ordinal/breakage.ts';
 import { pods } from '../../../core/api/resources.ts';
 import { breakTargets, FaultRefused, type Target } from '../../../cluster/faults/inject-faults.ts';
 import type { Injection } from '../plan/schedules/schedule.ts';
 import type { Member, PodGroup } from '../plan/subject.ts';
-import { objectName, Skipped, type Run } from '../run/run.ts';
+import { Skipped, type Run } from '../run/run.ts';
 import { lackOfDisks, lackOfSandbox } from './machine-limits.ts';
 
 const SEE_DOCTOR = '(see `ordinal doctor`)';
@@ -34,7 +35,7 @@ export interface ActiveFault {
 /** Returns when the fault has taken effect, and throws if it has not. */
 export type Fault = (run: Run, aim: ResolvedTarget) => Promise<ActiveFault | undefined>;
 
-export const podTarget = (pod: Pod): Target => ({ resource: pods, ...objectName(pod) });
+export const podTarget = (pod: Pod): Target => ({ resource: pods, ...namespacedName(pod) });
 
 /** Skips the run if the cluster cannot inject the fault. */
 export async function breakAll(

@@ -1,7 +1,7 @@
 // The fault `restore` backs up the cluster, deletes the application with its PVCs, and restores the
 // backup.
 import { join } from 'node:path';
-import { namespaceOf } from '../../../core/api/meta/object.ts';
+import { namespacedName, namespaceOf } from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
 import { persistentVolumeClaims } from '../../../core/api/resources.ts';
 import { deleteClaim } from '../../../core/volume-guard/guard.ts';
@@ -11,7 +11,7 @@ import { errorMessage } from '../../../core/base/errors.ts';
 import { APPLICATION_KINDS } from '../observe/application.ts';
 import { runsPlainProcesses } from '../observe/node-runtime.ts';
 import { GRACE_MS_MAX } from '../observe/until-ready.ts';
-import { objectName, type Run } from '../run/run.ts';
+import type { Run } from '../run/run.ts';
 import type { Fault } from './fault.ts';
 import { lackOfSandbox } from './machine-limits.ts';
 
@@ -82,7 +82,7 @@ async function deleteApplication(run: Run): Promise<void> {
       }
       await client
         .resource(kind)
-        .delete(objectName(object), { propagationPolicy: 'Background' })
+        .delete(namespacedName(object), { propagationPolicy: 'Background' })
         .catch(ignoring(isNotFound));
     }
     // PVCs outlast their pods, so once they are gone no pod can rewrite the remaining kinds.

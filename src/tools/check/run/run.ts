@@ -36,8 +36,6 @@ export interface RunSetting extends Prepared {
 export const hiding = (secrets: ReadonlySet<string>) => (text: string) =>
   redactNamed(redact(text, secrets));
 
-export const objectName = (object: Pick<Pod, 'metadata'>) => namespacedName(object);
-
 export class Run {
   readonly setting: RunSetting;
   readonly application: Application;
@@ -162,14 +160,17 @@ export class Run {
 
   /** The current version of this very pod, or undefined if it is gone. */
   async reread(pod: Pod): Promise<Pod | undefined> {
-    const found = await this.client.resource(pods).get(objectName(pod)).catch(ignoring(isNotFound));
+    const found = await this.client
+      .resource(pods)
+      .get(namespacedName(pod))
+      .catch(ignoring(isNotFound));
     return found && uidOf(found) === uidOf(pod) ? found : undefined;
   }
 
   async deletePod(pod: Pod, gracePeriodSeconds?: number): Promise<void> {
     await this.client
       .resource(pods)
-      .delete(objectName(pod), { preconditions: { uid: uidOf(pod) }, gracePeriodSeconds })
+      .delete(namespacedName(pod), { preconditions: { uid: uidOf(pod) }, gracePeriodSeconds })
       .catch(ignoring(isNotFoundOrConflict));
   }
 }

@@ -4,6 +4,7 @@ import type { ConfigMap, CronJob } from '../../../../core/api/generated/types.ts
 import {
   keyOf,
   nameOf,
+  namespacedName,
   namespaceOf,
   type KubernetesObject,
   controllerOf,
@@ -94,7 +95,7 @@ export function dumpFinder(
     tasks
       .filter(({ cronJob }) => namespaceOf(cronJob) === workload.namespace)
       .filter(({ dumps }) => dumps.includes(database.name))
-      .filter((task) => names(task, serverOf(workload.object), database.name))
+      .filter((task) => names(task, namespacedName(workload.object), database.name))
       .map((task) => hint(task, 'dump this database'))
       .flatMap((trace) => ('unconfirmed' in trace && isRecent(trace) ? trace.unconfirmed : []))[0];
 }
@@ -115,12 +116,11 @@ function serversIn(inventory: Inventory, volumes: readonly Volume[]): Map<string
   for (const one of [...listOf(inventory, ...WORKLOAD_RESOURCES), ...barePods]) {
     const database =
       !withClaims.has(one) && podSpecOf(one).containers.map(databaseOf).find(Boolean);
-    if (database) append(servers, database.name, serverOf(one));
+    if (database) append(servers, database.name, namespacedName(one));
   }
   return servers;
 }
 
-const serverOf = (one: KubernetesObject) => ({ namespace: namespaceOf(one), name: nameOf(one) });
 const serverOn = (one: Volume) => ({ namespace: namespaceOf(one.claim), name: serverNameOf(one) });
 
 const isAmong = ({ namespace, name }: ServerName, servers: readonly ServerName[] = []) =>

@@ -6,6 +6,7 @@ import {
   controllerOf,
   isTerminating,
   nameOf,
+  namespacedName,
   namespaceOf,
   uidOf,
 } from '../../../../core/api/meta/object.ts';
@@ -50,8 +51,6 @@ const OTHER_MS_MAX = 24 * 3600 * 1000;
 const REMOVAL_MS_MAX = 60_000;
 /** The deletion of their pods costs nothing: it neither counts as a failure nor ends the pod. */
 const RECREATES_PODS = /^(ReplicaSet|ReplicationController|DaemonSet|StatefulSet|OrdinalSet)$/;
-
-const placeOf = (pod: Pod) => ({ namespace: namespaceOf(pod), name: nameOf(pod) });
 
 /** A repeated restore finds the blocker of the one before by this name. */
 export function blockerNameOf({ object, selector, template }: ClaimWorkload): string {
@@ -188,7 +187,7 @@ export async function patchPod(client: Client, pod: Pod, metadata: object) {
   const body = { metadata: { uid: uidOf(pod), ...metadata } };
   return await client
     .resource(pods)
-    .patch(placeOf(pod), { type: 'merge', body })
+    .patch(namespacedName(pod), { type: 'merge', body })
     .catch(ignoring(isNotFoundOrConflict));
 }
 
@@ -196,7 +195,7 @@ export async function removeBlocker(client: Client, blocker: Pod): Promise<void>
   const api = client.resource(pods);
   const deletion = { gracePeriodSeconds: 0, preconditions: { uid: uidOf(blocker) } };
   try {
-    await api.delete(placeOf(blocker), deletion).catch(ignoring(isNotFoundOrConflict));
+    await api.delete(namespacedName(blocker), deletion).catch(ignoring(isNotFoundOrConflict));
   } catch (error) {
     if (!isForbidden(error)) throw error;
     // A restore needs no permission to delete pods: the garbage collector removes an orphan.
@@ -208,7 +207,7 @@ export async function removeBlocker(client: Client, blocker: Pod): Promise<void>
     };
     await patchPod(client, blocker, { ownerReferences: [owner] });
     const look = async () =>
-      (await api.get(placeOf(blocker)).catch(ignoring(isNotFound))) ? undefined : true;
+      (await api.get(namespacedName(blocker)).catch(ignoring(isNotFound))) ? undefined : true;
     await untilSeen(look, { timeoutMs: REMOVAL_MS_MAX, what: `pod ${nameOf(blocker)} is deleted` });
   }
 }
@@ -224,7 +223,7 @@ export async function replacePendingPods(client: Client, blockers: readonly Pod[
     const preconditions = { uid: uidOf(pod), resourceVersion: pod.metadata.resourceVersion };
     await client
       .resource(pods)
-      .delete(placeOf(pod), { preconditions })
+      .delete(namespacedName(pod), { preconditions })
       .catch(ignoring((error) => isNotFoundOrConflict(error) || isForbidden(error)));
   }
 }

@@ -4,6 +4,7 @@ import {
   isTerminating,
   keyOf,
   nameOf,
+  namespacedName,
   namespaceOf,
   uidOf,
 } from '../../../../core/api/meta/object.ts';
@@ -47,7 +48,7 @@ export async function checkUndisturbed(
 
 /** Changes the metadata of this very PVC. Throws OrdinalError `ORD_RESTORE` if it was deleted. */
 export async function patchClaim(client: Client, claim: PersistentVolumeClaim, metadata: object) {
-  const name = { namespace: namespaceOf(claim), name: nameOf(claim) };
+  const name = namespacedName(claim);
   const body = { metadata: { uid: uidOf(claim), ...metadata } };
   const patched = await client
     .resource(persistentVolumeClaims)
@@ -68,7 +69,7 @@ export async function checkStillThere(client: Client, claims: readonly Persisten
 
 /** This very PVC as it is now. Undefined if it was deleted. */
 export async function readAgain(client: Client, claim: PersistentVolumeClaim) {
-  const name = { namespace: namespaceOf(claim), name: nameOf(claim) };
+  const name = namespacedName(claim);
   const live = await client.resource(persistentVolumeClaims).get(name).catch(ignoring(isNotFound));
   return live && uidOf(live) === uidOf(claim) ? live : undefined;
 }

@@ -3,7 +3,12 @@
 import type { ConfigMap } from '../../../../core/api/generated/types.ts';
 import { HELM_RELEASE_NAME } from '../../../../core/api/meta/helm-release.ts';
 import { matches, selectorFromObject } from '../../../../core/api/meta/labels.ts';
-import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import {
+  nameOf,
+  namespacedName,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { configMaps } from '../../../../core/api/resources.ts';
@@ -45,7 +50,7 @@ export async function resetRecords(
 ): Promise<string[]> {
   const old = await coordinationRecords(client, sets);
   for (const record of old) {
-    const name = { namespace: namespaceOf(record), name: nameOf(record) };
+    const name = namespacedName(record);
     await client.resource(configMaps).delete(name).catch(ignoring(isNotFound));
   }
   await objectMaker(client).make(stored.filter((one) => isCoordinationRecord(one, sets)));

@@ -4,6 +4,7 @@ import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import {
   controllerOf,
   nameOf,
+  namespacedName,
   namespaceOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
@@ -218,7 +219,7 @@ function refuseOtherPods(
 async function warnOfSecrets({ client }: OpenCluster, stored: KubernetesObject[], { warn }: Work) {
   const changed = new Set<string>();
   for (const secret of stored.filter((one): one is Secret => groupKindOf(one) === '/Secret')) {
-    const name = { namespace: namespaceOf(secret), name: nameOf(secret) };
+    const name = namespacedName(secret);
     const live = await client.resource(secrets).get(name).catch(ignoring(isHidden));
     if (live && !isRecord(secret) && !jsonEqual(live.data ?? {}, secret.data ?? {}))
       changed.add(name.name);

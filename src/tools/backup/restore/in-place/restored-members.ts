@@ -1,6 +1,12 @@
 // The members of a running application whose data a backup has, each with its PVCs as they are now.
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
-import { controllerOf, keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import {
+  controllerOf,
+  keyOf,
+  nameOf,
+  namespacedName,
+  namespaceOf,
+} from '../../../../core/api/meta/object.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { ignoring, isHidden } from '../../../../core/api/meta/status-error.ts';
 import { ordinalSets, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
@@ -43,7 +49,7 @@ export interface RestoredMember extends ClassifiedMember {
 
 /** The set may have become one of the other kind since the backup. */
 export async function liveSet(client: Client, set: KubernetesObject): Promise<AnySet | undefined> {
-  const name = { namespace: namespaceOf(set), name: nameOf(set) };
+  const name = namespacedName(set);
   const unlessHidden = ignoring(isHidden);
   return (
     (await client.resource(ordinalSets).get(name).catch(unlessHidden)) ??

@@ -6,6 +6,7 @@ import type {
 } from '../../../../core/api/generated/types.ts';
 import {
   nameOf,
+  namespacedName,
   namespaceOf,
   type KubernetesObject,
   keyOf,
@@ -144,7 +145,7 @@ export async function conflictsOf(
 }
 
 async function liveClaim({ client }: OpenCluster, object: KubernetesObject) {
-  const name = { namespace: namespaceOf(object), name: nameOf(object) };
+  const name = namespacedName(object);
   return await client.resource(persistentVolumeClaims).get(name).catch(ignoring(isNotFound));
 }
 
