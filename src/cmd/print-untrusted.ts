@@ -13,6 +13,3 @@ export const printJson = (value: unknown): void =>
 
 /** `process.exit` drops what a pipe has not taken yet. */
 export const outputWritten = () => new Promise((resolve) => process.stdout.write('', resolve));
-
-export const counted = (number: number, noun: string) =>
-  `${number} ${noun}${number === 1 ? '' : 's'}`;

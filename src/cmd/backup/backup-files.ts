@@ -1,15 +1,11 @@
 // `ordinal backup files` and `extract`, which need no cluster.
+import { counted } from '../../core/base/pure/text.ts';
 import { openFiles, visitSelected } from '../../tools/backup/files/backup-files.ts';
 import type { StoredEntry } from '../../tools/backup/files/visit-archive.ts';
 import { extractFiles } from '../../tools/backup/files/extract-files.ts';
 import { textOf } from '../../tools/backup/files/file-paths.ts';
 import { workOf } from '../../core/volume-copy/work.ts';
-import {
-  counted,
-  printJson,
-  printUntrusted as print,
-  type OutputOption,
-} from '../print-untrusted.ts';
+import { printJson, printUntrusted as print, type OutputOption } from '../print-untrusted.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 
 export interface FileOptions extends OutputOption {

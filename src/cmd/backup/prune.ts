@@ -1,17 +1,13 @@
 // `ordinal backup prune` and `release`, which need no cluster.
 import { OrdinalError } from '../../core/base/errors.ts';
+import { counted } from '../../core/base/pure/text.ts';
 import { listOf } from '../../core/volume-copy/plan/tar-messages.ts';
 import { workOf } from '../../core/volume-copy/work.ts';
 import { repairAdvice } from '../../tools/backup/restic/damage-marks.ts';
 import { type PruneOptions, pruneBackups } from '../../tools/backup/retention/prune-backups.ts';
 import { releaseHold } from '../../tools/backup/retention/release-hold.ts';
 import { openPlace } from '../../tools/backup/storage/open-place.ts';
-import {
-  counted,
-  printJson,
-  printUntrusted as print,
-  type OutputOption,
-} from '../print-untrusted.ts';
+import { printJson, printUntrusted as print, type OutputOption } from '../print-untrusted.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 
 export async function prune(

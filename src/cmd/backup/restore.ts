@@ -1,5 +1,6 @@
 // `ordinal restore`: prints what was restored, or what would be.
 import { keyOf } from '../../core/api/meta/object.ts';
+import { counted } from '../../core/base/pure/text.ts';
 import { listOf } from '../../core/volume-copy/plan/tar-messages.ts';
 import type {
   PreviousOptions,
@@ -15,12 +16,7 @@ import { stepWriter } from '../../tools/explain/write-step.ts';
 import { errorText } from '../command-line.ts';
 import { printFirstLine } from '../first-line.ts';
 import { withSource, type SourceOptions } from './source-options.ts';
-import {
-  counted,
-  printJson,
-  printUntrusted as print,
-  type OutputOption,
-} from '../print-untrusted.ts';
+import { printJson, printUntrusted as print, type OutputOption } from '../print-untrusted.ts';
 import { textTable } from '../text-table.ts';
 import { warn } from '../until-interrupted.ts';
 

@@ -1,6 +1,7 @@
 // `ordinal backup verify`: prints the result of a verification.
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { nameOf } from '../../core/api/meta/object.ts';
+import { counted } from '../../core/base/pure/text.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import { isUp } from '../../core/workload/plan/working-pods.ts';
 import type { SeenPod } from '../../tools/backup/verify/plan/server-crash.ts';
@@ -13,7 +14,7 @@ import {
   type VerifyResult,
 } from '../../tools/backup/verify/verify.ts';
 import { printFirstLine } from '../first-line.ts';
-import { counted, outputWritten, printJson, printUntrusted as print } from '../print-untrusted.ts';
+import { outputWritten, printJson, printUntrusted as print } from '../print-untrusted.ts';
 import { warn } from '../until-interrupted.ts';
 import { withSource, type SourceOptions } from './source-options.ts';
 import { verifyInTurn } from '../../tools/backup/verify/verify-in-turn.ts';

@@ -1,7 +1,8 @@
 // How a pod is, for the status of whatever it belongs to. Pure.
 import type { Pod } from '../../core/api/generated/types.ts';
 import { findCondition } from '../../core/api/meta/conditions.ts';
-import { isRunningReady, isTerminating } from '../../core/workload/plan/pod-state.ts';
+import { isTerminating } from '../../core/api/meta/object.ts';
+import { isRunningReady } from '../../core/workload/plan/pod-state.ts';
 
 /** One that is being deleted is not. */
 export function isPodReady(pod: Pod | undefined): boolean {

@@ -2,7 +2,7 @@
 import { setMaxListeners } from 'node:events';
 import type { Pod, PersistentVolumeClaim } from '../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
-import { ignoring, isForbidden } from '../../core/api/meta/status-error.ts';
+import { ignoring, isForbidden, qualifiedResource } from '../../core/api/meta/status-error.ts';
 import { SCRATCH_LABEL } from '../../core/api/ordinal/restore-marks.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import {
@@ -37,9 +37,6 @@ const WANTED = new Set([
 ]);
 const BUILT_IN = [...builtinResources, cronJobs, daemonSets, ingresses, jobs];
 
-const fullName = ({ resource, group }: ResourceDefinition) =>
-  group === '' ? resource : `${resource}.${group}`;
-
 const groupIn = (version: string) => version.split('/')[0] ?? '';
 const groupOf = (resource: string) => resource.slice(resource.indexOf('.') + 1);
 
@@ -65,7 +62,7 @@ export async function readInventory(scope: Scope, reading: Reading): Promise<Inv
   }
   const objects = new Map<string, KubernetesObject[]>();
   const read = async (kind: ResourceDefinition) => {
-    const name = fullName(kind);
+    const name = qualifiedResource(kind);
     try {
       objects.set(name, await list(kind, CENTRAL_GROUPS.has(kind.group) ? undefined : namespace));
     } catch (error) {
@@ -74,7 +71,7 @@ export async function readInventory(scope: Scope, reading: Reading): Promise<Inv
     }
   };
   const readAll = async (names: ReadonlySet<string>) => {
-    const builtIn = new Map(BUILT_IN.map((kind) => [fullName(kind), kind]));
+    const builtIn = new Map(BUILT_IN.map((kind) => [qualifiedResource(kind), kind]));
     const custom = [...names].filter((name) => !builtIn.has(name));
     await Promise.all([
       ...[...builtIn].filter(([name]) => names.has(name)).map(([, kind]) => read(kind)),
@@ -145,8 +142,12 @@ async function servedKinds(client: Client, wanted: readonly string[], gaps: Gap[
   if (wanted.length === 0) return [];
   const groups = new Set(wanted.map(groupOf));
   const { kinds, failures } = await discoverKinds(client, (one) => groups.has(groupIn(one)));
-  const served = kinds.flatMap(([best]) => (best && wanted.includes(fullName(best)) ? best : []));
-  for (const resource of wanted.filter((name) => !served.some((one) => fullName(one) === name))) {
+  const served = kinds.flatMap(([best]) =>
+    best && wanted.includes(qualifiedResource(best)) ? best : [],
+  );
+  for (const resource of wanted.filter(
+    (name) => !served.some((one) => qualifiedResource(one) === name),
+  )) {
     const failure = [...failures].find(([version]) => groupIn(version) === groupOf(resource));
     if (failure) gaps.push({ resource, reason: errorMessage(failure[1]) });
   }
@@ -180,8 +181,9 @@ async function readOwners(objects: Map<string, KubernetesObject[]>, { client, li
     const lists = kinds
       .flatMap(([best]) => (best && wanted.has(`${best.group}/${best.kind}`) ? best : []))
       .map(async (kind) => {
-        const items = objects.get(fullName(kind)) ?? (await list(kind).catch(() => undefined));
-        if (items) objects.set(fullName(kind), items);
+        const items =
+          objects.get(qualifiedResource(kind)) ?? (await list(kind).catch(() => undefined));
+        if (items) objects.set(qualifiedResource(kind), items);
         return items ?? [];
       });
     owned = (await Promise.all(lists)).flat();

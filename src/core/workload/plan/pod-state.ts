@@ -1,5 +1,6 @@
 // The predicates on pods that all rules are written in (section 0 of the rules).
 import type { Pod } from '../../api/generated/types.ts';
+import { isTerminating } from '../../api/meta/object.ts';
 import { liesAhead, parseTime } from '../../base/pure/time.ts';
 
 /** A pod read back from the API always has a phase. */
@@ -14,10 +15,6 @@ export function isPending(pod: Pod): boolean {
 /** Phase Failed or Succeeded: both are replaced (SS-306, SS-307). */
 export function isTerminal(pod: Pod): boolean {
   return pod.status?.phase === 'Failed' || pod.status?.phase === 'Succeeded';
-}
-
-export function isTerminating(pod: Pod): boolean {
-  return pod.metadata.deletionTimestamp !== undefined;
 }
 
 function readyCondition(pod: Pod) {

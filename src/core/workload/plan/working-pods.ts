@@ -1,9 +1,9 @@
 // Decides whether an application works: its pods are ready, and stay so without a restart. One
 // moment of readiness proves nothing, because a container without a probe is ready while it runs.
 import type { Pod } from '../../api/generated/types.ts';
-import { uidOf } from '../../api/meta/object.ts';
+import { isTerminating, uidOf } from '../../api/meta/object.ts';
 import { parseTime } from '../../base/pure/time.ts';
-import { isRunningReady, isTerminating, readySinceMs } from './pod-state.ts';
+import { isRunningReady, readySinceMs } from './pod-state.ts';
 
 /** Servers that reject their files do so within seconds. This also spans three default probes. */
 export const MIN_READY_MS = 30_000;

@@ -1,8 +1,8 @@
 // Step 1: every member gets its pod, in order (SS-306 … SS-315, SS-320 … SS-327).
 import type { Pod } from '../../../core/api/generated/types.ts';
-import { nameOf, uidOf } from '../../../core/api/meta/object.ts';
+import { isTerminating, nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { isPending, isTerminal, isTerminating } from '../../../core/workload/plan/pod-state.ts';
+import { isPending, isTerminal } from '../../../core/workload/plan/pod-state.ts';
 import {
   claimChanges,
   claimsMatchPolicy,

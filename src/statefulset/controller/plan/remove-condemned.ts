@@ -1,7 +1,6 @@
 // Step 2: pods outside the range are deleted, highest ordinal first (SS-328 … SS-339).
 import type { Pod } from '../../../core/api/generated/types.ts';
-import { nameOf } from '../../../core/api/meta/object.ts';
-import { isTerminating } from '../../../core/workload/plan/pod-state.ts';
+import { isTerminating, nameOf } from '../../../core/api/meta/object.ts';
 import { claimChanges } from './claim-changes.ts';
 import type { Creation } from './create-missing.ts';
 import type { FoundMembers } from './find-members.ts';

@@ -13,7 +13,7 @@ import {
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
 import type { Usage } from '../../../core/api/storage/volume-usage.ts';
-import { append } from '../../lint/plan/application.ts';
+import { append } from '../../../core/base/pure/lists.ts';
 import { labelOf } from '../../lint/plan/object-names.ts';
 import { podsOf } from '../../lint/plan/workload.ts';
 import { createdMsOf, listOf, WORKLOAD_RESOURCES, type Inventory } from './inventory.ts';

@@ -1,7 +1,7 @@
 // What the terminal, Markdown and the dashboard show of a report.
 import { formatBinary } from '../../../core/api/meta/byte-size.ts';
 import { age } from '../../../core/api/meta/duration.ts';
-import { append } from '../../lint/plan/application.ts';
+import { append } from '../../../core/base/pure/lists.ts';
 import { listText } from '../../lint/plan/object-names.ts';
 import { counted, type WrittenStep } from '../../lint/report/report.ts';
 import {

@@ -12,7 +12,7 @@ import {
   percentagesOf,
   sharesFileSystem,
 } from '../../../core/api/storage/volume-usage.ts';
-import { append } from '../../lint/plan/application.ts';
+import { append } from '../../../core/base/pure/lists.ts';
 import type { Command } from '../../lint/plan/finding.ts';
 import { identityOf, labelOf } from '../../lint/plan/object-names.ts';
 import type { WrittenStep } from '../../lint/report/report.ts';

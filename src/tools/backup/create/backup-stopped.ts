@@ -6,6 +6,7 @@ import { sleep, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError, errorMessage } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { Work } from '../../../core/volume-copy/work.ts';
+import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { claimUsers, type ClaimUser } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
 import type { NamespaceBackup } from './backup-snapshots.ts';
@@ -18,7 +19,7 @@ import {
   type Application,
   type SetMember,
 } from './plan-copies.ts';
-import { refuseUnstoppable, works } from './plan-stop.ts';
+import { refuseUnstoppable } from './plan-stop.ts';
 import { stoppableDeployments } from './stop-deployment.ts';
 import { stoppableMember, awaitOtherMembers } from './stop-member.ts';
 import { discardVolumes } from './write-volumes.ts';
@@ -131,7 +132,7 @@ async function copyMembers(cluster: OpenCluster, wanted: MembersBackup, work: Wo
     } catch (error) {
       const { pod } = user.member;
       const isOfUnready =
-        !(pod && works(pod)) && error instanceof OrdinalError && OF_ONE_MEMBER.includes(error.code);
+        !(pod && isUp(pod)) && error instanceof OrdinalError && OF_ONE_MEMBER.includes(error.code);
       if (!backup.continuesAfterFailure || !(isOfUnready || error instanceof MemberLeftOut))
         throw error;
       leftOut.set(user, new MemberLeftOut(errorMessage(error)));

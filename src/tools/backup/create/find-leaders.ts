@@ -1,10 +1,9 @@
 // Recognizes the members that lead an application. Pure.
 import type { Pod, Service } from '../../../core/api/generated/types.ts';
 import { matches, selectorFromObject } from '../../../core/api/meta/labels.ts';
-import { nameOf, uidOf } from '../../../core/api/meta/object.ts';
+import { isTerminating, nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { POD_INDEX_LABEL, POD_NAME_LABEL } from '../../../core/volume-copy/plan/member.ts';
-import { isTerminating } from '../../../core/workload/plan/pod-state.ts';
 import { leads } from './plan-stop.ts';
 
 export interface MemberPod {

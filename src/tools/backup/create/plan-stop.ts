@@ -12,17 +12,14 @@ import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { ordinalsOf } from '../../../core/api/ordinal/chosen-ordinals.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Member } from '../../../core/volume-copy/plan/member.ts';
-import { isRunningReady, isTerminating } from '../../../core/workload/plan/pod-state.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import { quorumSize } from '../../../core/api/meta/share.ts';
-import { MIN_READY_MS } from '../../../core/workload/plan/working-pods.ts';
+import { isUp, MIN_READY_MS } from '../../../core/workload/plan/working-pods.ts';
 import { activeOrdinalsOf } from '../objects/claim-users.ts';
-
-export const works = (pod: Pod) => isRunningReady(pod) && !isTerminating(pod);
 
 /** Without a readiness probe, a pod in a crash loop is ready for a moment after each restart. */
 export const worksSteadily = (pod: Pod, nowMs: number) =>
-  works(pod) &&
+  isUp(pod) &&
   !pod.status?.containerStatuses?.some(
     ({ restartCount, state }) =>
       restartCount > 1 && nowMs - Date.parse(state?.running?.startedAt ?? '') < MIN_READY_MS,
@@ -34,7 +31,7 @@ export function selects({ spec }: Deployment | PodDisruptionBudget, { metadata }
 }
 
 export const forbidsStopping = (budget: PodDisruptionBudget, pods: readonly Pod[]) =>
-  pods.filter((pod) => works(pod) && selects(budget, pod)).length >
+  pods.filter((pod) => isUp(pod) && selects(budget, pod)).length >
   (budget.status?.disruptionsAllowed ?? 0);
 
 /** False if the pod mounts none of the PVCs, or mounts them read-only. */
@@ -103,7 +100,7 @@ export interface StopVerdict {
 function othersOf({ set, pod, pods }: StopView) {
   const all = activeOrdinalsOf(set).map((ordinal) => `${nameOf(set)}-${ordinal}`);
   const others = all.filter((name) => name !== nameOf(pod));
-  const ready = new Set(pods.filter(works).map(nameOf));
+  const ready = new Set(pods.filter(isUp).map(nameOf));
   const unready = others.filter((name) => !ready.has(name));
   const unreadyBefore = unready.filter((name) => all.indexOf(name) < all.indexOf(nameOf(pod)));
   return { unready, unreadyBefore, readyCount: others.length - unready.length };
@@ -116,7 +113,7 @@ export function stopVerdict(view: StopView): StopVerdict {
   // An ordered set would not create the pod again.
   if (unreadyBefore.length > 0 && set.spec?.podManagementPolicy !== 'Parallel')
     return { ...verdict, obstacle: `${unreadyBefore.join(', ')} must be ready first` };
-  if (!works(pod)) return { ...verdict, obstacle: undefined };
+  if (!isUp(pod)) return { ...verdict, obstacle: undefined };
   const { minAvailable } = set.spec ?? {};
   const needed = quorumSize(minAvailable, ordinalsOf(set).length);
   if (readyCount < needed) {
@@ -145,7 +142,7 @@ export function isRefusalFinal({ set, pod, pods, budgets }: StopView): boolean {
       !status.disruptionsAllowed &&
       status.observedGeneration === metadata.generation &&
       Object.keys(status.disruptedPods ?? {}).length === 0 &&
-      status.currentHealthy === pods.filter((one) => selects(budget, one) && works(one)).length
+      status.currentHealthy === pods.filter((one) => selects(budget, one) && isUp(one)).length
     );
   });
 }

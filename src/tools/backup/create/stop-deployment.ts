@@ -9,10 +9,11 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { untilSeen, poll } from '../../../core/client/until-seen.ts';
 import { timeoutOf, type Work } from '../../../core/volume-copy/work.ts';
+import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { namedClaims, podsUsing } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { groupKindOf, isOfBackup, titleOf } from '../objects/stored-objects.ts';
-import { works, forbidsStopping, selects, writesTo } from './plan-stop.ts';
+import { forbidsStopping, selects, writesTo } from './plan-stop.ts';
 import { markOutgoing, REFUSED_MS_MAX, requestEviction, type Stoppable } from './stop-member.ts';
 
 interface Wanted {
@@ -58,7 +59,7 @@ export async function stoppableDeployments(
       .catch(() => {});
   const readyCount = (deployment: Deployment, pods: readonly Pod[]) =>
     Math.min(
-      pods.filter((pod) => isOwn(pod) && works(pod) && selects(deployment, pod)).length,
+      pods.filter((pod) => isOwn(pod) && isUp(pod) && selects(deployment, pod)).length,
       deployment.spec?.replicas ?? 1,
     );
   let present: Pod[] = [];

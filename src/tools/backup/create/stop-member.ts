@@ -21,13 +21,13 @@ import { untilSeen, poll } from '../../../core/client/until-seen.ts';
 import { POD_NAME_LABEL, type Member } from '../../../core/volume-copy/plan/member.ts';
 import { OUTGOING } from '../../../core/volume-copy/plan/placement.ts';
 import { timeoutOf, type Work } from '../../../core/volume-copy/work.ts';
+import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { activeOrdinalsOf } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { LeaderChanged, type Leadership } from './leadership.ts';
 import {
   isRefusalFinal,
   stopVerdict,
-  works,
   UNREADY_MS_MAX,
   unreadyObstacles,
   worksSteadily,
@@ -134,7 +134,7 @@ export function stoppableMember(
           await wakeSuccessor();
           wokenMs = steadyMs(systemClock);
         }
-        return pod && works(pod) ? true : undefined;
+        return pod && isUp(pod) ? true : undefined;
       };
       await untilSeen(isBack, { ...waiting, signal, what: `pod ${member.name} is ready again` });
     },

@@ -1,6 +1,7 @@
 // What backup.yaml records about the volumes that a backup has read, and about breaks in their
 // history. It is never encrypted, because a nightly job has only the public key.
 import { isJsonObject } from '../../../core/api/meta/object.ts';
+import { isListOf } from '../../../core/base/pure/lists.ts';
 import { isSnapshot } from './restic-snapshot.ts';
 
 export interface VolumeMeasure {
@@ -55,8 +56,6 @@ export interface Break {
 }
 
 const isText = (value: unknown) => typeof value === 'string';
-const isListOf = (value: unknown, isValid: (item: unknown) => boolean) =>
-  Array.isArray(value) && value.every(isValid);
 
 const isMeasure = (value: unknown) =>
   isJsonObject(value) &&

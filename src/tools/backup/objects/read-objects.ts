@@ -1,7 +1,12 @@
 // Lists the objects of a cluster or around one set, and reports the kinds that cannot be read.
 import { releaseRecordSelector } from '../../../core/api/meta/helm-release.ts';
 import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
-import { isForbidden, isNotFound, StatusError } from '../../../core/api/meta/status-error.ts';
+import {
+  isForbidden,
+  isNotFound,
+  qualifiedResource,
+  StatusError,
+} from '../../../core/api/meta/status-error.ts';
 import { ordinalSets, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { networkPolicies } from '../../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
@@ -88,7 +93,8 @@ export async function readAround(client: Client, set: SetName): Promise<Reading>
     const outcome = outcomes[index]!;
     if (outcome.status === 'fulfilled') return [];
     const reason = reasonOf(outcome.reason);
-    if (kind.group !== roles.group) return { what: `${pluralOf(kind)} of ${namespace}`, reason };
+    if (kind.group !== roles.group)
+      return { what: `${qualifiedResource(kind)} of ${namespace}`, reason };
     // The role `edit` cannot list Roles. They matter only to a set with its own ServiceAccount.
     const what = `${kind.kind}s of the ServiceAccount ${account}`;
     return account === undefined ? [] : { what, reason };
@@ -139,7 +145,7 @@ export async function readNamespace(
     try {
       lists.push(await listInAnyVersion(client, versions, namespace));
     } catch (error) {
-      leftOut.push({ what: `${pluralOf(kind)} of ${namespace}`, reason: reasonOf(error) });
+      leftOut.push({ what: `${qualifiedResource(kind)} of ${namespace}`, reason: reasonOf(error) });
     }
   }
   return { objects: lists.flat(), leftOut, notes };
@@ -175,7 +181,10 @@ export async function readEverything({ client, namespace }: OpenCluster): Promis
             )
           : undefined;
       lists.push(own ?? []);
-      leftOut.push({ what: `${pluralOf(kind)}${own ? ` outside ${namespace}` : ''}`, reason });
+      leftOut.push({
+        what: `${qualifiedResource(kind)}${own ? ` outside ${namespace}` : ''}`,
+        reason,
+      });
     }
   }
   return { objects: lists.flat(), leftOut, notes };
@@ -202,12 +211,8 @@ async function snapshotNotes(client: Client): Promise<LeftOut[]> {
     !isOfBackup(one) && !one.metadata.ownerReferences?.length;
   const count = list?.items.filter(isOfUser).length ?? 0;
   const reason = `a backup has the current data of PVCs, but not their snapshots (${count})`;
-  return count === 0 ? [] : [{ what: pluralOf(volumeSnapshots), reason }];
+  return count === 0 ? [] : [{ what: qualifiedResource(volumeSnapshots), reason }];
 }
-
-/** `deployments.apps`, as kubectl takes it. */
-const pluralOf = ({ resource, group }: Pick<ResourceDefinition, 'resource' | 'group'>) =>
-  group === '' ? resource : `${resource}.${group}`;
 
 /** A lost connection or an expired login concerns every kind, so it ends the backup. */
 function reasonOf(error: unknown): string {

@@ -11,11 +11,12 @@ import type { Client } from '../../../core/client/client.ts';
 import { execInPod, type ExecCommand } from '../../../core/client/exec.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { timeoutOf, type Work } from '../../../core/volume-copy/work.ts';
+import { containerStatusesOf } from '../../../core/workload/plan/working-pods.ts';
 import { listPods } from '../objects/list-pods.ts';
 import type { SetName } from '../objects/set-name.ts';
 import { awaitWorkloads, belongsTo } from '../restore/await-members.ts';
 import { containerWithData } from './plan/server-crash.ts';
-import { statusesOf, type MemberResult, type Observation } from './plan/verdict.ts';
+import type { MemberResult, Observation } from './plan/verdict.ts';
 import type { TrialParts } from './trial-parts.ts';
 
 const OUTPUT_CHARACTERS_MAX = 4000;
@@ -134,7 +135,7 @@ async function logsOf(client: Client, pod: Pod): Promise<Record<string, string>>
     return isLog ? [text.trimEnd()] : [];
   };
   const logs: Record<string, string> = {};
-  for (const { name, state, lastState } of statusesOf(pod)) {
+  for (const { name, state, lastState } of containerStatusesOf(pod)) {
     const texts = await read(name, !state?.terminated && !!lastState?.terminated);
     // It may have been restarted since its status was written.
     if (state?.terminated) texts.unshift(...(await read(name, true)));

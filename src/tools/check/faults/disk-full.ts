@@ -12,7 +12,8 @@ import { StatusError } from '../../../core/api/meta/status-error.ts';
 import { persistentVolumeClaims } from '../../../core/api/resources.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { healTarget } from '../../../cluster/faults/inject-faults.ts';
-import { isServing, restartsOf } from '../plan/application-state.ts';
+import { isUp } from '../../../core/workload/plan/working-pods.ts';
+import { restartsOf } from '../plan/application-state.ts';
 import { claimsOf } from '../plan/subject.ts';
 import type { Run } from '../run/run.ts';
 import { breakAll, type Fault } from './fault.ts';
@@ -60,7 +61,7 @@ export const diskFull: Fault = async (run, { members, names, begin }) => {
 
 async function hasFailed(run: Run, pod: Pod, sinceMs: number): Promise<boolean> {
   const current = await run.reread(pod);
-  if (!current || !isServing(current) || restartsOf(current) > restartsOf(pod)) return true;
+  if (!current || !isUp(current) || restartsOf(current) > restartsOf(pod)) return true;
   return run.setting.workloads.some(({ writes }) =>
     writes.some(({ outcome, endMs }) => outcome !== 'acknowledged' && endMs > sinceMs),
   );

@@ -2,7 +2,8 @@
 import { isConditionTrue } from '../../../core/api/meta/conditions.ts';
 import { nodes } from '../../../core/api/resources.ts';
 import { healTarget } from '../../../cluster/faults/inject-faults.ts';
-import { allMembers, isServing } from '../plan/application-state.ts';
+import { isUp } from '../../../core/workload/plan/working-pods.ts';
+import { allMembers } from '../plan/application-state.ts';
 import type { Run } from '../run/run.ts';
 import { breakAll, type Fault, type ActiveFault } from './fault.ts';
 import { untilRestarted } from './processes.ts';
@@ -52,7 +53,7 @@ function outage(
     untilNoticed: () =>
       run.confirm(
         `the members on ${away} stayed ready`,
-        async () => !(await membersOn(run, names)).some(({ pod }) => isServing(pod)),
+        async () => !(await membersOn(run, names)).some(({ pod }) => isUp(pod)),
       ),
     async heal() {
       run.step(`${away} ${names.length > 1 ? 'return' : 'returns'}`);

@@ -4,15 +4,11 @@ import { uidOf } from '../../../core/api/meta/object.ts';
 import { events } from '../../../core/api/resources.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
+import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { explanationText } from '../../explain/explanation-text.ts';
 import { readLog } from '../../explain/read-logs.ts';
 import { why } from '../../explain/why.ts';
-import {
-  allMembers,
-  isServing,
-  mainContainerOf,
-  whatIsNotReady,
-} from '../plan/application-state.ts';
+import { allMembers, mainContainerOf, whatIsNotReady } from '../plan/application-state.ts';
 import { logEvidence } from '../plan/log-evidence.ts';
 import type { Application } from './application.ts';
 
@@ -46,7 +42,7 @@ async function explain(application: Application): Promise<string> {
 /** The logs are those of members that are not ready, or else of the `suspects`. */
 export async function diagnose(application: Application, suspects: readonly string[]) {
   const members = allMembers(await application.read());
-  const unready = members.filter(({ pod }) => !isServing(pod));
+  const unready = members.filter(({ pod }) => !isUp(pod));
   const named = [...new Set(suspects)].flatMap((name) =>
     members.filter((one) => one.name === name),
   );
@@ -67,7 +63,7 @@ export async function logOf({ client }: Application, pod: Pod): Promise<string[]
   const read = (previous: boolean) =>
     readLog(client, { pod, container: status.name, previous }, SEARCHED_LOG_LINES);
   // A container in a crash loop may have only just started again.
-  const isRunningAgain = status.state?.running && status.restartCount > 0 && !isServing(pod);
+  const isRunningAgain = status.state?.running && status.restartCount > 0 && !isUp(pod);
   const logs = [isRunningAgain ? await read(true) : '', await read(false)];
   return logs.flatMap(logEvidence).map((line) => line.slice(0, LINE_LENGTH_MAX));
 }

@@ -5,13 +5,13 @@ import { events } from '../../../core/api/resources.ts';
 import { sleep, steadyMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { parseTime } from '../../../core/base/pure/time.ts';
+import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import type { CheckOptions } from '../check-options.ts';
 import { runAfterRestart } from '../cluster/after-restart.ts';
 import {
   allMembers,
   declaredStartMs,
   fingerprintOf,
-  isServing,
   isStuck,
   missingImages,
   podWaits,
@@ -103,7 +103,7 @@ export async function untilReady(
 
     if (waits.length > 0) report(() => [...waits, ...podWaits(state.pods)].join('; '));
     const seenBefore = seenReady.size;
-    for (const pod of state.pods.filter(isServing)) seenReady.add(uidOf(pod));
+    for (const pod of state.pods.filter(isUp)) seenReady.add(uidOf(pod));
     const isMoving = seenReady.size > seenBefore || state.pods.some(isStopping);
     if (isMoving || (await isPulling(application, state))) progressMs = nowMs;
     if (!isStuck(state, { isOwnCluster })) activeMs = nowMs;

@@ -7,17 +7,14 @@ import {
 } from '../../../core/api/meta/conditions.ts';
 import {
   controllerOf,
+  isTerminating,
   nameOf,
   uidOf,
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import {
-  isRunningReady,
-  isTerminal,
-  isTerminating,
-} from '../../../core/workload/plan/pod-state.ts';
-import { containerStatusesOf } from '../../../core/workload/plan/working-pods.ts';
+import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
+import { containerStatusesOf, isUp } from '../../../core/workload/plan/working-pods.ts';
 import { claimsOf, isSet, labelOf, type Member, type PodGroup, type Subject } from './subject.ts';
 
 /** The custom resource for which an operator has created a set or pods. */
@@ -35,8 +32,6 @@ export interface ApplicationState extends Subject {
 
 export const allMembers = ({ groups }: Subject): Member[] =>
   groups.flatMap(({ members }) => members);
-
-export const isServing = (pod: Pod): boolean => isRunningReady(pod) && !isTerminating(pod);
 
 export const isUnschedulable = (pod: Pod): boolean =>
   findCondition(pod.status?.conditions, 'PodScheduled')?.reason === 'Unschedulable';
@@ -74,7 +69,7 @@ export function whatIsNotReady(state: ApplicationState): string[] {
 const MIN_READY_SECONDS_MAX = 30;
 
 function groupWaits({ object, members, replicas, controller }: PodGroup): string[] {
-  const ready = members.filter(({ pod }) => isServing(pod)).length;
+  const ready = members.filter(({ pod }) => isUp(pod)).length;
   if (ready < replicas) return [`${object} has ${ready} of ${replicas} members ready`];
   const isDone = members.length === replicas && (!controller || isRolledOut(controller));
   if (!isDone) return [`${object} has not finished its rollout`];
@@ -123,7 +118,7 @@ const PODS_REPORTED = 3;
 /** What the first pods that are not ready are doing. */
 export function podWaits(pods: readonly Pod[]): string[] {
   return pods
-    .filter((pod) => !isServing(pod) && !isTerminal(pod))
+    .filter((pod) => !isUp(pod) && !isTerminal(pod))
     .slice(0, PODS_REPORTED)
     .map((pod) => `pod ${nameOf(pod)} ${podWait(pod)}`);
 }
@@ -170,7 +165,7 @@ export function volumeHolderOf(pod: Pod, pods: readonly Pod[]): Pod | undefined 
     return undefined;
   return pods.find(
     (other) =>
-      isServing(other) &&
+      isUp(other) &&
       other.spec?.nodeName !== pod.spec?.nodeName &&
       claimsOf(other).some((claim) => claimsOf(pod).includes(claim)),
   );
@@ -189,13 +184,13 @@ export function isStuck({ pods }: ApplicationState, { isOwnCluster = false } = {
     );
   const cannotBePlaced = (pod: Pod) =>
     !isOwnCluster && (isUnschedulable(pod) || volumeHolderOf(pod, pods) !== undefined);
-  const starting = pods.filter((pod) => !isServing(pod) && !isTerminal(pod));
+  const starting = pods.filter((pod) => !isUp(pod) && !isTerminal(pod));
   return starting.length > 0 && starting.every((pod) => fails(pod) || cannotBePlaced(pod));
 }
 
 /** The time that the pods' own probes allow for a start. */
 export function declaredStartMs({ pods }: ApplicationState): number {
-  const containers = pods.filter((pod) => !isServing(pod)).flatMap((pod) => pod.spec?.containers);
+  const containers = pods.filter((pod) => !isUp(pod)).flatMap((pod) => pod.spec?.containers);
   const seconds = containers.map((container) => {
     const { startupProbe, readinessProbe } = container ?? {};
     const startup = (startupProbe?.periodSeconds ?? 0) * (startupProbe?.failureThreshold ?? 0);

@@ -2,7 +2,8 @@
 import type { Event, Pod } from '../../../core/api/generated/types.ts';
 import { hookEventsOf } from '../../../core/api/helm-hooks.ts';
 import { controllerOf, nameOf, uidOf } from '../../../core/api/meta/object.ts';
-import { isServing, podWaits, volumeHolderOf } from './application-state.ts';
+import { isUp } from '../../../core/workload/plan/working-pods.ts';
+import { podWaits, volumeHolderOf } from './application-state.ts';
 
 export const isHook = (pod: Pod): boolean =>
   controllerOf(pod)?.kind === 'Job' || hookEventsOf(pod).length > 0;
@@ -13,7 +14,7 @@ export const hookName = (pod: Pod): string => controllerOf(pod)?.name ?? nameOf(
 
 /** Describes what a pending installation may be waiting for. */
 export function installationWaits(pods: readonly Pod[]): string {
-  const hooks = pods.filter((pod) => isHook(pod) && isServing(pod));
+  const hooks = pods.filter((pod) => isHook(pod) && isUp(pod));
   const running = hooks.map((pod) => `the hook ${hookName(pod)} is still running`);
   return [...running, ...podWaits(pods)].join('; ') || 'the installation has not returned';
 }

@@ -1,8 +1,9 @@
 // Waits after a fault until the application is ready and accepts writes.
 import { steadyMs, systemClock } from '../../../core/base/clock.ts';
+import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { silentMembers } from '../observe/ports.ts';
 import { untilReady, usualWaits, type ReadyWait } from '../observe/until-ready.ts';
-import { allMembers, isServing, type ApplicationState } from '../plan/application-state.ts';
+import { allMembers, type ApplicationState } from '../plan/application-state.ts';
 import { excusedIn } from '../plan/history.ts';
 import { areWritesStopped, damagedMemberOf, lastFaultOf } from '../plan/run-state.ts';
 import { Stopped, type Run } from './run.ts';
@@ -21,7 +22,7 @@ function waitsOf(run: Run, state: ApplicationState): string[] {
   const excused = excusedIn(run);
   if (excused.length === 0) return usualWaits(state);
   return allMembers(state)
-    .filter(({ name, pod }) => !excused.includes(name) && !isServing(pod))
+    .filter(({ name, pod }) => !excused.includes(name) && !isUp(pod))
     .map(({ name }) => `${name} is not ready`);
 }
 

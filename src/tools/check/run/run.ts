@@ -4,6 +4,7 @@ import { namespacedName, uidOf } from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFound, isNotFoundOrConflict } from '../../../core/api/meta/status-error.ts';
 import { pods } from '../../../core/api/resources.ts';
 import { sleep, steadyMs, systemClock } from '../../../core/base/clock.ts';
+import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { redact, redactNamed } from '../../catalog/plan/hide-secrets.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { CheckOptions } from '../check-options.ts';
@@ -11,7 +12,6 @@ import type { Prepared } from '../cluster/prepare-cluster.ts';
 import type { Application } from '../observe/application.ts';
 import { pauseAfter } from '../observe/until-ready.ts';
 import { waitReporter } from '../observe/wait-reporter.ts';
-import { isServing } from '../plan/application-state.ts';
 import type { HistoryEvent, NewEvent } from '../plan/history.ts';
 import type { Finding, MemberState, RunName } from '../plan/report.ts';
 import type { Schedule } from '../plan/schedules/schedule.ts';
@@ -177,5 +177,5 @@ export class Run {
 
 function stateOf(pod: Pod): MemberState {
   if (pod.metadata.deletionTimestamp) return 'terminating';
-  return isServing(pod) ? 'ready' : 'not-ready';
+  return isUp(pod) ? 'ready' : 'not-ready';
 }

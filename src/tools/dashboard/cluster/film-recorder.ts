@@ -2,14 +2,10 @@
 // ordered rollout can finish within a second.
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { findCondition } from '../../../core/api/meta/conditions.ts';
-import { controllerOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { controllerOf, isTerminating, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { parseTime } from '../../../core/base/pure/time.ts';
 import { revisionOf } from '../../../statefulset/controller/plan/identity.ts';
-import {
-  isRunningReady,
-  isTerminal,
-  isTerminating,
-} from '../../../core/workload/plan/pod-state.ts';
+import { isRunningReady, isTerminal } from '../../../core/workload/plan/pod-state.ts';
 import type { Phase, Ref, Scene } from '../protocol.ts';
 
 const SCENES_MAX = 200;

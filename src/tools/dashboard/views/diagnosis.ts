@@ -7,6 +7,7 @@ import type {
   Pod,
 } from '../../../core/api/generated/types.ts';
 import { isConditionTrue } from '../../../core/api/meta/conditions.ts';
+import { isTerminating } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { parseTime } from '../../../core/base/pure/time.ts';
 import { desiredOrdinals } from '../../../statefulset/controller/plan/ordinals.ts';
@@ -16,7 +17,7 @@ import { explainLonePod } from '../../explain/plan/explain-object.ts';
 import { explainSet } from '../../explain/plan/explain-set.ts';
 import type { MemberReport, Reason, Step } from '../../explain/plan/reason.ts';
 import type { WriteStep } from '../../explain/written.ts';
-import { isRunningReady, isTerminating } from '../../../core/workload/plan/pod-state.ts';
+import { isRunningReady } from '../../../core/workload/plan/pod-state.ts';
 import type { Workload } from '../cluster/workloads.ts';
 import type { Advice, Tone, WaitView } from '../protocol.ts';
 

@@ -1,6 +1,6 @@
 // Waits as events: which member of a set waits for which, and what any other object waits for. Each
 // wait has a key that is stable while it lasts, so that it is reported once.
-import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { isTerminating, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { type AnySet, isDivided } from '../../../core/api/ordinal/any-set.ts';
 import { faultsOf } from '../../../core/api/ordinal/ordinalset-validation.ts';
 import type { GateName } from '../../../statefulset/controller/plan/waits/gates.ts';
@@ -10,7 +10,6 @@ import {
   podNameOf,
 } from '../../../statefulset/controller/plan/identity.ts';
 import { plan } from '../../../statefulset/controller/plan/plan.ts';
-import { isTerminating } from '../../../core/workload/plan/pod-state.ts';
 import { snapshotOf } from './engine-view.ts';
 import type { Facts } from './facts.ts';
 import { subjectOf, type ClusterEvent } from './cluster-event.ts';

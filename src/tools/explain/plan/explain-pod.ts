@@ -1,17 +1,13 @@
 // Why one pod is not ready, does not end or may not be evicted.
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
-import { controllerOf, nameOf } from '../../../core/api/meta/object.ts';
+import { controllerOf, isTerminating, nameOf } from '../../../core/api/meta/object.ts';
 import { secondsToMs } from '../../../core/api/meta/duration.ts';
 import { isBlocker } from '../../../core/api/ordinal/restore-blocker.ts';
 import { RESTORE_FINALIZER } from '../../../core/api/ordinal/restore-finalizer.ts';
 import { formatTime, parseTime } from '../../../core/base/pure/time.ts';
 import { databaseOf } from '../../catalog/plan/catalog.ts';
-import {
-  isRunningReady,
-  isTerminal,
-  isTerminating,
-} from '../../../core/workload/plan/pod-state.ts';
+import { isRunningReady, isTerminal } from '../../../core/workload/plan/pod-state.ts';
 import { explainBrokenPlace } from './explain-breakage.ts';
 import { explainClaim } from './explain-claim.ts';
 import { explainContainers } from './explain-containers.ts';

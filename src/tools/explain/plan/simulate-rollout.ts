@@ -5,7 +5,7 @@ import type {
   Pod,
   PodDisruptionBudget,
 } from '../../../core/api/generated/types.ts';
-import { nameOf, uidOf } from '../../../core/api/meta/object.ts';
+import { isTerminating, nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import { ordinalOf, REVISION_LABEL } from '../../../statefulset/controller/plan/identity.ts';
 import { claimNames } from '../../../statefulset/controller/plan/claims.ts';
@@ -29,11 +29,7 @@ import type {
   Wait,
 } from '../../../statefulset/controller/plan/snapshot.ts';
 import { finishStatus } from '../../../statefulset/controller/plan/status.ts';
-import {
-  isAvailableSince,
-  isRunningReady,
-  isTerminating,
-} from '../../../core/workload/plan/pod-state.ts';
+import { isAvailableSince, isRunningReady } from '../../../core/workload/plan/pod-state.ts';
 import type { Placement } from './explain-placement.ts';
 import { podsLackingVolumes } from './outdated-pods.ts';
 import type { PodTimings } from './pod-timings.ts';

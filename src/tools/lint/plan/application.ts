@@ -5,6 +5,7 @@ import { decodeObject } from '../../../core/api/meta/decode.ts';
 import type { Json, KubernetesObject } from '../../../core/api/meta/object.ts';
 import { builtinTypes } from '../../../core/api/meta/type-model.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { append } from '../../../core/base/pure/lists.ts';
 import { identityOf, isBuiltIn } from './object-names.ts';
 import { workloadOf, type Workload } from './workload.ts';
 
@@ -54,12 +55,6 @@ function indexed(rendered: readonly KubernetesObject[]): Application {
   }
   const manifests = new Map(rendered.map((object) => [identityOf(object), object]));
   return { objects, manifests, workloads, users, malformed };
-}
-
-export function append<K, T>(lists: Map<K, T[]>, key: K, item: T): void {
-  const list = lists.get(key);
-  if (list) list.push(item);
-  else lists.set(key, [item]);
 }
 
 /**

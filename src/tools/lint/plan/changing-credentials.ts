@@ -1,8 +1,9 @@
 // Compares the credentials in the renders of an application.
 import { hookEventsOf } from '../../../core/api/helm-hooks.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { append } from '../../../core/base/pure/lists.ts';
 import { databaseOf } from '../../catalog/plan/catalog.ts';
-import { append, applicationOf, type Application } from './application.ts';
+import { applicationOf, type Application } from './application.ts';
 import type { Change } from './change.ts';
 import { counterpartFinder, credentialsOf, type Credential } from './credentials.ts';
 import { identityOf, listText } from './object-names.ts';

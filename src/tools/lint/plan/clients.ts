@@ -2,8 +2,9 @@
 import type { Secret, Service } from '../../../core/api/generated/types.ts';
 import { matches, selectorFromMap } from '../../../core/api/meta/labels.ts';
 import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { append } from '../../../core/base/pure/lists.ts';
 import { imageNameOf } from '../../catalog/plan/image.ts';
-import { append, objectNear, objectsOfKind, type Application } from './application.ts';
+import { objectNear, objectsOfKind, type Application } from './application.ts';
 import type { Change } from './change.ts';
 import { valuesOf } from './credentials.ts';
 import { settingsText } from './data-paths.ts';

@@ -1,6 +1,7 @@
 // The Jobs and hooks that mount a PVC. Their pods keep it in use even after they have finished.
 import { nameOf } from '../../../core/api/meta/object.ts';
-import { append, isHook, objectsOfKind, type Application } from './application.ts';
+import { append } from '../../../core/base/pure/lists.ts';
+import { isHook, objectsOfKind, type Application } from './application.ts';
 import { deleteCommand, kubectlNear } from './commands.ts';
 import type { Command } from './finding.ts';
 import { podsOf, type Workload } from './workload.ts';

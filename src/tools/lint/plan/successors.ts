@@ -1,8 +1,8 @@
 // Finds the workload that takes over from a workload with data, and the PVCs that it leaves.
 import { nameOf } from '../../../core/api/meta/object.ts';
 import type { Container } from '../../../core/api/generated/types.ts';
+import { append } from '../../../core/base/pure/lists.ts';
 import { imageNameOf } from '../../catalog/plan/image.ts';
-import { append } from './application.ts';
 import type { Change } from './change.ts';
 import { allContainers, containersOn, mountsOf, type Disk, type Workload } from './workload.ts';
 

@@ -1,5 +1,5 @@
 // Findings as people and programs get them, with commands to paste into a shell.
-import { append } from '../plan/application.ts';
+import { append } from '../../../core/base/pure/lists.ts';
 import type { Examined } from '../plan/examined.ts';
 import type { RuleName } from '../plan/finding.ts';
 import { listText } from '../plan/object-names.ts';

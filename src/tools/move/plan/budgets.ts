@@ -1,13 +1,9 @@
 // Whether a member may stop, by the quorum and the disruption budgets of its set: counted over the
 // pods of both clusters.
 import type { Pod, PodDisruptionBudget } from '../../../core/api/generated/types.ts';
-import { controllerOf, nameOf } from '../../../core/api/meta/object.ts';
+import { controllerOf, isTerminating, nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import {
-  isRunningReady,
-  isTerminal,
-  isTerminating,
-} from '../../../core/workload/plan/pod-state.ts';
+import { isRunningReady, isTerminal } from '../../../core/workload/plan/pod-state.ts';
 import { keptReady } from '../../../core/api/policy/kept-ready.ts';
 import { selects } from '../../../core/workload/plan/budgets.ts';
 import { quorumSize } from '../../../core/api/meta/share.ts';

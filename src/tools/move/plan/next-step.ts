@@ -5,10 +5,9 @@
 import type { Node, PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { isConditionTrue } from '../../../core/api/meta/conditions.ts';
 import { matches } from '../../../core/api/meta/labels.ts';
-import { isObserved, nameOf, uidOf } from '../../../core/api/meta/object.ts';
+import { isObserved, isTerminating, nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { AnySet, SetHook } from '../../../core/api/ordinal/any-set.ts';
 import { parseRanges, rangeWith } from '../../../core/api/ordinal/ordinal-ranges.ts';
-import { isTerminating } from '../../../core/workload/plan/pod-state.ts';
 import { isForOnePod } from '../../../core/volume-copy/plan/helper-pod.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import { budgetsFor, countsFor, holdNameOf, works } from './budgets.ts';

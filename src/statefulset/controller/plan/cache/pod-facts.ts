@@ -2,14 +2,13 @@
 // set nearly all pods are unchanged since the previous plan.
 import type { ControllerRevision, Pod } from '../../../../core/api/generated/types.ts';
 import { matches } from '../../../../core/api/meta/labels.ts';
-import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { sharedText } from '../../../../core/base/pure/shared-text.ts';
 import {
   isCreated,
   isReady,
   isRunningReady,
-  isTerminating,
   readySinceMs,
   type Readiness,
 } from '../../../../core/workload/plan/pod-state.ts';

@@ -2,10 +2,10 @@
 // containers runs `ordinal guard`: it holds a Lease of the pod's name and ends them when it can't
 // renew it. So a pod on a lost node may be replaced when its lease has run out.
 import type { Pod } from '../../../../core/api/generated/types.ts';
-import { uidOf } from '../../../../core/api/meta/object.ts';
+import { isTerminating, uidOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
-import { isRunningReady, isTerminating } from '../../../../core/workload/plan/pod-state.ts';
+import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { addGuard, fencedSecondsOf } from './guard-container.ts';
 import { ordinalOf } from '../identity.ts';
 import { buildPod } from '../new-pod.ts';

@@ -1,10 +1,10 @@
 // User-defined hooks that must succeed in a member before its pod is deleted (OS-307 … OS-309,
 // OS-321).
 import type { Pod } from '../../../../core/api/generated/types.ts';
-import { nameOf, uidOf } from '../../../../core/api/meta/object.ts';
+import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { liesAhead, parseTime } from '../../../../core/base/pure/time.ts';
-import { isRunningReady, isTerminating } from '../../../../core/workload/plan/pod-state.ts';
+import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { ordinalOf } from '../identity.ts';
 import { leads } from '../leader/leader-record.ts';
 import { desiredOrdinals } from '../ordinals.ts';

@@ -1,7 +1,7 @@
 // Tracks which members have joined their application's cluster. `hooks.join` runs for a new member,
 // but not for a recreated pod (OS-313, OS-314).
 import type { Pod } from '../../../../core/api/generated/types.ts';
-import { nameOf } from '../../../../core/api/meta/object.ts';
+import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import {
   formatOrdinals,
@@ -9,7 +9,6 @@ import {
   parseRanges,
   rangeWith,
 } from '../../../../core/api/ordinal/ordinal-ranges.ts';
-import { isTerminating } from '../../../../core/workload/plan/pod-state.ts';
 import { memoized } from '../cache/memoize.ts';
 import { ordinalOf } from '../identity.ts';
 import type { Member, MemberDecision } from '../member.ts';

@@ -2,9 +2,9 @@
 // last (OS-321, OS-322). Two at once could be the leader and its only synchronous replica.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { secondsToMs } from '../../../../core/api/meta/duration.ts';
-import { uidOf } from '../../../../core/api/meta/object.ts';
+import { isTerminating, uidOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { isRunningReady, isTerminating } from '../../../../core/workload/plan/pod-state.ts';
+import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { ordinalOf } from '../identity.ts';
 import { leads } from '../leader/leader-record.ts';
 import { electionLeftMs, takeOverWait } from '../leader/take-over.ts';

@@ -1,14 +1,9 @@
 // A removed member that has not left is started again, because `hooks.leave` needs a running pod.
 // If that is impossible, the set says so until the user gives the leave up (OS-307, OS-336).
 import type { ControllerRevision, Pod } from '../../../../core/api/generated/types.ts';
-import { nameOf, uidOf } from '../../../../core/api/meta/object.ts';
+import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import {
-  isPending,
-  isRunningReady,
-  isTerminal,
-  isTerminating,
-} from '../../../../core/workload/plan/pod-state.ts';
+import { isPending, isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { memoized } from '../cache/memoize.ts';
 import { claimChanges, claimsOf } from '../claim-changes.ts';
 import { claimNames } from '../claims.ts';

@@ -1,9 +1,9 @@
 // Records the members that may be registered in the application, so that each of them runs
 // `hooks.leave` when it is removed, whatever has happened to its pod (OS-307).
+import { isTerminating } from '../../../../core/api/meta/object.ts';
 import type { AnySet, AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
 import { MOVE } from '../../../../core/api/ordinal/move-record.ts';
 import { formatOrdinals } from '../../../../core/api/ordinal/ordinal-ranges.ts';
-import { isTerminating } from '../../../../core/workload/plan/pod-state.ts';
 import { worksFromMs } from '../../../../core/workload/plan/working-pods.ts';
 import { memoized } from '../cache/memoize.ts';
 import { claimNames } from '../claims.ts';

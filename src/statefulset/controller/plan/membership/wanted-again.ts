@@ -1,7 +1,6 @@
 // A member that has begun to leave, and that the spec asks for again (OS-308).
 import type { Pod } from '../../../../core/api/generated/types.ts';
-import { nameOf } from '../../../../core/api/meta/object.ts';
-import { isTerminating } from '../../../../core/workload/plan/pod-state.ts';
+import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { claimChanges } from '../claim-changes.ts';
 import { ordinalOf } from '../identity.ts';
 import { needsItsClaims, takeOverWait } from '../leader/take-over.ts';

@@ -2,10 +2,9 @@
 // deleted at once, and none is created before they are gone (SS-495 … SS-500).
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { PENDING } from '../../../../core/api/meta/kstatus.ts';
-import { nameOf, uidOf } from '../../../../core/api/meta/object.ts';
+import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet, AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
-import { isTerminating } from '../../../../core/workload/plan/pod-state.ts';
 import type { FoundMembers } from '../find-members.ts';
 import { ordinalOf, revisionOf } from '../identity.ts';
 import { desiredOrdinals } from '../ordinals.ts';

@@ -2,13 +2,12 @@
 // wait, so that planning a large set stays cheap.
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { secondsToMs } from '../../../../core/api/meta/duration.ts';
-import { nameOf } from '../../../../core/api/meta/object.ts';
+import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
 import {
   isAvailable,
   isRunningReady,
   isTerminal,
-  isTerminating,
 } from '../../../../core/workload/plan/pod-state.ts';
 import { ordinalOf } from '../identity.ts';
 import type { Member } from '../member.ts';

@@ -9,8 +9,8 @@ import {
   type KubernetesObject,
   controllerOf,
 } from '../../../../core/api/meta/object.ts';
+import { append } from '../../../../core/base/pure/lists.ts';
 import { DUMP_PROGRAMS } from '../../../catalog/plan/contents.ts';
-import { append } from '../../../lint/plan/application.ts';
 import type { Server } from '../../../lint/plan/data-directories.ts';
 import { labelOf } from '../../../lint/plan/object-names.ts';
 import { databaseOn, podSpecOf, serverNameOf } from '../content.ts';

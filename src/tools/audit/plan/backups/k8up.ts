@@ -1,6 +1,6 @@
 // K8up has a Snapshot for each snapshot in its restic repository. It mounts a PVC at /data/NAME.
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
-import { append } from '../../../lint/plan/application.ts';
+import { append } from '../../../../core/base/pure/lists.ts';
 import { fieldOf, textsAt } from '../../../lint/plan/effect/fields.ts';
 import { objectsOf, timeOf } from '../inventory.ts';
 import { intervalOf } from './interval.ts';

@@ -1,7 +1,7 @@
 // Finds out whether the server that stores a backup runs on the volume that it is a backup of.
 import type { Ingress, Service } from '../../../../core/api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
-import { append } from '../../../lint/plan/application.ts';
+import { append } from '../../../../core/base/pure/lists.ts';
 import { fieldOf } from '../../../lint/plan/effect/fields.ts';
 import { objectsOf, type Inventory } from '../inventory.ts';
 import type { Volume } from '../volume.ts';

@@ -2,6 +2,7 @@
 import type { CronJob } from '../../../../core/api/generated/types.ts';
 import { humanDuration } from '../../../../core/api/meta/duration.ts';
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { append } from '../../../../core/base/pure/lists.ts';
 import { kubectlNear } from '../../../lint/plan/commands.ts';
 import type { Step } from '../../../lint/plan/finding.ts';
 import { labelOf, listText } from '../../../lint/plan/object-names.ts';
@@ -11,7 +12,6 @@ import { USUAL_AGE_MS } from '../max-age.ts';
 import { isBound, isTemporary } from '../volume.ts';
 import { isUnused } from './unused.ts';
 import { exclusionsOf } from '../backups/exclusions.ts';
-import { append } from '../../../lint/plan/application.ts';
 
 export const needsBackup = (volume: AuditedVolume) =>
   isBound(volume) && !isTemporary(volume) && !volume.backups.isTarget;

@@ -1,6 +1,6 @@
 // Finds recent backups that will not go on, or that would be deleted together with the data.
 import { keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
-import { append } from '../../../lint/plan/application.ts';
+import { append } from '../../../../core/base/pure/lists.ts';
 import { kubectlNear } from '../../../lint/plan/commands.ts';
 import { labelOf, listText } from '../../../lint/plan/object-names.ts';
 import { isRetained } from '../../../owners/plan/storage.ts';

@@ -1,8 +1,8 @@
 // Finds stores whose replicas all run on one node.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { controllerOf, namespaceOf, uidOf } from '../../../../core/api/meta/object.ts';
+import { append } from '../../../../core/base/pure/lists.ts';
 import { databaseOf } from '../../../catalog/plan/catalog.ts';
-import { append } from '../../../lint/plan/application.ts';
 import { nodeOf } from '../../../owners/plan/deleters.ts';
 import type { AuditRule } from '../finding.ts';
 import { listOf, WORKLOAD_RESOURCES } from '../inventory.ts';

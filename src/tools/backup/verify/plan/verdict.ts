@@ -2,7 +2,11 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import { listOf } from '../../../../core/volume-copy/plan/tar-messages.ts';
-import { isUp, MIN_READY_MS } from '../../../../core/workload/plan/working-pods.ts';
+import {
+  containerStatusesOf,
+  isUp,
+  MIN_READY_MS,
+} from '../../../../core/workload/plan/working-pods.ts';
 import { FOREIGN_EXIT_CODES, lastCrashOf, UNRESOLVED } from './server-crash.ts';
 import type { Crash, SeenCopy } from './server-crash.ts';
 
@@ -79,26 +83,21 @@ const isAnswer = ({ exitCode, output }: MemberResult) =>
 function isCurrent({ pod, status, end }: Crash, { working, nowMs }: Observation): boolean {
   if (!status.state?.running) return true;
   const before = working.find((one) => uidOf(one) === uidOf(pod));
-  const earlier = before && statusesOf(before).find(({ name }) => name === status.name);
+  const earlier = before && containerStatusesOf(before).find(({ name }) => name === status.name);
   if (earlier) return status.restartCount > earlier.restartCount;
   return status.restartCount > 1 && nowMs - Date.parse(end.finishedAt ?? '') < MIN_READY_MS;
 }
 
 function disturbanceOf({ working, pods }: Observation): string | undefined {
   const markOf = (pod: Pod) =>
-    [uidOf(pod), ...statusesOf(pod).map((one) => one.restartCount)].join();
+    [uidOf(pod), ...containerStatusesOf(pod).map((one) => one.restartCount)].join();
   const marks = new Set(pods.filter(({ pod }) => isUp(pod)).map(({ pod }) => markOf(pod)));
   const names = working.filter((pod) => !marks.has(markOf(pod))).map(nameOf);
   return names.length > 0 ? `${listOf(names)} did not stay ready` : undefined;
 }
 
-export const statusesOf = ({ status }: Pod) => [
-  ...(status?.initContainerStatuses ?? []),
-  ...(status?.containerStatuses ?? []),
-];
-
 const hasRun = (pod: Pod) =>
-  statusesOf(pod).some(({ state, lastState }) => !state?.waiting || lastState?.terminated);
+  containerStatusesOf(pod).some(({ state, lastState }) => !state?.waiting || lastState?.terminated);
 
 const exitText = ({ pod, end }: Crash) => `${nameOf(pod)} exited with ${end.exitCode}`;
 

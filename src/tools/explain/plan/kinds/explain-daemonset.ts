@@ -1,9 +1,9 @@
 // Why a DaemonSet does not have a ready pod on every node.
 import type { DaemonSet, Node } from '../../../../core/api/generated/types.ts';
-import { nameOf } from '../../../../core/api/meta/object.ts';
+import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { fitOf } from '../../../../cluster/controllers/daemonset/plan/daemon-pod.ts';
 import { counted } from '../../../../core/base/pure/text.ts';
-import { isRunningReady, isTerminating } from '../../../../core/workload/plan/pod-state.ts';
+import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { kubectl, kubectlWords } from '../command.ts';
 import {
   explainDeletion,

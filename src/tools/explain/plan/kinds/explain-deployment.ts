@@ -1,12 +1,9 @@
 // Why a Deployment does not have all its pods ready and of its newest template.
 import type { Deployment } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
+import { isTerminating } from '../../../../core/api/meta/object.ts';
 import { counted } from '../../../../core/base/pure/text.ts';
-import {
-  isRunningReady,
-  isTerminal,
-  isTerminating,
-} from '../../../../core/workload/plan/pod-state.ts';
+import { isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { kubectlWords, wordsFor } from '../command.ts';
 import { explainDeletion, explainUnseen, podsToCome } from './explain-controller.ts';
 import { explainRefusal } from '../explain-creation.ts';

@@ -7,18 +7,19 @@ import type {
   ServicePort,
 } from '../../../../core/api/generated/types.ts';
 import { matches, selectorFromMap } from '../../../../core/api/meta/labels.ts';
-import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import {
+  isTerminating,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
 import { targetPortOf } from '../../../../cluster/controllers/endpointslice/plan/service-endpoints.ts';
 import { counted } from '../../../../core/base/pure/text.ts';
 import {
   POD_INDEX_LABEL,
   POD_NAME_LABEL,
 } from '../../../../statefulset/controller/plan/identity.ts';
-import {
-  isRunningReady,
-  isTerminal,
-  isTerminating,
-} from '../../../../core/workload/plan/pod-state.ts';
+import { isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { kubectl, kubectlWords, patchCommand, whyCommand } from '../command.ts';
 import { explainDeletion } from './explain-controller.ts';
 import { explainPolicies } from '../explain-policies.ts';

@@ -3,8 +3,8 @@
 // and deletes dependent objects.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { append } from '../../../../core/base/pure/lists.ts';
 import type { Storage } from '../../../owners/plan/storage.ts';
-import { append } from '../application.ts';
 import { definedKindOf, groupKindOf, identityOf } from '../object-names.ts';
 import type { RulesOf } from '../renders.ts';
 import { templateClaimsOf } from '../workload.ts';

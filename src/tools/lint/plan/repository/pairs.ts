@@ -1,8 +1,9 @@
 // Pairs the applications of two revisions, and decides which of them can be judged.
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { append } from '../../../../core/base/pure/lists.ts';
 import { operatedStoreOf } from '../../../catalog/plan/operated-store.ts';
-import { append, applicationOf } from '../application.ts';
+import { applicationOf } from '../application.ts';
 import { identityOf } from '../object-names.ts';
 import type { RenderedApplication, Revisions } from './rendered-application.ts';
 import { withoutUnreadableFields } from './unknown-values.ts';

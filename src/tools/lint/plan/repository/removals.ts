@@ -1,8 +1,9 @@
 // Decides which objects the tools delete because of a commit. An application's declaration is an
 // object of its parent, so one deletion can lead to others.
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { append } from '../../../../core/base/pure/lists.ts';
 import { type Fate } from '../../../owners/plan/deployers.ts';
-import { append, applicationOf } from '../application.ts';
+import { applicationOf } from '../application.ts';
 import { deletesApplications } from '../effect/argo-cd.ts';
 import { targetChangeOf, type TargetChange } from '../effect/flux.ts';
 import { identityOf } from '../object-names.ts';

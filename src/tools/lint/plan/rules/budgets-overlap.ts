@@ -5,7 +5,7 @@ import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { keptReady } from '../../../../core/api/policy/kept-ready.ts';
 import { quorumSize } from '../../../../core/api/meta/share.ts';
-import { append } from '../application.ts';
+import { append } from '../../../../core/base/pure/lists.ts';
 import { budgetedWorkloads } from '../budgeted-workloads.ts';
 import type { Rule } from '../change.ts';
 import type { Problem } from '../finding.ts';

@@ -1,6 +1,6 @@
 // Finds the PVCs that exist after the upgrade, but do not survive a rollback.
 import { nameOf } from '../../../../core/api/meta/object.ts';
-import { append } from '../application.ts';
+import { append } from '../../../../core/base/pure/lists.ts';
 import type { Change, Rule } from '../change.ts';
 import { keepCommands } from '../commands.ts';
 import { destroys } from '../effect/outcome.ts';

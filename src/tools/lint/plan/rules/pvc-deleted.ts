@@ -1,6 +1,7 @@
 // Reports the PVCs that an upgrade deletes, whatever the cause.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { append, objectsOfKind } from '../application.ts';
+import { append } from '../../../../core/base/pure/lists.ts';
+import { objectsOfKind } from '../application.ts';
 import { isDeleted, type Change, type Rule } from '../change.ts';
 import { keepCommands, stopCommands } from '../commands.ts';
 import { deletionText, destroyed, isDeletedAsHook, prevention, severityOf } from '../deletions.ts';

@@ -2,7 +2,7 @@
 // `--cronjob` it records those that it has stored.
 import type { Container, CronJob, Job } from '../../../../../core/api/generated/types.ts';
 import { controllerOf, keyOf, namespaceOf, uidOf } from '../../../../../core/api/meta/object.ts';
-import { append } from '../../../../lint/plan/application.ts';
+import { append } from '../../../../../core/base/pure/lists.ts';
 import { labelOf } from '../../../../lint/plan/object-names.ts';
 import { lacksAny, objectsOf, type Inventory } from '../../inventory.ts';
 import type { Volume } from '../../volume.ts';

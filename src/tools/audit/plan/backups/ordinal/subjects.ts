@@ -7,7 +7,7 @@ import {
   uidOf,
   type KubernetesObject,
 } from '../../../../../core/api/meta/object.ts';
-import { append } from '../../../../lint/plan/application.ts';
+import { append } from '../../../../../core/base/pure/lists.ts';
 import { fieldOf, listAt } from '../../../../lint/plan/effect/fields.ts';
 import { labelOf } from '../../../../lint/plan/object-names.ts';
 import { createdMsOf, lacksAny, objectsOf, type Inventory } from '../../inventory.ts';
