@@ -3,7 +3,7 @@ import { counted } from '../../core/base/pure/text.ts';
 import { openFiles, visitSelected } from '../../tools/backup/files/backup-files.ts';
 import type { StoredEntry } from '../../tools/backup/files/visit-archive.ts';
 import { extractFiles } from '../../tools/backup/files/extract-files.ts';
-import { textOf } from '../../tools/backup/files/file-paths.ts';
+import { displayPath } from '../../tools/backup/files/file-paths.ts';
 import { workOf } from '../../core/volume-copy/work.ts';
 import { printJson, printUntrusted as print, type OutputOption } from '../print-untrusted.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
@@ -65,8 +65,14 @@ const targetOf = ({ type, root, linkName }: StoredEntry) =>
 
 function jsonOf(entry: StoredEntry): string {
   const { path, type, bytes } = entry;
-  const target = textOf(targetOf(entry)) || undefined;
-  return JSON.stringify({ path: textOf(path), type, bytes, modified: modifiedOf(entry), target });
+  const target = displayPath(targetOf(entry)) || undefined;
+  return JSON.stringify({
+    path: displayPath(path),
+    type,
+    bytes,
+    modified: modifiedOf(entry),
+    target,
+  });
 }
 
 function lineOf(entry: StoredEntry): string {
@@ -77,5 +83,5 @@ function lineOf(entry: StoredEntry): string {
     link: ` (a hard link to ${targetOf(entry)})`,
   };
   const size = type === 'file' ? `${bytes ?? ''}` : '';
-  return `${size.padStart(13)}  ${modifiedOf(entry).padEnd(20)}  ${textOf(path + (endings[type] ?? ''))}\n`;
+  return `${size.padStart(13)}  ${modifiedOf(entry).padEnd(20)}  ${displayPath(path + (endings[type] ?? ''))}\n`;
 }

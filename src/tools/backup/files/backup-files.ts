@@ -11,7 +11,7 @@ import { gapsOf } from '../format/gaps.ts';
 import { readBackup, type ReadBackup } from '../format/read-backup.ts';
 import { CLAIM_SUBJECT, otherSubject, setKeyOf } from '../objects/set-name.ts';
 import { openPlace, type OpenPlace } from '../storage/open-place.ts';
-import { bytesOf, isWithin, textOf, tidyPath } from './file-paths.ts';
+import { bytesOf, isWithin, displayPath, tidyPath } from './file-paths.ts';
 import type { Visitor } from './visit-archive.ts';
 
 export interface FileSource extends DecryptionOptions {
@@ -80,7 +80,7 @@ export async function visitSelected(files: BackupFiles, source: FileSource, visi
   const paths = (source.paths ?? []).map((path) => tidyPath(bytesOf(path)));
   const unmatched = await files.visit(paths, visitor);
   if (unmatched.length === 0) return;
-  const message = `the backup ${files.backup} does not contain ${listOf(unmatched.map(textOf))}`;
+  const message = `the backup ${files.backup} does not contain ${listOf(unmatched.map(displayPath))}`;
   const action = 'a path begins with the name of its PVC; `backup files` without --path shows all';
   throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
 }

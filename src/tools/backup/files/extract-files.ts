@@ -4,7 +4,7 @@ import type { Work } from '../../../core/volume-copy/work.ts';
 import { openFiles, visitSelected } from './backup-files.ts';
 import type { BackupFiles, FileSource } from './backup-files.ts';
 import type { StoredEntry, Visitor } from './visit-archive.ts';
-import { textOf, tidyPath } from './file-paths.ts';
+import { displayPath, tidyPath } from './file-paths.ts';
 import { Refusal, TargetFolder } from './target-folder.ts';
 
 export interface Extracted {
@@ -107,7 +107,7 @@ class Extraction {
       const original = tidyPath(`${root}/${linkName}`);
       if (this.#files.has(original)) this.#link(path, original);
       else this.#orphans.set(original, [...(this.#orphans.get(original) ?? []), path]);
-    } else this.#work.warn(`${textOf(path)} is left out, because it is a FIFO or a device`);
+    } else this.#work.warn(`${displayPath(path)} is left out, because it is a FIFO or a device`);
     return undefined;
   }
 
@@ -123,6 +123,6 @@ class Extraction {
 
   #refuse(path: string, reason: string): void {
     this.refused++;
-    this.#work.warn(`${textOf(path)} was not extracted: ${reason}`);
+    this.#work.warn(`${displayPath(path)} was not extracted: ${reason}`);
   }
 }

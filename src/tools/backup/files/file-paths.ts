@@ -3,7 +3,7 @@
 export const bytesOf = (text: string) => Buffer.from(text).toString('latin1');
 
 /** For messages and listings, in which a name must stay on its line. */
-export const textOf = (path: string) =>
+export const displayPath = (path: string) =>
   Buffer.from(path, 'latin1')
     .toString()
     .replaceAll(/\p{Cc}/gu, '?');

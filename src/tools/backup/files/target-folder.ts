@@ -5,7 +5,7 @@ import { openSync, rmSync, symlinkSync, writeSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { systemErrorCode } from '../../../core/base/errors.ts';
 import type { FileSink, StoredEntry } from './visit-archive.ts';
-import { staysInside, textOf } from './file-paths.ts';
+import { staysInside, displayPath } from './file-paths.ts';
 import { sparseWriter } from './sparse-file.ts';
 
 /** One entry cannot be created; the others can. */
@@ -30,7 +30,7 @@ export class TargetFolder {
     const place = this.#prepare(path);
     const found = creating(() => lstatSync(place, { throwIfNoEntry: false }));
     if (found && !found.isDirectory())
-      throw new Refusal(`${textOf(path)} exists and is not a directory`);
+      throw new Refusal(`${displayPath(path)} exists and is not a directory`);
     if (!found) mkdirSync(place);
     this.#directories.add(path);
   }
@@ -39,7 +39,7 @@ export class TargetFolder {
     const { path, linkName } = entry;
     if (linkName === '' || SEPARATORS.test(linkName) || !staysInside(linkName, entry)) {
       throw new Refusal(
-        `it is a symbolic link that may lead out of its volume, to ${textOf(linkName)}`,
+        `it is a symbolic link that may lead out of its volume, to ${displayPath(linkName)}`,
       );
     }
     creating(() => symlinkSync(Buffer.from(linkName, 'latin1'), this.#prepare(path)));
@@ -69,7 +69,9 @@ export class TargetFolder {
       length += piece.length;
     };
     return {
-      write: sparse ? sparseWriter({ name: textOf(path), bytes: bytes ?? 0 }, writeAt) : append,
+      write: sparse
+        ? sparseWriter({ name: displayPath(path), bytes: bytes ?? 0 }, writeAt)
+        : append,
       end: () => {
         ftruncateSync(descriptor, sparse ? bytes : length);
         const modified = new Date(Number.parseFloat(attributes.mtime) * 1000);

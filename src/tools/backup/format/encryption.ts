@@ -96,7 +96,7 @@ async function keysIn(files: readonly string[]): Promise<{ key: string; source: 
       },
     );
     if (!content) throw keyError(`the key file ${file} is larger than 1 MiB`, action);
-    const lines = textOf(content, file).split('\n');
+    const lines = decodeKeyFile(content, file).split('\n');
     const found = lines
       .map((line, index) => ({ key: line.trim(), source: `line ${index + 1} of ${file}` }))
       .filter(({ key }) => key !== '' && !key.startsWith('#'));
@@ -106,7 +106,7 @@ async function keysIn(files: readonly string[]): Promise<{ key: string; source: 
   return keys;
 }
 
-function textOf(content: Buffer, file: string): string {
+function decodeKeyFile(content: Buffer, file: string): string {
   try {
     return decodeTextFile(content);
   } catch (error) {
