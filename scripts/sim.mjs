@@ -100,10 +100,10 @@ function runCommands(simulation, seed) {
 }
 
 async function runOneOfCommands(simulation, seed) {
-  const { violation, trace, blows } = await runCommands(simulation, seed);
+  const { violation, trace, interruptions } = await runCommands(simulation, seed);
   if (options.trace || violation) for (const line of trace) say(line);
   const end = violation ? `FAILED: ${violation.invariant}: ${violation.message}` : 'passed';
-  say(`seed ${seed}, with ${blows} commands struck, ${end}`);
+  say(`seed ${seed}, with ${interruptions} commands struck, ${end}`);
   return !violation;
 }
 
@@ -156,11 +156,11 @@ async function work(file) {
     return simulation.run(scenarioFor(simulation, seed), bug);
   };
   const runSeed = async () => {
-    const { violation, plans, blows, trace } = await simulate();
+    const { violation, plans, interruptions, trace } = await simulate();
     // Real programs take part in these, so a replay may take another course.
     if (violation && isOfCommands && !options.move)
       say([`trace of seed ${seed}:`, ...trace].join('\n'));
-    process.send({ seed, violation, plans: plans ?? blows });
+    process.send({ seed, violation, plans: plans ?? interruptions });
   };
   process.on('message', (message) => {
     seed = message;

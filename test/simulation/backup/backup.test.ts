@@ -18,7 +18,7 @@ async function passes(running: Promise<BackupRun>, sign = /^/): Promise<void> {
   expect(trace.join('\n')).toMatch(sign);
 }
 
-const killed = (step: RegExp) => ({ blow: { type: 'kill', step } as const });
+const killed = (step: RegExp) => ({ interruption: { type: 'kill', step } as const });
 const UNPACKS = /^during .*tar --extract/s;
 const OUTAGE = { outage: { of: 'apiserver', step: UNPACKS, durationMs: 120_000 } } as const;
 const actions = [] as const;
@@ -105,9 +105,9 @@ describe.skipIf(!hasGnuTar)('scripted stories', () => {
     ],
   ])('%s', ([, story]) => passes(runCrashing(1, story)));
 
-  test.for([undefined, killed(/^after .*"schedulingGates":\[\]/).blow])(
+  test.for([undefined, killed(/^after .*"schedulingGates":\[\]/).interruption])(
     'a backup that may not list volumes has none reclaimed (%#)',
-    (blow) => passes(runBlindBackup(blow), /only when PersistentVolume media has/),
+    (interruption) => passes(runBlindBackup(interruption), /only when PersistentVolume media has/),
   );
 
   test.for<StaticStory & { when: string }>([

@@ -21,7 +21,7 @@ import type { VirtualTime } from './virtual-time.ts';
 import { stopScript } from '../../../src/core/volume-copy/broken-script.ts';
 import { Network, type Outage, isMoment, type Moment } from './network.ts';
 
-export interface Blow {
+export interface Interruption {
   readonly type: 'kill' | 'interrupt';
   /** A step is the start or the end of a write to the API, or 64 KiB of a volume's data. */
   readonly step: Moment;
@@ -31,7 +31,7 @@ export interface CommandOptions {
   readonly site: Site;
   readonly time: VirtualTime;
   readonly namespace: string;
-  readonly blow: Blow | undefined;
+  readonly interruption: Interruption | undefined;
   readonly outage: Outage | undefined;
   /** May throw the server's refusal. */
   readonly admit: (request: TransportRequest) => void;
@@ -101,11 +101,16 @@ export class Command {
 
   /** Without a description it does not count, and only keeps a dead command from going on. */
   async #step(step?: string): Promise<void> {
-    const { blow } = this.#options;
+    const { interruption } = this.#options;
     if (step) this.#network.step(step);
-    if (step && blow && !this.wasStruck && isMoment(blow.step, ++this.#steps, step)) {
+    if (
+      step &&
+      interruption &&
+      !this.wasStruck &&
+      isMoment(interruption.step, ++this.#steps, step)
+    ) {
       this.wasStruck = true;
-      if (blow.type === 'kill') this.#death.abort();
+      if (interruption.type === 'kill') this.#death.abort();
       else this.#interruption.abort(new OrdinalError('ORD_INTERRUPTED', 'interrupted'));
     }
     if (!this.#death.signal.aborted)

@@ -15,7 +15,7 @@ import { listBackups } from '../../../src/tools/backup/format/read-backup.ts';
 import { restore } from '../../../src/tools/backup/restore/restore.ts';
 import { errorMessage, OrdinalError } from '../../../src/core/base/errors.ts';
 import type { TransportRequest } from '../../../src/core/client/transport.ts';
-import type { Blow, Command, CommandOptions } from './command.ts';
+import type { Interruption, Command, CommandOptions } from './command.ts';
 import { dataSubject, differences, haveSameFiles, inventory, strays, titleOf } from './compare.ts';
 import { RandomCluster, type DrawnSet } from './random-cluster.ts';
 import type { Site } from './site.ts';
@@ -75,13 +75,16 @@ class Run {
       }
     }
     const isDamaged = this.#damageSource(cluster, volumes);
-    const [backupBlows, restoreBlows] = [this.#drawBlows(30), this.#drawBlows(120)];
+    const [backupInterruptions, restoreInterruptions] = [
+      this.#drawInterruptions(30),
+      this.#drawInterruptions(120),
+    ];
     const deniesServices = this.#stage.oneIn(2);
     await this.#stage.ledger.record();
-    for (const blow of backupBlows) await this.#backUp(blow);
+    for (const interruption of backupInterruptions) await this.#backUp(interruption);
     await this.#checkReport(await this.#backUp(), isDamaged);
     target.onStart = (pod) => this.#checkStart(pod);
-    await this.#restoreAll(restoreBlows, deniesServices);
+    await this.#restoreAll(restoreInterruptions, deniesServices);
     await time.pass(this.#stage.killed.size > 0 ? LEASE_OVER_MS : SETTLE_MS);
     if (this.#earlyStart) throw new Violated('startsOnCompleteData', this.#earlyStart);
     const sets = this.#only ? [this.#only] : cluster.sets;
@@ -99,7 +102,7 @@ class Run {
 
   #isReported = (subject: RegExp) => this.#reports.some((report) => subject.test(report));
 
-  #drawBlows(steps: number): Blow[] {
+  #drawInterruptions(steps: number): Interruption[] {
     const { random } = this.#stage;
     return Array.from({ length: [0, 0, 1, 1, 2][random.integer(5)]! }, () => ({
       type: this.#stage.oneIn(4) ? 'interrupt' : 'kill',
@@ -135,7 +138,7 @@ class Run {
   /** Returns the command's warnings, or undefined if it was struck. Throws what it throws. */
   async #command(
     name: string,
-    options: Pick<CommandOptions, 'site' | 'blow' | 'admit'>,
+    options: Pick<CommandOptions, 'site' | 'interruption' | 'admit'>,
     call: (command: Command, set: string | undefined) => Promise<unknown>,
   ): Promise<string[] | undefined> {
     const { set } = this.#only ?? {};
@@ -147,14 +150,14 @@ class Run {
     );
   }
 
-  #backUp(blow?: Blow) {
+  #backUp(interruption?: Interruption) {
     const { source: site } = this.#stage;
     const admit = ({ method, path }: TransportRequest) => {
       if (method === 'GET' && path.endsWith(`/${this.#forbidden}`)) {
         throw statusError('Forbidden', `${this.#forbidden} is forbidden`);
       }
     };
-    return this.#command('backup', { site, blow, admit }, ({ cluster, work }, set) =>
+    return this.#command('backup', { site, interruption, admit }, ({ cluster, work }, set) =>
       backup(cluster, { to: this.#place, set, keep: 2, ...work }),
     );
   }
@@ -188,13 +191,16 @@ class Run {
     }
   }
 
-  async #restoreAll(blows: readonly Blow[], deniesServices: boolean): Promise<void> {
+  async #restoreAll(
+    interruptions: readonly Interruption[],
+    deniesServices: boolean,
+  ): Promise<void> {
     const { source, target } = this.#stage;
     const claims: PersistentVolumeClaim[] = await source.list('v1', 'PersistentVolumeClaim');
     const lost = claims.filter((claim) => this.#isReported(dataSubject(claim)));
     const isIncomplete = (error: unknown) => lost.length > 0 && error instanceof OrdinalError;
-    for (const blow of blows) {
-      await this.#restore(blow).catch((error: unknown) => {
+    for (const interruption of interruptions) {
+      await this.#restore(interruption).catch((error: unknown) => {
         if (!isIncomplete(error)) throw error;
       });
     }
@@ -216,7 +222,7 @@ class Run {
           spec: { accessModes, resources },
         });
       }
-    } else if (blows.length === 0 && deniesServices) {
+    } else if (interruptions.length === 0 && deniesServices) {
       await this.#expectIncomplete(this.#restore(undefined, 'services'), ['Service ']);
     }
     await this.#restore().catch((error: unknown) => {
@@ -255,7 +261,7 @@ class Run {
   }
 
   /** `denied`: a resource that a policy of the target rejects. */
-  #restore(blow?: Blow, denied?: string) {
+  #restore(interruption?: Interruption, denied?: string) {
     const { target: site } = this.#stage;
     const converts = (pod: Pod) =>
       nameOf(pod).startsWith('converter-') && pod.status?.phase === 'Running';
@@ -266,7 +272,7 @@ class Run {
         throw statusError('InternalError', 'conversion webhook failed: no endpoints available');
       }
     };
-    return this.#command('restore', { site, blow, admit }, ({ cluster, work }, set) =>
+    return this.#command('restore', { site, interruption, admit }, ({ cluster, work }, set) =>
       restore(cluster, { from: this.#place, set, ...work }).catch((error: OrdinalError) => {
         if (error.code !== 'ORD_BACKUP_BREAK' || !this.#hasShrunk) throw error;
         // The user has deleted that data on purpose, and chooses the new side.

@@ -13,7 +13,7 @@ import { restore } from '../../../src/tools/backup/restore/restore.ts';
 import { openPlace } from '../../../src/tools/backup/storage/open-place.ts';
 import { abortRestores } from '../../../src/tools/backup/unfinished/abort-restore.ts';
 import { verifyBackup } from '../../../src/tools/backup/verify/verify.ts';
-import type { Blow, Command, CommandOptions } from './command.ts';
+import type { Interruption, Command, CommandOptions } from './command.ts';
 import { BAD_FILE, Crashes } from './crashes.ts';
 import type { Outage } from './network.ts';
 import { contentsOf, NAMESPACE, OwnedApplication } from './owned-application.ts';
@@ -23,12 +23,12 @@ import { changeVolume, fillVolume } from './volume-files.ts';
 
 const SCRATCH = 'scratch';
 const CHECK = 'test -s /data/table';
-const TROUBLES = ['blow', 'dropped command', 'deleted pod', 'memory', 'peer'] as const;
+const TROUBLES = ['interruption', 'dropped command', 'deleted pod', 'memory', 'peer'] as const;
 /** Longer than an outage, because a command that times out shows nothing. */
 const TIMEOUT_MS = 200_000;
 
 interface Faults {
-  readonly blow?: Blow | undefined;
+  readonly interruption?: Interruption | undefined;
   /** Only in scripts. */
   readonly outage?: Outage | undefined;
 }
@@ -47,16 +47,22 @@ export interface CrashingStory {
 }
 
 function drawStory({ oneIn, pick, random }: Dice, claims: number): CrashingStory {
-  const blowIf = (strikes: boolean): Blow | undefined =>
+  const interruptionIf = (strikes: boolean): Interruption | undefined =>
     strikes
       ? { type: oneIn(4) ? 'interrupt' : 'kill', step: 1 + random.integer(30 * claims) }
       : undefined;
   const trouble = pick(TROUBLES);
-  const troubled = { trouble, runsCommand: oneIn(2), blow: blowIf(trouble === 'blow') };
+  const troubled = {
+    trouble,
+    runsCommand: oneIn(2),
+    interruption: interruptionIf(trouble === 'interruption'),
+  };
   return {
     isBad: oneIn(2),
     verifications: oneIn(2) ? [troubled, {}] : [troubled],
-    restores: Array.from({ length: 1 + random.integer(2) }, () => ({ blow: blowIf(oneIn(2)) })),
+    restores: Array.from({ length: 1 + random.integer(2) }, () => ({
+      interruption: interruptionIf(oneIn(2)),
+    })),
     thenRunsRetention: oneIn(2),
   };
 }
@@ -128,7 +134,7 @@ class Run {
     return new Map(directories.map(([name, directory]) => [name, contentsOf(directory)]));
   }
 
-  async #verify({ trouble, runsCommand, blow }: Verification): Promise<void> {
+  async #verify({ trouble, runsCommand, interruption }: Verification): Promise<void> {
     const { time } = this.#stage;
     const run = trouble === 'dropped command' || runsCommand ? CHECK : undefined;
     const options = { from: this.#place, run, newNamespace: SCRATCH, withoutIsolation: true };
@@ -145,14 +151,19 @@ class Run {
     });
     this.#crashes.lack = trouble === 'memory' || trouble === 'peer' ? trouble : undefined;
     let reason = '';
-    await this.#command(`verify (${trouble})`, { blow, onScript }, async ({ cluster, work }) => {
-      await verifyBackup(cluster, { ...options, timeoutMs: TIMEOUT_MS, ...work }).catch(
-        (error: unknown) => {
-          if (!(error instanceof OrdinalError) || !error.code.startsWith('ORD_VERIFY')) throw error;
-          work.warn((reason = errorMessage(error)));
-        },
-      );
-    });
+    await this.#command(
+      `verify (${trouble})`,
+      { interruption, onScript },
+      async ({ cluster, work }) => {
+        await verifyBackup(cluster, { ...options, timeoutMs: TIMEOUT_MS, ...work }).catch(
+          (error: unknown) => {
+            if (!(error instanceof OrdinalError) || !error.code.startsWith('ORD_VERIFY'))
+              throw error;
+            work.warn((reason = errorMessage(error)));
+          },
+        );
+      },
+    );
     deletion.cancel();
     this.#crashes.lack = undefined;
 
@@ -219,13 +230,13 @@ class Run {
 
   async #command(
     title: string,
-    { blow, outage, onScript }: Faults & Pick<CommandOptions, 'onScript'>,
+    { interruption, outage, onScript }: Faults & Pick<CommandOptions, 'onScript'>,
     call: (command: Command) => Promise<unknown>,
   ): Promise<void> {
     const options = { site: this.#site, namespace: NAMESPACE, unreadable: new Set<string>() };
     await this.#stage.command(
       `${title} ${this.#app.subject}`,
-      { ...options, blow, outage, admit: () => {}, ...(onScript && { onScript }) },
+      { ...options, interruption, outage, admit: () => {}, ...(onScript && { onScript }) },
       call,
     );
   }

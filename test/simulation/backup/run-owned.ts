@@ -6,7 +6,7 @@ import type { Pod } from '../../../src/core/api/generated/types.ts';
 import { nameOf } from '../../../src/core/api/meta/object.ts';
 import { backup, restore } from '../../../src/tools/backup/from-programs.ts';
 import { errorMessage, OrdinalError } from '../../../src/core/base/errors.ts';
-import type { Blow, Command } from './command.ts';
+import type { Interruption, Command } from './command.ts';
 import type { Outage } from './network.ts';
 import {
   contentsOf,
@@ -26,7 +26,7 @@ const ATTEMPTS_MAX = 7;
 
 interface Disturbance {
   readonly actions: readonly Action[];
-  readonly blow?: Blow | undefined;
+  readonly interruption?: Interruption | undefined;
   /** Only in scripts, like `prunes`. */
   readonly outage?: Outage;
   readonly prunes?: { readonly claim: string; readonly step: RegExp };
@@ -51,12 +51,12 @@ function drawStory({ oneIn, pick, random }: Dice, claims: number): OwnedStory {
   const loss = pick(['everything', 'everything', 'volumes', 'files'] as const);
   const attempt = (_: unknown, index: number): Attempt => {
     const isDisturbed = index < DISTURBED_ATTEMPTS;
-    const blow = {
+    const interruption = {
       type: oneIn(4) ? 'interrupt' : 'kill',
       step: 1 + random.integer(17 * claims),
     } as const;
     return {
-      blow: isDisturbed && oneIn(2) ? blow : undefined,
+      interruption: isDisturbed && oneIn(2) ? interruption : undefined,
       actions: isDisturbed && oneIn(3) ? [...HEALING, 'prune'] : HEALING,
       thenApplies: oneIn(2),
       thenBacksUp: oneIn(2),
@@ -235,7 +235,7 @@ class Run {
 
   async #command(
     title: string,
-    { actions, blow, outage, prunes }: Disturbance,
+    { actions, interruption, outage, prunes }: Disturbance,
     call: (command: Command) => Promise<unknown>,
   ) {
     const [{ time }, app] = [this.#stage, this.#app];
@@ -259,7 +259,7 @@ class Run {
     const options = {
       site: this.#site,
       namespace: NAMESPACE,
-      blow,
+      interruption,
       outage,
       admit: () => {},
       unreadable: new Set<string>(),

@@ -11,7 +11,7 @@ import type { TransportRequest } from '../../../src/core/client/transport.ts';
 import { backup } from '../../../src/tools/backup/create/backup.ts';
 import { restore } from '../../../src/tools/backup/restore/restore.ts';
 import { filesIn } from '../../ledger/data-ledger.ts';
-import type { Command, Blow } from './command.ts';
+import type { Command, Interruption } from './command.ts';
 import { NAMESPACE, addressOf, contentsOf } from './owned-application.ts';
 import type { Site } from './site.ts';
 import { Stage, LEASE_OVER_MS, Violated, type BackupRun } from './stage.ts';
@@ -23,29 +23,35 @@ const KINDS = ['any volume', 'own volume', 'own empty volume', 'reused folder'] 
 export interface StaticStory {
   /** What the new PVC gets. A provisioner that reuses folders gives it one that has files. */
   readonly gets: (typeof KINDS)[number];
-  readonly blow?: Blow | undefined;
+  readonly interruption?: Interruption | undefined;
 }
 
 export async function runStatic(seed: number, script?: StaticStory): Promise<BackupRun> {
   const stage = new Stage(seed, { isScripted: !!script });
-  const blow = {
+  const interruption = {
     type: stage.oneIn(4) ? 'interrupt' : 'kill',
     step: 1 + stage.random.integer(26),
   } as const;
-  const story = script ?? { gets: stage.pick(KINDS), blow };
+  const story = script ?? { gets: stage.pick(KINDS), interruption };
   const run = new Run(stage, await stage.startSite('source', 0x5a5a5a), story);
   return await stage.play(() => run.play());
 }
 
 /** A backup by a user who may not list volumes, whose temporary PVC meets an Available one. */
-export async function runBlindBackup(blow: Blow | undefined): Promise<BackupRun> {
+export async function runBlindBackup(interruption: Interruption | undefined): Promise<BackupRun> {
   const stage = new Stage(1, { isScripted: true });
   const site = await stage.startSite('source', 0x5a5a5a);
   const admit = ({ path }: TransportRequest) => {
     if (/persistentvolumes\b/.test(path)) throw statusError('Forbidden', 'no volumes');
   };
-  const backUp = async (own?: Blow) => {
-    const options = { site, namespace: NAMESPACE, unreadable: new Set<string>(), admit, blow: own };
+  const backUp = async (own?: Interruption) => {
+    const options = {
+      site,
+      namespace: NAMESPACE,
+      unreadable: new Set<string>(),
+      admit,
+      interruption: own,
+    };
     await stage
       .command('backup', options, ({ cluster, work }) =>
         backup(cluster, { to: join(stage.directory, 'backups'), set: 'sts/db', ...work }),
@@ -58,7 +64,7 @@ export async function runBlindBackup(blow: Blow | undefined): Promise<BackupRun>
   return await stage.play(async () => {
     await site.create(setOf({}));
     await stage.time.pass(3000);
-    await backUp(blow);
+    await backUp(interruption);
     await backUp();
     const left = [
       ...(await site.list('v1', 'PersistentVolumeClaim')),
@@ -68,7 +74,7 @@ export async function runBlindBackup(blow: Blow | undefined): Promise<BackupRun>
     const fields = { storageClassName: 'local', persistentVolumeReclaimPolicy: 'Delete' };
     writeFileSync(join(await site.addVolume('media', fields), 'table'), 'media');
     await stage.ledger.record();
-    await backUp(blow);
+    await backUp(interruption);
     await backUp();
   });
 }
@@ -106,11 +112,11 @@ class Run {
   }
 
   async play(): Promise<void> {
-    const [{ time, trace }, site, { gets, blow }] = [this.#stage, this.#site, this.#story];
+    const [{ time, trace }, site, { gets, interruption }] = [this.#stage, this.#site, this.#story];
     trace.push(`the PVC gets: ${gets}`);
     const wanted = await this.#backUpAndLose();
     await this.#addOtherVolumes();
-    if (blow) await this.#restore(blow);
+    if (interruption) await this.#restore(interruption);
     const isRefused = await this.#restore();
     if (isRefused === gets.startsWith('own'))
       throw new Violated(
@@ -182,23 +188,27 @@ class Run {
   }
 
   /** Returns true if it has refused a volume. */
-  async #restore(blow?: Blow): Promise<boolean> {
+  async #restore(interruption?: Interruption): Promise<boolean> {
     const call = ({ cluster, work }: Command) =>
       restore(cluster, { from: this.#place, set: 'sts/db', ...work });
-    const isRefused = await this.#command('restore', blow, call).then(
+    const isRefused = await this.#command('restore', interruption, call).then(
       () => false,
       (error: OrdinalError) => {
         if (error.code !== 'ORD_VOLUME_NOT_EMPTY') throw error;
         return true;
       },
     );
-    await this.#stage.time.pass(blow ? LEASE_OVER_MS : 1000);
+    await this.#stage.time.pass(interruption ? LEASE_OVER_MS : 1000);
     await this.#stage.checkLedger();
     return isRefused;
   }
 
-  #command(title: string, blow: Blow | undefined, call: (command: Command) => Promise<unknown>) {
+  #command(
+    title: string,
+    interruption: Interruption | undefined,
+    call: (command: Command) => Promise<unknown>,
+  ) {
     const options = { site: this.#site, namespace: NAMESPACE, unreadable: new Set<string>() };
-    return this.#stage.command(title, { ...options, blow, admit: () => {} }, call);
+    return this.#stage.command(title, { ...options, interruption, admit: () => {} }, call);
   }
 }

@@ -27,7 +27,7 @@ export interface BackupRun {
   readonly violation: Violation | undefined;
   readonly trace: readonly string[];
   /** Commands that were killed or interrupted. */
-  readonly blows: number;
+  readonly interruptions: number;
 }
 
 /** By then the cluster has deleted what a killed command left. */
@@ -74,7 +74,7 @@ export class Stage extends Dice {
   readonly #isScripted: boolean;
   readonly #sites: Site[] = [];
   #commands = 0;
-  #blows = 0;
+  #interruptions = 0;
 
   /**
    * A scripted test has only the outages that it names, and fails if a fault of it never occurs.
@@ -145,7 +145,7 @@ export class Stage extends Dice {
       }
       rmSync(this.directory, { recursive: true, force: true, maxRetries: 3 });
     }
-    return { violation, trace: this.trace, blows: this.#blows };
+    return { violation, trace: this.trace, interruptions: this.#interruptions };
   }
 
   /** Returns the command's warnings, or undefined if it was struck. Throws what it throws. */
@@ -159,7 +159,7 @@ export class Stage extends Dice {
     this.#commands++;
     const outage = this.#isScripted ? options.outage : drawOutage(dice.random);
     const command = new Command({ ...options, time, outage });
-    const faults = [options.blow, outage].flatMap((one) =>
+    const faults = [options.interruption, outage].flatMap((one) =>
       one ? `(${Object.values(one).join(' ')})` : [],
     );
     this.trace.push([title, ...faults].join(' '));
@@ -180,12 +180,12 @@ export class Stage extends Dice {
       this.trace.push(...command.warnings.map((warning) => `  ${warning}`));
     }
     const isMissed =
-      (options.blow?.step instanceof RegExp && !command.wasStruck) ||
+      (options.interruption?.step instanceof RegExp && !command.wasStruck) ||
       (options.outage && !command.hadOutage);
     if (isMissed) throw new Violated('followsScript', `a fault of ${title} has not occurred`);
     if (!command.wasStruck) checkOutlasted(command);
     if (!command.wasStruck) return command.warnings;
-    this.#blows++;
+    this.#interruptions++;
     await time.pass(dice.oneIn(3) ? LEASE_OVER_MS : 10);
     return undefined;
   }

@@ -40,7 +40,7 @@ export interface MoveRun {
   readonly violation: Violation | undefined;
   readonly trace: readonly string[];
   /** Commands that were killed, frozen or interrupted. */
-  readonly blows: number;
+  readonly interruptions: number;
 }
 
 interface Command {
@@ -51,7 +51,7 @@ interface Command {
 }
 
 interface Strike {
-  readonly blow: 'kill' | 'freeze' | 'interrupt';
+  readonly type: 'kill' | 'freeze' | 'interrupt';
   /** At which one; with `ofWrites` only those count that change more than the lease. */
   readonly requests: number;
   readonly ofWrites?: boolean;
@@ -64,7 +64,11 @@ export async function runMove(seed: number, bug?: MoveBug): Promise<MoveRun> {
   await loadEngines();
   const run = new Run(seed, bug);
   await run.play();
-  return { violation: run.world.violation, trace: run.world.trace, blows: run.blows };
+  return {
+    violation: run.world.violation,
+    trace: run.world.trace,
+    interruptions: run.interruptions,
+  };
 }
 
 /** Injects no other fault than one kill, as the command sends its write of this number. */
@@ -72,12 +76,12 @@ export async function runKilledMove(seed: number, write: number, isBack: boolean
   await loadEngines();
   const run = new Run(seed, undefined);
   await run.playKill(write, isBack);
-  return { violation: run.world.violation, wasKilled: run.blows > 0 };
+  return { violation: run.world.violation, wasKilled: run.interruptions > 0 };
 }
 
 class Run {
   readonly world = new World();
-  blows = 0;
+  interruptions = 0;
   readonly #reality = new Reality(this.world);
   readonly #random: Random;
   readonly #bug: MoveBug | undefined;
@@ -142,7 +146,7 @@ class Run {
     await this.#data.record();
     await this.#until(
       this.#command(false, {
-        blow: 'kill',
+        type: 'kill',
         requests: 1 + this.#random.integer(14),
         ofWrites: true,
       }),
@@ -162,7 +166,7 @@ class Run {
 
   async playKill(write: number, isBack: boolean): Promise<void> {
     const before = await this.#begin();
-    await this.#until(this.#command(false, { blow: 'kill', requests: write, ofWrites: true }));
+    await this.#until(this.#command(false, { type: 'kill', requests: write, ofWrites: true }));
     await this.#finish(before, isBack);
   }
 
@@ -174,9 +178,9 @@ class Run {
     let isBack = false;
     for (let left = random.integer(COMMANDS_MAX); left > 0 && !world.violation; left--) {
       this.#trouble();
-      const blow = (['kill', 'kill', 'kill', 'freeze', 'interrupt'] as const)[random.integer(5)]!;
+      const type = (['kill', 'kill', 'kill', 'freeze', 'interrupt'] as const)[random.integer(5)]!;
       const requests = 1 + random.integer([20, 150, 600][random.integer(3)]!);
-      await this.#until(this.#command(isBack, { blow, requests }));
+      await this.#until(this.#command(isBack, { type, requests }));
       await world.run(world.elapsedMs + random.integer(1500));
       if (random.integer(4) === 0) isBack = !isBack;
     }
@@ -274,12 +278,12 @@ class Run {
       const onSend = (request: TransportRequest) => {
         const isWrite = request.method !== 'GET' && !request.path.includes('/leases');
         if ((isWrite || !strike?.ofWrites) && --left === 0) {
-          this.blows++;
+          this.interruptions++;
           world.log(process.name, `struck at ${request.method} ${request.path}`);
-          if (strike?.blow === 'interrupt')
+          if (strike?.type === 'interrupt')
             interruption.abort(new OrdinalError('ORD_INTERRUPTED', 'Ctrl-C'));
           else {
-            if (strike?.blow === 'freeze') process.freeze(4000 + this.#random.integer(20_000));
+            if (strike?.type === 'freeze') process.freeze(4000 + this.#random.integer(20_000));
             else if (this.#living.delete(process)) process.kill();
             resolve('');
           }

@@ -81,10 +81,10 @@ it('without root it is the user of the container with the data, and a reader set
 });
 
 describe('resources', () => {
-  const fit = (range: object, quota: { hard?: object; used?: object } = {}, wishes = {}) => {
+  const fit = (range: object, quota: { hard?: object; used?: object } = {}, options = {}) => {
     const limitRanges = [{ spec: { limits: [{ type: 'Container', ...range }] } } as LimitRange];
     const quotas = [{ spec: { hard: quota.hard }, status: { used: quota.used } } as ResourceQuota];
-    const { requests, limits } = helperResources({ limitRanges, quotas }, { count: 1, ...wishes });
+    const { requests, limits } = helperResources({ limitRanges, quotas }, { count: 1, ...options });
     return `${requests?.['cpu']}/${limits?.['cpu']} ${requests?.['memory']}/${limits?.['memory']}`;
   };
 

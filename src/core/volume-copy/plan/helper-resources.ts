@@ -12,7 +12,7 @@ export interface NamespaceLimits {
 type Resource = 'cpu' | 'memory';
 type Amounts = Readonly<Record<string, string | number>> | undefined;
 
-export interface ResourceWishes {
+export interface ResourceOptions {
   /** The member's requests, if the helper has to find a node on which the member fits. */
   readonly requests?: Amounts;
   readonly cpuLimit?: string | undefined;
@@ -33,10 +33,10 @@ const DEFAULTS = {
 
 export function helperResources(
   limits: NamespaceLimits,
-  wishes: ResourceWishes,
+  options: ResourceOptions,
 ): ResourceRequirements {
-  const cpu = fit('cpu', limits, wishes);
-  const memory = fit('memory', limits, wishes);
+  const cpu = fit('cpu', limits, options);
+  const memory = fit('memory', limits, options);
   const cores = (millis: number) => formatQuantity(milliQuantity(millis));
   const bytes = (mebibytes: number) => formatQuantity(wholeQuantity(mebibytes * MIB, 'BinarySI'));
   return {
@@ -45,23 +45,23 @@ export function helperResources(
   };
 }
 
-function fit(resource: Resource, limits: NamespaceLimits, wishes: ResourceWishes) {
+function fit(resource: Resource, limits: NamespaceLimits, options: ResourceOptions) {
   const defaults = DEFAULTS[resource];
   const { min, max, ratio } = rangeOf(resource, limits.limitRanges);
   const freeRequests = freeQuota([resource, `requests.${resource}`], resource, limits.quotas);
   const freeLimits = freeQuota([`limits.${resource}`], resource, limits.quotas);
 
   const wantedRequest = Math.max(
-    amount(wishes.requests?.[resource], resource) ?? 0,
+    amount(options.requests?.[resource], resource) ?? 0,
     defaults.request,
   );
-  const request = Math.max(Math.min(wantedRequest, freeRequests / wishes.count), min, 1);
+  const request = Math.max(Math.min(wantedRequest, freeRequests / options.count), min, 1);
   // Half of the free quota is left to injected sidecars and to the application.
-  const share = Math.max(freeLimits / wishes.count / 2, defaults.usableLimit);
-  const ownLimit = amount(wishes[`${resource}Limit`], resource);
+  const share = Math.max(freeLimits / options.count / 2, defaults.usableLimit);
+  const ownLimit = amount(options[`${resource}Limit`], resource);
   const byRatio = Math.max(request * ratio, defaults.usableLimit);
   const wantedLimit = Math.max(Math.min(ownLimit ?? defaults.limit, share, byRatio), request);
-  const affordable = Math.max(freeLimits / wishes.count, defaults.usableLimit);
+  const affordable = Math.max(freeLimits / options.count, defaults.usableLimit);
   const limit = Math.max(Math.floor(Math.min(wantedLimit, affordable, max)), min);
   return {
     request: Math.min(Math.max(Math.floor(request), Math.ceil(limit / ratio)), limit),

@@ -69,8 +69,8 @@ function fitted(pod: Pod, limits: NamespaceLimits): Pod {
       /limits\.(cpu|memory)/.test(Object.keys(spec?.hard ?? {}).join()),
     );
   if (!guard || !pod.spec || !needsLimits) return pod;
-  const wishes = { ...GUARD_LIMITS, requests: guard.resources?.requests, count: 1 };
-  const resources = helperResources(limits, wishes);
+  const options = { ...GUARD_LIMITS, requests: guard.resources?.requests, count: 1 };
+  const resources = helperResources(limits, options);
   const initContainers = pod.spec.initContainers?.map((one) =>
     one === guard ? { ...guard, resources } : one,
   );

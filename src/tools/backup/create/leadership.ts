@@ -15,7 +15,7 @@ import { listPods } from '../objects/list-pods.ts';
 import { findLeaders, hasBecomeFollower, termOf } from './find-leaders.ts';
 
 /** For Services that select the leader, and for a user who may not watch pods. */
-const LOOK_EVERY_MS = 2000;
+const POLL_MS = 2000;
 
 /** The copies so far are of no use. */
 export class LeaderChanged extends Error {}
@@ -116,7 +116,7 @@ async function followPods(client: Client, following: Following, signal: AbortSig
         // Schedules of earlier versions may only list pods.
         .catch((error: unknown) => void (isWatching = isForbidden(error)));
     }
-    await sleep(systemClock, LOOK_EVERY_MS, signal);
+    await sleep(systemClock, POLL_MS, signal);
     if (!signal.aborted) await look();
   }
 }
