@@ -17,13 +17,12 @@ import type { Command } from '../../lint/plan/finding.ts';
 import { identityOf, labelOf } from '../../lint/plan/object-names.ts';
 import type { WrittenStep } from '../../lint/report/report.ts';
 import { nodeLoss } from '../../owners/plan/deleters.ts';
-import { inlineVolumesOf } from '../plan/databases.ts';
+import { inlineVolumesOf, type InlineVolume } from '../plan/databases.ts';
 import type { AuditedVolume, AuditFinding, Facts } from '../plan/finding.ts';
 import { objectsOf, WORKLOAD_RESOURCES } from '../plan/inventory.ts';
 import type { Judgement } from '../plan/judge-cluster.ts';
 import { needsBackup } from '../plan/rules/backups.ts';
 import { releasedIn, usersOf } from '../plan/volume.ts';
-import { inlineRow } from './inline-row.ts';
 import type { AuditReport, Finding, VolumeRow } from './report.ts';
 
 export interface Writing {
@@ -150,3 +149,28 @@ const releasedRow = (volume: PersistentVolume): Omit<VolumeRow, 'findings'> => (
   lastBackup: null,
   deletedBy: nodeLoss(volume),
 });
+
+/** The row of a volume that has no PVC. */
+function inlineRow(volume: InlineVolume): Omit<VolumeRow, 'findings'> {
+  const { storage, place, workloads, dump } = volume;
+  const [{ namespace, pod }] = workloads;
+  const node = pod.nodeName ?? pod.nodeSelector?.['kubernetes.io/hostname'];
+  const deletedBy = {
+    hostPath: [`the loss of ${node === undefined ? 'its node' : `node ${node}`}`],
+    emptyDir: ['deleting its pod'],
+    nfs: [],
+  };
+  return {
+    object: place,
+    namespace,
+    status: storage,
+    usedBy: workloads.map(({ object }) => labelOf(object)),
+    capacityBytes: 0,
+    usedPercent: null,
+    inodesPercent: null,
+    reclaimPolicy: null,
+    backup: storage === 'nfs' || dump ? 'unknown' : 'not-found',
+    lastBackup: null,
+    deletedBy: deletedBy[storage],
+  };
+}

@@ -1,21 +1,24 @@
 // CronJobs that run `ordinal backup`. The command fails unless it has stored every volume, and with
 // `--cronjob` it records those that it has stored.
-import type { Container, CronJob, Job } from '../../../../../core/api/generated/types.ts';
+import type { Container, CronJob, Job, Pod } from '../../../../../core/api/generated/types.ts';
 import { controllerOf, keyOf, namespaceOf, uidOf } from '../../../../../core/api/meta/object.ts';
+import { LOCAL_PROVISIONER } from '../../../../../core/api/storage/volume-disk.ts';
 import { append } from '../../../../../core/base/pure/lists.ts';
+import { databaseOf } from '../../../../catalog/plan/catalog.ts';
+import { fieldOf } from '../../../../lint/plan/effect/fields.ts';
 import { labelOf } from '../../../../lint/plan/object-names.ts';
-import { lacksAny, objectsOf, type Inventory } from '../../inventory.ts';
-import type { Volume } from '../../volume.ts';
+import { lacksAny, listOf, objectsOf, type Inventory } from '../../inventory.ts';
+import { claimNamesOf, type Volume } from '../../volume.ts';
 import { intervalOf } from '../interval.ts';
 import { hostsIn, TO_RESOLVE_ADDRESSES } from '../own-storage.ts';
 import { ALL_RBAC, permissionsOf } from '../permissions.ts';
 import { Traces, type BackupSource, type Doubt, type Trace } from '../source.ts';
+import { hasHook } from '../velero/scope.ts';
 import { EVERYTHING, type BackupCall } from './calls.ts';
 import { callsOfCronJob, runsOf, type Run } from './runs.ts';
 import { mountChecker, REVISIONS, subjectsOf, type Subject } from './subjects.ts';
 import { doubtOfTarget, targetVolumeOf, traceOfTarget } from './targets.ts';
 import { EXCLUDE, isExcluded } from '../../../../backup/plan/excluded-claims.ts';
-import { resourcesForGroups, snapshotsSeparately } from './group-snapshots.ts';
 
 const [CRON_JOBS, JOBS] = ['cronjobs.batch', 'jobs.batch'];
 /** A backup finds the PVCs, and reads them through helper pods. */
@@ -130,4 +133,21 @@ function accessChecker(inventory: Inventory) {
       ? { doubt: `${claim} it is unknown whether it may read it.`, proof: 'unread' }
       : { doubt: `${claim} no role allows its ServiceAccount ${account.name} to read it.` };
   };
+}
+
+const GROUP_CLASSES = 'volumegroupsnapshotclasses.groupsnapshot.storage.k8s.io';
+
+const isSplitDatabase = (pod: Pod) =>
+  claimNamesOf(pod).length > 1 && pod.spec?.containers.some(databaseOf);
+
+/** Whether `ordinal backup` gets the volumes of a member from one moment. */
+const resourcesForGroups = (inventory: Inventory) =>
+  listOf<Pod>(inventory, 'pods').some(isSplitDatabase) ? [GROUP_CLASSES] : [];
+
+function snapshotsSeparately(call: BackupCall, volume: Volume, inventory: Inventory) {
+  const driver = volume.persistent?.spec?.csi?.driver;
+  if (driver === undefined || driver === LOCAL_PROVISIONER) return false;
+  // The backup also runs the hooks in Velero's annotations.
+  if (call.quiesces || hasHook({}, volume)) return false;
+  return !objectsOf(inventory, GROUP_CLASSES).some((one) => fieldOf(one, 'driver') === driver);
 }
