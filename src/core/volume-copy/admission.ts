@@ -80,7 +80,7 @@ async function assignedUser(client: Client, name: string): Promise<number | unde
   return Number.parseInt(found?.metadata.annotations?.[UID_RANGE] ?? '', 10) || undefined;
 }
 
-/** What the caller may not read is left out: the dry run still has the last word. */
+/** Skips the LimitRanges and quotas that the caller may not read. The dry run still checks them. */
 export async function readLimits(client: Client, namespace: string): Promise<NamespaceLimits> {
   const list = async <T extends KubernetesObject>(kind: ResourceDefinition<T>) =>
     (await client.resource(kind).list({ namespace }).catch(ignoring(isHidden)))?.items ?? [];

@@ -47,7 +47,7 @@ export const TAR_CREATE =
 export const TAR_EXTRACT =
   'tar --extract --numeric-owner --same-owner --preserve-permissions --acls --xattrs ' +
   "--xattrs-include='*' --delay-directory-restore --warning=no-timestamp";
-/** That directory belongs to the file system, and only root can use it. */
+/** `lost+found` belongs to the file system, and only root can use it. */
 const UNLESS_ROOT = `$([ "$(id -u)" = 0 ] || echo --exclude=./lost+found)`;
 const EXCLUSIONS = `--anchored --exclude=./${STAGING} ${UNLESS_ROOT}`;
 
@@ -203,7 +203,7 @@ export function inspectScript({ kind, compression }: Packing): string {
 
 export const topLevel = (path: string) => `${dataEntries(path)} ! -name ${STAGING}`;
 
-/** It also works with BusyBox, whose `rm` lacks the option. */
+/** Empties a volume. The script also works with the `rm` of BusyBox, which has fewer options. */
 export function emptyScript(path: WritablePath, kind: DataKind): string {
   if (kind === 'raw') {
     // Not every driver provides empty devices, and not every device can discard its blocks.

@@ -31,7 +31,7 @@ export interface AwaitedHelper {
   readonly claims: readonly string[];
   /** For messages. */
   readonly member: string;
-  /** It can run on one node only, so more nodes would not help. */
+  /** The pod can run on one node only, so more nodes would not help. */
   readonly isPinned: boolean;
 }
 
@@ -48,7 +48,7 @@ export async function awaitHelper(client: Client, helper: AwaitedHelper, work: W
 }
 
 class HelperWatch {
-  /** The last thing that was seen to be in the way. */
+  /** The most recent reason why the pod has not started. */
   obstacle: string | undefined;
   readonly #client: Client;
   readonly #helper: AwaitedHelper;

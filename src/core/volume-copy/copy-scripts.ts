@@ -3,7 +3,7 @@
 import type { WritablePath } from '../volume-guard/plan/reason.ts';
 import { emptyScript } from './archive-scripts.ts';
 
-/** That directory belongs to the file system, and only root can use it. */
+/** `lost+found` belongs to the file system, and only root can use it. */
 const find = (path: string) => `find ${path} -mindepth 1 -path ${path}/lost+found -prune -o`;
 const topLevel = (path: string) => `find ${path} -mindepth 1 -maxdepth 1 ! -name lost+found`;
 
@@ -18,7 +18,7 @@ closed=$(${find('/old')} ! -type l -exec sh -c \\
 
 /**
  * Removes what an earlier attempt has left, and copies with owners, modes, times and links. Where
- * files cannot be given away, it leaves the root directory as it is, and reports such files.
+ * owners cannot be changed, it leaves the root directory as it is, and reports such files.
  */
 export const copyScript = (to: WritablePath) => `{ ${emptyScript(to, 'tar')}; } || exit
 set -e

@@ -70,7 +70,7 @@ export async function examineClaim(
 const GET_EMPTY_VOLUME =
   'choose another class with --storage-class, or reserve an empty PersistentVolume with';
 
-/** The refusal to write. `advice` is a further way forward. */
+/** The error for a volume that already has data. `advice` names another remedy. */
 export class NotEmpty extends OrdinalError {
   constructor(claim: PersistentVolumeClaim, look: SeenData, advice = '') {
     const action = `remove those files if nobody needs them, ${GET_EMPTY_VOLUME} \`${reserveCommand(claim)}\`; then run the command again${advice}`;
@@ -78,7 +78,10 @@ export class NotEmpty extends OrdinalError {
   }
 }
 
-/** Returns those that the volume has, but `lost+found`. An application may use such a name too. */
+/**
+ * Returns the volume's storage-owned entries, except `lost+found`. An application may use such a
+ * name too.
+ */
 export async function reportStorageEntries(
   shell: Shell,
   { path, claim }: { readonly path: string; readonly claim: string },
@@ -98,8 +101,9 @@ export async function reportStorageEntries(
 const PROBE = `${STAGING}-probe`;
 
 /**
- * Creates and removes one file, whose owner shows who the storage takes this pod for. Then prints
- * the directories that it could not empty. To root, `test` of BusyBox says yes without asking.
+ * Creates and removes one file, whose owner shows to which user the storage maps this pod. Then
+ * prints the directories that it could not empty. BusyBox's `test` always reports write access for
+ * root.
  */
 const unwritableScript = (path: string) => `export LC_ALL=C
 if refusal=$({ touch ${path}/${PROBE} && chmod 600 ${path}/${PROBE}; } 2>&1); then
@@ -115,7 +119,8 @@ find ${path} -xdev ${STORAGE_ENTRIES.map((name) => `-path '${path}/${name}' -pru
     for one; do [ -r "$one" ] && [ -w "$one" ] && [ -x "$one" ] || echo "$one"; done' sh {} + \\) 2>/dev/null | head -n 10`;
 
 /**
- * Throws OrdinalError `ORD_VOLUME_DATA` unless this pod could replace the data. It may be in use.
+ * Throws OrdinalError `ORD_VOLUME_DATA` unless this pod could replace the data. The volume may be
+ * in use.
  */
 export async function checkWritable(
   shell: Shell,

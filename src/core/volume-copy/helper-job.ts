@@ -21,10 +21,10 @@ import type { Work } from './work.ts';
 import { refusalOfJob } from './job-refusal.ts';
 
 export interface HelperRequest extends Omit<Admission, 'name' | 'container'> {
-  /** Of the Job. Default: a new one. */
+  /** The name of the Job. Default: a generated one. */
   readonly name?: string;
   readonly owner?: OwnerReference;
-  /** This one takes precedence over that of the work, and the default applies on Kubernetes. */
+  /** Overrides the operation's image. The default image applies only on Kubernetes. */
   readonly image?: string | undefined;
   readonly defaultImage?: string;
 }
@@ -48,7 +48,7 @@ export interface Helper extends LeasedJob, Shell {
   dropMemberLabels(): Promise<void>;
   /** Begins the removal, and resolves once the scheduler disregards the pod, a second earlier. */
   end(): Promise<void>;
-  /** Ignores the signal of the work, for steps that must not stop halfway. */
+  /** Ignores the operation's abort signal, for steps that must not stop halfway. */
   readonly uninterruptible: Shell;
 }
 

@@ -9,7 +9,7 @@ import type { Work } from './work.ts';
 
 /** If the Job controller is slower than this, the wait for the pod reports its refusal. */
 const CREATION_MS_MAX = 15_000;
-/** These would meet a pod of any user. */
+/** Refusals that do not depend on the pod's user. */
 const UNRELATED = /quota|failed calling webhook|serviceaccount "[^"]*" not found|being terminated/;
 
 /** Waits until the Job has a pod. Returns the reason if admission has refused that pod. */

@@ -19,7 +19,10 @@ export const BACKUP_MANAGER = 'ordinal-backup';
 const LEASE_SECONDS = 60;
 /** An old Job has much work to lose, so its lease grows until it outlasts any outage. */
 const LEASE_GROWTH = { shareOfAge: 0.25, secondsMax: LEASE_SECONDS + OUTAGE_MS_MAX / 1000 };
-/** Tells our Job from another command's of the same name, if the answer to its creation is lost. */
+/**
+ * Distinguishes our Job from another command's of the same name, if the response to its creation is
+ * lost.
+ */
 const LEASE_ID = 'ordinal.dev/lease-id';
 const RENEWAL_MS = 15_000;
 const REMOVAL_MS_MAX = 60_000;

@@ -8,7 +8,7 @@ const ATTEMPTS_MAX = 3;
 
 /** The reason with which the signal of an attempt is aborted. */
 export class HelperLost extends OrdinalError {
-  /** Of the whole operation, for a cleanup that waits. */
+  /** The signal of the whole operation, for a cleanup that waits. */
   readonly signal: AbortSignal;
 
   constructor(message: string, signal: AbortSignal) {

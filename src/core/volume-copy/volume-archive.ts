@@ -26,11 +26,11 @@ export interface MountedVolume extends Packing {
 export type Writing<Volume> = Volume & { readonly path: WritablePath };
 
 export interface ImageTools {
-  /** The best one that the image has. */
+  /** The best compression that the image has. */
   readonly compression: Compression;
   readonly lacksGzip: boolean;
   readonly isRoot: boolean;
-  /** It has the programs that `listFiles` and `prepareSelection` need. */
+  /** The image has the programs that `listFiles` and `prepareSelection` need. */
   readonly canSelect: boolean;
 }
 

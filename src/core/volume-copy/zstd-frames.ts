@@ -29,7 +29,7 @@ export class ZstdFrames {
     this.#skippedBytes = Math.max(at - bytes.length, 0);
   }
 
-  /** Returns its length, or undefined if it is incomplete. */
+  /** Returns the header's length, or undefined if it is incomplete. */
   #frameHeader(bytes: Buffer): number | undefined {
     if (bytes.length < 6) return undefined;
     if (bytes.readUInt32LE(0) !== MAGIC) throw refusal('is not in the zstd format');

@@ -3,7 +3,10 @@ import { createCipheriv, randomBytes } from 'node:crypto';
 import { constants, lstatSync, openSync, readSync } from 'node:fs';
 import { READ_PLAINLY } from './volumes.ts';
 
-/** A changed page of a database costs so much; the hashes of a terabyte take 200 MB. */
+/**
+ * One changed database page costs a whole block. At this size, the hashes of a terabyte take 200
+ * MB.
+ */
 export const BLOCK_BYTES = 256 * 1024;
 const NONCE = Buffer.alloc(12);
 
@@ -18,9 +21,9 @@ export const isEmpty = (bytes: Buffer) => bytes.equals(ZEROS.subarray(0, bytes.l
 export const newHashKey = () => randomBytes(16);
 
 /**
- * GMAC, three times as fast as SHA-256, and a member is down while its changed files are read. Two
- * blocks have the same one in 2^114 cases, unless their writer knows key or hashes: those stay in
- * one copy.
+ * Uses GMAC, which is three times as fast as SHA-256, because a member is down while its changed
+ * files are read. Two blocks collide once in 2^114 cases, unless their writer knows the key or the
+ * hashes, which are private to one copy.
  */
 export function hashOf(block: Buffer, key: Buffer): string {
   if (isEmpty(block)) return String(block.length);
@@ -29,7 +32,9 @@ export function hashOf(block: Buffer, key: Buffer): string {
   return cipher.getAuthTag().toString('base64');
 }
 
-/** A device is read past the cache, which need not know what its program has written directly. */
+/**
+ * Block devices bypass the page cache, which may be stale after the application's direct writes.
+ */
 export function openToRead(place: Buffer): number {
   const direct = lstatSync(place).isBlockDevice() ? constants.O_DIRECT : 0;
   return openSync(place, READ_PLAINLY | direct);
@@ -38,11 +43,11 @@ export function openToRead(place: Buffer): number {
 export type BlockReader = (descriptor: number, size: number | undefined) => Generator<Buffer>;
 
 /**
- * Each block is good until the next one is read. A file that has become shorter than `size` is
+ * Each block is valid until the next one is read. A file that has become shorter than `size` is
  * filled up with zeros; without a size it is read to its end.
  */
 export function blockReader(): BlockReader {
-  // The only memory of Node.js that begins at a page, as direct reads need it.
+  // Direct reads need page-aligned memory, which Node.js offers only through WebAssembly.
   const buffer = Buffer.from(new WebAssembly.Memory({ initial: BLOCK_BYTES / 65_536 }).buffer);
   return function* (descriptor, size) {
     for (let at = 0; at < (size ?? Infinity); at += BLOCK_BYTES) {

@@ -7,10 +7,10 @@ import { scan, scanOrder, type Found } from './scan.ts';
 import { paired, Spool } from './spool.ts';
 import { placeOf } from './volumes.ts';
 
-/** What the receiver has at a path. Stamp and inode are those of the file that it is a copy of. */
+/** The receiver's entry at a path. `stamp` and `inode` are those of the source file. */
 export interface Sent extends Entry, Partial<Pick<Found, 'inode' | 'stamp' | 'hasOtherNames'>> {
   readonly hashes?: readonly string[] | undefined;
-  /** As long as the file has the same stamp, it is as it was sent. */
+  /** The stamp is reliable: while it stays the same, the file is unchanged since it was sent. */
   readonly isSure?: true | undefined;
 }
 
@@ -19,7 +19,7 @@ export interface Row {
   readonly sent?: Sent | undefined;
   /** Present if the path has yet to be sent. */
   readonly found?: Omit<Found, 'path'> | undefined;
-  /** When its present stamp was first seen. */
+  /** When the file's current stamp was first seen. */
   readonly sinceMs?: number | undefined;
 }
 
@@ -59,7 +59,7 @@ export function compare(base: string, before: Spool<Row>, nowMs: () => number): 
       oldNames.set(sent.inode, [row.path, sent]);
     }
     if (!entry) {
-      // What the receiver's storage has put there stays, unless the sender has such an entry too.
+      // Entries that the receiver's storage has created stay, unless the sender has them too.
       const top = row.path.split('/', 2);
       const isOfStorage =
         STORAGE_ENTRIES.includes(top[1] ?? '') && !existsSync(placeOf(base, top.join('/')));

@@ -1,4 +1,4 @@
-// What the two ends of a copy say to each other: frames of a message in JSON and some bytes.
+// The protocol between sender and receiver. Each frame has a JSON message and a binary payload.
 
 export interface Stat {
   readonly mode: number;
@@ -9,21 +9,21 @@ export interface Stat {
 
 export interface Entry extends Stat {
   /**
-   * `link`: one more name of a file. `packed`: what only tar can make: pipes, devices, and files
-   * with extended attributes or access lists. `raw`: a volume without a file system.
+   * `link`: a hard link. `packed`: entries that only tar can create: pipes, devices, and files with
+   * extended attributes or ACLs. `raw`: a volume without a file system.
    */
   readonly type: 'file' | 'directory' | 'symlink' | 'link' | 'packed' | 'socket' | 'raw';
   readonly size: number;
-  /** Of links of both sorts. */
+  /** The target of a symbolic or hard link. */
   readonly to?: string;
 }
 
 export interface PassResult {
-  /** Of all files. */
+  /** The size of all files. */
   readonly totalBytes: number;
-  /** Those that differed. */
+  /** The bytes that differed, and so were sent. */
   readonly sentBytes: number;
-  /** Nothing has changed while it was read; only the last pass looks. */
+  /** No file changed during the pass. Only the last pass checks this. */
   readonly isQuiet: boolean;
   /** From the receiver: the paths whose owner it could not set. */
   readonly unowned?: readonly string[];
@@ -45,7 +45,7 @@ export type Message =
   | { op: 'stat'; path: string; stat: Stat; isSymlink: boolean }
   | { op: 'archive' | 'flush' }
   | { op: 'unpacked'; paths: string[] }
-  // From the sender, and from the receiver when all before it is done.
+  // From the sender. The receiver echoes it once it has applied all earlier messages.
   | { op: 'end'; result: PassResult };
 
 export interface Frame {
@@ -65,7 +65,7 @@ export function encodeFrame(message: Message, bytes: Buffer = Buffer.alloc(0)): 
   return Buffer.concat([head, text, bytes]);
 }
 
-/** A frame that is cut off at the end is none. */
+/** Drops an incomplete frame at the end of the input. */
 export async function* readFrames(input: AsyncIterable<Buffer>): AsyncGenerator<Frame> {
   let pieces: Buffer[] = [];
   let [length, needed] = [0, HEAD_BYTES];

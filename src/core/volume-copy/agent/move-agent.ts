@@ -14,13 +14,13 @@ const send: Send = async (message, bytes) => {
   await new Promise((resolve) => process.stdout.once('drain', resolve));
 };
 const nowMs = () => steadyMs(systemClock);
-// Timers may come a little early by that clock.
+// A timer may fire slightly early by the monotonic clock.
 const work =
   role === 'send'
     ? runSender(frames, { base, send, nowMs, wait: (ms) => wait(ms + 20) })
     : runReceiver(frames, { base, send });
 
-// Nothing else must keep it running: tar may be waiting for more.
+// Exits explicitly, because a tar that waits for input would keep the process alive.
 void work.catch((error: unknown) => {
   process.stderr.write(`${errorMessage(error)}\n`, () => process.kill(process.pid, 'SIGKILL'));
 });

@@ -1,4 +1,5 @@
-// The end of a copy that writes: it tells what its volumes have, then does as the sender says.
+// The receiver of a copy. It reports the contents of its volumes, and then applies the sender's
+// changes.
 import {
   chmodSync,
   closeSync,
@@ -54,7 +55,8 @@ async function tellWhatIsThere(base: string, send: Send): Promise<void> {
   for (const batch of inBatches(scan(base), BATCH_FILES)) {
     const pathsOf = (...types: string[]) =>
       batch.filter(({ type }) => types.includes(type)).map(({ path }) => path);
-    // A copy that was interrupted has left them in the cache, and they will not be sent again.
+    // An interrupted copy may have left files only in the page cache, and they will not be sent
+    // again.
     flush(base, pathsOf('file', 'raw', 'directory'));
     const marked = await withAttributes(base, pathsOf('file'));
     for (const { path, inode: _inode, stamp: _stamp, ...plain } of batch) {
@@ -156,7 +158,7 @@ class Receiver {
     }
   }
 
-  /** `rmSync` of some versions of Node.js stumbles over names that are no UTF-8. */
+  /** In some versions of Node.js, `rmSync` fails on names that are not valid UTF-8. */
   #remove(path: string): void {
     const place = placeOf(this.#base, path);
     const stats = unlessGone(() => lstatSync(place));
@@ -201,7 +203,8 @@ class Receiver {
       this.unowned.push(path);
     }
     if (!isSymlink) chmodSync(place, stat.mode);
-    // As text it may be before 1970. The added half microsecond prevents rounding down.
+    // Only a string can express a time before 1970. The added half microsecond prevents rounding
+    // down.
     const seconds = String((stat.mtimeUs + Math.sign(stat.mtimeUs % 1e6) / 2) / 1e6);
     lutimesSync(place, seconds, seconds);
   }

@@ -38,7 +38,7 @@ export function* scan(base: string): Generator<Found, void> {
     else yield entry;
     if (entry.type !== 'directory') return;
     for (const name of sortedNames(namesIn(place))) {
-      // That directory belongs to the file system, and each volume has its own.
+      // `lost+found` belongs to the file system, and each volume has its own.
       if (name !== 'lost+found' || path.includes('/')) yield* visit(`${path}/${name}`);
     }
   }

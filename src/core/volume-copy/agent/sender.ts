@@ -1,5 +1,5 @@
-// The end of a copy that reads. It is told once what the receiver has and keeps that up to date
-// itself, so a pass is one stream of changes, without questions and answers.
+// The sender of a copy. It gets the receiver's file list once and keeps that up to date itself, so
+// a pass is one stream of changes without round trips.
 import { compare, stampsOf, type Row } from './comparison.ts';
 import type { Frame, Send } from './frames.ts';
 import { SendingPass, SETTLE_MS } from './sending-pass.ts';
@@ -24,7 +24,7 @@ export async function runSender(frames: AsyncIterable<Frame>, options: SenderOpt
     } else if (message.op === 'pass') {
       const { isLast } = message;
       if (isFirst && !isLast) {
-        // Stamps count only once they have been seen for a while.
+        // A stamp is reliable only some time after it was first seen (SETTLE_MS).
         const first = compare(base, rows, nowMs);
         ({ rows } = first);
         for (const path of first.gone.drain()) await send({ op: 'remove', path });

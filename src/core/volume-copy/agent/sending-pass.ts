@@ -16,7 +16,7 @@ import { BATCH_FILES, flush, parentOf, placeOf, unlessGone, volumeOf } from './v
  * most, and no two clocks are compared.
  */
 export const SETTLE_MS = 2000;
-/** There, writes through a mapping never change a time. */
+/** On tmpfs, writes through mmap never change a file's times. */
 const TMPFS = 0x01_02_19_94;
 const FAST = { params: { [constants.BROTLI_PARAM_QUALITY]: 0 } };
 const STAT_FIELDS = ['mode', 'uid', 'gid', 'mtimeUs'] as const;
@@ -52,16 +52,19 @@ export class SendingPass {
   sentBytes = 0;
   totalBytes = 0;
   readonly #options: PassOptions;
-  /** Renamed files wait under a third name, by their new path: the old one may be needed, or go. */
+  /**
+   * Renamed files, by new path. They wait under a temporary name, because the old path may be
+   * reused or removed.
+   */
   readonly #arriving = new Map<string, { readonly from: string; readonly sent: Sent }>();
   readonly #vacated = new Set<string>();
   /** Directories from which the receiver has removed something before the first batch. */
   readonly #emptied = new Set<string>();
-  /** Of files with several names: whether the receiver has a new file there, or none. */
+  /** The targets of hard links that the receiver has replaced, or lacks. */
   readonly #linkTargets = new Map<string, 'replaced' | 'missing'>();
   /** The directories above the path that is being sent. */
   readonly #ancestors: Directory[] = [];
-  /** They get their times, modes and access lists last, because creating files changes them. */
+  /** Directories get their times, modes and ACLs last, because creating files changes them. */
   readonly #directories = new Spool<Directory>();
 
   constructor(options: PassOptions) {
@@ -125,8 +128,8 @@ export class SendingPass {
   }
 
   /**
-   * Marks those whose stamp counts. A write through a mapping changes the stamp only if its page is
-   * clean, so they are flushed before they are read.
+   * Marks the files whose stamp is reliable. A write through mmap changes the stamp only if its
+   * page is clean, so the files are flushed before they are read.
    */
   #settle(items: readonly Item[]): void {
     const { base, nowMs } = this.#options;
@@ -140,7 +143,8 @@ export class SendingPass {
   }
 
   /**
-   * Removes what cannot be changed into what is there now, and puts a renamed file in its place.
+   * Removes the receiver's entry if it cannot be updated in place, and moves a renamed file to its
+   * path.
    */
   async #makeRoom(item: Item): Promise<void> {
     const { send } = this.#options;

@@ -54,7 +54,7 @@ export function* paired<A, B>(
   for (; !right.done; right = rights.next()) yield [undefined, right.value];
 }
 
-/** So many names are sorted in memory at a time. */
+/** The number of names that are sorted in memory at a time. */
 const RUN_NAMES = 20_000;
 
 /** Reads all names before it yields the first, and yields each name once. */

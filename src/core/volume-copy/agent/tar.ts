@@ -1,10 +1,13 @@
-// What Node.js has no calls for is left to GNU tar: pipes, devices, extended attributes and access
-// lists.
+// Uses GNU tar for the things that Node.js has no API for: pipes, devices, extended attributes and
+// ACLs.
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { OWNER_REFUSED } from '../plan/tar-messages.ts';
 import { bytesOf } from './volumes.ts';
 
-/** Labels of SELinux and lists of NFS are on every file, and mean something in one place only. */
+/**
+ * SELinux labels and NFS ACLs are excluded. They are on every file, and are valid only at the
+ * source.
+ */
 const ATTRIBUTES = [
   '--numeric-owner',
   '--acls',
@@ -18,7 +21,7 @@ const COMPLAINT_CHARS_MAX = 2000;
 
 export interface Tar {
   readonly child: ChildProcessWithoutNullStreams;
-  /** Throws with its complaint when it ends with another code than these. */
+  /** Throws with tar's error output unless it exits with one of these codes. */
   ended(...codes: number[]): Promise<void>;
 }
 
@@ -28,7 +31,7 @@ function startTar(base: string, words: readonly string[]): Tar {
   child.stderr.on('data', (piece: Buffer) => {
     complaint = (complaint + piece.toString()).slice(0, COMPLAINT_CHARS_MAX);
   });
-  // Why it does not read is in its complaint.
+  // If tar stops reading, its error output has the reason.
   child.stdin.on('error', () => {});
   const code = new Promise<number | null>((resolve) => {
     child.on('close', resolve).on('error', () => resolve(null));
@@ -47,7 +50,7 @@ function startWithPaths(base: string, paths: readonly string[], words: readonly 
   return tar;
 }
 
-/** The code of tar for files that have changed while it read them. */
+/** The exit code of tar for files that have changed while it read them. */
 const CHANGED = 1;
 const FAILED = 2;
 
@@ -55,7 +58,8 @@ const FAILED = 2;
 export async function withAttributes(base: string, paths: readonly string[]): Promise<Set<string>> {
   const marked = new Set<string>();
   if (paths.length === 0) return marked;
-  // For this archive it reads no file. Its list has a sign after the modes, as that of `ls`.
+  // With /dev/null as the archive, tar reads no file. Its listing marks attributes after the mode,
+  // as `ls` does.
   const words = ['--file=/dev/null', '-vv', '--quoting-style=c', '--ignore-failed-read'];
   const tar = startWithPaths(base, paths, words);
   let begun = '';
@@ -79,7 +83,7 @@ const unquoted = (name: string) =>
     return code === undefined ? sign : String.fromCharCode(code);
   });
 
-/** An archive of just these paths. While their program runs they may change or go. */
+/** Archives only these paths. While the application runs, they may change or disappear. */
 export async function* pack(
   base: string,
   paths: readonly string[],

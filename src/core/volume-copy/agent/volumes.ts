@@ -1,5 +1,5 @@
-// The volumes of a pod that copies, as folders `0`, `1`, … of one directory: their paths, and how
-// their files get to the disk.
+// Locates and flushes the files of a helper pod's volumes, which are mounted as `0`, `1`, … in one
+// directory.
 import { execFileSync } from 'node:child_process';
 import { closeSync, constants, fsyncSync, openSync } from 'node:fs';
 import { systemErrorCode } from '../../base/errors.ts';
@@ -10,7 +10,7 @@ export const placeOf = (base: string, path: string) =>
 export const volumeOf = (path: string) => path.split('/', 1)[0] ?? '';
 export const parentOf = (path: string) => path.slice(0, Math.max(path.lastIndexOf('/'), 0));
 
-/** Undefined: a program that runs has removed or replaced the file meanwhile. */
+/** Returns undefined if the running application has removed or replaced the file. */
 export function unlessGone<T>(look: () => T): T | undefined {
   try {
     return look();
@@ -20,10 +20,10 @@ export function unlessGone<T>(look: () => T): T | undefined {
   }
 }
 
-/** So many files are handled together: they share one call of tar, and one flush. */
+/** The files of a batch share one call of tar, and one flush. */
 export const BATCH_FILES = 5000;
 
-/** With more, one call for the whole file system is faster. */
+/** For more files, flushing the whole file system is faster. */
 const SINGLE_FLUSHES_MAX = 500;
 
 export const READ_PLAINLY = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;

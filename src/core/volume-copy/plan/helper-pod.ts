@@ -50,7 +50,7 @@ export interface HelperPodRequest {
 
 /** What was read from the cluster, and who the pod runs as. */
 export interface HelperSettings extends NamespaceLimits {
-  /** Of the member's ServiceAccount. */
+  /** The image pull Secrets of the member's ServiceAccount. */
   readonly pullSecrets: NonNullable<PodSpec['imagePullSecrets']>;
   readonly user: 'root' | UserIds;
   readonly serviceAccountName?: string | undefined;

@@ -8,10 +8,10 @@ export const POD_NAME_LABEL = 'statefulset.kubernetes.io/pod-name';
 export const POD_INDEX_LABEL = 'apps.kubernetes.io/pod-index';
 
 export interface Member {
-  /** The name of its pod, or of the object that has its template. */
+  /** The name of the member's pod, or of the object that has its template. */
   readonly name: string;
   readonly template: PodTemplateSpec;
-  /** Its pod, if it has one at the moment. */
+  /** The member's pod, if it has one at the moment. */
   readonly pod?: Pod | undefined;
 }
 

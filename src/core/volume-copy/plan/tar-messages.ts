@@ -12,7 +12,7 @@ interface Limitation {
   readonly warning: string;
 }
 
-/** EFS and NFS with `root_squash` refuse it even to root. */
+/** EFS and NFS with `root_squash` refuse `chown` even to root. */
 export const ownersWarning = (isRoot: boolean) =>
   isRoot
     ? 'the volume does not allow changing owners, so these files have another owner than before'
@@ -46,7 +46,7 @@ const SUMMARY = /^tar: Exiting with failure status due to previous errors$/;
 const SELINUX = /^tar: \w+: Cannot set 'security\.selinux'/;
 /** Captures a file whose attributes were not set. */
 const OF_ATTRIBUTES = /^tar: (?:(.*): Cannot (?:utime|change)|\w+: Cannot .* for file '(.*)')/;
-/** These belong to the storage, which need not let anybody change their attributes. */
+/** These paths belong to the storage, which need not let anybody change their attributes. */
 const OF_STORAGE = new Set(['.', ...STORAGE_ENTRIES.map((name) => `./${name}`)]);
 
 const isOfStorage = (line: string) =>
