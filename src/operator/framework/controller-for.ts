@@ -24,8 +24,8 @@ export interface Watched<T extends KubernetesObject = KubernetesObject> {
   /** Only such objects are watched and kept in memory. */
   readonly labelSelector?: string;
   /**
-   * The keys (`namespace/name`) of those whom a change of this object concerns. `candidates` gives
-   * the controller's objects, of one namespace or of all.
+   * Returns the keys (`namespace/name`) to reconcile when this object changes. `candidates` lists
+   * the controller's objects in one namespace, or in all.
    */
   wakes(object: T, candidates: (namespace?: string) => KubernetesObject[]): Iterable<string>;
 }
@@ -39,25 +39,30 @@ export function watching<T extends KubernetesObject>(
 }
 
 export interface ControllerForOptions<T extends KubernetesObject> {
-  /** Resources of which the objects have some as their controller: changes of those call, too. */
+  /**
+   * The resources of the objects that it owns. A change to an owned object reconciles its owner.
+   */
   readonly owns?: readonly ResourceDefinition[];
-  /** What `watching` makes. */
+  /** Other resources to watch, from `watching`. */
   readonly watches?: readonly Watched[];
-  /** What it does besides reading all these, applying what it owns and writing the status. */
+  /**
+   * The permissions needed besides reading these resources, applying owned objects and writing the
+   * status.
+   */
   readonly uses?: readonly Right[];
   /** Objects handled at once; default 5. */
   readonly workers?: number;
   /**
-   * Called when an object or what it owns has changed, and never twice at once for one object. It
-   * comes from a cache and can't be changed. Throwing means: try again with back-off. For objects
-   * that are gone there is no call: `finalizers` are for that.
+   * Called when an object or one that it owns has changed, and never concurrently for one object.
+   * The object comes from a cache and is read-only. An error causes a retry with back-off. Deleted
+   * objects cause no call; use `finalizers` for those.
    */
   readonly reconcile: (object: T, context: ReconcileContext<T>) => Promise<ReconcileResult | void>;
   /**
-   * What has to be done before an object goes, by the name of the finalizer that keeps it until
-   * then: `example.com/disks`. Objects get them before they are reconciled. One that is being
-   * deleted is given to these functions instead, in their order, each until it resolves with true:
-   * after `false` it is asked again a second later, or when something changes.
+   * Cleanup functions by finalizer name, such as `example.com/disks`. Objects get the finalizers
+   * before they are reconciled. For a terminating object, these functions run in order instead of
+   * `reconcile`, each until it returns true. After `false`, it is called again a second later, or
+   * when something changes.
    */
   readonly finalizers?: Finalizers<T>;
 }
@@ -80,7 +85,7 @@ function rightsFor<T extends KubernetesObject>(
     ...read.map((one) => may(one, 'get', 'list', 'watch')),
     ...owns.map((owned) => may(owned, 'create', 'patch')),
     ...(resource.subresources.includes('status') ? [may([resource, 'status'], 'update')] : []),
-    // OpenShift asks for it of whoever names an owner that must wait for what it owns.
+    // OpenShift requires this permission for setting `blockOwnerDeletion`.
     ...(owns.length > 0 ? [may([resource, 'finalizers'], 'update')] : []),
     ...(Object.keys(finalizers).length > 0 ? [may(resource, 'update')] : []),
     ...uses,

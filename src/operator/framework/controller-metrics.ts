@@ -53,7 +53,7 @@ export function measured(reconcile: Reconcile, options: Measuring): Reconcile {
   const queue = { ...labels, name };
   const begunMs = new Map<string, number>();
   const secondsSince = (ms: number) => (steadyMs(clock) - ms) / 1000;
-  // A rate needs the zero before the first error.
+  // Prometheus' `rate` needs a zero sample before the first error.
   for (const metric of [ERRORS, TERMINAL]) metrics.set(metric, labels, 0);
   metrics.set(RETRIES, queue, 0);
   metrics.set(WORKERS, labels, workers);

@@ -1,5 +1,5 @@
-// An operator that runs: joins controllers with everything that they need, and lets one of several
-// work.
+// Runs an operator: starts its controllers with their caches and servers, and handles leader
+// election.
 import { hostname } from 'node:os';
 import { systemClock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
@@ -31,27 +31,30 @@ export interface OperatorOptions extends OperatorDefinition {
   readonly client: Client;
   /** For controllers that run commands in pods or connect to them. */
   readonly connection?: HttpConnection;
-  /** Look at this namespace only; absent: at all. */
+  /** The only namespace to watch. Default: all. */
   readonly namespace?: string;
-  /** The same for several. */
+  /** Like `namespace`, for several namespaces. */
   readonly namespaces?: readonly string[];
-  /** Of several with the same lease one works; absent: there is only one. */
+  /** Only the replica that holds the Lease runs its controllers. Omit it for a single replica. */
   readonly leaderElection?: Pick<LeaderElectionOptions, Durations> & {
     readonly namespace: string;
-    /** Of the lease; default: the operator's. */
+    /** The name of the Lease. Default: the operator's name. */
     readonly name?: string;
     /** Called as soon as the lease is lost, before the controllers have stopped. */
     readonly onLost?: () => void;
-    /** In the lease; default: the host's name, which in a pod is the pod's, and a UUID. */
+    /**
+     * The holder identity in the Lease. Default: the host name (in a pod, the pod's name) and a
+     * UUID.
+     */
     readonly identity?: string;
   };
   /** `HOST:PORT` of `/metrics`, `/healthz` and `/readyz`; absent: they are not served. */
   readonly metricsAddress?: string;
-  /** Where its webhooks listen and are called; default: on loopback, for a cluster of ours. */
+  /** Where the webhooks listen and are called. Default: on loopback, for an embedded cluster. */
   readonly webhookServer?: WebhookPlace;
   /** Default: lines on standard error. */
   readonly logger?: Logger;
-  /** Of those lines; default `warn`. */
+  /** The level of the default logger. Default: `warn`. */
   readonly logLevel?: 'debug' | 'info' | 'warn' | 'error' | 'silent';
 }
 
@@ -87,8 +90,8 @@ export function createOperator(options: OperatorOptions): Operator {
   const webhooks = hasWebhooks(options)
     ? createWebhookServer(options, { ...tools, namespaces, place: options.webhookServer ?? {} })
     : undefined;
-  // Not the caches where there are webhooks: those may wait for a conversion, and that for a
-  // ready pod.
+  // With webhooks, readiness ignores the caches: they may wait for a conversion webhook, which
+  // needs a ready pod.
   const waitsFor = () => (webhooks ? webhooks.waitsFor() : informers.waitsFor());
   const server =
     metricsAddress === undefined
@@ -114,7 +117,7 @@ export function createOperator(options: OperatorOptions): Operator {
   };
 }
 
-/** The work does not begin when it is stopped while the servers start. */
+/** Starts `work` after the servers, unless it is stopped while they start. */
 function behind(servers: Runnable, work: Runnable): Runnable {
   let listening: Promise<void> | undefined;
   let isStopped = false;

@@ -9,22 +9,22 @@ import type { OperatorContext } from './reconcile-context.ts';
 import type { Webhook } from './webhooks/webhook-for.ts';
 
 export interface OperatorDefinition {
-  /** Of its events, its lease, its field manager and its objects in a cluster. */
+  /** The name of its event source, Lease, field manager and installed objects. */
   readonly name: string;
-  /** What defineCustomKind makes: the definitions that come with it. */
+  /** The kinds from defineCustomKind whose CRDs are installed with the operator. */
   readonly kinds?: readonly DefinedKind[];
-  /** CRDs that come with it and are not made by defineCustomKind. */
+  /** Further CRDs to install, which do not come from defineCustomKind. */
   readonly definitions?: readonly CustomResourceDefinition[];
-  /** What controllerFor makes, or functions of your own. */
+  /** Controllers from controllerFor, or functions of your own. */
   readonly controllers: readonly (((context: OperatorContext) => Runnable) & {
-    /** All that it needs. */
+    /** All permissions that the controller needs. */
     readonly rights?: readonly Right[];
-    /** Those of them that don't follow from what it watches and owns. */
+    /** The permissions that do not follow from the resources that it watches and owns. */
     readonly uses?: readonly Right[];
   })[];
-  /** What webhookFor makes. */
+  /** Admission webhooks from webhookFor. */
   readonly webhooks?: readonly Webhook[];
-  /** What webhooks and controllers of your own do in the cluster. */
+  /** The permissions that webhooks and your own controller functions need. */
   readonly uses?: readonly Right[];
 }
 
@@ -48,7 +48,10 @@ export function workingRights({ controllers, uses = [] }: OperatorDefinition): R
   return [...ofControllers, ...uses, may(events, 'create', 'patch')];
 }
 
-/** What it needs where it works; its lease and its certificate are not in it. */
+/**
+ * The operator's RBAC rules in the namespaces that it manages, without those for its Lease and
+ * certificate.
+ */
 export function rightsOf(operator: OperatorDefinition): PolicyRule[] {
   return policyRules(workingRights(operator));
 }

@@ -18,7 +18,9 @@ const ASK_AGAIN_MS = 1_000;
 export class FinalizerKeeper<T extends KubernetesObject> {
   readonly #api: ResourceClient<T>;
   readonly #finalizers: Finalizers<T>;
-  /** Versions that we have written over: news of it is on its way, and leads to the next call. */
+  /**
+   * The resourceVersions that we have overwritten. The pending watch event causes the next call.
+   */
   readonly #outdated = new Map<string, string | undefined>();
 
   constructor(api: ResourceClient<T>, finalizers: Finalizers<T> = {}) {

@@ -2,7 +2,7 @@
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
 import type { Informer, InformerFactory } from '../../core/client/informer.ts';
 
-/** It holds for informers for which nobody names a namespace; none means all. */
+/** Restricts the informers that specify no namespace. An empty list means all namespaces. */
 export function inNamespaces(
   factory: InformerFactory,
   namespaces: readonly string[],
@@ -38,7 +38,7 @@ function joined<T extends KubernetesObject>(
     get hasSynced() {
       return all.every(({ hasSynced }) => hasSynced);
     },
-    /** The oldest: only that is known to be in all. */
+    /** The oldest resourceVersion, because only that one has been reached in every namespace. */
     get resourceVersion() {
       const versions = all.map(({ resourceVersion }) => resourceVersion);
       return versions.reduce((a, b) => (Number(a) <= Number(b) ? a : b));

@@ -1,5 +1,5 @@
-// VolumeSnapshots of a database on a schedule and on request. The operator only says of which
-// claim; what was taken is read from the snapshots themselves, which outlive their object.
+// Takes VolumeSnapshots of a database on a schedule and on request. The operator only chooses the
+// PVC. The history is read from the snapshots themselves, which outlive their custom resource.
 import { scheduleFault } from '../../core/api/batch/cron-schedule.ts';
 import { cronTimes } from '../../core/api/batch/cron-times.ts';
 import { field, type ReadOf } from '../../core/api/custom/field.ts';
@@ -40,9 +40,12 @@ export const snapshotsField = field.object(
 );
 
 export interface SnapshotOptions extends ReadOf<typeof snapshotsField> {
-  /** They tell the snapshots of this object from others. */
+  /** The labels that identify this object's snapshots. */
   readonly labels: Readonly<Record<string, string>>;
-  /** Called when one is due: the claim, ready to be copied, or why there is none now. */
+  /**
+   * Called when a snapshot is due. Returns the name of a PVC that is ready for it, or the reason to
+   * wait.
+   */
   readonly source: () => Promise<string | Waiting>;
   /** Receives the times for `databaseGauges`. */
   readonly onTimes?: (times: JobTimes) => void;
@@ -53,8 +56,8 @@ const SCHEDULED = 'ordinal.dev/scheduled';
 const madeMs = ({ metadata }: KubernetesObject) => Date.parse(metadata.creationTimestamp ?? '');
 
 /**
- * Takes the one that is due and removes the oldest. The result is for `updateConditions`. It needs
- * `may(volumeSnapshots, 'list', 'create', 'delete')`.
+ * Takes the snapshot that is due and removes the oldest. The result is for `updateConditions`. It
+ * needs `may(volumeSnapshots, 'list', 'create', 'delete')`.
  */
 export async function keepSnapshots(
   owner: KubernetesObject,

@@ -1,9 +1,9 @@
-// The servers of an operator on an address as users write it.
+// Starts an operator's server on an address that the user has specified.
 import type { Server } from 'node:http';
 import { OrdinalError } from '../../core/base/errors.ts';
 
 /**
- * `address` is `HOST:PORT`, or `:PORT` for all of the machine's. Resolves with the port. Throws
+ * `address` is `HOST:PORT`, or `:PORT` for all interfaces. Resolves with the port. Throws
  * OrdinalError `ORD_LISTEN`.
  */
 export async function listen(server: Server, address: string, what: string): Promise<number> {

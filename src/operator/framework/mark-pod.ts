@@ -1,4 +1,5 @@
-// What only an operator knows of a member, written on its pod for sets and Services to go by.
+// Sets the labels and readiness gates through which an operator reports a member's state to sets
+// and Services.
 import type { Pod } from '../../core/api/generated/types.ts';
 import { findCondition } from '../../core/api/meta/conditions.ts';
 import { nameOf, namespaceOf } from '../../core/api/meta/object.ts';
@@ -7,13 +8,16 @@ import { pods } from '../../core/api/resources.ts';
 import type { Client } from '../../core/client/client.ts';
 
 export interface PodMarks {
-  /** `undefined` takes one away. It needs `may(pods, 'patch')`. */
+  /** `undefined` removes a label. It needs `may(pods, 'patch')`. */
   readonly labels?: Readonly<Record<string, string | undefined>>;
-  /** By the types of its `readinessGates`. It needs `may([pods, 'status'], 'patch')`. */
+  /**
+   * Conditions, by their types in the pod's `readinessGates`. It needs `may([pods, 'status'],
+   * 'patch')`.
+   */
   readonly gates?: Readonly<Record<string, boolean>>;
 }
 
-/** Writes what differs, and never on a successor of the same name. */
+/** Writes only the differences, and never to a newer pod of the same name. */
 export async function markPod(client: Client, pod: Pod, marks: PodMarks): Promise<void> {
   const { uid, labels: had = {} } = pod.metadata;
   const isGone = (error: unknown) => isNotFound(error) || /metadata\.uid|UID/.test(String(error));

@@ -6,7 +6,7 @@ import { close, listen } from './listen.ts';
 
 interface Answers {
   readonly metrics: MetricRegistry;
-  /** Nothing when it is ready. */
+  /** The reasons why the operator is not ready. Empty when it is ready. */
   readonly waitsFor: () => readonly string[];
 }
 

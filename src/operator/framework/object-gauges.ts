@@ -25,7 +25,7 @@ export function objectGauges(metrics: MetricSink | undefined, kind: string) {
   };
 }
 
-/** Of a job that runs on a schedule. */
+/** The times of a job that runs on a schedule. */
 export interface JobTimes {
   readonly lastMs?: number | undefined;
   /** The first scheduled time after the last success. */
@@ -70,7 +70,7 @@ const gauge = (
 const timestamp = (name: keyof typeof HELP, ms: number | undefined) =>
   gauge(name, ms && Math.floor(ms / 1000));
 
-/** For `setGauges`. What is not known has no series. */
+/** For `setGauges`. Unknown values have no series. */
 export function databaseGauges(health: DatabaseHealth): Gauge[] {
   const { conditions, members = [], snapshot, repair } = health;
   return [

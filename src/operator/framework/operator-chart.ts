@@ -24,7 +24,7 @@ export interface ChartTemplate {
   readonly when?: string;
 }
 
-/** Stands in an object for the result of a template expression. YAML never quotes it. */
+/** A placeholder for the result of a template expression. YAML never quotes it. */
 export const chartAction = (expression: string) =>
   `CHART_ACTION_${Buffer.from(expression).toString('hex')}`;
 

@@ -16,15 +16,15 @@ import { secretNameOf, WEBHOOK_PORT } from './webhooks/webhook-server.ts';
 
 export interface ManifestOptions {
   readonly image: string;
-  /** Where it runs. The Namespace itself is not among the objects. */
+  /** The namespace in which the operator runs. The Namespace itself is not among the objects. */
   readonly namespace: string;
   /** The namespaces in which it works and has permissions. The default is all of them. */
   readonly namespaces?: readonly string[];
-  /** How many stand by; one of them works. Default 2. */
+  /** The number of replicas, of which one is the leader. Default: 2. */
   readonly replicas?: number;
   /** Sets no user or group ID, for a cluster that assigns them. */
   readonly openshift?: boolean | undefined;
-  /** Of the container; default: those of `runOperator`. */
+  /** The container's arguments. Default: those of `runOperator`. */
   readonly args?: readonly string[];
   /** Default: `operator`. */
   readonly containerName?: string;
@@ -109,7 +109,7 @@ function registeringRights(operator: OperatorDefinition, place: Place): Right[] 
   ];
 }
 
-/** For its lease and its certificates. */
+/** The permissions for the operator's Lease and certificates. */
 function ownRights(operator: OperatorDefinition): Right[] {
   return [
     may(leases, 'create'),
@@ -125,7 +125,7 @@ function webhookServing(operator: OperatorDefinition, { namespace }: Place): Man
   const ports = [{ name: 'webhooks', port: 443, targetPort: WEBHOOK_PORT }];
   const spec = { selector: labelsOf(operator), ports };
   return [
-    // Empty: the operator fills it, and needs no right to create any.
+    // The operator fills this empty Secret, so it needs no permission to create Secrets.
     { apiVersion: 'v1', kind: 'Secret', metadata: { name: secretNameOf(operator), namespace } },
     { apiVersion: 'v1', kind: 'Service', metadata: { name: operator.name, namespace }, spec },
   ];

@@ -1,9 +1,12 @@
-// A command in a pod for what it prints.
+// Runs a command in a pod and returns its output.
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { HttpConnection } from '../../core/client/connection/http-transport.ts';
 import { execInPod, type ExecCommand } from '../../core/client/exec.ts';
 
-/** Its standard output. Throws OrdinalError `ORD_EXEC` with its complaint unless it ends with 0. */
+/**
+ * Returns the standard output. Throws OrdinalError `ORD_EXEC` with the error output if the command
+ * fails.
+ */
 export async function outputInPod(connection: HttpConnection, exec: ExecCommand): Promise<string> {
   const { exitCode, stdout, stderr } = await execInPod(connection, exec);
   if (exitCode === 0) return stdout.toString();

@@ -1,18 +1,18 @@
-// How a pod is, for the status of whatever it belongs to. Pure.
+// Describes the health of a pod, for the status of its owner. Pure.
 import type { Pod } from '../../core/api/generated/types.ts';
 import { findCondition } from '../../core/api/meta/conditions.ts';
 import { isTerminating } from '../../core/api/meta/object.ts';
 import { isRunningReady } from '../../core/workload/plan/pod-state.ts';
 
-/** One that is being deleted is not. */
+/** A terminating pod does not count as ready. */
 export function isPodReady(pod: Pod | undefined): boolean {
   return pod !== undefined && isRunningReady(pod) && !isTerminating(pod);
 }
 
 /**
- * Why it has no node, can't start or ends again and again, in words to follow its name; undefined
- * if nothing of that is so. With `terminationMessagePolicy: FallbackToLogsOnError` it has the
- * program's complaint.
+ * Why the pod is unscheduled, cannot start or keeps crashing, as a phrase that follows its name.
+ * Otherwise undefined. With `terminationMessagePolicy: FallbackToLogsOnError`, it includes the
+ * program's error.
  */
 export function podProblem(pod: Pod | undefined): string | undefined {
   if (!pod || isTerminating(pod)) return undefined;
@@ -27,10 +27,10 @@ export function podProblem(pod: Pod | undefined): string | undefined {
 
 /** A program logs these while it shuts down, and they may mention an error. */
 const ROUTINE = /^(TRACE|DEBUG|INFO|WARN)\b|"s":"[DIW]\d?"/;
-/** It has to fit into a condition and an event. */
+/** The error text has to fit into a condition and an event. */
 const COMPLAINT_LENGTH_MAX = 600;
 
-/** Lines that are indented are those of a stack. */
+/** Finds the error in a log. Indented lines are skipped as stack frames. */
 function complaintIn(log = ''): string | undefined {
   const lines = log.split('\n').filter((line) => /^\S/.test(line));
   const complaints = lines.filter((line) => /exception|error|invalid|fatal/i.test(line));

@@ -1,4 +1,4 @@
-// What a call of `reconcile` is given beside its object.
+// The context that `reconcile` receives with its object.
 import type { ObjectMeta } from '../../core/api/generated/types.ts';
 import { jsonEqual } from '../../core/api/meta/json-equal.ts';
 import { controllerReference, type KubernetesObject } from '../../core/api/meta/object.ts';
@@ -12,7 +12,7 @@ import type { Gauge } from './object-gauges.ts';
 
 export interface OperatorContext extends ControllerContext {
   readonly recorder: EventRecorder;
-  /** The operator's: it manages the fields that `own` writes. */
+  /** The operator's name, which is the field manager of `own`. */
   readonly operatorName?: string;
   readonly connection?: HttpConnection | undefined;
   /** With leader election: wraps a transport to another cluster, so only the leader writes. */
@@ -29,8 +29,9 @@ export interface ReconcileContext<
   /** For `execInPod` and `connectToPod`. */
   readonly connection: HttpConnection;
   /**
-   * Applies an object of a resource in `owns`, with this one as its owner and, unless it says
-   * otherwise, of the same name and namespace. What was applied before and is left out now goes.
+   * Applies an object of a resource in `owns`. The reconciled object becomes its owner, and
+   * provides the default name and namespace. Fields that were applied earlier and are now omitted
+   * are removed.
    */
   readonly own: <O extends KubernetesObject>(
     resource: ResourceDefinition<O>,
@@ -38,7 +39,10 @@ export interface ReconcileContext<
   ) => Promise<O>;
   /** Reads without a request: the controller's resource, or one of `owns` or `watches`. */
   readonly cached: <O extends KubernetesObject>(resource: ResourceDefinition<O>) => Lister<O>;
-  /** Writes it if it differs. Throws a conflict when the object has changed since it was read. */
+  /**
+   * Writes the status if it differs. Throws a conflict when the object has changed since it was
+   * read.
+   */
   readonly writeStatus: (status: StatusOf<T>) => Promise<void>;
   /** Replaces this object's series in `/metrics`. They are removed when it is deleted. */
   readonly setGauges: (gauges: readonly Gauge[]) => void;
@@ -52,7 +56,7 @@ interface Call<T extends KubernetesObject> extends Pick<ReconcileContext, 'setGa
   readonly signal: AbortSignal;
 }
 
-/** Using it reports what is missing, before anything is sent. */
+/** A placeholder that throws when it is used, before any request is sent. */
 const NO_CONNECTION: HttpConnection = {
   server: 'https://no-connection.invalid',
   identity() {
@@ -91,7 +95,7 @@ export function reconcileContext<T extends KubernetesObject>(
       return cache.lister as Lister<O>;
     },
     async writeStatus(status) {
-      // As the server would have it: without what is undefined.
+      // Compares without undefined fields, as the server would store the status.
       if (jsonEqual(JSON.parse(JSON.stringify(status)), newest.status)) return;
       newest = await client.resource(resource).updateStatus({ ...newest, status }, { signal });
     },

@@ -8,8 +8,8 @@ const hmac = (key: Buffer, text: string) => createHmac('sha256', key).update(tex
 const CHALLENGE = /^r=([^,]+),s=([^,]+),i=(\d{4,6})$/;
 
 /**
- * `say` sends a message of the exchange, the first or the last, and gives the answer. Throws also
- * when the server does not know the password itself. The password is taken as it is.
+ * `say` sends the first or the final client message, and returns the server's reply. Also throws if
+ * the server cannot prove that it knows the password. The password is not normalized.
  */
 export async function logInByScram(
   { user, password }: { readonly user: string; readonly password: string },

@@ -1,5 +1,6 @@
-// Secrets and ConfigMaps that an operator can't make again, such as passwords: read from the
-// server and not from a cache, written only over what was read, and free to outlive their object.
+// Secrets and ConfigMaps that an operator cannot regenerate, such as passwords. They are read from
+// the API server instead of a cache, are updated only at the version that was read, and may outlive
+// their owner.
 import type { ConfigMap, ObjectMeta, Secret } from '../../core/api/generated/types.ts';
 import { jsonEqual } from '../../core/api/meta/json-equal.ts';
 import {
@@ -16,17 +17,20 @@ type Texts = Record<string, string>;
 export interface StoredDataOptions {
   readonly client: Client;
   readonly owner: KubernetesObject;
-  /** It is deleted with its owner; else it stays. */
+  /** Whether the object is deleted with its owner. */
   readonly goesWithOwner: boolean;
   readonly labels: Texts;
 }
 
 export interface StoredData {
-  /** As text, also of a Secret; empty if it is not there. */
+  /** The data as text, also for a Secret. Empty if the object does not exist. */
   readonly data: Readonly<Texts>;
-  /** It was there without the labels: somebody else has made it. */
+  /** The object exists without the labels, so somebody else has created it. */
   readonly isForeign: boolean;
-  /** Writes if anything differs, and gives the data back. Throws a conflict if it has changed. */
+  /**
+   * Writes the data if it differs, and returns it. Throws a conflict if the object has changed
+   * since it was read.
+   */
   readonly write: <T extends Texts>(data: T) => Promise<T>;
 }
 
@@ -47,7 +51,7 @@ export async function storedData(
     async write(data) {
       const { ownerReferences: owners = [], ...rest }: ObjectMeta = stored?.metadata ?? place;
       const ownerReferences = owners.filter(({ kind }) => kind !== owner.kind);
-      // One that somebody else controls stays theirs.
+      // An object that has another controller is not adopted.
       const isFree = !ownerReferences.some(({ controller }) => controller === true);
       if (goesWithOwner && isFree) ownerReferences.push(controllerReference(owner));
       const metadata = {

@@ -1,4 +1,5 @@
-// Conditions that say in words what is waited for, with an event whenever the words change.
+// Maintains conditions that describe what an object waits for, and records an event when a message
+// changes.
 import type { Condition } from '../../core/api/generated/types.ts';
 import { findCondition, setCondition } from '../../core/api/meta/conditions.ts';
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
@@ -8,11 +9,16 @@ import type { EventRecorder } from '../../core/client/controller-context.ts';
 export interface Waiting {
   readonly reason: string;
   readonly message: string;
-  /** It does not end by itself: the event is a warning, and `ordinal why` asks for a hand. */
+  /**
+   * The wait does not end by itself. Its event is a warning, and `ordinal why` reports that it
+   * needs attention.
+   */
   readonly needsHelp?: boolean;
-  /** Only the user can end it, so `helm --wait` and Flux should give up. See `waitsForUser`. */
+  /**
+   * Only the user can end the wait, so `helm --wait` and Flux should give up. See `waitsForUser`.
+   */
   readonly isStalled?: boolean;
-  /** No event: an object has 25 of them at once, and few after that. */
+  /** Records no event. Events are rate-limited after a burst of 25 for each object. */
   readonly isQuiet?: boolean;
 }
 
@@ -45,7 +51,10 @@ export function waitsForUser(
   return clock.now() - Date.parse(ready.lastTransitionTime) > STALLED_AFTER_MS;
 }
 
-/** Its conditions with these: false for what waits, true with a text, as it was without. */
+/**
+ * Returns the updated conditions. A `Waiting` makes one false, a string makes it true, and
+ * undefined leaves it unchanged.
+ */
 export function updateConditions(
   object: WithConditions,
   byType: Readonly<Record<string, Waiting | string | undefined>>,

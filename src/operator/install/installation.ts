@@ -36,7 +36,7 @@ export function installationObjects(options: InstallOptions): KubernetesObject[]
   ];
 }
 
-/** Throws OrdinalError `ORD_INSTALL` if they could not work. */
+/** Throws OrdinalError `ORD_INSTALL` if the operators lack the OrdinalSet controller. */
 export function operatorsOf({ with: names = [], kinds }: InstallOptions): readonly OperatorName[] {
   if (names.length === 0 || kinds.includes('ordinalset')) return names;
   throw new OrdinalError('ORD_INSTALL', `${names.join(', ')}: operators need OrdinalSets`, {

@@ -21,7 +21,7 @@ import { CONTROLLER_NAME } from './set-controller.ts';
 export interface UninstallOptions {
   readonly client: Client;
   readonly clock: Clock;
-  /** Of the controller; default: where it is installed. */
+  /** The controller's namespace. Default: where it is installed. */
   readonly namespace?: string | undefined;
   /** Also removes the CRDs, provided that no objects of their kinds exist. */
   readonly crds: boolean;
@@ -84,7 +84,7 @@ async function findInstalled(client: Client, namespace: string): Promise<Kuberne
   return installed;
 }
 
-/** With the leases of the Deployments among them. */
+/** Reads the objects, and the Leases of the Deployments among them. */
 async function readAll(client: Client, objects: KubernetesObject[]): Promise<KubernetesObject[]> {
   const leaseOf = ({ metadata }: KubernetesObject) => ({ kind: leases.kind, metadata });
   const held = objects.filter(({ kind }) => kind === 'Deployment').map(leaseOf);

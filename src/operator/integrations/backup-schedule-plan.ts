@@ -10,7 +10,7 @@ export interface BackupSchedule {
   readonly namespace: string;
   readonly image: string;
   readonly schedule: string;
-  /** As it was typed, and its value. */
+  /** The maximum age as it was typed, and in milliseconds. */
   readonly maxAge: string;
   readonly maxAgeMs: number;
   /** Options of `ordinal backup`, of `backup verify`, and for both. */

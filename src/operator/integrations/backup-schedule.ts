@@ -1,4 +1,4 @@
-// What backs up one application or the whole cluster on a schedule: an account with its
+// The objects that back up one application or the whole cluster on a schedule: an account with its
 // permissions, CronJobs that take and verify the backups, and one that fails when they stop.
 import { cronJobOf } from './backup-cron-job.ts';
 import { permissionsOf } from './backup-permissions.ts';

@@ -22,7 +22,7 @@ export async function kustomizeComponent(): Promise<Record<string, string>> {
   };
 }
 
-/** It replaces kustomize's own schema, so it has to describe the built-in kinds too. */
+/** This schema replaces kustomize's own schema, so it has to describe the built-in kinds too. */
 async function schema(): Promise<object> {
   const versions = servedGroups(builtinResources).flatMap((one) => one.versions);
   const { swagger, info, definitions } = await openApiV2(versions, VERSION);

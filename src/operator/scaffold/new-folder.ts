@@ -1,4 +1,4 @@
-// Writes files into a folder that has nothing to lose.
+// Writes files into a new or empty folder.
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { ErrorCode } from '../../core/base/error-codes.ts';
@@ -9,7 +9,7 @@ export const CHART_FOLDER = {
   action: 'specify a new directory, and keep the values that you changed in a separate file',
 } as const;
 
-/** Throws OrdinalError with the given code and advice where something is there. */
+/** Throws OrdinalError with the given code and advice if the folder is not empty. */
 export function writeNewFolder(
   folder: string,
   files: Readonly<Record<string, string>>,

@@ -47,7 +47,7 @@ export function newOperator(given: string, { group, dir }: NewOperatorOptions): 
   return `cd ${word(folder)} && npm install && npm test\n`;
 }
 
-/** The project has the very version that made it, whether a registry has that or not. */
+/** Packs this package, so that the project uses exactly this version even if no registry has it. */
 function packed(): Buffer {
   // The archive has no node_modules, and npm would not fetch what is declared as bundled.
   const { scripts: _, devDependencies: __, bundleDependencies: ___, ...built } = manifest;
@@ -59,7 +59,7 @@ function packed(): Buffer {
   );
 }
 
-/** By the words of the template, the longest first. */
+/** Maps the names in the template to those of the new operator, the longest first. */
 function namesOf(given: string) {
   const dashed = given.replaceAll(/(?<=[a-z0-9])(?=[A-Z])/g, '-').toLowerCase();
   const base = dashed.replace(/-operator$/, '');
@@ -74,7 +74,7 @@ function namesOf(given: string) {
   return { 'sample-operator': `${base}-operator`, samples: `${plural}s`, SampleKind: capital };
 }
 
-/** Files that would count for the package that they lay in. */
+/** Generated, because as template files these would configure Ordinal's own package. */
 function settings(name: string): Record<string, string> {
   const { typescript, '@types/node': types } = manifest.devDependencies;
   return {

@@ -1,4 +1,4 @@
-// What of an npm project runs: its program, and the packages that it depends on.
+// Collects the runtime files of an npm project: its program and its dependencies.
 import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { OrdinalError } from '../../core/base/errors.ts';
@@ -12,7 +12,7 @@ interface Manifest {
 
 const HOME = '/app';
 
-/** `program` is its main file; the folder of that is taken whole. */
+/** `program` is the main file. Its whole folder is included. */
 export function projectFiles(program: string) {
   const main = realpathSync(program);
   const project = foldersAbove(main).find((folder) => existsSync(join(folder, 'package.json')));
@@ -33,7 +33,7 @@ export function projectFiles(program: string) {
   };
 }
 
-/** Each package stands at the top, unless another of its name is nearer to who needs it. */
+/** Hoists each package to the top, unless another package of that name would shadow it there. */
 function dependencyFiles(project: string): Record<string, string> {
   const placed = new Map([[HOME, project]]);
   for (const [place, folder] of placed) {
@@ -57,7 +57,7 @@ function dependencyFiles(project: string): Record<string, string> {
   return Object.fromEntries(files);
 }
 
-/** Of a package that is linked, not all of its checkout. */
+/** The published files of a linked package, instead of its whole checkout. */
 function shipped(folder: string): string[] {
   const { files } = manifestOf(folder);
   const tops = files?.map((pattern) => pattern.replace(/^\.?\//, '').split('/')[0] ?? '');

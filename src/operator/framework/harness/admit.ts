@@ -1,5 +1,5 @@
-// What an API server would make of a custom object, without a server: the same decoding, defaults,
-// schema and rules, in the same order.
+// Admits a custom object without an API server. It applies the same decoding, defaults, schema and
+// rules, in the same order.
 import { customResourcesOf } from '../../../core/api/apiextensions/custom-kind.ts';
 import { decodeCustom } from '../../../core/api/apiextensions/decode-custom.ts';
 import { definitionRules } from '../../../core/api/apiextensions/definition-rules.ts';

@@ -7,7 +7,7 @@ import type { Transport, TransportRequest } from '../../../core/client/transport
 export class RightsRecord {
   /** `verb group/resource/subresource`. */
   readonly #used = new Set<string>();
-  /** As one would write them. */
+  /** The denied permissions, in the form in which an operator declares them. */
   readonly #missing = new Set<string>();
   #onRefusal = () => {};
   /** Resolves at the first refusal. */
@@ -34,7 +34,7 @@ export class RightsRecord {
       try {
         return await answer;
       } catch (error) {
-        // Quotas and admission forbid, too. An apply may be refused as a `create`.
+        // Quotas and admission also return Forbidden. An apply may be refused as a `create`.
         const verb = isForbidden(error) && / cannot (\w+) resource /.exec(String(error))?.[1];
         if (info && verb) this.#miss(info, [verb]);
         throw error;
@@ -47,7 +47,7 @@ export class RightsRecord {
     };
   }
 
-  /** Servers ask for `get`, and newer ones for `create` as well. */
+  /** For an upgraded connection, API servers require `get`, and newer ones also `create`. */
   readonly onUpgrade = (path: string, code: number): void => {
     const info = parseRequestInfo({ method: 'GET', path, query: new URLSearchParams() });
     if (info) this.#use(info, ['get', 'create']);

@@ -1,5 +1,5 @@
-// An operator in a test, as its service account and with the roles that its manifests have: what
-// it would be refused in a cluster, it is refused here.
+// Runs an operator in a test with the ServiceAccount and roles of its manifests, so that a missing
+// permission fails as it would in a cluster.
 import { serviceAccounts } from '../../../core/api/resources.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
@@ -16,16 +16,16 @@ import { rightsObjects } from '../operator-manifests.ts';
 import { RightsRecord } from './rights-record.ts';
 
 export type TrialOptions = Pick<OperatorOptions, 'namespaces' | 'logger' | 'metricsAddress'> & {
-  /** With its lease, in the namespace `default`. */
+  /** Enables leader election, with the Lease in the namespace `default`. */
   readonly leaderElection?: Omit<NonNullable<OperatorOptions['leaderElection']>, 'namespace'>;
 };
 
 export interface StartedOperator {
-  /** With a `metricsAddress`. */
+  /** Set only if there is a `metricsAddress`. */
   readonly metricsUrl: string | undefined;
-  /** Of all `uses`, what nothing has needed so far: `['delete pods']`. */
+  /** The permissions in `uses` that no request has needed so far, such as `['delete pods']`. */
   unusedRights(): string[];
-  /** Throws OrdinalError `ORD_RIGHTS` if it was refused anything, with the line that it lacks. */
+  /** Throws OrdinalError `ORD_RIGHTS`, with the declaration to add, if a request was denied. */
   stop(): Promise<void>;
 }
 
@@ -99,7 +99,7 @@ async function connectionAs(name: string, { client, connection }: Plane): Promis
   return { server, token, ...(ca !== undefined && { ca }) };
 }
 
-/** Keeps what went wrong, the newest last. */
+/** Wraps a logger to collect its warnings and errors, the newest last. */
 function noting(logger: Logger, errors: Set<string>): Logger {
   const note = (level: 'warn' | 'error') => (message: string, fields?: LogFields) => {
     const line = [fields?.['key'], message, fields?.['error']].filter(Boolean).join(': ');

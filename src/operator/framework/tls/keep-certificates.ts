@@ -44,12 +44,12 @@ export interface CertificateOptions extends Pick<Demands, 'requiredNames'> {
   readonly names: readonly string[];
   readonly members: TlsMembers;
   readonly storage: StoredDataOptions;
-  /** What running members serve before they mount this Secret. */
+  /** The certificate that running members serve before they mount this Secret. */
   readonly servedBefore?: KeyMaterial | undefined;
 }
 
 export interface Certificates {
-  /** What the members' Secret has. Undefined: no member may be started with TLS. */
+  /** The contents of the members' Secret. Undefined: no member may be started with TLS. */
   readonly served: (KeyMaterial & { readonly expiresMs: number }) | undefined;
   /** For `updateConditions`. */
   readonly state: Waiting | string;
@@ -132,7 +132,7 @@ async function userMaterial(
 ): Promise<KeyMaterial | Waiting> {
   const { data } = await storedData(secrets, name, storage);
   if (Object.keys(data).length === 0) {
-    // It is not stalled, because cert-manager may be about to write it.
+    // The object is not stalled, because cert-manager may be about to write the Secret.
     const message = `Secret ${name} is missing or empty. Create it, or correct spec.tls.secretName`;
     return { reason: 'CertificateNotFound', message, needsHelp: true };
   }

@@ -22,7 +22,7 @@ export const pemBlocks = (text: string, label = 'CERTIFICATE'): string[] =>
     ([block]) => `${block}\n`,
   );
 
-/** Empty if any of them is damaged. */
+/** Empty if any certificate is damaged. */
 function parse(text: string): X509Certificate[] {
   try {
     return pemBlocks(text).map((block) => new X509Certificate(block));
@@ -88,7 +88,7 @@ export function readKeyMaterial(
   if (pemBlocks(chain + bundle).length > CERTIFICATES_MAX) {
     return `it has more than ${CERTIFICATES_MAX} certificates`;
   }
-  // They are encoded again, so that a key in ca.crt is never published.
+  // The certificates are encoded again, so that a key in ca.crt is never published.
   const [certificates, authorities] = [parse(chain), parse(bundle)];
   const [leaf] = certificates;
   if (!leaf || authorities.length === 0)

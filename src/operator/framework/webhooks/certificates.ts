@@ -1,5 +1,5 @@
-// The certificates of webhooks. Each vouches for itself. A successor is trusted long before it is
-// shown, so no replica and no API server has to learn of it at a certain moment.
+// The self-signed certificates of webhooks. A successor is trusted long before it is served, so
+// replicas and API servers need not switch at the same moment.
 import { createPrivateKey, generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { parseIp } from '../../../core/api/meta/ip-address.ts';
 import type { KeyedCertificate } from '../../../core/pki/certificate-authority.ts';
@@ -16,18 +16,18 @@ import {
 
 const DAY_MS = 86_400_000;
 const LIFE_MS = 360 * DAY_MS;
-/** With so much life left a certificate gets a successor, */
+/** The remaining validity at which a certificate gets a successor. */
 const SUCCEEDED_MS = 120 * DAY_MS;
-/** and with so much the successor is shown. */
+/** The remaining validity at which the successor is served instead. */
 const RETIRED_MS = 60 * DAY_MS;
 
 export interface Certificates {
-  /** All that are trusted, the oldest first. */
+  /** All trusted certificates, the oldest first. */
   readonly all: readonly KeyedCertificate[];
   readonly shown: KeyedCertificate;
 }
 
-/** Keeps those that are good for the host, and adds a new one when it is time. */
+/** Keeps the certificates that are valid for the host, and adds a successor when one is due. */
 export function renew(
   known: readonly KeyedCertificate[],
   { host, nowMs }: { host: string; nowMs: number },
@@ -36,12 +36,13 @@ export function renew(
   const good = known.filter((one) => leftMs(one) > 0);
   const newest = good.findLast((one) => leftMs(one) > SUCCEEDED_MS) ?? issue(host, nowMs);
   const all = good.includes(newest) ? good : [...good, newest];
-  // After a long pause the successor is new itself: the old one is shown for a day more.
+  // After a long downtime the successor is not trusted yet, so the old certificate is served for
+  // another day.
   const isKnown = leftMs(newest) < LIFE_MS - DAY_MS;
   return { all, shown: all.find((one) => !isKnown || leftMs(one) > RETIRED_MS) ?? newest };
 }
 
-/** 0 for what is of no use: damaged, or for another host. */
+/** The expiry time, or 0 for a certificate that is damaged or is for another host. */
 function endMsOf({ certificate, key }: KeyedCertificate, host: string): number {
   try {
     const read = new X509Certificate(certificate);
@@ -56,7 +57,7 @@ function issue(host: string, nowMs: number): KeyedCertificate {
   const keys = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const publicKey = keys.publicKey.export({ type: 'spki', format: 'der' });
   const address = parseIp(host);
-  // Of its own: clients find the one that they trust by its name.
+  // The subject is unique, because clients look up a trusted certificate by its subject.
   const subject = subjectName(`webhook ${keyId(publicKey).toString('hex')}`);
   const extensions = [
     ...usageExtensions(['digital signature', 'cert sign', 'server auth']),

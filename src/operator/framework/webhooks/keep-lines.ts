@@ -1,4 +1,5 @@
-// Keeps lines open to an API server of ours, over which it calls webhooks (base/webhook-line.ts).
+// Keeps tunnels ("lines") open to an embedded API server, which calls webhooks through them
+// (base/webhook-line.ts).
 import { once } from 'node:events';
 import type { Server } from 'node:net';
 import { sleep, type Clock } from '../../../core/base/clock.ts';
@@ -14,11 +15,14 @@ interface LineOptions {
   readonly signal: AbortSignal;
 }
 
-/** So many calls begin at once without waiting for a line. */
+/** The number of idle tunnels, and so of calls that can begin without waiting. */
 const FREE_LINES = 4;
 const AGAIN_MS = 250;
 
-/** `server` gets what comes. Throws when the first line is refused, as all other clusters do. */
+/**
+ * Passes incoming calls to `server`. Throws if the first tunnel is refused, as it is by any cluster
+ * but Ordinal's.
+ */
 export async function keepLines(server: Server, options: LineOptions): Promise<void> {
   const { clock, signal } = options;
   const keep = async (first?: Line) => {
@@ -32,7 +36,7 @@ export async function keepLines(server: Server, options: LineOptions): Promise<v
 }
 
 interface Line {
-  /** False: it was closed before that. */
+  /** Resolves with false if the tunnel was closed before a call used it. */
   readonly isTaken: Promise<boolean>;
 }
 

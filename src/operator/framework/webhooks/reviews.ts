@@ -70,7 +70,7 @@ export function answerConversion(
   }
 }
 
-/** By way of the stored version. Throws for a version that the kind does not have. */
+/** Converts through the storage version. Throws for a version that the kind does not have. */
 function convert(kind: DefinedKind, object: AnyObject, version: string): AnyObject {
   const step = (from: AnyObject, other: string, way: 'toStored' | 'fromStored'): AnyObject => {
     if (other === kind.version) return from;

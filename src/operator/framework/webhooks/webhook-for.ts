@@ -1,4 +1,4 @@
-// Admission as functions: what an operator says of an object before it is stored.
+// Defines admission webhooks as functions that mutate or validate an object.
 import type { UserInfo } from '../../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
@@ -8,11 +8,11 @@ export type Operation = 'CREATE' | 'UPDATE' | 'DELETE';
 
 export interface Admission<T> {
   readonly operation: Operation;
-  /** As it is stored; absent for a new one. */
+  /** The stored object. Absent on creation. */
   readonly old: T | undefined;
   readonly user: UserInfo;
   readonly dryRun: boolean;
-  /** To read with: a write that is admitted may still fail, or be a dry run. */
+  /** Use it only to read: an admitted write may still fail, or be a dry run. */
   readonly client: Client;
   /** kubectl prints it; the write proceeds. */
   readonly warn: (text: string) => void;
@@ -21,9 +21,11 @@ export interface Admission<T> {
 type Eventually<T> = T | Promise<T>;
 
 export interface WebhookOptions<T extends KubernetesObject> {
-  /** The object as it shall be stored. */
+  /** Returns the object to store. */
   mutate?(object: T, admission: Admission<T>): Eventually<T>;
-  /** Why the object is refused, or nothing. Of a deletion it is the object that would go. */
+  /**
+   * Returns the reasons for refusing the object, if any. For a deletion, it gets the stored object.
+   */
   validate?(object: T, admission: Admission<T>): Eventually<string | readonly string[] | void>;
   /** Default: `CREATE` and `UPDATE`. Deletions are only validated. */
   readonly operations?: readonly Operation[];

@@ -1,4 +1,4 @@
-// From an HTTP request to the webhook that it is for, and back.
+// Routes an HTTP request to its webhook, and sends the response.
 import type { IncomingMessage, RequestListener } from 'node:http';
 import { errorTrace } from '../../../core/base/error-trace.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
@@ -23,7 +23,7 @@ export interface HandlerTools {
 type Question = AdmissionRequest & ConversionRequest & { readonly uid: string };
 type Answer = (request: Question) => object | Promise<object>;
 
-/** A conversion has a whole page of a list. */
+/** A ConversionReview can contain a whole page of a list. */
 const BODY_BYTES_MAX = 64 * 1024 * 1024;
 const REQUESTS: Metric = {
   name: 'controller_runtime_webhook_requests_total',

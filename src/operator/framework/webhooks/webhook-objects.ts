@@ -14,12 +14,12 @@ export type Step = 'mutate' | 'validate';
 
 /** How the API server gets to the webhooks. */
 export interface Callee {
-  /** Of the configurations. */
+  /** The name of the webhook configurations. */
   readonly name: string;
   readonly at: { readonly url: string } | { readonly namespace: string; readonly name: string };
   /** Certificates to trust, as PEM. */
   readonly trusted?: string;
-  /** Only objects of these; none: of all. */
+  /** The namespaces whose objects the webhooks get. Empty means all. */
   readonly namespaces: readonly string[];
 }
 
@@ -95,7 +95,7 @@ function entryOf(
 
 function namespaceTerms({ group }: ResourceDefinition, { at, namespaces }: Callee): object[] {
   const key = 'kubernetes.io/metadata.name';
-  // A webhook for pods that is asked about its own could never start again.
+  // An operator whose webhook has to admit its own pods could never restart.
   const isBuiltIn = !group.includes('.') || group.endsWith('.k8s.io');
   const spared = ['kube-system', ...('namespace' in at ? [at.namespace] : [])];
   return [

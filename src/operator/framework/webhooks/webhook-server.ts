@@ -29,7 +29,7 @@ export interface WebhookPlace {
   readonly address?: string;
   /** In development: how the API server reaches this machine, `https://192.168.1.5:9443`. */
   readonly url?: string;
-  /** In development: an API server of ours calls over this connection, wherever it runs. */
+  /** In development: an embedded API server calls over this connection, wherever it runs. */
   readonly over?: HttpConnection;
   /** In a cluster: the namespace of the Service and the Secret that its manifests have. */
   readonly namespace?: string;
@@ -164,7 +164,8 @@ class WebhookServer {
     const trusting = { ...callee, trusted: all.map(({ certificate }) => certificate).join('') };
     const apply = { fieldManager: this.#operator.name, force: true };
     for (const { resource, object } of webhookConfigurations(this.#operator, trusting)) {
-      // In a cluster all but the certificates is the manifests': helm must be free to change it.
+      // In a cluster, only the CA bundle is written. Helm must stay free to change the other
+      // fields.
       const webhooks = object.webhooks.map(({ name, clientConfig: { caBundle } }) => ({
         name,
         clientConfig: { caBundle },
@@ -180,7 +181,9 @@ class WebhookServer {
     }
   }
 
-  /** In a cluster the replicas share them by a Secret; the first to write it wins. */
+  /**
+   * In a cluster, the replicas share the certificates through a Secret. The first to write it wins.
+   */
   async #renewed(callee: Callee): Promise<Certificates> {
     const { at } = callee;
     const nowMs = this.#tools.clock.now();
@@ -198,7 +201,9 @@ class WebhookServer {
     return written ? certificates : await this.#renewed(callee);
   }
 
-  /** Webhooks of a laptop that is gone would refuse every write. */
+  /**
+   * Unregisters webhooks in development, which would refuse every write once their machine is gone.
+   */
   async #withdraw(): Promise<void> {
     const callee = this.#callee;
     if (!callee || !('url' in callee.at)) return;

@@ -1,12 +1,12 @@
-// Lets the containers of a pod run, or ends them and keeps them from starting again. They mount a
-// folder below the gate: where that is no directory, every kubelet refuses to start them.
+// Lets the containers of a pod run, or kills them and prevents their restart. They mount a
+// subdirectory of the gate, and the kubelet refuses to start them while a file is in its place.
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Clock, Timer } from '../../../core/base/clock.ts';
 import { GATE } from '../../../statefulset/controller/plan/fencing/guard-container.ts';
 
-/** A container that was about to start when the gate was shut lives for so long at most. */
+/** The longest that a container survives if it was starting when the gate was shut. */
 const KILL_PERIOD_MS = 100;
 
 export interface FenceGateOptions {
@@ -32,7 +32,7 @@ export class FenceGate {
     try {
       mkdirSync(path, { recursive: true });
     } catch {
-      // It was shut: a file is in the way.
+      // The gate was shut: a file is in the way.
       rmSync(join(path, '..'), { force: true });
       mkdirSync(path, { recursive: true });
     }
@@ -67,7 +67,7 @@ export class FenceGate {
   }
 }
 
-/** What is process 1 where the containers of a pod share their processes. */
+/** Matches process 1 of a pod that shares its process namespace. */
 const PAUSE = /^(\S*\/)?(pause|catatonit)\b|^sh -c cd \/; while :; do sleep/;
 
 /**

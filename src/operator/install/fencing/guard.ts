@@ -22,7 +22,10 @@ export interface GuardOptions {
   readonly port: number;
 }
 
-/** Of the lease's duration: when the others must have ended, and between two renewals. */
+/**
+ * Fractions of the lease duration: the deadline for killing the other containers, and the renewal
+ * interval.
+ */
 const DEADLINE_SHARE = 0.6;
 const RETRY_SHARE = 0.1;
 
