@@ -26,7 +26,7 @@ import { gapOf, readUsage, type Reading } from './read-usage.ts';
 export interface Scope {
   /** Absent: all. */
   readonly namespace?: string | undefined;
-  /** It is examined in place of all namespaces if the user may not list those. */
+  /** The namespace to examine if the user may not list across all namespaces. */
   readonly ownNamespace: string;
 }
 
@@ -40,7 +40,7 @@ const BUILT_IN = [...builtinResources, cronJobs, daemonSets, ingresses, jobs];
 const groupIn = (version: string) => version.split('/')[0] ?? '';
 const groupOf = (resource: string) => resource.slice(resource.indexOf('.') + 1);
 
-/** These are in the namespace of their tool. */
+/** The API groups whose objects are in their backup tool's own namespace. */
 const CENTRAL_GROUPS = new Set(
   BACKUP_SOURCES.flatMap((one) => (one.isCentral ? one.resources.map(groupOf) : [])),
 );
@@ -48,7 +48,7 @@ const CENTRAL_GROUPS = new Set(
 /** Throws if the namespace does not exist, or if its PVCs cannot be listed. */
 export async function readInventory(scope: Scope, reading: Reading): Promise<Inventory> {
   const { client, signal } = reading;
-  // All requests listen to it at once.
+  // All requests listen to the signal at once.
   setMaxListeners(0, signal);
   const gaps: Gap[] = [];
   const list = async (kind: ResourceDefinition, namespace: string | undefined) => {
@@ -82,7 +82,7 @@ export async function readInventory(scope: Scope, reading: Reading): Promise<Inv
     list(persistentVolumeClaims, namespace).catch((error: unknown) => {
       throw namespace !== scope.namespace && isForbidden(error) ? needsNamespace(error) : error;
     }),
-    // Without them, the copies in these namespaces are reported like any other data.
+    // If this read fails, the copies in these namespaces are reported like any other data.
     scratchNamespaces(namespace, reading).catch(() => []),
     readAll(WANTED),
   ]);
@@ -130,7 +130,10 @@ const needsNamespace = (cause: unknown) =>
     cause,
   });
 
-/** At least those with the label. A role in one namespace allows getting it, but no list. */
+/**
+ * Returns at least the namespaces with the scratch label. A Role allows getting its own namespace,
+ * but not listing.
+ */
 async function scratchNamespaces(name: string | undefined, { client, signal }: Reading) {
   const api = client.resource(namespaces);
   return name === undefined
@@ -193,7 +196,7 @@ async function readOwners(objects: Map<string, KubernetesObject[]>, { client, li
 /** Few databases have more members. */
 const COUNTED_NODES_MAX = 10;
 
-/** Only advice depends on it, so a refusal is no gap. */
+/** Only advice depends on the count, so a refusal is no gap. */
 async function countNodes({ client, signal }: Reading): Promise<number | undefined> {
   const list = await client
     .resource(nodes)

@@ -10,7 +10,7 @@ const COPIES = /backup|dump|archive|export|import|restore/i;
 const ACCESSORIES =
   /\/var\/log\b|(?<![a-z])(logs|audit|conf(ig(db)?)?|etc|te?mp|cache|plugins|certs?|scripts?|initdb)(?![a-z])/i;
 
-/** Unless its name or path says otherwise, the database needs it to start. */
+/** A database is assumed to need a mount to start, unless its name or path suggests otherwise. */
 function hasDatabaseFiles({ name, mountPath, readOnly }: VolumeMount): boolean {
   const words = `${name} ${mountPath}`;
   if (readOnly || COPIES.test(words)) return false;

@@ -1,4 +1,4 @@
-// What a volume holds, as far as the programs that use it tell.
+// Infers the contents of a volume from the programs that use it.
 import type { Container, PodSpec } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { databaseOf } from '../../catalog/plan/catalog.ts';
@@ -13,13 +13,13 @@ import { fieldOf } from '../../lint/plan/effect/fields.ts';
 import { isCustom } from './operators.ts';
 import { isUsed, type Volume } from './volume.ts';
 
-/** Of a pod, a workload or a CronJob. */
+/** The pod spec of a pod, a workload or a CronJob. */
 export const podSpecOf = (user: KubernetesObject) =>
   (fieldOf(user, 'spec.jobTemplate.spec.template.spec') ??
     fieldOf(user, 'spec.template.spec') ??
     fieldOf(user, 'spec')) as PodSpec;
 
-/** The containers that mount it, except those of Jobs, which only visit the data. */
+/** The containers that mount the volume, except those of Jobs, which only visit the data. */
 function serversOn({ claim, pods, workloads, set }: Volume): Container[] {
   const name = nameOf(claim);
   const users = workloads.filter(({ kind }) => kind !== 'CronJob');
@@ -34,7 +34,7 @@ function serversOn({ claim, pods, workloads, set }: Volume): Container[] {
   });
 }
 
-/** Those that exist, or may exist. */
+/** The operators' custom resources for this volume that exist, or could not be read. */
 export const keepersOf = ({ operators }: Volume) =>
   operators.filter(({ object, isUnread }) => object !== undefined || isUnread);
 
@@ -61,7 +61,7 @@ export const serverKeyOf = (volume: Volume) =>
 
 const NAMED_CACHE = /(^|-)(caches?|transcodes?|tmp)$/;
 
-/** The name of its claim template, or its own. */
+/** The name of the PVC's claim template, or else of the PVC. */
 const purposeOf = ({ claim, set }: Volume) =>
   set ? nameOf(claim).slice(0, nameOf(claim).lastIndexOf(`-${nameOf(set)}-`)) : nameOf(claim);
 
@@ -69,9 +69,12 @@ const purposeOf = ({ claim, set }: Volume) =>
 const REPLICATING_MIN = 3;
 
 export interface Holding {
-  /** Undefined if nothing tells. */
+  /** Undefined if the kind of data is unknown. */
   readonly content: Content | undefined;
-  /** It has the files of a database that its operator has stopped, for example by hibernation. */
+  /**
+   * The volume has the files of a database that its operator has stopped, for example by
+   * hibernation.
+   */
   readonly isStopped: boolean;
 }
 
@@ -101,6 +104,6 @@ export function holdingFinder(volumes: readonly Volume[]): (volume: Volume) => H
   };
 }
 
-/** Its data can usually be lost, or comes back from other members. */
+/** Whether the volume's data can usually be lost, or comes back from other members. */
 export const isExpendable = ({ content }: Holding) =>
   content !== undefined && content !== 'database';

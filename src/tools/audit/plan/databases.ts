@@ -22,7 +22,7 @@ import { isActive, type Volume } from './volume.ts';
 
 export interface Store extends Server {
   readonly offPvc: readonly Directory[];
-  /** If it has such directories: a sentence on the CronJob that seems to dump it. */
+  /** If the database has such directories: a sentence on the CronJob that seems to dump it. */
   readonly dump: string | undefined;
 }
 
@@ -89,7 +89,10 @@ export function storesIn(
   });
 }
 
-/** Those with the files of a known database, and the NFS shares to which any program can write. */
+/**
+ * The inline volumes with the files of a known database, and the NFS shares to which any program
+ * can write.
+ */
 export function inlineVolumesOf(facts: {
   readonly manifests: readonly KubernetesObject[];
   readonly stores: readonly Store[];

@@ -1,4 +1,4 @@
-// What the rules of `ordinal audit` get and report.
+// The input and output types of the rules of `ordinal audit`.
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { RULES, type Problem, type RuleName } from '../../lint/plan/finding.ts';
 import { TRAITS } from '../../lint/plan/rule-traits.ts';
@@ -63,11 +63,11 @@ export interface AuditFinding extends Pick<Problem, 'severity' | 'object' | 'mes
   readonly rule: AuditRuleName;
   /** Accepting the finding for one of these counts too: the PVCs of a set come and go. */
   readonly related?: readonly KubernetesObject[];
-  /** It is about data that can usually be lost. Such findings become one. */
+  /** The finding is about data that can usually be lost. Such findings are merged. */
   readonly isOfExpendable?: boolean;
-  /** The further objects that it is about. */
+  /** The further objects that the finding is about. */
   readonly others?: readonly KubernetesObject[];
-  /** Why the user accepts it. */
+  /** Why the user accepts the finding. */
   readonly accepted?: string;
 }
 

@@ -1,4 +1,4 @@
-// What was read from a cluster, and what could not be read.
+// The objects that were read from a cluster, and the resources that could not be read.
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { Usage } from '../../../core/api/storage/volume-usage.ts';
 import type { UnfinishedRestore } from '../../backup/plan/unfinished-restore.ts';
@@ -19,7 +19,7 @@ export interface Inventory {
   /** Absent if the cluster has many nodes, or if they could not be read. */
   readonly nodeCount?: number | undefined;
   readonly gaps: readonly Gap[];
-  /** Absent if all were read. */
+  /** Absent if all namespaces were read. */
   readonly namespace?: string | undefined;
 }
 
@@ -30,7 +30,7 @@ export const WORKLOAD_RESOURCES = [
   'daemonsets.apps',
 ] as const;
 
-/** What is read for the rules, besides the PVCs and the scratch namespaces. */
+/** The resources that the rules need, besides the PVCs and the scratch namespaces. */
 export const RULE_RESOURCES = [
   'persistentvolumes',
   'storageclasses.storage.k8s.io',
@@ -67,7 +67,7 @@ export function timeOf(value: unknown): number | undefined {
 export const createdMsOf = ({ metadata }: KubernetesObject) =>
   timeOf(metadata.creationTimestamp) ?? 0;
 
-/** Of a custom resource, which nothing has validated. */
+/** Finds a condition of a custom resource, whose status may have any shape. */
 export const conditionOf = (object: KubernetesObject | undefined, type: string) =>
   listAt(object, 'status.conditions').find((one) => fieldOf(one, 'type') === type) as
     | Readonly<Partial<Record<'status' | 'reason' | 'lastTransitionTime', unknown>>>

@@ -90,7 +90,7 @@ function ranker({ volumes, stores }: Facts): (finding: AuditFinding) => number {
     ...stores.map(({ workload }) => workload.object),
   ]);
   return ({ severity, rule, object, isOfExpendable }) => {
-    // An old backup of a database is worse than none of other files.
+    // An old backup of a database ranks above a missing backup of other files.
     const isAboutCoverage = rule === 'backup-too-old' || rule === 'data-not-on-pvc';
     const place = ORDER.indexOf(isAboutCoverage ? 'no-backup' : rule);
     // One deleted pod is enough to lose this data.

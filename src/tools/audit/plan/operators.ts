@@ -10,7 +10,7 @@ import type { FindObject, Reference } from '../../owners/plan/deleters.ts';
 import { lacksAny, listOf, type Inventory } from './inventory.ts';
 
 export interface Operated extends OperatorLink {
-  /** Undefined if it does not exist, or could not be read. */
+  /** Undefined if the custom resource does not exist, or could not be read. */
   readonly object: KubernetesObject | undefined;
   readonly isUnread: boolean;
 }

@@ -23,13 +23,13 @@ export interface Volume {
   readonly claim: PersistentVolumeClaim;
   /** Absent if the PVC is not bound, or if PersistentVolumes could not be read. */
   readonly persistent: PersistentVolume | undefined;
-  /** Those that have not ended. */
+  /** The pods that use the volume and have not terminated. */
   readonly pods: readonly Pod[];
-  /** Workloads and CronJobs whose pods mount it, also while they have none. */
+  /** Workloads and CronJobs whose pods mount the PVC, even while they have no pods. */
   readonly workloads: readonly KubernetesObject[];
-  /** The set from whose template it comes, also after a scale-down. */
+  /** The set from whose template the PVC comes, also after a scale-down. */
   readonly set: KubernetesObject | undefined;
-  /** The databases of operators that its marks name. */
+  /** The databases of operators that the PVC or its set names. */
   readonly operators: readonly Operated[];
   readonly usage: Usage | undefined;
 }
@@ -98,8 +98,8 @@ export const dataSinceMsOf = ({ claim, persistent }: Volume) =>
   Math.max(createdMsOf(claim), persistent ? createdMsOf(persistent) : 0);
 
 /**
- * Its owner creates it for one task, such as the cache of a backup, and deletes it again. An
- * application may also run on the PVC that VolSync has restored.
+ * Whether the PVC's owner creates it for one task, such as the cache of a backup, and deletes it
+ * again. An application may also run on the PVC that VolSync has restored.
  */
 export const isTemporary = ({ claim, workloads }: Volume) =>
   workloads.length === 0 &&

@@ -12,28 +12,28 @@ export const isInline = (status: string) => INLINE_STORAGE.some((one) => one ===
 export interface VolumeRow {
   /** `pvc/data`, `pv/NAME` for a volume without a PVC, or the place of an inline volume. */
   readonly object: string;
-  /** Of its PVC, also if that is deleted. */
+  /** The namespace of the PVC, even if that is deleted. */
   readonly namespace: string;
   /** The phase, `Terminating`, `hostPath`, `nfs` or `emptyDir`. */
   readonly status: string;
   readonly usedBy: readonly string[];
   readonly capacityBytes: number;
-  /** These and the reclaim policy are null if they are unknown. */
+  /** The percentages and the reclaim policy are null if they are unknown. */
   readonly usedPercent: number | null;
   readonly inodesPercent: number | null;
-  /** It is a directory on a larger file system, so its own usage is unknown. */
+  /** The volume is a directory on a larger file system, so its own usage is unknown. */
   readonly sharesFileSystem?: true;
   readonly reclaimPolicy: string | null;
   readonly backup: 'found' | 'not-found' | 'unknown' | 'not-needed';
-  /** It has backups that are known to be unusable, and no others. */
+  /** The volume has backups that are known to be unusable, and no others. */
   readonly hasUnusableBackup?: true;
-  /** What it holds, if its server or its name tells. */
+  /** The kind of data, if the volume's server or name shows it. */
   readonly content?: Content;
   readonly lastBackup: { readonly by: string; readonly time: string } | null;
   readonly deletedBy: readonly string[];
-  /** The rules of the open findings about it or its workloads. */
+  /** The rules of the open findings about the volume or its workloads. */
   readonly findings: readonly AuditRuleName[];
-  /** That of the worst of them. */
+  /** The severity of the worst finding. */
   readonly severity?: Finding['severity'];
 }
 

@@ -21,7 +21,7 @@ export interface FindingGroup extends Pick<Finding, 'rule' | 'severity' | 'messa
 export interface AuditView {
   /** The first row is the head. Empty without volumes. */
   readonly table: readonly (readonly string[])[];
-  /** For each row after the head, that of its worst finding. */
+  /** For each row after the header, the severity of its worst finding. */
   readonly severities: readonly ('error' | 'warning' | null)[];
   readonly groups: readonly FindingGroup[];
   /** Whole sentences about what is left out, accepted or not examined. */
@@ -51,7 +51,7 @@ const HEAD = [
 ];
 const BACKUP_TEXTS = { 'not-found': 'none found', unknown: 'unknown', 'not-needed': 'not needed' };
 
-/** Without limits, it has everything. */
+/** Without `limits`, the view has the whole report. */
 export function viewOf(report: AuditReport, limits?: Limits): AuditView {
   const { volumes, accepted, notExamined } = report;
   const rows = volumes.filter(

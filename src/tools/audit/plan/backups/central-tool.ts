@@ -8,9 +8,9 @@ import type { Doubt } from './source.ts';
 
 export interface CentralTool {
   readonly name: string;
-  /** Its controller updates the objects of this resource. */
+  /** The tool's controller updates the objects of this resource. */
   readonly resource: string;
-  /** Where its installers put it. These count unless it is found elsewhere. */
+  /** The namespaces that its installers use. They count unless the tool is found elsewhere. */
   readonly usualNamespaces: readonly string[];
 }
 

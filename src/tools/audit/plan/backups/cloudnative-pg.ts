@@ -27,7 +27,7 @@ const WEEK_MS = 7 * DAY_MS;
 interface BaseBackup {
   readonly atMs: number;
   readonly isSnapshot?: boolean;
-  /** The database was stopped for it, so it needs no WAL. */
+  /** The database was stopped for the backup, so it needs no WAL. */
   readonly isCold?: boolean;
   readonly isEdited?: boolean;
 }
@@ -111,7 +111,7 @@ function archivingFailure(cluster: KubernetesObject): Doubt | undefined {
   };
 }
 
-/** Its schedules begin with the seconds, and may lack the day of the week. */
+/** CloudNativePG's schedules begin with the seconds, and may lack the day of the week. */
 function withoutSeconds(schedule: string): string {
   const [, ...fields] = schedule.trim().split(/\s+/);
   return schedule.startsWith('@') ? schedule : [...fields, '*'].slice(0, 5).join(' ');

@@ -33,7 +33,7 @@ export function lastRunOf(cronJob: CronJob): Copy | Doubt {
 
 interface Task {
   readonly cronJob: CronJob;
-  /** Its commands, variables and scripts. */
+  /** The CronJob's commands, variables and scripts. */
   readonly text: string;
   /** The names of the databases that its programs dump. */
   readonly dumps: readonly string[];
@@ -107,7 +107,10 @@ function tasksIn(inventory: Inventory): Task[] {
   return listOf<CronJob>(inventory, 'cronjobs.batch').flatMap((one) => taskOf(one, scripts) ?? []);
 }
 
-/** By the name of their database. Those without a PVC count too, or another gets their dump. */
+/**
+ * The servers by database name. Those without a PVC are included, so that their dumps are not
+ * credited to another server.
+ */
 function serversIn(inventory: Inventory, volumes: readonly Volume[]): Map<string, ServerName[]> {
   const servers = new Map<string, ServerName[]>();
   for (const volume of volumes) append(servers, databaseOn(volume)?.name ?? '', serverOn(volume));

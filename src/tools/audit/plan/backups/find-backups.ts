@@ -42,20 +42,20 @@ const CLOCK_SKEW_MS = 10 * 60_000;
 
 export interface CountedCopy extends Copy {
   readonly by: string;
-  /** How old it may be. */
+  /** The maximum age of the copy. */
   readonly limitMs: number;
   readonly isRecent: boolean;
 }
 
 export interface Backups {
   readonly last: CountedCopy | undefined;
-  /** All that count. */
+  /** All copies that count as backups. */
   readonly copies: readonly CountedCopy[];
-  /** Whole sentences about what looks like a backup, but is none. */
+  /** Sentences that explain why an apparent backup does not count. */
   readonly doubts: readonly string[];
-  /** Present if one of those may be a backup. */
+  /** Present if one of the doubtful copies may be a backup. */
   readonly proof: Doubt['proof'];
-  /** For those that are known to be unusable. */
+  /** Repair advice for the backups that are known to be unusable. */
   readonly repairs: readonly string[];
   readonly untried: Doubt['untried'];
   readonly isSplit: boolean;
@@ -138,7 +138,7 @@ export function backupFinder(
 
 const TOO_OLD = 'It is also older than';
 
-/** Each once. That an old copy is too old matters only if there is no recent one of its kind. */
+/** Removes duplicates. A copy is reported as too old only if there is no recent one of its kind. */
 function sentencesOf(doubts: readonly Doubt[]): string[] {
   const all = new Set(doubts.map(({ doubt }) => doubt));
   return [...all].filter(

@@ -7,7 +7,9 @@ export const DAY_MS = 24 * 60 * MINUTE_MS;
 /** Two years have every length of a month, and two runs of a yearly schedule. */
 const DAYS = Array.from({ length: 731 }, (_, day) => new Date(day * DAY_MS));
 
-/** Of several schedules, that of the most frequent one. Anything but a schedule is ignored. */
+/**
+ * Returns the interval of the most frequent schedule. Values that are not schedules are ignored.
+ */
 export function intervalOf(...schedules: readonly unknown[]): number | undefined {
   const known = schedules.flatMap((one) => {
     if (typeof one !== 'string') return [];
@@ -31,7 +33,7 @@ function longestPause(schedule: string): number | undefined {
       monthDays.values.has(date.getUTCDate()),
       weekdays.values.has(date.getUTCDay()),
     ];
-    // If a schedule restricts both, either one is enough.
+    // If a schedule restricts both the day of the month and the weekday, either match is enough.
     const needsBoth = monthDays.isOpen || weekdays.isOpen;
     const isDay = needsBoth ? !matches.includes(false) : matches.includes(true);
     return isDay && months.values.has(date.getUTCMonth() + 1);

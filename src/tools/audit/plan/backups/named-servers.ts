@@ -7,7 +7,7 @@ export interface ServerName {
 
 /** A word that may be a host, and its namespace. */
 const WORD = /([a-z0-9][a-z0-9-]*)(?:\.([a-z0-9-]+))?/g;
-/** The same after an option, in a variable, or in the URL of a database. The text is JSON. */
+/** A host name after an option, in a variable, or in the URL of a database. The text is JSON. */
 const HOST = new RegExp(
   String.raw`(?:[ "]-h|--host|(?:host|HOST)(?:NAME)?(?:=|","value":)|(?:postgres|postgresql|mysql|mongodb)://(?:[^@\s"]{1,200}@)?)[ =,"'\\]{0,5}${WORD.source}`,
   'g',
@@ -42,6 +42,6 @@ export function namedServers(
   const mentions = hosts.length > 0 ? hosts : mentionsBy(WORD);
   if (mentions.length === 0) return undefined;
   const clear = mentions.filter(({ isClear }) => isClear);
-  // A word such as db-backup counts only if nothing says more.
+  // A word such as db-backup counts only if there is no clearer match.
   return (hosts.length > 0 || clear.length > 0 ? clear : mentions).map(({ server }) => server);
 }

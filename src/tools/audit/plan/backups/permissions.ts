@@ -1,4 +1,5 @@
-// What RBAC allows a ServiceAccount. Asking the API server would need a request that is no read.
+// Evaluates RBAC for a ServiceAccount. A SubjectAccessReview would be a create request, and the
+// audit only reads.
 import type { PolicyRule, Role, RoleBinding } from '../../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { allowsAction } from '../../../../core/api/rbac/policy-rule.ts';

@@ -8,7 +8,7 @@ export interface Copy {
   readonly atMs: number;
   /** When the run began, if that was earlier. A volume that came later is not in the copy. */
   readonly startMs?: number | undefined;
-  /** For a copy of more than the volume: since when that exists. */
+  /** For a copy of more than the volume, such as a whole database: when that was created. */
   readonly dataSinceMs?: number | undefined;
   /** The schedule that took it, and the PVC that has it, if those are known. */
   readonly cronJob?: CronJob;
@@ -17,25 +17,32 @@ export interface Copy {
   readonly intervalMs?: number | undefined;
   /** A log of the later changes is archived too, so its age does not limit what is restored. */
   readonly isContinuous?: boolean;
-  /** Texts with the URL of the server that stores it. */
+  /** Texts with the URL of the server that stores the copy. */
   readonly addresses?: readonly string[];
-  /** Its files were read one by one from the volume in use, and no hook prepared them. */
+  /** The files were read one by one from the volume in use, and no hook prepared them. */
   readonly isOfLiveFiles?: boolean;
-  /** It is a snapshot that neither a group nor a hook ties to those of the pod's other volumes. */
+  /**
+   * The copy is a snapshot that neither a group nor a hook ties to those of the pod's other
+   * volumes.
+   */
   readonly isSeparateSnapshot?: boolean;
-  /** Why it only may be a backup of the volume, as a whole sentence. */
+  /** Why the copy is not certain to be a backup of the volume, as a whole sentence. */
   readonly unconfirmed?: string | undefined;
 }
 
 /** Something that looks like a backup, and does not count. */
 export interface Doubt {
-  /** Why not, as a whole sentence. */
+  /** Why it does not count, as a whole sentence. */
   readonly doubt: string;
-  /** It may be a backup, but the proof is not in the cluster's objects, or could not be read. */
+  /**
+   * The copy may be a backup, but the proof is not in the cluster's objects, or could not be read.
+   */
   readonly proof?: 'absent' | 'unread';
   /** The backups are known to be unusable. This sentence tells how to repair that. */
   readonly repair?: string;
-  /** It is one of several snapshots that must match. One good restore does not prove the next. */
+  /**
+   * The copy is one of several snapshots that must match. One good restore does not prove the next.
+   */
   readonly isSplit?: boolean;
   /** A schedule that names the volume, and only lacks a successful run. */
   readonly untried?: CronJob | undefined;
@@ -48,7 +55,7 @@ export interface BackupSource {
   readonly name: string;
   /** Empty if only the marks of a volume show that its objects are needed. */
   readonly resources: readonly string[];
-  /** Its objects are in the tool's own namespace, and not beside the PVCs. */
+  /** The tool's objects are in its own namespace, and not beside the PVCs. */
   readonly isCentral?: true;
   /** The resources that are needed to judge the objects that were found. */
   furtherResources?(inventory: Inventory): readonly string[];

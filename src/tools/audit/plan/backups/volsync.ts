@@ -8,7 +8,7 @@ import { intervalOf } from './interval.ts';
 import { Traces, type BackupSource, type Trace } from './source.ts';
 
 const SOURCES = 'replicationsources.volsync.backube';
-/** These keep another PVC or a bucket equal to this one. */
+/** The movers that mirror a PVC to another PVC or to a bucket. */
 const MIRRORS = ['rsync', 'rsyncTLS', 'syncthing', 'rclone'];
 /** Kopia is a mover of a widely used fork. */
 const ARCHIVERS = ['restic', 'kopia'];
@@ -74,7 +74,9 @@ function traceOf(source: KubernetesObject): Trace {
   return { atMs, startMs, intervalMs, unconfirmed: doubt(text).doubt };
 }
 
-/** Of a duration as Go writes it: `1h2m3.5s`. The times of objects have no fractions either. */
+/**
+ * Parses a Go duration such as `1h2m3.5s`. Fractions are dropped, as in the timestamps of objects.
+ */
 const wholeSecondsMs = (duration: string) =>
   [...duration.matchAll(/(\d+)(?:\.\d+)?(h|m(?!s)|s)/g)].reduce(
     (sum, [, amount, unit = '']) => sum + Number(amount) * (UNIT_MS[unit] ?? 0),

@@ -13,7 +13,7 @@ import { traceOfSnapshot } from '../snapshots.ts';
 import type { BackupSource, Copy, Doubt, Trace } from '../source.ts';
 
 export interface DatabaseBackup extends Copy {
-  /** The name of the PVC that has it. */
+  /** The name of the PVC that stores the backup. */
   readonly claim?: string | undefined;
   readonly isSnapshot?: boolean;
 }
@@ -26,7 +26,7 @@ export interface OperatorBackups {
 
 interface Reader {
   readonly kinds: readonly [OperatedKind, ...OperatedKind[]];
-  /** Besides those that the catalog names. */
+  /** The resources to read besides those that the catalog names. */
   readonly resources?: readonly string[];
   index(inventory: Inventory): OperatorBackups;
 }

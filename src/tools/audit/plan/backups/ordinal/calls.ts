@@ -11,22 +11,22 @@ const KINDS: readonly (readonly [RegExp, string])[] = [
 ];
 export const EVERYTHING = '*';
 const PROGRAM = /(^|\/)ordinal(set|\.js)?$/;
-/** They run the program among their arguments, and exit as it does. */
+/** Wrappers that run the program in their arguments, and pass on its exit code. */
 const LAUNCHER = /(^|\/)(node|npx|env|nice|ionice|timeout|tini|dumb-init)$/;
 
 export interface BackupCall {
   readonly pod: PodSpec;
   readonly container: Container;
   readonly target: string;
-  /** These two may be `EVERYTHING`. A subject is as in `statefulset/db`. */
+  /** The namespace and the subject may be `EVERYTHING`. A subject is as in `statefulset/db`. */
   readonly namespace: string;
   readonly subject: string;
   readonly excludedNamespaces: readonly string[];
-  /** It has a kubeconfig, and so need not work on the cluster in which it runs. */
+  /** The command has a kubeconfig, and so need not work on the cluster in which it runs. */
   readonly hasKubeconfig: boolean;
-  /** It records on its CronJob which PVCs it has stored. */
+  /** The command records on its CronJob which PVCs it has stored. */
   readonly isRecorded: boolean;
-  /** It stops the members, or runs a command in them first. */
+  /** The backup stops the members, or runs a command in them first. */
   readonly quiesces: boolean;
 }
 
@@ -38,11 +38,11 @@ export const backupCallsOf = (pod: PodSpec | undefined, namespace: string): Back
         .flatMap((container) => callOf(pod, container, namespace) ?? [])
     : [];
 
-/** True if it runs `ordinal backup` or `ordinal restore`. */
+/** True if the container runs `ordinal backup` or `ordinal restore`. */
 export const handlesBackups = (container: Container) =>
   /^(backup|restore)$/.test(argumentsOf(container, '')[0] ?? '');
 
-/** Empty if its command is another program. */
+/** The arguments of `ordinal`. Empty if the container runs another program. */
 function argumentsOf({ command = [], args = [], env = [] }: Container, own: string): string[] {
   const valueOf = (key: string) => {
     const { value, valueFrom } = env.findLast(({ name }) => name === key) ?? {};
@@ -85,7 +85,10 @@ function callOf(pod: PodSpec, container: Container, own: string): BackupCall | u
   );
 }
 
-/** A program that is not known to be ours must name its subject as only ours does. */
+/**
+ * A program that is not known to be `ordinal` counts only if it names its subject in Ordinal's
+ * syntax.
+ */
 function scopeOf(named: string | undefined, namespace: string, isOurs: boolean) {
   if (named === undefined) {
     return isOurs ? { namespace: EVERYTHING, subject: EVERYTHING } : undefined;

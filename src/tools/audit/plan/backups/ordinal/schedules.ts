@@ -140,7 +140,7 @@ const GROUP_CLASSES = 'volumegroupsnapshotclasses.groupsnapshot.storage.k8s.io';
 const isSplitDatabase = (pod: Pod) =>
   claimNamesOf(pod).length > 1 && pod.spec?.containers.some(databaseOf);
 
-/** Whether `ordinal backup` gets the volumes of a member from one moment. */
+/** The resources that show whether `ordinal backup` snapshots a member's volumes as a group. */
 const resourcesForGroups = (inventory: Inventory) =>
   listOf<Pod>(inventory, 'pods').some(isSplitDatabase) ? [GROUP_CLASSES] : [];
 

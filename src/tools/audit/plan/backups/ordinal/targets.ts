@@ -102,7 +102,7 @@ function doubtOfDisks(
 const nodeText = (node: string | undefined) => (node === undefined ? SOME_NODE : `node ${node}`);
 const serverText = (server: string | undefined) => server && `the file server ${server}`;
 
-/** The one machine that has its disks, if the PersistentVolume tells. */
+/** The one machine that has the volume's disks, if the PersistentVolume shows it. */
 function machineOf({ persistent, pods }: Volume): string | undefined {
   const { hostPath, nfs, csi } = persistent?.spec ?? {};
   const node = nodeOf(persistent);

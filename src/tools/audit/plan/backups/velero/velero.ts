@@ -26,10 +26,10 @@ interface Backup {
   readonly object: KubernetesObject;
   readonly spec: unknown;
   readonly startMs: number | undefined;
-  /** Why nothing can be restored from it, now or after the next garbage collection. */
+  /** Why nothing can be restored from the Backup, now or after the next garbage collection. */
   readonly flaw: string | undefined;
   readonly unavailable: Doubt | undefined;
-  /** What all its copies have in common. */
+  /** The fields that all copies of this Backup share. */
   readonly common: Pick<Copy, 'intervalMs' | 'addresses'>;
 }
 
