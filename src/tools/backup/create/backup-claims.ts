@@ -146,7 +146,10 @@ function hasValidExclusions(claim: PersistentVolumeClaim, onFailure: OnFailure):
   }
 }
 
-/** Also those that do not exist yet. Their state is the one that the restore is meant to end. */
+/**
+ * Includes PVCs that do not exist yet. Their present state is the one that the restore is meant to
+ * replace.
+ */
 async function claimsAwaitingRestore(
   { client }: OpenCluster,
   objects: readonly KubernetesObject[],

@@ -87,11 +87,11 @@ interface Call {
   readonly pod: Pod;
   readonly hook: PodHook;
   readonly phase: 'before' | 'after';
-  /** By which its processes are found. */
+  /** The ID by which the hook's processes are found. */
   readonly id: string;
   /** Closing the connection does not end the command. */
   readonly connection: AbortController;
-  /** Set while it may be running. Rejects if the connection breaks. */
+  /** Set while the hook may be running. Rejects if the connection breaks. */
   running?: Promise<unknown> | undefined;
 }
 
@@ -120,7 +120,7 @@ async function awaitEnd({ connection }: OpenCluster, call: Call, work: Work): Pr
   );
   call.connection.abort();
   if (hasEnded) return true;
-  // After a broken connection it has most likely ended, and has left its lock.
+  // After a broken connection the hook has most likely ended, and has left its lock.
   const isRunning = grace.aborted;
   const shell = shellOf(call);
   const killing =

@@ -36,7 +36,7 @@ export interface BackupOptions
   readonly excludeNamespace?: readonly string[] | undefined;
   /** Stop one member at a time to copy its volumes, instead of taking snapshots. */
   readonly withoutSnapshots?: boolean | undefined;
-  /** Do so only where a volume cannot have snapshots. */
+  /** Stop members only where a volume cannot have snapshots. */
   readonly allowDowntime?: boolean | undefined;
   /** As `process.env`: has the address and the credentials of S3, and the variables of restic. */
   readonly environment?: Environment;
@@ -45,9 +45,9 @@ export interface BackupOptions
 export interface BackupResult {
   readonly name: string;
   readonly objects: number;
-  /** Of the volumes' data, compressed. */
+  /** The compressed size of the volumes' data. */
   readonly bytes: number;
-  /** Of those, what no earlier backup had. */
+  /** The part of `bytes` that no earlier backup had. */
   readonly newBytes: number;
   readonly seconds: number;
   /** What could not be read. If this is not empty, the backup is partial. */

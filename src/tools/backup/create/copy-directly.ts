@@ -178,7 +178,7 @@ export async function copyIfQuiet(
   return isCopied;
 }
 
-/** Returns true if there is one. */
+/** Returns true if a pod uses one of the PVCs. */
 async function warnOfWriters({ client }: OpenCluster, { claims }: ClaimUser, { warn }: Work) {
   const pods = await listPods(client, namespaceOf(claims[0] ?? {}));
   const others = pods.filter((pod: Pod) => !isOfBackup(pod));

@@ -43,7 +43,7 @@ function behindService(pods: readonly Pod[], services: readonly Service[]): Pod[
     const matchLabels = service.spec?.selector ?? {};
     const selector = selectorFromObject({ matchLabels });
     const [pod, other] = pods.filter(({ metadata }) => matches(selector, metadata.labels));
-    // What all members have says nothing about a role.
+    // A label that all members have does not identify a role.
     const own = Object.entries(matchLabels).filter(([key, value]) =>
       pods.some(({ metadata }) => metadata.labels?.[key] !== value),
     );

@@ -1,5 +1,5 @@
-// What a backup needs only at its end. It is done while the backup waits for the cluster, so that
-// it delays neither the snapshots nor the end.
+// Work whose result a backup needs only at its end. It is done while the backup waits for the
+// cluster, so that it delays neither the snapshots nor the end.
 
 export class IdleWork {
   readonly #tasks: (() => Promise<unknown>)[] = [];

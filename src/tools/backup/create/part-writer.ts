@@ -15,7 +15,7 @@ import type { IndexedPart, IndexedSegment } from '../format/volume-index.ts';
 import type { Tally, VolumeWriter } from '../format/volume-data.ts';
 import type { IdleWork } from './idle-work.ts';
 
-/** Each is in memory, with at most 16 MiB. */
+/** Each part in flight is in memory, with at most 16 MiB. */
 const WRITES_MAX = 4;
 
 export interface BackupOutput extends PartWriterOptions {

@@ -84,7 +84,7 @@ export interface StopView {
   readonly set: AnySet;
   readonly pod: Pod;
   readonly isLeader: boolean;
-  /** Of the namespace. */
+  /** All pods of the namespace. */
   readonly pods: readonly Pod[];
   readonly budgets: readonly PodDisruptionBudget[];
 }

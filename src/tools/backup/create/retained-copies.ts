@@ -218,9 +218,9 @@ async function warnOfEarlierCopies(
 }
 
 export interface TemporaryVolumes {
-  /** They have the storage classes of these PVCs. */
+  /** The volumes have the storage classes of these PVCs. */
   readonly claims: readonly PersistentVolumeClaim[];
-  /** Those that are known by name. */
+  /** The volumes that are known by name. */
   readonly volumes: readonly string[];
   readonly isTemporary: (volume: PersistentVolume) => boolean;
 }

@@ -36,7 +36,7 @@ export interface SnapshotClaims {
   readonly helper: Helper;
   /** A pod that the namespace admits. */
   readonly template: PodTemplateSpec;
-  /** Those of the cluster. Undefined if the user may not list them. */
+  /** All PersistentVolumes. Undefined if the user may not list them. */
   readonly volumes: readonly PersistentVolume[] | undefined;
 }
 
@@ -91,7 +91,10 @@ async function createKeeper(
   return { ...type, name: nameOf(job), uid: uidOf(job) };
 }
 
-/** Those of these PVCs, and those that a killed backup has left as the only owner of theirs. */
+/**
+ * Deletes the keeper Jobs of these PVCs, and those that a killed backup has left as a PVC's only
+ * owner.
+ */
 async function removeKeepers(
   client: Client,
   { namespace, names }: { namespace: string; names: readonly string[] },

@@ -27,14 +27,14 @@ export interface SnapshotClass {
   readonly name?: string;
   /** The volume was created by hand and is hidden from this user, so it may have no snapshots. */
   readonly isGuess?: boolean;
-  /** Its `deletionPolicy` is `Retain`. */
+  /** The class's `deletionPolicy` is `Retain`. */
   readonly retains?: boolean;
 }
 
 export interface SnapshotClasses {
   /** A string is the reason why the PVC can have no snapshot. */
   ofClaim(claim: PersistentVolumeClaim): Promise<SnapshotClass | string>;
-  /** For snapshots of all of them at one moment. Undefined: there is no such class. */
+  /** The class for a group snapshot of the PVCs. Undefined if there is none. */
   ofGroup(claims: readonly PersistentVolumeClaim[]): Promise<SnapshotClass | undefined>;
 }
 

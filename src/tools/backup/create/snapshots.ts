@@ -51,7 +51,7 @@ export const WITHOUT_SNAPSHOTS =
 
 /** PVCs of one set, which should be from one moment, or a single PVC. */
 export interface ClaimGroup {
-  /** Selects them; absent for a single PVC. */
+  /** Selects the PVCs; absent for a single PVC. */
   readonly selector?: LabelSelector;
   readonly claims: readonly PersistentVolumeClaim[];
 }
@@ -59,7 +59,7 @@ export interface ClaimGroup {
 export interface ClaimSnapshot {
   readonly claim: PersistentVolumeClaim;
   readonly snapshot: VolumeSnapshot;
-  /** The same for snapshots that were taken at one moment. */
+  /** An ID that is equal for snapshots that were taken at one moment. */
   readonly moment: string;
 }
 

@@ -69,7 +69,7 @@ function idsOf(claim: PersistentVolumeClaim): string[] {
   return names.map((name) => sha256(`volume ${name}`).slice(0, 32));
 }
 
-/** Those that its running members should have in this cluster. */
+/** The PVCs that the set's running members should have in this cluster. */
 function claimNamesOf(set: AnySet): string[] {
   if (set.kind === 'OrdinalSet' && isDivided(set)) return [];
   return (set.spec?.volumeClaimTemplates ?? []).flatMap((template) =>

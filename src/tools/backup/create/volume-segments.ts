@@ -7,7 +7,7 @@ import { ContentsCounter } from './volume-contents.ts';
 
 /** A large file is a segment by itself, and smaller ones fill segments of about this size. */
 const SEGMENT_BYTES = 32 * 2 ** 20;
-/** What a file costs apart from its data, so that a segment has about 8,000 tiny files. */
+/** The overhead that is counted for each file, so that a segment has about 8,000 tiny files. */
 const ENTRY_BYTES = 4096;
 
 /** Some file systems keep whole seconds only, so a later change could get the same time. */
@@ -25,7 +25,7 @@ export interface Segment extends Selection {
   readonly stamps: string;
   /** The latest change time of its files, in seconds. */
   readonly changedSeconds: number;
-  /** It is a single file, whose data a snapshot may omit if it is old enough. */
+  /** The segment is a single file, whose data a snapshot may omit if it is old enough. */
   readonly isLargeFile: boolean;
 }
 

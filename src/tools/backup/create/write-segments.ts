@@ -35,9 +35,9 @@ interface PlannedSegment extends Omit<Segment, 'stamps'> {
   readonly stamps: string | undefined;
   /** The segment of the last backup that has the same names, sizes and modification times. */
   readonly earlier: EarlierSegment | undefined;
-  /** Its change times prove that it is unchanged, so it need not be read. */
+  /** The segment's change times prove that it is unchanged, so it need not be read. */
   readonly isUnchanged: boolean;
-  /** Its data may be missing from the snapshot, so it must not be read. */
+  /** The segment's data may be missing from the snapshot, so it must not be read. */
   readonly isOmitted: boolean;
   /** The next backup will have to compare the content, because it cannot use change times. */
   readonly withContentDigest: boolean;

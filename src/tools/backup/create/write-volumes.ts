@@ -37,7 +37,8 @@ export async function writeVolumes(
 ): Promise<void> {
   const { claims, snapshotMs, omitsUnchangedSince, output } = wanted;
   const { earlier, encryption } = output;
-  // The first volume is listed while the programs are checked. Without them, that fails unheard.
+  // The first volume is listed while the programs are checked. If they are missing, the listing's
+  // error is ignored.
   const places = claims.map((claim, index) => {
     const excluded = wanted.ignoresExclusions ? [] : excludedPaths(claim);
     return {

@@ -7,7 +7,10 @@ import type { VolumeFiles } from './backup-format.ts';
 /** The start of an archive is enough. */
 const BYTES_MAX = 64 * 2 ** 20;
 
-/** The most frequent owner other than root. The kubelet gives `fsGroup`, so it says little. */
+/**
+ * The most frequent owner other than root. The kubelet sets the group to `fsGroup`, so the group
+ * says little.
+ */
 export async function ownerOfArchive(
   data: AsyncIterable<Buffer>,
   { kind, compression, fsGroup }: VolumeFiles & { readonly fsGroup: number | undefined },

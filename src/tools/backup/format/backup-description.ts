@@ -15,7 +15,9 @@ import type { BackupPlace } from '../storage/backup-place.ts';
 import { readVerifications, type Verification } from './verifications.ts';
 import { hasValidHistory } from './volume-record.ts';
 
-/** Each takes a few requests to a bucket, and has its SHA256SUMS in memory meanwhile. */
+/**
+ * Each description takes a few requests to a bucket, and has its SHA256SUMS in memory meanwhile.
+ */
 const DESCRIBED_AT_ONCE = 4;
 
 export interface Description {
@@ -30,7 +32,7 @@ export interface DescribedBackup {
   /** The description is in an archive storage class. */
   readonly isArchived?: boolean;
   readonly verifications?: readonly Verification[];
-  /** Somebody has released it, so no break holds it. */
+  /** A user has released the backup, so retention no longer holds it after a break. */
   readonly isReleased?: boolean;
   /** In the backup of a cluster, the namespaces whose breaks no longer hold it. */
   readonly releasedNamespaces?: readonly string[];

@@ -74,7 +74,7 @@ export interface BackupInfo {
   readonly setKind?: string;
   /** The backups that its PVCs were restored from. */
   readonly restoredFrom?: readonly string[];
-  /** The public keys that it is encrypted to. */
+  /** The public keys that the backup is encrypted to. */
   readonly recipients?: readonly string[];
   /** A backup that lists anything here is partial. */
   readonly leftOut?: readonly LeftOut[];
@@ -105,7 +105,7 @@ export interface ClusterIdentity {
 export interface PreviousData {
   /** The backup that replaced it. */
   readonly replacedBy: string;
-  /** It stays when the restore has succeeded. */
+  /** The replaced data stays when the restore has succeeded. */
   readonly isKept: boolean;
 }
 

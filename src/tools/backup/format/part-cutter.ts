@@ -1,13 +1,13 @@
-// Cuts a stream into parts where its content says so: what did not change since the last backup
-// gives the same parts again, also when something before it grew.
+// Cuts a stream into parts at content-defined boundaries. Unchanged data gives the same parts as in
+// the last backup, even if earlier data has grown.
 
 /** Small enough to be kept in memory and sent at once, and not so small that they are many. */
 const PART_BYTES_MIN = 2 * 2 ** 20;
 const PART_BYTES_MAX = 16 * 2 ** 20;
-/** The hash ends in so many zeros once in 2 MiB. */
+/** The hash has zeros in these bits once in 2 MiB on average. */
 const CUT_MASK = (2 ** 21 - 1) << 11;
 
-/** A number for each byte; any that are well mixed do, but always the same. */
+/** The table of the Gear hash. Any well-mixed numbers work, but they must never change. */
 const GEAR = Int32Array.from({ length: 256 }, (_, byte) => {
   let mixed = Math.imul(byte + 1, 0x9e3779b1);
   mixed = Math.imul(mixed ^ (mixed >>> 15), 0x85ebca6b);
@@ -17,7 +17,7 @@ const GEAR = Int32Array.from({ length: 256 }, (_, byte) => {
 export class PartCutter {
   #pieces: Buffer[] = [];
   #length = 0;
-  /** Of the last 32 bytes: older ones are shifted out. */
+  /** A rolling hash of the last 32 bytes. */
   #hash = 0;
 
   /** The parts that are finished with this piece. */
@@ -33,7 +33,7 @@ export class PartCutter {
     return parts;
   }
 
-  /** What is left when the stream has ended. */
+  /** Returns the remaining parts at the end of the stream. */
   end(): Buffer[] {
     const parts = this.#pieces.length === 0 ? [] : [Buffer.concat(this.#pieces)];
     this.#pieces = [];

@@ -49,7 +49,7 @@ export interface ReadBackup {
 }
 
 export interface ReadOptions extends DecryptionOptions, Omit<Preferences, 'here' | 'scope'> {
-  /** The backups of its cluster are preferred. */
+  /** The backups of this client's cluster are preferred. */
   readonly client?: Client;
   /** Whether the scope names an operator's object, or a set whose name contains a dot. */
   readonly isOperated?: boolean | undefined;
@@ -142,7 +142,7 @@ async function* readAhead(files: readonly string[], read: (file: string) => Prom
   const pending: Promise<Buffer>[] = [];
   for (const file of files) {
     const part = read(file);
-    part.catch(() => {}); // it is reported in its turn, unless the reader stops earlier
+    part.catch(() => {}); // the error is thrown when the reader reaches this part
     pending.push(part);
     if (pending.length > READ_AHEAD) yield* pending.splice(0, 1);
   }

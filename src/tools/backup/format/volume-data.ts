@@ -15,13 +15,13 @@ import type { VolumeMeasure } from './volume-record.ts';
 type Claims = readonly PersistentVolumeClaim[];
 
 export interface MountedClaims {
-  /** Of one namespace, in the order of their mounts. */
+  /** The PVCs of one namespace, in the order of their mounts. */
   readonly claims: Claims;
   /** By the cluster's clock, not later than their snapshots. Absent: they are the live volumes. */
   readonly snapshotMs?: number;
-  /** What the snapshots were requested with. */
+  /** The value with which the snapshots were requested. */
   readonly omitsUnchangedSince?: number | undefined;
-  /** No pod uses them. */
+  /** No pod uses the PVCs. */
   readonly isStopped?: boolean;
   /** For data that a restore is about to delete. */
   readonly ignoresExclusions?: boolean;
@@ -36,7 +36,7 @@ export interface StoppableClaims {
 /** Puts volumes into one new backup. */
 export interface VolumeWriter {
   readonly helper: HelperNeeds;
-  /** Throws if this helper pod could not store them. They need not be mounted. */
+  /** Throws if this helper pod could not store the volumes. They need not be mounted. */
   check(shell: Shell, claims: Claims, work: Work): Promise<void>;
   /** Copies volumes that are in use, so that `write` has less to do. That is no backup yet. */
   copyAhead?(shell: Shell, mounted: MountedClaims, work: Work): Promise<void>;
@@ -101,7 +101,7 @@ export interface VolumeTarget {
 export interface PlannedReplacement {
   /** Does what can be done without deleting the old data. */
   stage(): Promise<void>;
-  /** These two take a shell that cannot be interrupted. */
+  /** `unstage` and `replace` take a shell that cannot be interrupted. */
   unstage(shell: Shell): Promise<void>;
   replace(shell: Shell, reason: LossReason): Promise<void>;
 }
@@ -115,7 +115,7 @@ export interface Maintained {
   readonly isDamaged?: boolean;
 }
 
-/** A place that has one stores volumes by itself, and not as files of the backup. */
+/** A location with an engine stores volumes by itself, and not as files of the backup. */
 export interface VolumeEngine {
   writer(backup: string, tally: Tally, cluster: OpenCluster): VolumeWriter;
   reader(backup: { readonly name: string; readonly info: BackupInfo }): VolumeReader;

@@ -4,14 +4,14 @@ import { createHmac } from 'node:crypto';
 import { ENCRYPTED, indexFile, partFile, type Sums, type VolumeName } from './backup-format.ts';
 import { readIntact, type BackupPlace, type StoredFile } from '../storage/backup-place.ts';
 
-/** The last backup of the same things. */
+/** The last backup of the same scope. */
 export interface Earlier {
   readonly place: BackupPlace;
   readonly backup: string;
   /** By the clock of the command that wrote it, shortly before its snapshots. */
   readonly createdMs: number;
   readonly sums: Sums;
-  /** Its files by digest. */
+  /** The earlier backup's files by digest. */
   readonly files: ReadonlyMap<string, string>;
 }
 
@@ -26,7 +26,7 @@ export interface IndexedSegment {
   readonly listing?: string;
   /** Absent if the change times could not be relied on. */
   readonly stamps?: string | undefined;
-  /** Of the uncompressed archive, as the helper pod computes it. */
+  /** The digest of the uncompressed archive, as the helper pod computes it. */
   readonly content?: string | undefined;
   readonly parts: readonly IndexedPart[];
 }

@@ -5,14 +5,14 @@ import { isListOf } from '../../../core/base/pure/lists.ts';
 import { isSnapshot } from './restic-snapshot.ts';
 
 export interface VolumeMeasure {
-  /** Of its parts in the backup. */
+  /** The size of the volume's parts in the backup. */
   readonly storedBytes: number;
   /** Sizes that were compressed in different ways cannot be compared. */
   readonly compression: string;
   /** How many files it has, and their size. Absent if the volume was read as a whole. */
   readonly files?: number;
   readonly fileBytes?: number;
-  /** When each database in it was initialized, in seconds since 1970. */
+  /** When each database in the volume was initialized, in seconds since 1970. */
   readonly databases?: readonly number[];
 }
 
@@ -21,15 +21,15 @@ export interface VolumeRecord {
   readonly claim: string;
   /** `shop/data-web`: the PVCs of one claim template are a group. Any other PVC is its own. */
   readonly group: string;
-  /** The scopes whose restore includes it, such as `shop.web` and `shop.namespace.shop`. */
+  /** The scopes whose restore includes the PVC, such as `shop.web` and `shop.namespace.shop`. */
   readonly scopes: readonly string[];
   /** Digests of the UIDs that this data has had. Empty: a member lacks this PVC. */
   readonly ids: readonly string[];
-  /** Its member is offline or scaled away, so its data is not current. */
+  /** The volume's member is offline or scaled away, so its data is not current. */
   readonly isIdle?: boolean;
   /** A migration, a move or a reassignment has brought the data from another PVC. */
   readonly isMigrated?: boolean;
-  /** The last restore that has completely written it. */
+  /** The last restore that has completely written the volume. */
   readonly restore?: { readonly backup: string; readonly time: string };
   /** Absent if its data could not be read. */
   readonly measure?: VolumeMeasure;
@@ -39,7 +39,7 @@ export interface Loss {
   readonly claim: string;
   /** `unknown`: the earlier backup records no volumes, and may be of other data. */
   readonly cause: 'replaced' | 'shrunk' | 'reinitialized' | 'gone' | 'unknown';
-  /** Of the volume before the break. */
+  /** The size of the volume before the break. */
   readonly measure: VolumeMeasure;
 }
 

@@ -29,7 +29,9 @@ export interface NamespaceFacts {
   readonly others: readonly string[];
 }
 
-/** Their absence goes unnoticed: no pod of the restored application fails without them. */
+/**
+ * The absence of these kinds goes unnoticed: no pod of the restored application fails without them.
+ */
 const NOTED_KINDS = [
   cronJobs,
   resourceQuotas,

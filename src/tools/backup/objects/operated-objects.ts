@@ -1,5 +1,5 @@
-// What belongs to an object of a custom kind whose operator keeps sets, such as a Cassandra, and
-// what of that is restored. Pure.
+// Finds the objects that belong to an operator's custom resource, such as a Cassandra, and decides
+// which of them are restored. Pure.
 import {
   controllerOf,
   isControlledBy,
@@ -15,7 +15,10 @@ import { retargeted, selectsPods, withMetadata, withPodLabels } from './renamed-
 import type { SetName } from './set-name.ts';
 import { isSet, memberClaimParts, setObjects } from './set-objects.ts';
 
-/** What is named with all that belongs to it, itself the first if it is no set; or nothing. */
+/**
+ * The named object with all objects that belong to it, or an empty list. It comes first unless it
+ * is a set.
+ */
 export function namedObjects(
   objects: readonly KubernetesObject[],
   named: SetName,
@@ -89,8 +92,9 @@ export function isRestoredWith(owner: KubernetesObject, object: KubernetesObject
 }
 
 /**
- * Names and values of labels that are the owner's name, or begin with it and a dash, get the other
- * one; claims follow their sets. What the owner's spec names is the user's, and stays.
+ * Replaces the owner's name in object names and label values that equal it, or that begin with it
+ * and a dash. PVCs follow their sets. Objects that the owner's spec names are the user's, and keep
+ * their names.
  */
 export function renameOperated(
   objects: readonly KubernetesObject[],

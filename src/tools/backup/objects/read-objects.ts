@@ -49,7 +49,7 @@ const LISTS_AT_ONCE = 3;
 const METRICS_GROUPS = /^((custom|external)\.)?metrics\.k8s\.io\//;
 
 export interface Reading {
-  /** Also those that a backup does not store. */
+  /** Includes the objects that a backup does not store. */
   readonly objects: readonly KubernetesObject[];
   readonly leftOut: readonly LeftOut[];
   readonly notes: readonly LeftOut[];

@@ -154,7 +154,7 @@ export function withPodLabels(set: AnySet, relabel: Relabel): AnySet {
   return { ...changed, spec: { ...changed.spec, template: { ...template, metadata } } };
 }
 
-/** With the label selectors in it, wherever they are, for the other labels. */
+/** Rewrites all label selectors in a value, at any depth, for the new labels. */
 function withSelectors(object: KubernetesObject, relabel: Relabel): KubernetesObject {
   const change = (value: Json): Json => {
     if (Array.isArray(value)) return value.map(change);
@@ -204,7 +204,7 @@ function renamedSet(set: AnySet, { rename, claimName }: Names): KubernetesObject
   } as KubernetesObject;
 }
 
-/** The original Service may still use them. */
+/** The original Service may still use the node ports. */
 export function withoutNodePorts(object: KubernetesObject): KubernetesObject {
   const { spec } = object as Service;
   if (groupKindOf(object) !== '/Service' || !spec?.ports) return object;

@@ -36,10 +36,13 @@ export async function readSetName(
   throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
 }
 
-/** It can only be restored, from the backup of something that contains it. */
+/** A single PVC can only be restored, from the backup of something that contains it. */
 export const CLAIM_SUBJECT = 'PersistentVolumeClaim';
 
-/** What can be backed up besides sets, with the words for it. The first is in the backup's name. */
+/**
+ * The subjects that can be backed up besides sets, with their command-line names. The first name is
+ * used in the backup's name.
+ */
 const OTHER_SUBJECTS: Readonly<Record<string, readonly string[]>> = {
   Deployment: ['deployment', 'deployments', 'deploy'],
   'Helm release': ['release', 'helm'],
@@ -63,7 +66,7 @@ export function otherSubject(word: string, namespace: string): SetName | undefin
 /** False for an operator's object, a Deployment, a Helm release and a namespace. */
 export const isSetName = ({ kind, custom }: SetName) => !custom && !(kind in OTHER_SUBJECTS);
 
-/** `shop/web`: tells its backups from those of others. */
+/** The key that identifies a set's backups, such as `shop/web`. */
 export function setKeyOf({ kind, custom, namespace, name }: SetName): string {
   const type = custom?.singular ?? OTHER_SUBJECTS[kind]?.[0];
   return `${namespace}/${type ? `${type}.` : ''}${name}`;

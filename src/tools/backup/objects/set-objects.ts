@@ -60,7 +60,7 @@ export function setAtRevision(set: AnySet, { data }: ControllerRevision): AnySet
   return { ...set, spec: { ...set.spec, template } };
 }
 
-/** The set, and what it is for the members of each override: they may use other objects. */
+/** The set, and its variant for each override, whose members may use other objects. */
 export function variantsOf(set: AnySet): AnySet[] {
   const { spec } = set;
   const variants = (spec?.overrides ?? []).flatMap(({ template }) => {

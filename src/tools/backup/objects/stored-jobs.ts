@@ -11,7 +11,7 @@ const NAMES_MAX = 50;
 
 const isJob = (object: KubernetesObject): object is Job => groupKindOf(object) === 'batch/Job';
 
-/** Nobody waits for one of a CronJob by its name. */
+/** A CronJob's Jobs do not count, because nothing waits for them by name. */
 export const isFinishedJob = (object: KubernetesObject) =>
   isJob(object) && isOver(object) && !isRecreated(object) && !isOfBackup(object);
 

@@ -63,7 +63,7 @@ const BUILT_IN_MARKS: Readonly<Record<string, RegExp>> = {
   'ordinal.dev/link': /^/,
   'multicluster.ordinal.dev/imported': /^/,
 };
-/** They contain the addresses, certificates or state of one particular cluster. */
+/** These ConfigMaps contain the addresses, certificates or state of one particular cluster. */
 const CLUSTER_CONFIG_MAPS = new Set([
   'kube-public/cluster-info',
   'kube-public/local-registry-hosting',
@@ -172,7 +172,7 @@ function isBuiltIn(object: KubernetesObject): boolean {
   }
 }
 
-/** They are true only in the cluster that wrote them. */
+/** These annotations are valid only in the cluster that wrote them. */
 const LOCAL_ANNOTATIONS = [
   RESTORING,
   INCOMPLETE,

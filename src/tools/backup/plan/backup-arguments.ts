@@ -1,4 +1,5 @@
-// How `ordinal backup` reads its words. `ordinal audit` reads those of a CronJob in the same way.
+// How `ordinal backup` parses its arguments. `ordinal audit` reads those of a CronJob in the same
+// way.
 import { Command } from 'commander';
 
 export const BACKUP_VERBS = ['list', 'verify', 'files', 'extract', 'release', 'prune'] as const;

@@ -1,10 +1,10 @@
-// The names by which a cluster's administrator meets restic.
+// The restic-related names that a cluster's administrator has to know.
 
 export const RESTIC = 'restic:';
 export const isRestic = (location: string) => location.startsWith(RESTIC);
 
 export const RESTIC_IMAGE = 'docker.io/restic/restic:0.18.1';
-/** On those pods, so that a NetworkPolicy can let them reach the storage. */
+/** The labels of pods that run restic, so that a NetworkPolicy can let them reach the storage. */
 export const RESTIC_LABELS = { 'ordinal.dev/restic': 'true' };
 /** A Secret or a ServiceAccount with which a namespace reaches its own repository. */
 export const OWN_ACCESS = 'ordinal-restic';

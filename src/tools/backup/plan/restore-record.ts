@@ -1,5 +1,5 @@
-// What a restore that replaces data notes on the pods with which it keeps the application down, so
-// that others can say how to continue it. Restores of earlier versions note only `FILLED_FROM`.
+// The record that a restore in place leaves on the pods that keep the application down, so that
+// other commands can explain how to continue it. Earlier versions record only `FILLED_FROM`.
 import type { Pod } from '../../../core/api/generated/types.ts';
 
 /** The volumes are incomplete until this backup has been written to them. */
@@ -12,7 +12,7 @@ export const REPLACED_DATA = 'ordinal.dev/replaced-data';
 
 /** The arguments of `ordinal restore`. */
 export interface RestoreRecord {
-  /** It ends with the name of the backup. */
+  /** The location, ending with the name of the backup. */
   readonly source: string;
   readonly set: string;
   readonly flags: readonly string[];

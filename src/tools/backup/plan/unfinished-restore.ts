@@ -33,11 +33,11 @@ export interface UnfinishedRestore {
   /** The stopped members and the blockers. */
   readonly pods: readonly Pod[];
   readonly claimNames: readonly string[];
-  /** Those that exist. */
+  /** The restore's PVCs that exist. */
   readonly claims: readonly PersistentVolumeClaim[];
   /** `missing`: no data was replaced, but some PVCs have none yet. */
   readonly data: 'untouched' | 'replaced' | 'missing';
-  /** What `--suspend` has suspended for it. */
+  /** The owners that `--suspend` has suspended. */
   readonly suspended: readonly Owner[];
 }
 
@@ -109,7 +109,7 @@ function restoreOf(pods: readonly Pod[], all: Objects): UnfinishedRestore {
   };
 }
 
-/** Whether it restores, or keeps down, an object with this name. */
+/** Whether the restore writes, or keeps down, an object with this name. */
 export function concerns(restore: UnfinishedRestore, name: string): boolean {
   const { record, pods, suspended, backup } = restore;
   const blocked = (pod: Pod) => /^ordinal-blocker-(.*)-\w+$/.exec(nameOf(pod))?.[1];
@@ -151,7 +151,7 @@ const way = (how: string, args: readonly string[]): WayOn => ({
   commands: [{ program: 'ordinal', args }],
 });
 
-/** Forwards, and back. */
+/** The ways to finish the restore, and to take it back. */
 export function waysOn(restore: UnfinishedRestore): [WayOn, WayOn] {
   const { record, namespace } = restore;
   const forwards = record

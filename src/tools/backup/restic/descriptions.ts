@@ -27,7 +27,7 @@ type Files = ReadonlyMap<string, Buffer>;
 type Contents = Readonly<Record<string, { readonly bytes: number; readonly text?: string }>>;
 
 interface Index {
-  /** All that have ever had a repository here. */
+  /** All namespaces that have ever had a repository here. */
   readonly namespaces: readonly string[];
   /** By the ID of a snapshot. */
   readonly earlier: Readonly<Record<string, Contents>>;

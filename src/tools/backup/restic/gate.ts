@@ -6,7 +6,10 @@ import { outputOf, type Shell } from '../../../core/volume-copy/helper-job.ts';
 /** On such an exclusion, restic removes its lock and ends without reading the volume. */
 const INVALID_PATTERN = '[';
 
-/** It fails if the pipe was closed for another reason, because restic has then read too early. */
+/**
+ * The script fails if the pipe was closed for another reason, because restic has then read too
+ * early.
+ */
 export const gatedScript = (gate: string, command: string) =>
   `( { until [ -e ${gate} ]; do sleep 0.02; done; : >${gate}.passed; cat ${gate}; } |
 ${command} --exclude-file=/dev/stdin
@@ -15,7 +18,7 @@ code=$?; [ -e ${gate}.passed ] || code=137; exit $code )`;
 interface Gated<T> {
   /** Gets the `gate` for its calls of restic. */
   readonly backUp: (gate: string) => Promise<T>;
-  /** Runs beside it. restic reads the volume only if this has succeeded. */
+  /** Runs while restic starts. restic reads the volume only if this has succeeded. */
   readonly first: () => Promise<void>;
 }
 

@@ -25,7 +25,9 @@ const PROBE_SECONDS = 15;
 /** Some tunnels to the kubelet cut a stream that has no output for five minutes, despite pings. */
 const HEARTBEAT = `while sleep 60 2>/dev/null; do echo >&2; done >/dev/null &
 trap "kill $!" EXIT`;
-/** These may outlast temporary keys. Except for `dump`, a second run builds on the first. */
+/**
+ * These commands may outlast temporary keys. Except for `dump`, a second run builds on the first.
+ */
 const TRANSFERS = ['backup', 'restore', 'dump'];
 const RUNS_MAX = 24;
 const SYSTEM_PATH = '/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin';

@@ -23,13 +23,13 @@ const CREDENTIALS: Readonly<Record<string, RegExp>> = {
   swift: /^(OS|ST)_[A-Z_]+$/,
   rest: /^RESTIC_REST_(USERNAME|PASSWORD)$/,
 };
-/** They accompany credentials, and are passed on only with those. */
+/** These variables accompany credentials, and are passed on only with those. */
 const COMPANIONS = /^RESTIC_(TLS_CLIENT_CERT|AWS_ASSUME_ROLE_[A-Z_]+)$/;
 const PROXIES = /^(HTTPS?|NO)_PROXY$/i;
 
 export interface Access {
   readonly client: Client;
-  /** Of the helper pod. */
+  /** The namespace of the helper pod. */
   readonly namespace: string;
   /** The namespace whose repository it needs. */
   readonly owner: string;
@@ -107,7 +107,7 @@ async function credentialsFor(
   const companions = work.shareCredentials
     ? await withContents(picked(environment, COMPANIONS))
     : {};
-  // Without any, this machine has an identity of its own, and the nodes may have one too.
+  // Without credentials, this machine has an identity of its own, and the nodes may have one too.
   if (Object.keys(own).every((name) => /^AZURE_(CLIENT|TENANT)_ID$/.test(name))) {
     const ofNode = `create the ServiceAccount ${OWN_ACCESS} with a workload identity in namespace ${namespace}, because this command has no keys that it could pass on`;
     return account

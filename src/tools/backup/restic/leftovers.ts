@@ -12,7 +12,7 @@ export const tagsOf = (location: string, backup: string) => [
   `--tag=${BACKUP}${backup}`,
 ];
 
-/** What `rewrite` derives keeps the tags of its original, so its host names its backup. */
+/** A snapshot from `rewrite` keeps the tags of its original, so its host names its backup. */
 export const derivedHost = (backup: string, unique: string) => `${backup}_${unique}`;
 
 export function backupOf({ hostname = '', tags }: Snapshot): string | undefined {

@@ -7,7 +7,7 @@ import { volumeRepository } from './location.ts';
 import { outlastingLocks, succeeded, summaryOf } from './outcome.ts';
 import { forgetLeftovers, type ResticStore } from './restic-store.ts';
 
-/** Daily runs read all data in so many days. */
+/** Daily runs read all data in this many days. */
 const SHARES = 30;
 const DAY_MS = 24 * 3600 * 1000;
 

@@ -16,7 +16,7 @@ export type LocalRestic = (
 
 type KeyHolder = 'namespace' | 'administrator';
 
-/** Once a location has answered, restic's own patience applies. */
+/** Once a location has answered, restic's own timeouts apply. */
 const FIRST_CONTACT_MS_MAX = 30_000;
 const PASSWORDS = ['RESTIC_PASSWORD', 'RESTIC_PASSWORD_FILE', 'RESTIC_PASSWORD_COMMAND'];
 const OF_ONE_REPOSITORY = ['RESTIC_REPOSITORY', 'RESTIC_REPOSITORY_FILE', 'RESTIC_KEY_HINT'];

@@ -25,7 +25,7 @@ export interface Tidying {
   readonly namespace: string;
   /** The backups that this command has written or deleted, and what they need now. */
   readonly own: ReadonlyMap<string, readonly ResticSnapshot[]>;
-  /** Those of the repository, if they have just been listed. */
+  /** The snapshots of the repository, if they have just been listed. */
   readonly snapshots?: readonly Snapshot[];
 }
 

@@ -65,7 +65,7 @@ export class ResticWriter implements VolumeWriter {
   readonly #store: ResticStore;
   readonly #wanted: NewBackup;
   readonly #connections = new WeakMap<Shell, Promise<HelperKeys>>();
-  /** These two are by `namespace/name`. */
+  /** These two maps are by `namespace/name`. */
   readonly #lastPasses = new Map<string, ResticSnapshot>();
   readonly #written = new Map<string, ResticSnapshot>();
   /** The snapshots of each namespace, as this machine has listed them after the last write. */
@@ -104,7 +104,7 @@ export class ResticWriter implements VolumeWriter {
     for (const claim of claims) this.#written.delete(keyOf(claim));
   }
 
-  /** A helper pod may be a tenant's, so its word alone does not count. */
+  /** A helper pod may be a tenant's, so its report alone does not count. */
   async confirm(claim: string): Promise<void> {
     const { repositories, descriptions } = this.#store;
     const [id, namespace] = [this.#written.get(claim)?.id, namespaceIn(claim)];

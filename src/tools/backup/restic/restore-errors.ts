@@ -7,10 +7,10 @@ const OF_OWNER = `"message":"[Ll]chown.*: ${CHOWN_REFUSALS}"`;
 /** restic deletes surplus files last, and cannot change a file of another user or another type. */
 const OF_OLD_FILES =
   '"message_type":"error".*: (no space left on device|disk quota exceeded|permission denied|operation not permitted|directory not empty|file exists|is a directory|not a directory)"';
-/** It follows from another error: a file that was not created cannot get its attributes. */
+/** A consequence of another error: a file that was not created cannot get its attributes. */
 const OF_MISSING_FILE = '"message_type":"error".*: no such file or directory"';
 
-/** These would be refused in an empty volume too. */
+/** Operations that would be refused in an empty volume too. */
 const OF_STORAGE = '"message":"([Mm]knod|[Mm]kfifo|xattr|symlink|link).*not (permitted|supported)"';
 
 export const EXPECTED_ERRORS = [OF_OWNER, OF_STORAGE, OF_OLD_FILES, OF_MISSING_FILE];

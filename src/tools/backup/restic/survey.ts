@@ -69,6 +69,6 @@ export function parseSurvey(output: string): Survey | undefined {
   };
 }
 
-/** It may match other files too, which only makes restic read them. */
+/** The pattern may match other files too, which only makes restic read them. */
 const patternFor = (name: string) =>
   (name.endsWith('//') ? name.slice(1, -2) : `${name.slice(1)}*`).replaceAll(/[^\w./-]+/g, '*');

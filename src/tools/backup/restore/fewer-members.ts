@@ -35,7 +35,7 @@ export async function warnOfFewerMembers(
     const live = await liveSet(client, stored);
     const [before, now] = [stored.spec?.replicas ?? 1, live?.spec?.replicas ?? 1];
     if (!live || now >= before || !stored.spec?.volumeClaimTemplates?.length) continue;
-    // Its operator starts the members of the backup before it scales down again.
+    // The set's operator starts the members of the backup before it scales down again.
     if (dataRecordsOf(live)) continue;
     const [namespace, set] = [namespaceOf(live), `${live.kind.toLowerCase()}/${nameOf(live)}`];
     const absent = ordinalsOf(stored)

@@ -119,7 +119,10 @@ async function begunBackup(
   return undefined;
 }
 
-/** What the last backup that has the PVC was taken of. The usual rules then choose among those. */
+/**
+ * The scope of the last backup that has the PVC. The usual rules then choose among the backups of
+ * that scope.
+ */
 async function scopeWithClaim({ place, backup }: OpenPlace, { namespace, name }: SetName) {
   if (backup !== undefined)
     return scopeOf(backup) === 'all' ? namespaceScope(namespace) : scopeOf(backup);
@@ -181,7 +184,9 @@ async function backupsForThisCluster(
   throw new OrdinalError('ORD_BACKUP_WHAT', message, { action: `name one of them: ${choices}` });
 }
 
-/** What the linked clusters call this one; undefined without links, or if they are hidden. */
+/**
+ * This cluster's name among the linked clusters; undefined without links, or if they are hidden.
+ */
 async function linkNameOf({ client }: OpenCluster): Promise<string | undefined> {
   const list = await client.resource(secrets).list(LINK_SECRETS).catch(ignoring(isForbidden));
   return list?.items.flatMap((secret) => readLink(secret) ?? [])[0]?.ownName;

@@ -18,13 +18,16 @@ import {
 
 export interface History {
   readonly name: string;
-  /** Of the new backup, with its volumes. */
+  /** The description of the new backup, with its volumes. */
   readonly info: BackupInfo;
-  /** When each of its PVCs was created, by `namespace/name`. */
+  /** When each of the new backup's PVCs was created, by `namespace/name`. */
   readonly createdMs: ReadonlyMap<string, number>;
   /** The backups in the location, the oldest first. */
   readonly earlier: readonly DescribedBackup[];
-  /** The volumes of those that record none, by backup and PVC, as far as their files show them. */
+  /**
+   * The volumes of the backups that record none, by backup and PVC, as far as their files show
+   * them.
+   */
   readonly unrecorded: ReadonlyMap<string, ReadonlyMap<string, VolumeMeasure>>;
 }
 

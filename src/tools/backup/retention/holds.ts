@@ -1,5 +1,5 @@
-// What follows from the breaks that backups record: which backups are held, and when a restore has
-// to ask which side is meant. Pure.
+// Evaluates the breaks that backups record: which backups are held, and when a restore has to ask
+// which side is meant. Pure.
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
 import { isGood, type DescribedBackup } from '../format/backup-description.ts';
@@ -8,7 +8,7 @@ import { originOf, recordedIdentity } from '../format/cluster-id.ts';
 import { viewsWith, scopesIn, viewOf } from '../format/scope-view.ts';
 import type { Break, Loss } from '../format/volume-record.ts';
 
-/** What happened to one PVC, and to several. */
+/** The phrases for each cause, in the singular and the plural. */
 const CAUSES: Readonly<Record<Loss['cause'], readonly [string, string]>> = {
   replaced: [
     'was replaced by one that no restore has filled',

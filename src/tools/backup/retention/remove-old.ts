@@ -15,7 +15,7 @@ import { planRemoval, type Retention } from './plan-removal.ts';
 import { describeRelated } from './read-history.ts';
 import { hasRules, PREVIOUS_DAYS } from './retention.ts';
 
-/** `refused` are those that a bucket protects for longer than the policy keeps them. */
+/** `refused` are the backups that a bucket protects for longer than the policy keeps them. */
 export async function removeOld(
   place: BackupPlace,
   retention: Retention & { readonly isDryRun?: boolean | undefined },

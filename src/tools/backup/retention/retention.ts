@@ -8,13 +8,15 @@ import { openBreaks } from './holds.ts';
 
 /** A backup stays if any rule keeps it. Without a rule, all stay. Periods are in UTC. */
 export interface RetentionPolicy {
-  /** The last so many backups of the same set and cluster. */
+  /** The number of most recent backups to keep for each set and cluster. */
   readonly keep?: number | undefined;
   /** All backups that are at most this much older than the newest, in milliseconds. */
   readonly keepWithin?: number | undefined;
-  /** The last good backup of each of the last so many days that have one. */
+  /**
+   * Keeps the last good backup of each day, for this many of the most recent days that have one.
+   */
   readonly keepDaily?: number | undefined;
-  /** The same for weeks, which begin on Monday. */
+  /** Like `keepDaily`, for weeks, which begin on Monday. */
   readonly keepWeekly?: number | undefined;
   readonly keepMonthly?: number | undefined;
 }

@@ -41,7 +41,10 @@ export function lossOfContents(
   return isNew ? 'reinitialized' : undefined;
 }
 
-/** The same for a backup that records no volumes, of which only the compressed size is known. */
+/**
+ * Detects a loss since a backup that records no volumes, of which only the compressed size is
+ * known.
+ */
 export function lossSinceUnrecorded(
   backup: string,
   old: VolumeMeasure,

@@ -19,9 +19,9 @@ const STATS_AT_ONCE = 64;
 export interface Check {
   readonly digest: string;
   readonly bytes: number;
-  /** Of the file at a time when it had this digest. Empty for a symbolic link. */
+  /** The file's stamp at a time when it had this digest. Empty for a symbolic link. */
   readonly stamp: string;
-  /** When it was last read or written. */
+  /** When the file was last read or written. */
   readonly readMs: number;
 }
 

@@ -26,7 +26,7 @@ interface Part {
 
 /** The names are kept in memory. This is as much as SHA256SUMS can list. */
 const INDEX_BYTES_MAX = bytesMaxOf(SUMS_FILE);
-/** What an entry of the index costs beside its name. */
+/** The overhead of an index entry, besides its name. */
 const ENTRY_BYTES = 64;
 
 export function filePlace(path: string, nowMs: () => number): BackupPlace {
@@ -109,7 +109,8 @@ async function createDraft(
   };
   return {
     write,
-    // It stays in the archive, where SHA256SUMS does not list it and a later entry replaces it.
+    // A discarded file stays in the archive, where SHA256SUMS does not list it and a later entry
+    // replaces it.
     discard: async () => {},
     async finish(sums) {
       await write(SUMS_FILE, sums);

@@ -22,7 +22,7 @@ import { removeAtTheEnd } from './cleanup/unfinished-files.ts';
 const DRAFT = /^\.(?:.+\.)?(\d{8}T\d{6}.+)\.part$/;
 /** No part takes this long to write, so the command that began the draft has ended. */
 const DRAFT_MS_MAX = 24 * 3600 * 1000;
-/** The time of its folder shows that a draft is in use. */
+/** A draft's folder is touched regularly, to show that it is in use. */
 const TOUCH_EVERY_MS = 60_000;
 
 export function folderPlace(root: string, nowMs: () => number): BackupPlace {
@@ -38,7 +38,7 @@ export function folderPlace(root: string, nowMs: () => number): BackupPlace {
     const valid = await restamped(folder, await checksOf(last), (old, now) => old === now);
     await remove();
     const content = formatChecks(await restamped(folder, valid, isSameFile));
-    // Without it, the next backup only takes longer.
+    // Without this file, the next backup only takes longer.
     if (content) await replaceFile(join(folder, CHECKS_FILE), content).catch(() => {});
   };
   const place: BackupPlace = {

@@ -1,4 +1,4 @@
-// Where backups are kept, as it stands on the command line.
+// Opens a backup location as it is given on the command line.
 import { statSync } from 'node:fs';
 import { basename, dirname, extname, resolve } from 'node:path';
 import { systemClock } from '../../../core/base/clock.ts';
@@ -17,7 +17,7 @@ const nowMs = () => systemClock.now();
 
 export interface OpenPlace {
   readonly place: BackupPlace;
-  /** The one of its backups that was named. */
+  /** The backup that the user has named, if any. */
   readonly backup?: string;
 }
 

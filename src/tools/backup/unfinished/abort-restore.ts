@@ -140,7 +140,7 @@ async function takeOver(client: Client, pod: Pod, job: string): Promise<void> {
   });
 }
 
-/** They take up space, and some databases take any directory for a schema. */
+/** Unpacked files take up space, and some databases take any directory for a schema. */
 async function removeUnpacked(cluster: OpenCluster, { member, claims }: ClaimUser, work: Work) {
   const withFiles = claims.filter((claim) => dataKindOf(claim) === 'tar');
   if (!withFiles[0]) return;

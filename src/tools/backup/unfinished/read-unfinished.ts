@@ -35,7 +35,7 @@ export async function readUnfinished(
 export const purposeOf = ({ namespace, claimNames: claims }: UnfinishedRestore) =>
   ({ command: 'restore', namespace, claims }) as const;
 
-/** Those that keep pods down, without their PVCs and owners. */
+/** The unfinished restores that keep pods down, without their PVCs and owners. */
 export async function unfinishedIn(
   client: Client,
   namespace: string,

@@ -20,7 +20,7 @@ import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
 
 /** The policy treats the probe that has this label as a pod of another namespace. */
 const OUTSIDE = 'ordinal.dev/outside';
-/** They differ, because pods without a network of their own share the ports of their node. */
+/** The ports differ, because pods without a network of their own share the ports of their node. */
 const PROBE_PORTS = [38_471, 38_472] as const;
 const CONNECT_MS_MAX = 1000;
 /** Network plugins apply a policy within a few seconds. */

@@ -137,7 +137,7 @@ async function logsOf(client: Client, pod: Pod): Promise<Record<string, string>>
   const logs: Record<string, string> = {};
   for (const { name, state, lastState } of containerStatusesOf(pod)) {
     const texts = await read(name, !state?.terminated && !!lastState?.terminated);
-    // It may have been restarted since its status was written.
+    // The container may have been restarted since its status was written.
     if (state?.terminated) texts.unshift(...(await read(name, true)));
     if (texts.length > 0) logs[name] = [...new Set(texts)].join('\n');
   }

@@ -92,7 +92,7 @@ export interface ScratchRequest {
 
 export interface Scratch {
   readonly name: string;
-  /** What has this owner is deleted even if the command is killed. */
+  /** An object with this owner is deleted even if the command is killed. */
   readonly owner: OwnerReference;
   /** When this verification took the namespace, by the cluster's clock. */
   readonly sinceMs: number;

@@ -14,7 +14,7 @@ export interface TrialParts {
   readonly wanted: readonly Wanted[];
   /** The sets and Deployments that have to work. */
   readonly workloads: readonly KubernetesObject[];
-  /** Those of them in whose pods the command runs. */
+  /** The workloads in whose pods the command runs. */
   readonly checked: readonly KubernetesObject[];
   /** These pods have Roles, so they use the API server. */
   readonly apiUsers: readonly LabelSelector[];

@@ -49,7 +49,10 @@ const UNSCHEDULABLE_MS_MAX = 25_000;
 /** Another restore may be writing large volumes. */
 const OTHER_MS_MAX = 24 * 3600 * 1000;
 const REMOVAL_MS_MAX = 60_000;
-/** The deletion of their pods costs nothing: it neither counts as a failure nor ends the pod. */
+/**
+ * For these controllers, deleting a pod costs nothing: it neither counts as a failure nor ends the
+ * pod.
+ */
 const RECREATES_PODS = /^(ReplicaSet|ReplicationController|DaemonSet|StatefulSet|OrdinalSet)$/;
 
 /** A repeated restore finds the blocker of the one before by this name. */

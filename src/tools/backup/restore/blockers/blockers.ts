@@ -32,10 +32,10 @@ export interface BlockerScope extends BlockerOptions {
   readonly namespace: string;
   /** The names of all PVCs that the restore may write. */
   readonly claims: readonly string[];
-  /** PVCs that it leaves as they are. An earlier run may have left a blocker for them. */
+  /** PVCs that the restore leaves as they are. An earlier run may have left a blocker for them. */
   readonly kept?: readonly string[] | undefined;
   readonly backup: string;
-  /** Those of the backup. */
+  /** The objects of the backup. */
   readonly objects: readonly KubernetesObject[];
   /** The Job of a restore that keeps the members of its sets stopped by their names. */
   readonly holder?: string | undefined;

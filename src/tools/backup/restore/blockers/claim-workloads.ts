@@ -38,7 +38,7 @@ const KINDS: readonly ResourceDefinition[] = [
   cronJobs,
   jobs,
 ];
-/** These differ between the pods that a controller creates from one template. */
+/** These labels differ between the pods that a controller creates from one template. */
 const OF_ONE_POD = /(controller-uid|job-name|-hash|completion-index)$/;
 
 /** The kinds that the user may not list are known by their pods only. */

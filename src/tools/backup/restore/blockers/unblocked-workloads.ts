@@ -1,5 +1,5 @@
-// What a restore does about a workload that no blocker can keep from starting: it has to be
-// stopped, and whatever would start it again has to be suspended.
+// Handles a workload that no blocker can keep from starting: it has to be stopped, and whatever
+// would start it again has to be suspended.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../../core/api/meta/status-error.ts';
 import { sleep, systemClock } from '../../../../core/base/clock.ts';

@@ -87,7 +87,7 @@ export interface ClaimsRestore {
 }
 
 interface Filling extends ClaimUser {
-  /** Those of its PVCs that are to be created. */
+  /** The PVCs that are to be created. */
   readonly missing: readonly PersistentVolumeClaim[];
 }
 
@@ -222,7 +222,7 @@ function requestFor(
   };
 }
 
-/** Its set or its owner creates the PVC again as soon as it is missing, so this may take turns. */
+/** A set or an owner recreates the PVC as soon as it is missing, so this may take several tries. */
 async function createClaim(
   cluster: OpenCluster,
   restore: ClaimsRestore & {

@@ -155,7 +155,7 @@ export const keptText = (claim: PersistentVolumeClaim) =>
 interface Disposal {
   readonly claim: PersistentVolumeClaim;
   readonly examiner: Examiner;
-  /** Its volume is known not to be ours. */
+  /** The PVC's volume is known not to be ours. */
   readonly isRefused?: boolean;
 }
 
@@ -175,7 +175,7 @@ export async function disposeOf(
     if (reason) await deleteClaim(client, claim, { reason });
     else work.warn(await giveBack(client, (await readAgain(client, claim)) ?? claim));
   } catch (error) {
-    // It was bound meanwhile.
+    // The PVC was bound meanwhile.
     if (isConflict(error)) return await disposeOf(cluster, disposal, work);
     work.signal.throwIfAborted();
     work.warn(leftBoundText(claim, errorMessage(error)));

@@ -39,9 +39,9 @@ export async function provisions(client: Client, name: string): Promise<boolean 
 }
 
 export interface Binding {
-  /** It has a `volumeName` if the PVC gets its own volume. */
+  /** Has a `volumeName` if the PVC gets its own volume. */
   readonly spec: ClaimSpec;
-  /** That volume, if the user may read it. */
+  /** The PVC's own volume, if the user may read it. */
   readonly own?: PersistentVolume;
 }
 

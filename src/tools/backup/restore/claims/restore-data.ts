@@ -33,7 +33,9 @@ interface DataRestore extends BlockerOptions {
   readonly all: readonly Wanted[];
   readonly ignorePlacement: boolean;
   readonly volumeUse: VolumeUse;
-  /** It is told of each PVC that was not restored, and holds back what needs it. */
+  /**
+   * The queue learns of each PVC that was not restored, and holds back the objects that need it.
+   */
   readonly queue: RestoreQueue;
 }
 

@@ -19,7 +19,10 @@ import { objectMaker } from '../objects/create-objects.ts';
 
 const OF_MANIFESTS = ['kubectl.kubernetes.io/last-applied-configuration', HELM_RELEASE_NAME];
 
-/** It has a set's labels, annotations and no data, and no manifest or owner manages it. */
+/**
+ * A coordination record has a set's labels, annotations and no data, and no manifest or owner
+ * manages it.
+ */
 function isCoordinationRecord(object: KubernetesObject, sets: readonly AnySet[]): boolean {
   const { metadata, data = {}, binaryData = {} } = object as ConfigMap;
   const { labels, annotations = {}, ownerReferences = [] } = metadata;

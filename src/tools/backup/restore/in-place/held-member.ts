@@ -120,7 +120,7 @@ const marksOf = ({ job, backup, annotations }: Holder) => ({
   [RESTORING]: backup,
 });
 
-/** It is never scheduled. */
+/** A pod that reserves a member's name, and is never scheduled. */
 async function placeholder({ namespace, name }: ObjectName, holder: Holder): Promise<Pod> {
   return {
     apiVersion: 'v1',

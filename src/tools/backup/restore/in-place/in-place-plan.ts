@@ -34,9 +34,9 @@ import { manualStopAdvice, manualStopOf } from '../operators/manual-stop.ts';
 import { isExcluded } from '../../plan/excluded-claims.ts';
 
 export interface InPlacePlan {
-  /** Those that use the PVCs: as they are now, or else as in the backup. */
+  /** The workloads that use the PVCs: as they are now, or else as in the backup. */
   readonly workloads: readonly KubernetesObject[];
-  /** Those of them that have to be created from the backup. */
+  /** The workloads that have to be created from the backup. */
   readonly missing: readonly KubernetesObject[];
   readonly members: readonly RestoredMember[];
   readonly operated: readonly OperatedSet[];

@@ -23,7 +23,7 @@ import { timeoutOf, type Work } from '../../../../core/volume-copy/work.ts';
 import { listPods } from '../../objects/list-pods.ts';
 import { usersOf } from '../claims/claim-facts.ts';
 
-/** The scheduler's words in several versions of Kubernetes. */
+/** The scheduler's message in several versions of Kubernetes. */
 const OUT_OF_REACH = /volume node affinity conflict|match PersistentVolume's node affinity/;
 
 /** After an outage of the API server, sound nodes count as unreachable until they report again. */

@@ -34,7 +34,7 @@ export interface OperatedSet {
   readonly stored: AnySet;
   readonly live: AnySet | undefined;
   readonly records: Required<DataRecords>;
-  /** All that the backup has of the set's owner. */
+  /** The backup's objects that belong to the set's owner. */
   readonly objects: readonly KubernetesObject[];
 }
 

@@ -49,7 +49,7 @@ export interface PreviousData {
   readonly record: RestoreRecord;
   /** Absent with `discardPrevious`. */
   readonly save?: (refills: readonly Refill[]) => Promise<string>;
-  /** What this run has stored, or else the run that it has continued. */
+  /** Finds the data that this run has stored, or else that of the run that it continues. */
   find(): Promise<ReplacedData | undefined>;
 }
 

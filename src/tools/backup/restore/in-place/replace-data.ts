@@ -56,7 +56,7 @@ import type { RestoredMember } from './restored-members.ts';
 
 export interface Replacement extends BlockerOptions {
   readonly backup: ReadBackup;
-  /** Of one namespace. */
+  /** All members are in one namespace. */
   readonly members: readonly RestoredMember[];
   /** The names of the application's PVCs that stay as they are. */
   readonly kept?: readonly string[];

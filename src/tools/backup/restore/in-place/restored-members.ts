@@ -39,7 +39,7 @@ export interface RestoredVolume extends ClassifiedClaim {
 export interface RestoredMember extends ClassifiedMember {
   /** Absent for the pods of any other workload, and for a PVC that nothing uses. */
   readonly set: AnySet | undefined;
-  /** Those of the whole application, as they are now. */
+  /** The workloads of the whole application, as they are now. */
   readonly workloads: readonly KubernetesObject[];
   readonly member: Member;
   readonly volumes: readonly RestoredVolume[];

@@ -22,7 +22,7 @@ import { listPods } from '../../objects/list-pods.ts';
 export interface PodHistory {
   /** When the restore found that the PVC had no usable volume. */
   readonly first: Pod | undefined;
-  /** Each pod that it has stopped since, with its final status. */
+  /** Each pod that the restore has stopped since, with its final status. */
   readonly stopped: readonly Pod[];
 }
 

@@ -40,7 +40,10 @@ export interface MakerOptions {
   readonly backup?: string;
   /** Owners that already exist in this cluster. */
   readonly owners?: readonly OwnerReference[];
-  /** With it, a Secret or ConfigMap gets an existing owner of the same name, or else a warning. */
+  /**
+   * If this is set, a Secret or ConfigMap gets an existing owner of the same name, or else a
+   * warning.
+   */
   readonly warn?: (message: string) => void;
 }
 
@@ -54,9 +57,9 @@ export const objectMaker = (client: Client, options: MakerOptions = {}) =>
   new ObjectMaker(client, options);
 
 export class ObjectMaker {
-  /** By this run. */
+  /** The objects that this run has created. */
   readonly created = new Set<KubernetesObject>();
-  /** They existed with other contents, and were left unchanged. */
+  /** The objects that existed with other contents, and were left unchanged. */
   readonly differing = new Set<KubernetesObject>();
   /** False as long as this run has written nothing. */
   hasWritten = false;

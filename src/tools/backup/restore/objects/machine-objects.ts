@@ -1,5 +1,6 @@
-// What addons record about the nodes, pods and disks of a cluster. In another cluster, such objects
-// would launch machines, lock nodes out, or describe disks that do not exist. Pure.
+// Finds the objects in which addons describe the nodes, pods and disks of a cluster. In another
+// cluster, such objects would launch machines, lock nodes out, or describe disks that do not exist.
+// Pure.
 import { keyOf, uidOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { groupKindOf, groupOf, isClaim } from '../../objects/stored-objects.ts';
 
@@ -16,7 +17,10 @@ const MACHINE_KINDS = new Map([
 ]);
 const MACHINE_SECRETS = /^kube-system\/(.+\.node-password\.(k3s|rke2)|(k3s|rke2)-serving)$/;
 
-/** Also what they own. A PVC is data, and a pod that is restored itself keeps its dependents. */
+/**
+ * Includes the objects that they own. A PVC is data, and a pod that is restored itself keeps its
+ * dependents.
+ */
 export function machineObjects(objects: readonly KubernetesObject[]): Set<KubernetesObject> {
   const stored = new Set(objects.map(uidOf));
   const ofMachines = new Set<string>();

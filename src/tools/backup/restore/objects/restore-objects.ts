@@ -149,7 +149,10 @@ async function liveClaim({ client }: OpenCluster, object: KubernetesObject) {
   return await client.resource(persistentVolumeClaims).get(name).catch(ignoring(isNotFound));
 }
 
-/** Those that are not in the backup. If one is refused, so are its objects, which are reported. */
+/**
+ * Creates the namespaces that are not in the backup. If one is refused, so are its objects, which
+ * are reported.
+ */
 async function createNamespaces(
   { client }: OpenCluster,
   { backup, objects }: { backup: ReadBackup; objects: readonly KubernetesObject[] },

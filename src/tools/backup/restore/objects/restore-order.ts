@@ -13,10 +13,11 @@ const FIRST = [
   '/Secret',
   '/ConfigMap',
 ];
-/** Their controllers create pods. */
+/** The kinds whose controllers create pods. */
 const WORKLOADS = /^(apps|batch)\/|^\/(Pod|ReplicationController)$/;
 /**
- * They can refuse whatever is created after them. Usage may exceed a quota that was added later.
+ * The kinds that can refuse whatever is created after them. Usage may exceed a quota that was added
+ * later.
  */
 const GATES = /^(admissionregistration|apiregistration)\.k8s\.io\/|^\/ResourceQuota$/;
 

@@ -118,7 +118,7 @@ export class RestoreQueue {
       throw new OrdinalError('ORD_RESTORE', `it must not start without ${titleOf(missing)}`);
     }
     const { earlier, volume } = this.#wanted.get(object) ?? {};
-    // If it has been deleted since it was filled, it must not come back empty.
+    // If the PVC has been deleted since it was filled, it must not come back empty.
     if (volume) return await this.#maker.completeOne(object);
     if (earlier && isSet(object)) {
       const finish = () => resumeRollout(this.#client, object, this.#work.signal);

@@ -223,7 +223,8 @@ function skippedOf(
     const reason = `its home creates it; restore the backup of cluster ${part.home} there`;
     return { by: 'home', reason };
   }
-  // Its storage may have survived and still be in use, so nothing is written to it.
+  // The PersistentVolume's storage may have survived and still be in use, so nothing is written to
+  // it.
   const claim = isVolume(object) ? keyOf({ metadata: { ...object.spec?.claimRef } }) : '';
   if (!data.has(claim)) return undefined;
   return { by: 'new-volume', reason: `the data of PVC ${claim} is restored into another volume` };

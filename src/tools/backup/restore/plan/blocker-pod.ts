@@ -26,7 +26,7 @@ import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 export const BEFORE_BLOCKER = 'ordinal.dev/before-blocker';
 /** On a blocker or a stopped member: the PVCs for which it exists. */
 export const CLAIMS = 'ordinal.dev/claims';
-/** On a blocker: those of them that had no data when it took effect, and so cannot have got any. */
+/** On a blocker: the PVCs that had no data when it took effect, and so cannot have got any. */
 const UNUSED_CLAIMS = 'ordinal.dev/unused-claims';
 /** On a blocker or a stopped member: the Job of the restore that replaces its data. */
 export const HELD_BY = 'ordinal.dev/restored-by';

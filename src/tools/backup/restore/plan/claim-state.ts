@@ -1,4 +1,4 @@
-// What a PVC is to a restore. Every kind of restore decides by this one classification.
+// Classifies PVCs for a restore. Every kind of restore decides by this one classification.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { uidOf, isTerminating } from '../../../../core/api/meta/object.ts';
 import { dataOriginOf } from '../../../../core/api/ordinal/data-origin.ts';
@@ -18,13 +18,13 @@ import { REPLACED_DATA } from '../../plan/restore-record.ts';
 
 export interface ClaimFacts {
   readonly live: PersistentVolumeClaim | undefined;
-  /** The Job of a restore owns it, or that Job's pod is about to look at it. */
+  /** The Job of a restore owns the PVC, or that Job's pod is about to look at it. */
   readonly isBeingFilled: boolean;
   /** A pod that has the PVC and a node, other than a helper pod. */
   readonly user: string | undefined;
   /** A PVC of this name had no data at a time since which its workloads have been blocked. */
   readonly isKnownUnused: boolean;
-  /** Its volume, or the only node of that, no longer exists. */
+  /** The PVC's volume, or that volume's only node, no longer exists. */
   readonly isVolumeLost?: boolean;
 }
 
@@ -34,23 +34,25 @@ export type Loss = 'empty' | 'lost';
 interface Treatment {
   /** What a restore of the missing PVCs does. */
   readonly step: 'fill' | 'wait' | 'nothing' | 'refuse';
-  /** Without one, a restore in place stores the data of the PVC, and then overwrites it. */
+  /** Without a loss, a restore in place stores the data of the PVC, and then overwrites it. */
   readonly loss?: Loss;
 }
 
 const TREATMENTS = {
   missing: { step: 'fill', loss: 'empty' },
-  /** It was created during a restore, and nothing has run on it. Its volume may have old files. */
+  /**
+   * The PVC was created during a restore, and nothing has run on it. Its volume may have old files.
+   */
   unused: { step: 'fill', loss: 'empty' },
   filling: { step: 'wait', loss: 'empty' },
-  /** It was there before the restore, and has no volume yet. */
+  /** The PVC existed before the restore, and has no volume yet. */
   unbound: { step: 'refuse', loss: 'empty' },
-  /** It is Terminating, and no pod holds it. */
+  /** The PVC is Terminating, and no pod holds it. */
   vanishing: { step: 'wait', loss: 'lost' },
-  /** It is Terminating, and has its data until its pod stops. */
+  /** The PVC is Terminating, and has its data until its pod stops. */
   terminating: { step: 'refuse', loss: 'lost' },
   lost: { step: 'refuse', loss: 'lost' },
-  /** A restore in place has begun to overwrite it. */
+  /** A restore in place has begun to overwrite the PVC. */
   incomplete: { step: 'refuse' },
   /** A restore has written this very PVC from this backup. */
   restored: { step: 'nothing' },
@@ -87,7 +89,7 @@ export interface ClassifiedClaim {
 }
 
 export interface ClassifiedMember {
-  /** Its set runs it. */
+  /** The set currently runs this member. */
   readonly isActive: boolean;
   readonly volumes: readonly ClassifiedClaim[];
   /** The backup of an earlier run, which has left its volumes incomplete. */

@@ -4,7 +4,7 @@ import { treatmentOf, claimState, type ClaimFacts } from './claim-state.ts';
 
 export interface ClaimProgress extends ClaimFacts {
   readonly name: string;
-  /** No pod of its workloads can start. */
+  /** No pod of the PVC's workloads can start. */
   readonly isBlocked: boolean;
   /** How often this run has filled a PVC of this name. */
   readonly fills: number;

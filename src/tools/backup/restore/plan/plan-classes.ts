@@ -17,7 +17,7 @@ export interface ClassNeeds {
 }
 
 export interface ClassPlan {
-  /** They are not created. */
+  /** The classes whose driver is missing. They are not created. */
   readonly driverless: readonly StorageClass[];
   /** The classes in whose place the default one is used. */
   readonly fallbacks: ReadonlyMap<string, string>;

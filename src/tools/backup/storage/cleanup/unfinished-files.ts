@@ -1,7 +1,7 @@
-// What a killed command was writing is removed: by a shell that outlives it.
+// Removes the unfinished files of a killed command, through a shell that outlives it.
 import { spawn } from 'node:child_process';
 
-/** Read to its end, standard input says that the command has ended, however it did. */
+/** The end of standard input shows that the command has ended, for whatever reason. */
 const SCRIPT = `trap '' HUP INT TERM
 cat >/dev/null
 rm -rf -- "$1"`;

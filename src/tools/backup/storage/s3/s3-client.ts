@@ -39,7 +39,7 @@ export interface S3Client {
   copy(from: string, to: string): Promise<Copied | undefined>;
   delete(key: string): Promise<void>;
   list(prefix: string): Promise<S3Object[]>;
-  /** What keys with the prefix have up to the next `/`. */
+  /** Lists the path segments that follow the prefix, up to the next `/`. */
   folders(prefix: string): Promise<string[]>;
 }
 
@@ -283,7 +283,7 @@ export function valuesOf(xml: string, name: string): string[] {
 
 /** A slow connection and a concurrent write are reported as errors of the client. */
 function mayPass({ code, body }: Answer): boolean {
-  // Neither a missing feature nor a full disk passes.
+  // A missing feature and a full disk are not transient.
   if (code >= 500) return code !== 501 && code !== 507;
   const [reason = ''] = code >= 400 ? valuesOf(body.toString(), 'Code') : [];
   // This is the page of an ingress whose service is down.
@@ -296,7 +296,7 @@ function regionIn({ code, body, headers }: Answer): string | undefined {
   if (![301, 307, 400].includes(code)) return undefined;
   const named =
     headers['x-amz-bucket-region']?.toString() ?? valuesOf(body.toString(), 'Region')[0];
-  // It becomes part of a host name.
+  // The region becomes part of a host name.
   return /^[a-z0-9][a-z0-9-]{0,40}$/.exec(named ?? '')?.[0];
 }
 

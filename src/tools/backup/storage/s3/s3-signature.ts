@@ -1,4 +1,4 @@
-// Signs requests to S3 and all that speak like it: AWS Signature Version 4, with the digest of the
+// Signs requests to S3 and compatible services: AWS Signature Version 4, with the digest of the
 // body.
 import { createHmac } from 'node:crypto';
 import { sha256 } from '../../format/backup-format.ts';

@@ -12,7 +12,7 @@ export interface SeenPod {
   readonly logs: Readonly<Record<string, string>>;
   /** The messages of its events. Undefined if they could not be read. */
   readonly events: readonly string[] | undefined;
-  /** The values of the ConfigMaps and Secrets that it uses. */
+  /** The values of the ConfigMaps and Secrets that the pod uses. */
   readonly settings: readonly string[];
   /** The original has an operator, which does not manage the copy. */
   readonly lacksOperator: boolean;
@@ -22,7 +22,7 @@ export interface SeenCopy {
   readonly pods: readonly SeenPod[];
   /** The names of the PVCs that have restored data. */
   readonly claims: readonly string[];
-  /** Those of the original's namespace, whether or not the copy has them. */
+  /** The Services of the original's namespace, whether or not the copy has them. */
   readonly services: readonly Service[];
   /** The pods in the original's namespace, if they could be read. */
   readonly originals?: readonly Pod[] | undefined;

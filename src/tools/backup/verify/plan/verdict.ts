@@ -32,7 +32,10 @@ export interface Observation extends SeenCopy {
 
 export interface Verdict {
   readonly result: 'passed' | 'failed' | 'inconclusive';
-  /** That of a failure is stored unencrypted, so it quotes nothing that the pods have printed. */
+  /**
+   * The reason for a failure is stored unencrypted, so it quotes nothing that the pods have
+   * printed.
+   */
   readonly reason?: string;
   /** The names of the pods in which the backup has failed. */
   readonly culprits?: readonly string[];
