@@ -21,8 +21,8 @@ const CHANNEL = { data: 0, error: 1 } as const;
 const HEAD_BYTES = 2;
 
 /**
- * Throws when the API server refuses. That nothing listens on the port is an error of the stream.
- * It needs `may([pods, 'portforward'], 'get', 'create')`.
+ * Throws when the API server refuses. That nothing listens on the port is an error of the stream,
+ * or is thrown if it is known at once. It needs `may([pods, 'portforward'], 'get', 'create')`.
  */
 export async function connectToPod(connection: HttpConnection, target: PodPort): Promise<Duplex> {
   const { namespace, pod, port, signal } = target;
@@ -43,6 +43,8 @@ export async function connectToPod(connection: HttpConnection, target: PodPort):
       reject(new Error(`cannot connect to pod ${namespace}/${pod}: ${cause.message}`, { cause }));
     });
   });
+  // The caller would miss this error, and TLS over a destroyed stream waits forever.
+  if (stream.errored) throw stream.errored;
   return stream;
 }
 
