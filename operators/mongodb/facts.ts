@@ -23,6 +23,8 @@ export interface Facts {
   readonly foreignReports: ReadonlyMap<number, MemberReport>;
   /** Why a pod gave no report, as a phrase that follows its name. */
   readonly unreachable: ReadonlyMap<number, string>;
+  /** Members without a report whose pods are new or about to be created, and have not failed. */
+  readonly starting: readonly number[];
   /** Members that refuse the key in the keyfile Secret. */
   readonly rejectingKey: readonly number[];
   /** Members outside the configuration whose last write is not in the primary's oplog. */
@@ -78,6 +80,26 @@ export function failingOrdinals({ pods, unreachable }: Facts): number[] {
   return [...unreachable.keys()].filter((ordinal) => {
     const pod = pods.get(ordinal);
     return pod?.status?.containerStatuses !== undefined && podProblem(pod) !== undefined;
+  });
+}
+
+/** After this time, a pod that has not started counts as down. */
+const START_MS = 120_000;
+
+export function startingOrdinals(facts: Facts, nowMs: number): number[] {
+  const { set, pods, claims, reports } = facts;
+  const isNew = ({ metadata }: Pod) =>
+    nowMs - Date.parse(metadata.creationTimestamp ?? '') < START_MS;
+  return [...new Set(configuredOrdinals(facts))].filter((ordinal) => {
+    const pod = pods.get(ordinal);
+    if (reports.has(ordinal) || !claims.has(ordinal)) return false;
+    // A restore can bring back members that the spec no longer has. They start after the others.
+    if (!pod)
+      return !set?.spec?.ordinals?.offline?.includes(ordinal) && [...pods.values()].some(isNew);
+    const hasStarted = pod.status?.containerStatuses?.some(
+      ({ name, ready, restartCount }) => name === 'mongod' && (ready || restartCount > 0),
+    );
+    return isNew(pod) && !hasStarted && !podProblem(pod);
   });
 }
 

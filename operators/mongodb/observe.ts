@@ -7,6 +7,7 @@ import type { Pod, ReconcileContext } from 'ordinalset';
 import {
   configuredOrdinals,
   primaryOf,
+  startingOrdinals,
   wasInitiated,
   type Divergence,
   type Facts,
@@ -55,12 +56,14 @@ export async function observe(
     ...silent,
     ...identifyMembers({ ...known, claims }, reports),
     claims,
+    starting: [],
     diverged: new Map(),
     isSnapshotMissing: false,
   };
   const diverged = await findDiverged(basic, sessions, context);
   const isSnapshotMissing = await lacksSnapshot(basic, context);
-  return { facts: { ...basic, diverged, isSnapshotMissing }, sessions };
+  const starting = startingOrdinals(basic, context.clock.now());
+  return { facts: { ...basic, starting, diverged, isSnapshotMissing }, sessions };
 }
 
 async function askMembers(members: Facts['pods'], keys: readonly string[], context: Context) {

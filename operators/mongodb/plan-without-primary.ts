@@ -63,7 +63,9 @@ function planElection(facts: Facts, config: ReplicaSetConfig): Step {
   const isPrimarySeen = [...reports.values()].some(({ peers }) =>
     peers?.some(({ stateStr }) => stateStr === 'PRIMARY'),
   );
-  if (present * 2 > voters.length || isPrimarySeen) {
+  const starting = facts.starting.map((ordinal) => hostOf(mongodb, ordinal));
+  const expected = present + voters.filter(({ host }) => starting.includes(host)).length;
+  if (expected * 2 > voters.length || isPrimarySeen) {
     return { reason: 'Electing', message: `Waiting for a primary: ${count}` };
   }
   return planRepair(facts, { config, count });

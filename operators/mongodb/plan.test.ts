@@ -4,7 +4,7 @@ import type { OrdinalSet, PersistentVolumeClaim, Pod } from 'ordinalset';
 import { describe, expect, test } from 'vitest';
 import { backupSource } from './backups.ts';
 import { Opaque, type Document } from './bson.ts';
-import type { Facts } from './facts.ts';
+import { startingOrdinals, type Facts } from './facts.ts';
 import { readReport, type MemberReport } from './member-report.ts';
 import { newMember } from './membership.ts';
 import { mongodbs, type MongoDB } from './mongodb-kind.ts';
@@ -100,6 +100,7 @@ function factsOf(situation: Situation): Facts {
     unreachable: new Map(down.map((ordinal) => [ordinal, 'does not respond'])),
     rejectingKey: [],
     diverged: new Map(),
+    starting: [],
     isSnapshotMissing: false,
     ...situation.facts,
   };
@@ -138,6 +139,22 @@ describe('scaling down', () => {
 
 describe('without a primary', () => {
   const states = { 0: DOWN, 1: 'SECONDARY', 2: DOWN };
+
+  test.each([
+    ['have new pods', states],
+    ['are about to get pods', { 1: 'SECONDARY' }],
+  ])('no repair is offered for two minutes while the other voters %s', (_, present) => {
+    const facts = factsOf({
+      states: present,
+      configured: [0, 1, 2],
+      claims: { 0: {}, 1: {}, 2: {} },
+    });
+    for (const { metadata } of facts.pods.values())
+      Object.assign(metadata, { creationTimestamp: new Date(0).toISOString() });
+    const reasonAt = (nowMs: number) =>
+      plan({ ...facts, starting: startingOrdinals(facts, nowMs) })?.reason;
+    expect([reasonAt(119_000), reasonAt(120_000)]).toEqual(['Electing', 'NoMajority']);
+  });
 
   test('a repair removes the members that do not respond', () => {
     const facts = factsOf({ states });
