@@ -55,6 +55,7 @@ const entryPoints = [
   'test/cassandra/stand-in.mjs',
   'test/cassandra/vitest.config.ts',
   'test/cassandra/writer.ts',
+  'test/databases/cassandra-client.ts',
   'test/databases/mongodb-client.ts',
   'test/check/run.mjs',
   'test/check/vitest.config.ts',

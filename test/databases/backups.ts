@@ -1,10 +1,17 @@
 // Backs up and restores one database of a site.
 import { join } from 'node:path';
 import { backup, restore } from 'ordinalset';
+import { expect } from 'vitest';
 import { SLOWLY, type Site } from './verifying-client.ts';
 
+const HARMFUL_ADVICE = /kubectl delete.* pvc|ordinal\.dev\/repair=/;
+
 export function backupsOf(site: Site, set: string, directory: string) {
-  const warn = (text: string) => void process.stdout.write(`${set}: ${text}\n`);
+  const warnings: string[] = [];
+  const warn = (text: string) => {
+    warnings.push(text);
+    process.stdout.write(`${site.namespace}: ${text}\n`);
+  };
   const options = {
     set,
     warn,
@@ -26,6 +33,7 @@ export function backupsOf(site: Site, set: string, directory: string) {
         inPlace: true,
         onReplaced: ({ source }) => (previous = source),
       });
+      expect(warnings.filter((text) => HARMFUL_ADVICE.test(text))).toEqual([]);
       return previous;
     },
   };

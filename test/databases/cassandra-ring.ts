@@ -5,6 +5,7 @@ import {
   connectToPod,
   findCondition,
   ignoring,
+  outputInPod,
   persistentVolumeClaims,
   pods,
   secrets,
@@ -12,7 +13,7 @@ import {
 import type { KubernetesObject } from 'ordinalset';
 import { cassandras } from '../../operators/cassandra/cassandra-kind.ts';
 import { logIn, type Login } from '../../operators/cassandra/cql.ts';
-import { CQL_PORT, OWNER_LABEL } from '../../operators/cassandra/names.ts';
+import { CQL_PORT, firstNodes, OWNER_LABEL } from '../../operators/cassandra/names.ts';
 import { until } from '../e2e/until.ts';
 import { secretsOf } from './certificates.ts';
 import { SLOWLY, type Site } from './verifying-client.ts';
@@ -20,7 +21,7 @@ import { SLOWLY, type Site } from './verifying-client.ts';
 const SPEC = {
   version: '5.0.9',
   storage: '1Gi',
-  resources: { requests: { cpu: '100m' }, limits: { cpu: '2', memory: '1536Mi' } },
+  resources: { requests: { cpu: '100m', memory: '512Mi' }, limits: { cpu: '2', memory: '1536Mi' } },
   minReadySeconds: 3,
   tls: { caOverlapSeconds: 15 },
   // A backup has only the writes that are on disk.
@@ -35,6 +36,12 @@ const SPEC = {
     .map((option) => `-Dcassandra.${option}`),
 };
 
+export const RACKS = ['a', 'b', 'c'];
+export const podNames = (nodes: number) =>
+  firstNodes(RACKS, nodes)
+    .map((node) => `shop-${node}`)
+    .toSorted();
+
 export const replication = (copies: number) =>
   `KEYSPACE shop WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': ${copies}}`;
 
@@ -43,7 +50,7 @@ export class Ring {
   readonly secrets: ReturnType<typeof secretsOf>;
   readonly #name: { namespace: string; name: string };
   readonly #selection: { namespace: string; labelSelector: string };
-  #lastSaid = '';
+  readonly #lastSaid: Record<string, string> = {};
 
   constructor(site: Site) {
     const { client, namespace } = site;
@@ -52,10 +59,12 @@ export class Ring {
     this.#selection = { namespace, labelSelector: `${OWNER_LABEL}=shop` };
   }
 
-  async create(spec: object): Promise<void> {
+  async create(spec: object, config: object = {}): Promise<void> {
     await this.site.client
       .resource(cassandras)
-      .create(cassandras.object(this.#name, { ...SPEC, ...spec }));
+      .create(
+        cassandras.object(this.#name, { ...SPEC, ...spec, config: { ...SPEC.config, ...config } }),
+      );
   }
 
   /** The annotation also wakes the operator after a change of a Secret. */
@@ -86,8 +95,8 @@ export class Ring {
     const { metadata, status } = await this.site.client.resource(cassandras).get(this.#name);
     const { reason, message, observedGeneration } = findCondition(status?.conditions, type) ?? {};
     const said = `${reason}: ${message}`;
-    if (said !== this.#lastSaid)
-      process.stdout.write(`cassandra/shop: ${(this.#lastSaid = said)}\n`);
+    if (said !== this.#lastSaid[type])
+      process.stdout.write(`${this.site.namespace}: ${(this.#lastSaid[type] = said)}\n`);
     return observedGeneration === metadata.generation && words.test(said) && status;
   }
 
@@ -106,12 +115,33 @@ export class Ring {
     return (await this.site.client.resource(pods).list(this.#selection)).items;
   }
 
+  /** From `nodetool status`: the pod of each node that is up and normal, or else its line. */
+  async members(): Promise<string[]> {
+    const { connection, namespace } = this.site;
+    const target = { namespace, pod: 'shop-a-0', container: 'cassandra' };
+    const text = await outputInPod(connection, { ...target, command: ['nodetool', 'status'] });
+    const names = new Map(
+      (await this.pods()).map(({ metadata, status }) => [`UN ${status?.podIP}`, metadata.name]),
+    );
+    return [...text.matchAll(/^([UD?][NLJM]) +(\S+)/gm)]
+      .map(([line, state, address]) => names.get(`${state} ${address}`) ?? line)
+      .toSorted();
+  }
+
   /** At QUORUM, verified with the published CA. Returns the IDs of the rows that it finds. */
-  async cql(statement: string, login?: Login): Promise<number[]> {
+  async cql(
+    statement: string,
+    { login, pod = 'shop-a-0' }: { login?: Login; pod?: string } = {},
+  ): Promise<number[]> {
     const { client, connection, namespace } = this.site;
     const { data } = await client.resource(configMaps).get({ namespace, name: 'shop-ca' });
     const { username = '', password = '' } = await this.secrets.read('shop-superuser');
-    const socket = await connectToPod(connection, { namespace, pod: 'shop-a-0', port: CQL_PORT });
+    const socket = await connectToPod(connection, {
+      namespace,
+      pod,
+      port: CQL_PORT,
+      signal: AbortSignal.timeout(60_000),
+    });
     const stream = connect({
       socket,
       ca: data?.['ca.crt'],

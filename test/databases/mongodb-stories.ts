@@ -11,7 +11,7 @@ import { SLOWLY, VerifyingClient, type Site } from './verifying-client.ts';
 
 const TLS = { caOverlapSeconds: 15 };
 
-const memberNames = ({ namespace }: Site) => [`*.shop.${namespace}.svc.cluster.local`];
+export const memberNames = ({ namespace }: Site) => [`*.shop.${namespace}.svc.cluster.local`];
 const uidsOf = async (db: Database) => (await db.pods()).map(({ metadata }) => metadata.uid);
 
 export async function restartMembers(db: Database): Promise<void> {
@@ -21,7 +21,7 @@ export async function restartMembers(db: Database): Promise<void> {
   await db.ready();
 }
 
-/** A running replica set gets TLS, other certificates and another keyfile under a writer. */
+/** A running replica set gets TLS, other certificates, another keyfile, and drops TLS again. */
 export async function secureRunningMongodb(db: Database, site: Site): Promise<void> {
   const { connection, namespace } = site;
   const { uri } = await (await db.create({ members: 3 })).ready();
@@ -55,6 +55,15 @@ export async function secureRunningMongodb(db: Database, site: Site): Promise<vo
   await expect(db.at('shop-0', async () => {}, [oldKey, '__system', 'local'])).rejects.toThrow(
     'AuthenticationFailed',
   );
+
+  await smoothly('TLS is turned off', async () => {
+    await db.change({ clientTLS: 'Optional' });
+    await db.ready();
+    await client.pointAt(uri);
+    await db.change({ tls: null as never });
+    expect((await db.ready()).uri).toBe(uri);
+  });
+  await expect(servedBy(site, 'shop-0', PORT)).rejects.toThrow(/disconnected|reset/i);
   await client.expectAllIn(() => db.rows());
 }
 

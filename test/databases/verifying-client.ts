@@ -13,10 +13,11 @@ export interface Site extends OpenCluster {
   readonly nodeImage: string;
 }
 
-const LOGIN_SECRETS = { mongodb: 'shop-user-admin' };
+const LOGIN_SECRETS = { mongodb: 'shop-user-admin', cassandra: 'shop-superuser' };
 
 export class VerifyingClient {
   readonly #site: Site;
+  readonly #undone = new Set<number>();
 
   constructor(site: Site) {
     this.#site = site;
@@ -89,11 +90,19 @@ export class VerifyingClient {
 
   async acknowledged(): Promise<{ id: number; atMs: number }[]> {
     const lines = (await this.#shell('cat /tmp/acknowledged')).matchAll(/(\d+) (\d+)\n/g);
-    return [...lines].map(([, id, atMs]) => ({ id: Number(id), atMs: Number(atMs) }));
+    return [...lines]
+      .map(([, id, atMs]) => ({ id: Number(id), atMs: Number(atMs) }))
+      .filter(({ id }) => !this.#undone.has(id));
+  }
+
+  /** After a restore, only the first `count` writes so far have to exist. */
+  async returnTo(count: number): Promise<void> {
+    for (const { id } of (await this.acknowledged()).slice(count)) this.#undone.add(id);
   }
 
   /** Waits for more writes than one connection takes. */
   async untilWriting(): Promise<void> {
+    await this.refreshMounts();
     const { length } = await this.acknowledged();
     await until(
       'the client writes',
@@ -108,8 +117,10 @@ export class VerifyingClient {
     await action();
     await this.untilWriting();
     const times = (await this.acknowledged()).slice(length - 1).map(({ atMs }) => atMs);
-    const pauseMs = Math.max(...times.slice(1).map((atMs, index) => atMs - times[index]!));
-    process.stdout.write(`${what}: writes paused for at most ${pauseMs} ms\n`);
+    const pauses = times.slice(1).map((atMs, index) => atMs - times[index]!);
+    const pauseMs = Math.max(...pauses);
+    const start = new Date(times[pauses.indexOf(pauseMs)]!).toISOString();
+    process.stdout.write(`${what}: writes paused for at most ${pauseMs} ms, from ${start}\n`);
     return pauseMs;
   }
 
@@ -121,11 +132,13 @@ export class VerifyingClient {
     };
   }
 
-  async expectAllIn(readRows: () => Promise<number[]>): Promise<void> {
+  /** Returns the number of writes. */
+  async expectAllIn(readRows: () => Promise<number[]>): Promise<number> {
     const written = await this.acknowledged();
     const rows = new Set(await readRows());
     expect(written.filter(({ id }) => !rows.has(id))).toEqual([]);
     process.stdout.write(`all ${written.length} acknowledged writes are there\n`);
+    return written.length;
   }
 
   #shell(script: string, ...args: string[]): Promise<string> {

@@ -10,6 +10,7 @@ import type { StartedOperator } from 'ordinalset/testing';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { mongodbOperator } from '../../operators/mongodb/mongodb-operator.ts';
 import { PORT } from '../../operators/mongodb/names.ts';
+import { gaugesIn } from '../databases/gauges.ts';
 import {
   recoverMongodb,
   restartMembers,
@@ -145,15 +146,7 @@ async function exportMetrics(db: Database): Promise<void> {
   await db.says(/latest snapshot is shop-first/, 'BackedUp');
   const labels = `kind="MongoDB",namespace="${db.namespace}",name="shop"`;
   const scrape = async () => await (await fetch(`${operator.metricsUrl}/metrics`)).text();
-  const lines = (await scrape()).split('\n');
-  const valueOf = (name: string, more = '') =>
-    Number(
-      lines
-        .find((line) => line.startsWith(`ordinal_database_${name}{${labels}${more}}`))
-        ?.split(' ')[1],
-    );
-  const daysFromNow = (name: string) =>
-    (valueOf(`${name}_timestamp_seconds`) - Date.now() / 1000) / 86_400;
+  const { valueOf, daysFromNow } = gaugesIn(await scrape(), labels);
   expect(valueOf('status_condition', ',condition="Ready",reason="Ready"')).toBe(1);
   expect(valueOf('member_up', ',member="shop-0",state="PRIMARY"')).toBe(1);
   expect(valueOf('member_up', ',member="shop-0",state="DOWN"')).toBeNaN();

@@ -2,6 +2,8 @@
 import type { Duplex } from 'node:stream';
 import {
   findCondition,
+  ignoring,
+  isNotFound,
   namespaces,
   persistentVolumeClaims,
   pods,
@@ -13,6 +15,7 @@ import { waitFor, type ControlPlane } from 'ordinalset/testing';
 import { mongodbs, type MongoDB } from '../../operators/mongodb/mongodb-kind.ts';
 import { stageOf, usesTls } from '../../operators/mongodb/pod-stage.ts';
 import { logIn, overTls, type RunCommand } from '../../operators/mongodb/session.ts';
+import { until } from '../e2e/until.ts';
 
 export type Spec = Parameters<typeof mongodbs.object>[1];
 
@@ -27,7 +30,10 @@ export interface World {
 }
 
 /** The part of a world that a Database uses; any cluster has it. */
-type Access = Pick<World, 'spec' | 'connect'> & { readonly plane: Pick<ControlPlane, 'client'> };
+type Access = Pick<World, 'spec' | 'connect'> & {
+  readonly plane: Pick<ControlPlane, 'client'>;
+  readonly pollMs?: number;
+};
 
 /** Enough for two rolling updates on a busy machine. */
 const WAIT_MS = 600_000;
@@ -85,12 +91,11 @@ export class Database {
     const { namespace, name } = this;
     const options = { propagationPolicy: 'Foreground' } as const;
     await this.client.resource(mongodbs).delete({ namespace, name }, options);
-    const until = (mongodb: MongoDB | undefined) => mongodb === undefined;
     await waitFor(this.#world.plane, {
       resource: mongodbs,
       namespace,
       name,
-      until,
+      until: (mongodb) => mongodb === undefined,
       timeoutMs: WAIT_MS,
     });
   }
@@ -107,14 +112,22 @@ export class Database {
 
   /** Its status, once a condition says this about the present spec. */
   async says(words: RegExp, type = 'Ready') {
-    const until = (mongodb: MongoDB | undefined) => {
-      const condition = findCondition(mongodb?.status?.conditions, type);
-      const isNew = condition?.observedGeneration === mongodb?.metadata.generation;
-      return isNew && words.test(`${condition?.reason}: ${condition?.message}`);
-    };
     const { namespace, name } = this;
-    const awaited = { resource: mongodbs, namespace, name, until, timeoutMs: WAIT_MS };
-    const status = (await waitFor(this.#world.plane, awaited))?.status;
+    let seen: MongoDB | undefined;
+    const look = async () => {
+      seen = await this.client
+        .resource(mongodbs)
+        .get({ namespace, name })
+        .catch(ignoring(isNotFound));
+      const condition = findCondition(seen?.status?.conditions, type);
+      const isNew = condition?.observedGeneration === seen?.metadata.generation;
+      return isNew && words.test(`${condition?.reason}: ${condition?.message}`) && seen;
+    };
+    const { status } = await until(`${type} of ${name} says ${words}`, look, {
+      seconds: WAIT_MS / 1000,
+      everyMs: this.#world.pollMs ?? 50,
+      show: () => JSON.stringify(seen?.status),
+    });
     const votes = status?.members.map((one) => `${one.name.split('-').at(-1)}:${one.votes}`);
     const message = findCondition(status?.conditions, type)?.message ?? '';
     return {
@@ -159,15 +172,24 @@ export class Database {
   }
 
   async rows(): Promise<number[]> {
+    return await this.rowsIn((await this.ready()).primary);
+  }
+
+  async rowsIn(primary: string): Promise<number[]> {
     type Found = { cursor: { firstBatch: { _id: number }[] } };
     const find = { find: 'rows', batchSize: 1_000_000 };
-    const found = await this.at((await this.ready()).primary, (run) => run<Found>(find, 'shop'));
+    const found = await this.at(primary, (run) => run<Found>(find, 'shop'));
     return found.cursor.firstBatch.map(({ _id }) => _id);
   }
 
   /** In one member, which may be a secondary. */
   async countIn(pod: string): Promise<number> {
-    const count = { count: 'rows', $readPreference: { mode: 'nearest' } };
+    // Without a query, the result is an estimate, which is wrong after a start from a snapshot.
+    const count = {
+      count: 'rows',
+      query: { _id: { $exists: true } },
+      $readPreference: { mode: 'nearest' },
+    };
     return (await this.at(pod, (run) => run<{ n: number }>(count, 'shop'))).n;
   }
 

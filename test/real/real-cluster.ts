@@ -6,6 +6,7 @@ import { runCommand } from '../e2e/kubectl.ts';
 import { until } from '../e2e/until.ts';
 import { filesIn } from '../ledger/data-ledger.ts';
 import { Api, NODE_COUNT, oncePerKey, outputOf, type Cluster } from '../scenarios/cluster.ts';
+import { imageArchive } from '../scenarios/embedded-cluster.ts';
 import { prepareCluster } from '../scenarios/profiles.ts';
 
 const SCRIPT = fileURLToPath(new URL('cluster.sh', import.meta.url));
@@ -18,8 +19,8 @@ export async function openRealCluster(directory: string): Promise<Cluster> {
     return outputOf(argv, await runCommand(argv, { timeoutMs: 900_000 })).trim();
   };
   const api = new Api(join(directory, 'kubeconfig'));
-  const loadImage = oncePerKey((name) => script('image', name));
-  const install = ['install', '--image', 'localhost/ordinal:test', '--with', 'mongodb'];
+  const loadImage = oncePerKey(async (name) => script('load', await imageArchive(name)));
+  const install = ['install', '--image', 'localhost/ordinal:test', '--with', 'mongodb,cassandra'];
   const manifests = await api.ordinal(install);
   const disks = await script('volumes');
   let restarting: Promise<void> | undefined;

@@ -6,7 +6,8 @@ import { parseArgs } from 'node:util';
 
 const USAGE = `Usage: npm run test:real -- [options]
   --cluster real|embedded   where the scenarios run (default: real)
-  --scenario NAME,...       run only these scenarios; advice and sequence name groups
+  --scenario NAME,...       run only these scenarios; advice, sequence and operators name groups
+                            (default: all but the group operators)
   --profile NAME,...        run only in these profiles: plain, hardened, placed, meshed, production
   --slice NUMBER            run each scenario in one profile, and one of those that run alone
   --use DIR                 use the cluster of \`cluster.sh up DIR --nodes 4\`, and leave it running`;

@@ -14,16 +14,20 @@ import { fencingScenario } from './fencing.ts';
 import { handWrittenScenarios } from './hand-written-volumes.ts';
 import { hookScenarios } from './hooks.ts';
 import { installedApplicationScenarios } from './installed-applications.ts';
+import { killedOperatorRestoreScenario } from './killed-operator-restore.ts';
 import { memberScenarios } from './members.ts';
 import { mongodbScenario } from './mongodb.ts';
 import { namespaceVerificationScenarios } from './namespace-verification.ts';
+import { operatorGuideScenarios } from './operator-guides.ts';
 import { postgresqlScenario } from './postgresql.ts';
 import { PROFILES } from './profiles.ts';
 import { recoveryScenarios } from './recoveries.ts';
 import { refusedChownScenarios } from './refused-chown.ts';
 import { retainedCopiesScenario } from './retained-copies.ts';
 import type { Scenario } from './scenario.ts';
+import { cassandraSequences } from './sequences/cassandra.ts';
 import { etcdRestoreSequences, etcdSequences } from './sequences/etcd.ts';
+import { mongodbSequences } from './sequences/mongodb.ts';
 import type { Run } from './suite.ts';
 import { twoClusterScenarios } from './two-clusters.ts';
 import { unhealthyBackupScenarios } from './unhealthy-backups.ts';
@@ -63,6 +67,12 @@ const written: readonly Scenario[] = [
   ...etcdSequences,
   ...etcdRestoreSequences,
   ...unhealthyBackupScenarios,
+  ...[
+    killedOperatorRestoreScenario,
+    ...operatorGuideScenarios,
+    ...mongodbSequences,
+    ...cassandraSequences,
+  ].map((one): Scenario => ({ ...one, group: 'operators' })),
 ];
 
 export const scenarios: readonly Scenario[] = [
@@ -88,7 +98,7 @@ export const scenarios: readonly Scenario[] = [
 
 export interface Selection {
   readonly cluster: Cluster['kind'];
-  /** Default: all. `advice` and `sequence` stand for all whose names begin with that word. */
+  /** Default: all without a `group`. `advice` and `sequence` stand for those that begin so. */
   readonly scenarios?: readonly string[];
   readonly profiles?: readonly string[];
   /**
@@ -104,6 +114,7 @@ export function selectRuns(selection: Selection): Run[] {
     ...scenarios.map(({ name }) => name),
     'advice',
     'sequence',
+    'operators',
     ...PROFILES,
     'production',
   ];
@@ -114,9 +125,9 @@ export function selectRuns(selection: Selection): Run[] {
   const chosen = scenarios
     .filter(({ needsRealCluster }) => selection.cluster === 'real' || !needsRealCluster)
     .filter(({ needsEmbeddedCluster }) => selection.cluster !== 'real' || !needsEmbeddedCluster)
-    .filter(({ name }) => {
-      const words = [name, name.replace(/^(advice|sequence)-.*/, '$1')];
-      return selection.scenarios?.some((word) => words.includes(word)) ?? true;
+    .filter(({ name, group }) => {
+      const words = [name, group ?? name.replace(/^(advice|sequence)-.*/, '$1')];
+      return selection.scenarios?.some((word) => words.includes(word)) ?? !group;
     });
   const alone = chosen.filter(({ runsAlone }) => runsAlone);
   const runs = chosen.flatMap((scenario, index) => {

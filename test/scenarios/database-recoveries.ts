@@ -10,8 +10,6 @@ import { isRunning } from './test-namespace.ts';
 
 const ROWS = 50_000;
 const DOCUMENTS = 20;
-/** Otherwise each member has 300 MiB of empty journal files, which every step would copy. */
-const SMALL_JOURNAL = '--wiredTigerEngineConfigString=log=(file_max=1MB,prealloc=false)';
 
 async function recoverFromAll(app: Recoverable, lostOrdinal?: number): Promise<void> {
   await app.expectBackedUp();
@@ -76,7 +74,7 @@ export const databaseRecoveryScenarios: readonly Scenario[] = [
     changing: /^(?!.*(WiredTiger|storage\.bson)$)/,
     images: ['mongodb', 'node'],
     async run({ namespace, location }) {
-      const shop = await startMongodb(namespace, [SMALL_JOURNAL]);
+      const shop = await startMongodb(namespace);
       await shop.at((await shop.ready()).primary, async (run) => {
         for (let id = 0; id < DOCUMENTS; id++) await shop.insert(run, id);
       });

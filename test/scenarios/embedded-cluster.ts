@@ -3,6 +3,7 @@ import { chmodSync, mkdirSync, rmSync, existsSync, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { cassandraImage } from '../cassandra/cassandra-image.ts';
 import { runCommand } from '../e2e/kubectl.ts';
 import { ordinal, TestServer } from '../e2e/server.ts';
 import { filesIn, type CountedFiles } from '../ledger/data-ledger.ts';
@@ -10,6 +11,13 @@ import { Api, NODE_COUNT, oncePerKey, outputOf, type Cluster } from './cluster.t
 import { prepareCluster } from './profiles.ts';
 
 const IMAGES_SCRIPT = fileURLToPath(new URL('../real/images.sh', import.meta.url));
+
+/** Builds an image of images.sh, or that of Cassandra, and returns its file. */
+export async function imageArchive(name: string): Promise<string> {
+  if (name === 'cassandra') return await cassandraImage('5.0.9');
+  const built = await runCommand([IMAGES_SCRIPT, name], { timeoutMs: 900_000 });
+  return outputOf([IMAGES_SCRIPT, name], built).trim();
+}
 
 export interface EmbeddedOptions {
   /** Uses the programs of this machine (`image: host`), so that no image has to be built. */
@@ -35,8 +43,7 @@ export async function startEmbeddedCluster(options: EmbeddedOptions = {}): Promi
   const home = server.environment['HOME'] ?? '';
   const loadImage = oncePerKey(async (name) => {
     if (options.withoutImages) return;
-    const built = await runCommand([IMAGES_SCRIPT, name], { timeoutMs: 300_000 });
-    const load = ['image', 'load', outputOf([IMAGES_SCRIPT, name], built).trim()];
+    const load = ['image', 'load', await imageArchive(name)];
     const env = { XDG_DATA_HOME: join(home, 'data'), ORDINAL_DATA_DIR: server.dataDir };
     outputOf(load, await ordinal(load, { env, timeoutMs: 300_000 }));
   });

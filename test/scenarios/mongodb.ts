@@ -7,30 +7,35 @@ import { placement } from './profiles.ts';
 import type { Scenario } from './scenario.ts';
 import type { TestNamespace } from './test-namespace.ts';
 
-const ARGS = [
+export const ARGS = [
   '--wiredTigerCacheSizeGB=0.25',
   '--setParameter=shutdownTimeoutMillisForSignaledShutdown=500',
+  '--setParameter=diagnosticDataCollectionEnabled=false',
+  // By default, each backup would copy 200 MiB of empty journal.
+  '--wiredTigerEngineConfigString=log=(file_max=1MB,prealloc=false)',
 ];
 
-export async function startMongodb(
-  namespace: TestNamespace,
-  moreArgs: readonly string[] = [],
-): Promise<Database> {
+/** The MongoDB `shop` of a namespace. It does not exist yet. */
+export function mongodbIn(namespace: TestNamespace, pod: object = {}): Database {
   const { cluster } = namespace;
   const resources = { requests: { cpu: '20m' }, limits: { cpu: '1', memory: '1Gi' } };
   const labels = { 'databases.ordinal.dev/mongodb': 'shop' };
   const containers = [{ name: 'mongod', resources }];
-  const template = { spec: { ...placement(namespace.profile, labels), containers } };
-  const shop = new Database(
+  const template = { spec: { ...placement(namespace.profile, labels), ...pod, containers } };
+  return new Database(
     {
       plane: cluster.api,
-      spec: { storage: '2Gi', args: [...ARGS, ...moreArgs], template },
+      pollMs: 500,
+      spec: { storage: '2Gi', args: ARGS, template },
       connect: (name, pod, signal) =>
         connectToPod(cluster.api.connection, { namespace: name, pod, port: PORT, signal }),
     },
     namespace.name,
   );
-  await shop.create({ members: 3 });
+}
+
+export async function startMongodb(namespace: TestNamespace): Promise<Database> {
+  const shop = await mongodbIn(namespace).create({ members: 3 });
   await namespace.until('three members are ready', () => {
     return namespace.set('shop')?.status?.readyReplicas === 3;
   });

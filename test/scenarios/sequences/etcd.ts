@@ -5,9 +5,9 @@ import { ON_POOL } from '../profiles.ts';
 import type { Stage } from '../scenario.ts';
 import type { TestNamespace } from '../test-namespace.ts';
 import { headlessService, sized, withMemory, type SetOptions } from '../test-set.ts';
-import { backups, restores } from './restores.ts';
+import { backups, restores, type RestoredDatabase } from './restores.ts';
 import { sequenceScenarios } from './sequence.ts';
-import { accidents, edits, type Database } from './steps.ts';
+import { accidents, edits } from './steps.ts';
 import { Writer } from './writer.ts';
 
 /** The first three members found the cluster, and are never removed. */
@@ -103,7 +103,7 @@ async function keepLabellingLeader(namespace: TestNamespace, { agent }: Writer):
   }
 }
 
-async function startEtcd({ db, namespace }: Stage): Promise<Database> {
+async function startEtcd({ db, namespace }: Stage): Promise<RestoredDatabase> {
   let [replicas, mebibytes] = [4, 300];
   const claims = () => ({ data: sized(`${mebibytes}Mi`) });
   const service = headlessService('db');

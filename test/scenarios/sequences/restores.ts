@@ -4,6 +4,11 @@ import type { Ids } from '../../../src/tools/check/plan/id-ranges.ts';
 import { until } from '../../e2e/until.ts';
 import { withoutLedger } from '../scenario-ledger.ts';
 import type { Database, StepContext, Steps } from './steps.ts';
+import type { Writer } from './writer.ts';
+
+export interface RestoredDatabase extends Database {
+  readonly writer: Writer;
+}
 
 interface Backup {
   readonly replicas: number;
@@ -13,18 +18,13 @@ interface Backup {
 
 const lastBackups = new WeakMap<Database, Backup>();
 
-/** It takes its turn among the faults of nodes, because it rightly fails on a lost one. */
-const ordinal = (
-  { namespace, location, db, inBackground }: StepContext,
-  verb: string,
-  ...flags: string[]
-) =>
-  new Promise((resolve, reject) => {
-    const run = () => namespace.ordinal(verb, location, db.word, ...flags);
-    inBackground(() => withoutLedger(run).then(resolve, reject));
-  });
+function ordinal(context: StepContext, verb: string, ...flags: string[]) {
+  const { namespace, location, db } = context;
+  const run = () => namespace.ordinal(verb, location, db.word, ...flags);
+  return context.betweenFaults(() => withoutLedger(run));
+}
 
-export const backups: Steps = {
+export const backups: Steps<RestoredDatabase> = {
   async backup(context) {
     const { database } = context;
     const writes = await database.writer.acknowledged();
@@ -33,7 +33,7 @@ export const backups: Steps = {
   },
 };
 
-export const restores: Steps = {
+export const restores: Steps<RestoredDatabase> = {
   /** As the restore advises, the set first gets the members that the backup has. */
   async 'restore-in-place'(context) {
     const { database } = context;

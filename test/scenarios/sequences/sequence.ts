@@ -8,10 +8,13 @@ import type { Scenario, Stage } from '../scenario.ts';
 import { TestSet } from '../test-set.ts';
 import type { Database, Steps } from './steps.ts';
 
-export interface SequenceKind extends Pick<Scenario, 'name' | 'images'> {
-  readonly start: (stage: Stage) => Promise<Database>;
+export interface SequenceKind<D extends Database> extends Pick<
+  Scenario,
+  'name' | 'images' | 'timeoutMs'
+> {
+  readonly start: (stage: Stage) => Promise<D>;
   /** The steps are drawn from these groups in turn. */
-  readonly groups: readonly Steps[];
+  readonly groups: readonly Steps<D>[];
   readonly scenarios: number;
   /** Each scenario runs two sequences at once, which also suffer each other's node faults. */
   readonly runsInPairs: boolean;
@@ -21,7 +24,7 @@ const STEP_COUNT = 10;
 const GAP_MS_MAX = 12_000;
 const FIRST_SEED = Number(process.env['TEST_SEED'] ?? 1);
 
-function drawSequence(seed: number, groups: readonly Steps[]) {
+function drawSequence<D extends Database>(seed: number, groups: readonly Steps<D>[]) {
   const random = seededRandom(seed);
   return Array.from({ length: STEP_COUNT }, (_, index) => {
     const steps = Object.entries(groups[index % groups.length]!);
@@ -32,16 +35,25 @@ function drawSequence(seed: number, groups: readonly Steps[]) {
 
 class Background {
   done: Promise<unknown> = Promise.resolve();
+  #lastFault = this.done;
 
   add = (fault: () => Promise<unknown>): void => {
     this.done = this.done.then(fault);
+    this.#lastFault = this.done;
     // The sequence reports the error when it awaits `done`.
     this.done.catch(() => {});
   };
+
+  betweenFaults = (action: () => Promise<unknown>): Promise<unknown> => {
+    const result = this.#lastFault.then(action);
+    this.done = Promise.all([this.done, result.catch(() => {})]);
+    this.done.catch(() => {});
+    return result;
+  };
 }
 
-async function runSequence(
-  kind: SequenceKind,
+async function runSequence<D extends Database>(
+  kind: SequenceKind<D>,
   stage: Stage,
   { seed, background }: { seed: number; background: Background },
 ) {
@@ -51,8 +63,15 @@ async function runSequence(
   const database = await kind.start(stage);
   try {
     await database.writer.untilWriting(namespace, 'at the start');
-    for (const { act, pick, gapMs } of steps) {
-      await act({ ...stage, database, pick, inBackground: background.add });
+    for (const { name, act, pick, gapMs } of steps) {
+      process.stdout.write(`${kind.name}, seed ${seed}: ${name}\n`);
+      await act({
+        ...stage,
+        database,
+        pick,
+        inBackground: background.add,
+        betweenFaults: background.betweenFaults,
+      });
       await lasting(gapMs);
     }
     await background.done;
@@ -66,7 +85,7 @@ async function runSequence(
     await database.writer.untilWriting(namespace, 'after the correction');
     expect(await database.voters()).toEqual(database.members());
     const count = await database.writer.expectAllWrites(database.members());
-    process.stdout.write(`${title}: each member has all ${count} acknowledged writes\n`);
+    process.stdout.write(`${title}: none of ${count} acknowledged writes is lost\n`);
   } catch (cause) {
     process.stdout.write(`${title}: ${String(cause)}\n`);
     throw cause;
@@ -76,13 +95,13 @@ async function runSequence(
 }
 
 /** `sequence-NAME-1` and so on. `TEST_SEED` is the seed of the first sequence. */
-export function sequenceScenarios(kind: SequenceKind): Scenario[] {
+export function sequenceScenarios<D extends Database>(kind: SequenceKind<D>): Scenario[] {
   return Array.from({ length: kind.scenarios }, (_, index) => ({
     name: `sequence-${kind.name}-${index + 1}`,
     profiles: ['hardened'],
     runsAlone: true,
     needsRealCluster: true,
-    timeoutMs: 1_800_000,
+    timeoutMs: kind.timeoutMs ?? 1_800_000,
     images: ['node', ...(kind.images ?? [])],
     async run(stage) {
       const background = new Background();

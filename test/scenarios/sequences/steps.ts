@@ -6,7 +6,7 @@ import type { Writer } from './writer.ts';
 
 /** What a sequence needs of a database. */
 export interface Database {
-  readonly writer: Writer;
+  readonly writer: Pick<Writer, 'untilWriting' | 'expectAllWrites'>;
   /** The pods that the last applied spec asks for. */
   members(): string[];
   scale(replicas: number): Promise<void>;
@@ -15,21 +15,25 @@ export interface Database {
   growVolumes(): Promise<void>;
   killContainer(pod: string): Promise<unknown>;
   /** True when its status says that the last applied spec is in force. */
-  isSettled(): boolean;
+  isSettled(): boolean | Promise<boolean>;
   /** The pods that the database itself counts as its members. */
   voters(): Promise<string[]>;
   close(): void;
 }
 
-export interface StepContext extends Stage {
-  readonly database: Database;
+export interface StepContext<D extends Database = Database> extends Stage {
+  readonly database: D;
   /** A random number, which chooses the step's target. */
   readonly pick: number;
   /** Lets the sequence continue. Faults of nodes take turns, also with those of other sequences. */
   readonly inBackground: (fault: () => Promise<unknown>) => void;
+  /** For a backup or a restore, which rightly fails on a lost node. */
+  readonly betweenFaults: (action: () => Promise<unknown>) => Promise<unknown>;
 }
 
-export type Steps = Readonly<Record<string, (context: StepContext) => Promise<unknown> | void>>;
+export type Steps<D extends Database = Database> = Readonly<
+  Record<string, (context: StepContext<D>) => Promise<unknown> | void>
+>;
 
 /** Longer than the node controller waits before it gives a node up. */
 const LOST_MS = 55_000;
