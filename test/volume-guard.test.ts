@@ -65,6 +65,14 @@ const RULES: readonly Rule[] = [
     },
   },
   {
+    does: 'scales a set to zero',
+    // With `whenScaled: Delete`, that deletes its PVCs.
+    isBrokenBy: (code) =>
+      /'replicas', 0|spec: \{[^}]*replicas: 0|--replicas[= ]0/.test(code) &&
+      !code.includes('whenScaled'),
+    example: 'api.patch(set, { spec: { replicas: 0 } })',
+  },
+  {
     does: 'mounts a volume for writing',
     isBrokenBy: (code) =>
       /mountAll\((?![^;]*readOnly: true)/.test(code) && !/\bwritable\(|\bLossReason\b/.test(code),

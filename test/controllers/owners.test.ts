@@ -3,7 +3,7 @@ import { beforeAll, expect, test } from 'vitest';
 import { define } from '../../src/core/api/define-resource.ts';
 import type { KubernetesObject } from '../../src/core/api/meta/object.ts';
 import { horizontalPodAutoscalers } from '../../src/core/api/other-resources.ts';
-import { deployments, namespaces } from '../../src/core/api/resources.ts';
+import { deployments, namespaces, statefulSets } from '../../src/core/api/resources.ts';
 import { openCluster } from '../../src/index.ts';
 import { asOwner, findOwners } from '../../src/tools/owners/find-owners.ts';
 import { isSuspended, type Owner } from '../../src/tools/owners/plan/suspension.ts';
@@ -174,4 +174,22 @@ test('an owner in another namespace that lists no objects is named, but not susp
     'default/silent, but that object does not name namespace guest',
   );
   expect((await ownersOf(web)).map(isSuspended)).toEqual([false]);
+});
+
+test('a set is not scaled to zero if it has meanwhile been told to delete its PVCs then', async () => {
+  const labels = { app: 'db' };
+  const spec = {
+    selector: { matchLabels: labels },
+    template: { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'db' }] } },
+    volumeClaimTemplates: [claimOf('default', 'data')],
+  };
+  const place = { namespace: 'default', name: 'db' };
+  const owners = [asOwner(await cluster.create(statefulSets, { metadata: place, spec }))];
+  const api = cluster.client.resource(statefulSets);
+  const body = { spec: { persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } } };
+  await api.patch(place, { type: 'merge', body });
+  await expect(
+    suspendOwners(clientOf(), { purpose: purposeIn('default'), owners, report }),
+  ).rejects.toThrow('would delete the PVCs of its members');
+  expect((await api.get(place)).spec?.replicas).toBe(1);
 });

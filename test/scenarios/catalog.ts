@@ -24,6 +24,7 @@ import { PROFILES } from './profiles.ts';
 import { recoveryScenarios } from './recoveries.ts';
 import { refusedChownScenarios } from './refused-chown.ts';
 import { retainedCopiesScenario } from './retained-copies.ts';
+import { scaleDownDeletesScenarios } from './scale-down-deletes.ts';
 import type { Scenario } from './scenario.ts';
 import { cassandraSequences } from './sequences/cassandra.ts';
 import { etcdRestoreSequences, etcdSequences } from './sequences/etcd.ts';
@@ -63,6 +64,7 @@ const written: readonly Scenario[] = [
   clusterScheduleScenario,
   ...handWrittenScenarios,
   ...refusedChownScenarios,
+  ...scaleDownDeletesScenarios,
   ...adviceScenarios,
   ...etcdSequences,
   ...etcdRestoreSequences,

@@ -7,7 +7,7 @@ import { retryOnConflict } from '../../core/client/retry-on-conflict.ts';
 import { apiOf } from './find-owners.ts';
 import { FIELD_MANAGER, isSuspendedFor, resumeCommands, resumePatch } from './plan/suspension.ts';
 import { suspendCommands, suspendPatch, type Owner, type Purpose } from './plan/suspension.ts';
-import { isSuspended, otherPurposesOf } from './plan/suspension.ts';
+import { isSuspended, otherPurposesOf, scaleDownHarm } from './plan/suspension.ts';
 
 /** An owner's controller writes its status often, but not all the time. */
 const CONFLICTS_MAX = 10;
@@ -16,6 +16,15 @@ export interface Suspension {
   readonly purpose: Purpose;
   readonly owners: readonly Owner[];
   readonly report: (message: string) => void;
+}
+
+/** Throws OrdinalError `ORD_OWNER` for a set that cannot be scaled to zero without a loss. */
+export function refuseHarmfulSuspension(owner: Owner): void {
+  const found = isSuspended(owner) ? undefined : scaleDownHarm(owner);
+  if (!found) return;
+  const message = `${owner.title} has to be scaled to zero for the restore, which would ${found.harm}`;
+  const action = `run${found.remedy}and run this command again; undo that change when the set runs again`;
+  throw new OrdinalError('ORD_OWNER', message, { action });
 }
 
 /** Returns the owners as they are afterwards. Throws OrdinalError `ORD_OWNER`. */
@@ -29,15 +38,19 @@ export async function suspendOwners(
     const action = `if it does own the application, run${suspendCommands(unconfirmed)}and run this command again`;
     throw new OrdinalError('ORD_OWNER', message, { action });
   }
+  // After a conflict, the set is checked again as it is then.
+  const patchOf = (now: Owner) => {
+    refuseHarmfulSuspension(now);
+    return suspendPatch(now, purpose);
+  };
   const suspended: Owner[] = [];
   for (const owner of owners) {
-    const live = await patch(client, owner, (now) => suspendPatch(now, purpose)).catch(
-      (cause: unknown) => {
-        const message = `${owner.title} could not be suspended: ${errorMessage(cause)}`;
-        const action = `ask somebody who has the permission to run${suspendCommands([owner])}and run this command again`;
-        throw new OrdinalError('ORD_OWNER', message, { action, cause });
-      },
-    );
+    const live = await patch(client, owner, patchOf).catch((cause: unknown) => {
+      if (cause instanceof OrdinalError && cause.code === 'ORD_OWNER') throw cause;
+      const message = `${owner.title} could not be suspended: ${errorMessage(cause)}`;
+      const action = `ask somebody who has the permission to run${suspendCommands([owner])}and run this command again`;
+      throw new OrdinalError('ORD_OWNER', message, { action, cause });
+    });
     if (!isSuspended(owner)) report(`suspended ${owner.title}`);
     suspended.push({ ...owner, live });
   }

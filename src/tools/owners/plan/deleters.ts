@@ -47,7 +47,7 @@ export function deletersOf(held: HeldClaim, find: FindObject): Deleters {
   const { deployed, labels } = holdersOf(held, find);
   const events = new Set([
     ...deployed.flatMap(deployerActions),
-    ...(retentionOf(set)?.whenScaled === 'Delete' ? ['a scale-down'] : []),
+    ...(deletesClaimsOnScaleDown(set) ? ['a scale-down'] : []),
     ...labels.map((label) => `deleting ${label}`),
   ]);
   if (persistent && events.size === 0) events.add('deleting the PVC');
@@ -75,6 +75,9 @@ export function nodeOf(persistent: PersistentVolume | undefined): string | undef
 }
 
 const retentionOf = (set: AnySet | undefined) => set?.spec?.persistentVolumeClaimRetentionPolicy;
+
+export const deletesClaimsOnScaleDown = (set: AnySet | undefined) =>
+  retentionOf(set)?.whenScaled === 'Delete';
 
 /** Undefined unless the catalog knows what the operator of this object does. */
 export function takesClaimsAlong(object: KubernetesObject): boolean | undefined {

@@ -2,6 +2,7 @@
 // annotation records that Ordinal has set it, so that a repeated command resumes the owner.
 import { fnv32 } from '../../../core/api/meta/fnv.ts';
 import { isJsonObject, type Json, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { shellWord } from '../../../core/base/pure/shell-words.ts';
 import { FLUX_KINDS } from './deployers.ts';
 
@@ -99,6 +100,25 @@ export function pauseOf(object: KubernetesObject) {
 
 function valueOf(owner: Owner): Json | undefined {
   return switchOf(owner)?.path.reduce(descend, owner.live as unknown as Json | undefined);
+}
+
+/** Why zero replicas would harm a set, and the command that prevents that. */
+export function scaleDownHarm(owner: Owner): { harm: string; remedy: string } | undefined {
+  if (switchOf(owner) !== NO_REPLICAS) return undefined;
+  const { spec } = (owner.live ?? {}) as Partial<AnySet>;
+  const remedy = (change: object) => lines([argumentsOf(owner, { spec: change })]);
+  const { whenScaled } = spec?.persistentVolumeClaimRetentionPolicy ?? {};
+  if (whenScaled === 'Delete' && spec?.volumeClaimTemplates?.length) {
+    return {
+      harm: 'delete the PVCs of its members (whenScaled: Delete)',
+      remedy: remedy({ persistentVolumeClaimRetentionPolicy: { whenScaled: 'Retain' } }),
+    };
+  }
+  if (!spec?.hooks?.leave) return undefined;
+  return {
+    harm: 'make all its members leave the database (hooks.leave)',
+    remedy: remedy({ hooks: { leave: null } }),
+  };
 }
 
 export const canSuspend = (owner: Owner) => switchOf(owner) !== undefined;

@@ -16,7 +16,8 @@ test('finished pods are to be deleted, and running ones to be stopped', () => {
   });
   expect(stepWith({ users: [...users, pod('c', 'Running')] })).toMatchObject({
     problem: 'pod c uses PVC old',
-    action: 'delete its workload, or scale it to zero',
+    action:
+      'scale its workload to zero; if that is a set with whenScaled: Delete, change that to Retain first, or the scale-down deletes its PVCs',
   });
 });
 

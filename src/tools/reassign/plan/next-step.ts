@@ -157,7 +157,10 @@ function whileInUse({ users }: Snapshot, { from, namespace }: Request): Step | u
   const active = staying.filter((pod) => !isFinished(pod));
   const [problem, action] =
     active.length > 0
-      ? [`pod ${namesOf(active)} uses PVC ${from}`, 'delete its workload, or scale it to zero']
+      ? [
+          `pod ${namesOf(active)} uses PVC ${from}`,
+          'scale its workload to zero; if that is a set with whenScaled: Delete, change that to Retain first, or the scale-down deletes its PVCs',
+        ]
       : [
           `pod ${namesOf(staying)} has finished, but keeps PVC ${from} from being deleted`,
           `run \`kubectl delete pod ${namesOf(staying, ' ')} -n ${namespace}\`, and then this again`,

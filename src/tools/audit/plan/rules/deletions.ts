@@ -7,6 +7,7 @@ import {
 } from '../../../../core/api/meta/object.ts';
 import type { Step } from '../../../lint/plan/finding.ts';
 import { labelOf, listText } from '../../../lint/plan/object-names.ts';
+import { deletesClaimsOnScaleDown } from '../../../owners/plan/deleters.ts';
 import { isRetained } from '../../../owners/plan/storage.ts';
 import { reclaimCommand } from '../commands.ts';
 import type { AuditRule } from '../finding.ts';
@@ -41,10 +42,13 @@ export const terminatingClaims: AuditRule = ({ volumes, inventory }) =>
         pods.length > 0 &&
         volume.workloads.length === 0 &&
         pods.every((pod) => isTerminating(pod) || !controllerOf(pod));
+      const keepOthers = deletesClaimsOnScaleDown(volume.set)
+        ? 'Change whenScaled of its set to Retain, or the next step deletes the PVCs of all members. '
+        : '';
       const rebind = {
         how: isOrphaned
           ? `A deletion cannot be undone. No workload is left, so finish it with \`kubectl delete pod ${pods.map(nameOf).join(' ')} -n ${namespaceOf(claim)}\`. To use the data again, then run \`${reassign}\`.`
-          : `A deletion cannot be undone. Scale its workload to zero, wait until the PVC is gone, run \`${reassign}\`, and scale up again.`,
+          : `A deletion cannot be undone. ${keepOthers}Scale its workload to zero, wait until the PVC is gone, run \`${reassign}\`, and scale up again.`,
       };
       const retain = retainStep(volume, 'First, before any pod stops, keep the volume:');
       return {

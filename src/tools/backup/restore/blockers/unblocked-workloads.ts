@@ -8,7 +8,7 @@ import type { Client } from '../../../../core/client/client.ts';
 import { apiOf, asOwner, findOwners } from '../../../owners/find-owners.ts';
 import { canSuspend, isSuspended, isSuspendedByOrdinal } from '../../../owners/plan/suspension.ts';
 import { resumeCommands, suspendCommands, type Owner } from '../../../owners/plan/suspension.ts';
-import { suspendOwners } from '../../../owners/suspend-owners.ts';
+import { refuseHarmfulSuspension, suspendOwners } from '../../../owners/suspend-owners.ts';
 import type { Work } from '../../../../core/volume-copy/work.ts';
 import type { ClaimWorkload } from './claim-workloads.ts';
 
@@ -67,6 +67,7 @@ export async function stopUnblocked(
     throw refusal(`tell ${unknown.title} to stop its pods, and run the restore again`);
   }
   const known = owners.filter(canSuspend);
+  for (const owner of known) refuseHarmfulSuspension(owner);
   if (known.length > 0 && !suspend) {
     throw refusal(
       `before the restore, run${suspendCommands(known)}and after it, run${resumeCommands(known)}or add --suspend, which does both`,
