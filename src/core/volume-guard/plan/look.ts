@@ -11,7 +11,7 @@ const FOUND = 'ordinal-found:';
 const UNREADABLE = 'it cannot be read';
 const NOISE = 'random bytes on its device';
 /** The virtual files of JuiceFS. Elsewhere, `.config` is somebody's data. */
-const OF_JUICEFS = ['.accesslog', '.stats', '.config', '.trash'];
+const OF_JUICEFS = ['.accesslog', '.stats', '.config', '.trash', '.oplog', '.ophistory'];
 
 /** An error of `find` is output too, so a volume that cannot be read is not empty. */
 const lookAtFiles = (path: string) => `set --

@@ -15,12 +15,14 @@ export const STORAGE_ENTRIES: readonly string[] = [
   // Dell Unity and PowerStore; GlusterFS
   '.etc',
   '.trashcan',
+  '.glusterfs',
   // Synology and QNAP
   '@eaDir',
   '#recycle',
   '#snapshot',
   '@Recycle',
   '@Recently-Snapshot',
+  '.@__thumb',
 ];
 
 /** Tests of `find`. */
