@@ -63,7 +63,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
     ...cluster('apiserver', 'embedded', 'host', 'storage'),
   ],
   'cluster/checkpoint': [
-    ...core('base', 'api', 'archive', 'shell'),
+    ...core('base', 'api', 'archive', 'shell', 'volume-guard'),
     ...cluster('apiserver', 'storage', 'node', 'host'),
   ],
 

@@ -39,9 +39,17 @@ const RULES: readonly Rule[] = [
         code,
       ) && !code.includes('deleteClaim('),
     example: "client.transport.request({ method: 'DELETE', path })",
+  },
+  {
+    does: 'runs a kubectl command that deletes PVCs',
+    isBrokenBy: (code) =>
+      /kubectl\w*\('delete'/.test(code) &&
+      /['`]pvc\b/.test(code) &&
+      !/\bdiscarded\(|\bdeleteClaim\(/.test(code),
+    example: "kubectlWords('delete', `pvc/${name}`)",
     except: {
-      'src/tools/check/cluster/apply-objects.ts':
-        'it deletes what the manifests under test have dropped',
+      'src/tools/explain/plan/workarounds.ts': 'it only prints commands, which patch the PVCs',
+      'src/tools/lesson/bench.ts': 'it only shows the command; stage.ts deletes through the guard',
     },
   },
   {

@@ -1,6 +1,7 @@
 // `ordinal reset`. It is separate from load.ts because stopping a cluster needs much of the server,
 // which the launcher of `ordinal up --from` must not contain.
 import { resolve } from 'node:path';
+import { discarded } from '../../core/volume-guard/plan/reason.ts';
 import { readServerRecord } from '../host/directory/server-record.ts';
 import { down } from '../host/lifecycle/down.ts';
 import { openCheckpoint } from './checkpoint-file.ts';
@@ -22,7 +23,8 @@ export async function resetCluster(
   await withStaging(directory, async (staging) => {
     await unpack(checkpoint, { directory, staging, warn });
     await down({ dataDir, now: true, wipe: false, isRestart: true });
-    await replaceData(checkpoint, { directory, staging }, () => {});
+    const replaced = discarded(directory, { is: 'asked', by: 'ordinal reset' });
+    await replaceData(checkpoint, { directory: replaced, staging }, () => {});
   });
   return kubeconfig === directory.kubeconfig ? {} : { kubeconfig };
 }

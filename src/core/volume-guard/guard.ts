@@ -32,6 +32,12 @@ export async function deleteNamespace(client: Client, name: string, _reason: Los
   await client.resource(namespaces).delete({ name }).catch(ignoring(isNotFound));
 }
 
+/** Deletes an object of any kind, which may be a PVC or own one. */
+export async function deleteObjectAt(client: Client, path: string, _reason: LossReason) {
+  const body = { propagationPolicy: 'Background' };
+  await client.transport.request({ method: 'DELETE', path, body }).catch(ignoring(isNotFound));
+}
+
 interface VolumeChange {
   readonly annotations?: Readonly<Record<string, string | null>>;
   readonly spec?: object;

@@ -1,4 +1,5 @@
 // The part of `ordinal down` that the container engine performs.
+import { discarded } from '../../../core/volume-guard/plan/reason.ts';
 import { readContainerRecord } from './container-record.ts';
 import { lookAt } from './container-state.ts';
 import { releaseDirectory } from '../directory/directory-owner.ts';
@@ -18,7 +19,7 @@ export async function downInContainer(options: StopOptions): Promise<boolean> {
   try {
     const record = readContainerRecord(directory) ?? seen;
     const wasThere = await stopContainer(engine, record, options);
-    if (wipe) await removeVolume(engine, record);
+    if (wipe) await removeVolume(engine, discarded(record, { is: 'asked', by: '--wipe' }));
     return wasThere;
   } finally {
     if ('held' in found) releaseDirectory(found.held);

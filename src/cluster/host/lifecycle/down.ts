@@ -18,6 +18,7 @@ import { drainLeftPods } from './drain.ts';
 import { endNetworkProcesses } from '../network/network-files.ts';
 import { forgetPlace } from './known-clusters.ts';
 import { ordinalCommand, shell } from '../../../core/shell/printed-commands.ts';
+import { discarded } from '../../../core/volume-guard/plan/reason.ts';
 import { placeArguments } from './cluster-location.ts';
 import { takeContextsOut } from './cluster-context.ts';
 import {
@@ -83,9 +84,10 @@ export async function down({ dataDir, wipe, now, isRestart }: DownOptions): Prom
   }
   if (wipe) {
     await announceVolumes(directory);
-    await wipePodFiles(directory);
-    writeRegistries(directory, '');
-    removeData(directory);
+    const wiped = discarded(directory, { is: 'asked', by: '--wipe' });
+    await wipePodFiles(wiped);
+    writeRegistries(wiped, '');
+    removeData(wiped);
   }
   releaseDirectory(found.held);
   if (wipe) {

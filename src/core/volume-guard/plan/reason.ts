@@ -23,6 +23,9 @@ export type WritablePath = string & { readonly [guarded]: true };
 
 export const writable = (path: string, _reason: LossReason) => path as WritablePath;
 
+/** Marks what is deleted outside the API client: a cluster's disks, or the operands of kubectl. */
+export const discarded = <Target>(target: Target, _reason: LossReason) => target;
+
 /** An owner of a PVC is a deferred deletion: the garbage collector deletes the PVC with it. */
 export const deletedWith = <Owner>(owner: Owner, _reason: LossReason) => owner;
 

@@ -5,17 +5,13 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
-import {
-  ignoring,
-  isAlreadyExists,
-  isNotFound,
-  StatusError,
-} from '../../../core/api/meta/status-error.ts';
+import { ignoring, isAlreadyExists, StatusError } from '../../../core/api/meta/status-error.ts';
 import { namespaces } from '../../../core/api/resources.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { KindFinder } from '../../../core/client/kind-finder.ts';
 import { poll } from '../../../core/client/until-seen.ts';
+import { deleteObjectAt } from '../../../core/volume-guard/guard.ts';
 import type { CheckedCluster } from '../checked-cluster.ts';
 import { changedImmutableFields, isAboutImmutableFields } from './immutable-fields.ts';
 
@@ -68,9 +64,7 @@ export async function deleteObjects(
 ): Promise<void> {
   for (const object of objects.toReversed()) {
     const path = await pathOf(client, object, namespace);
-    if (path === undefined) continue;
-    const body = { propagationPolicy: 'Background' };
-    await client.transport.request({ method: 'DELETE', path, body }).catch(ignoring(isNotFound));
+    if (path) await deleteObjectAt(client, path, { is: 'own-copy', of: 'the check' });
   }
 }
 

@@ -8,6 +8,7 @@ import { createMergePatch } from '../../../core/api/meta/patch/merge-patch.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { BREAKAGES, BROKEN_TEXT, breakageNames } from '../../../core/api/ordinal/breakage.ts';
 import type { VolumeSnapshot } from '../../../core/api/snapshot/snapshot-resources.ts';
+import { discarded } from '../../../core/volume-guard/plan/reason.ts';
 import { claimNames } from '../../../statefulset/controller/plan/claims.ts';
 import { ordinalOf } from '../../../statefulset/controller/plan/identity.ts';
 import { kubectl, kubectlWords, wordsFor, type Command } from '../../explain/plan/command.ts';
@@ -56,6 +57,8 @@ const ordinal = (...args: string[]): Command => ({ program: 'ordinal', args });
 const patch = (object: KubernetesObject, type: string, body: unknown) =>
   kubectl('patch', object, `--type=${type}`, '-p', jsonText(body));
 const patchSet = (object: KubernetesObject, { type, body }: SetPatch) => patch(object, type, body);
+
+const CONFIRMED = { is: 'asked', by: 'the confirmation of the command' } as const;
 
 const scale: Maker = ({ object, workload }, value) => {
   demand(/^\d{1,9}$/.test(value), 'The number of replicas must be a whole number, 0 or more.');
@@ -124,7 +127,7 @@ const renew: Maker = ({ object, workload }) => {
   const words = [...claims.map((name) => `pvc/${name}`), '-n', namespaceOf(object)];
   return {
     commands: [
-      kubectlWords('delete', ...words, '--wait=false'),
+      kubectlWords('delete', ...discarded(words, CONFIRMED), '--wait=false'),
       kubectl('delete', object, '--wait=false'),
     ],
     note:
@@ -293,7 +296,7 @@ const MAKERS: Partial<Record<ActionType, Maker>> = {
   break: breakIt,
   mend: ({ object }) => ({ commands: [ordinal('heal', ...wordsFor(object))], note: '' }),
   discard: ({ object }) => ({
-    commands: [kubectl('delete', object, '--wait=false')],
+    commands: [kubectl('delete', discarded(object, CONFIRMED), '--wait=false')],
     note: DISCARD_NOTES[object.kind] ?? '',
   }),
 };
