@@ -11,16 +11,16 @@ import { firstCauses } from './meta/field-errors.ts';
 import { decodedEqual } from './meta/json-equal.ts';
 import type { KubernetesObject } from './meta/object.ts';
 
-/** The special part of a kind's rules; what is absent has no special rule. */
+/** The kind-specific part of the rules. An absent member means that only the common rules apply. */
 export interface KindDefinition<T extends KubernetesObject> {
   readonly namespaced: boolean;
   readonly nameRule: NameRule;
   readonly hasStatus: boolean;
   /** Whether an update increments the generation. Absent for kinds without one. */
   readonly specChanged?: (object: T, old: T) => boolean;
-  /** Default true. */
+  /** Whether a PUT without a resourceVersion is accepted. Default: true. */
   readonly unconditionalUpdate?: boolean;
-  /** Default false. */
+  /** Whether a PUT creates an object that does not exist. Default: false. */
   readonly createOnUpdate?: boolean;
   /** True when a write of the status changes none of the metadata a user sets; default false. */
   readonly statusKeepsMetadata?: boolean;

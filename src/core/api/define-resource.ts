@@ -43,12 +43,12 @@ export function define<T extends KubernetesObject>(
   };
 }
 
-/** Named as in a CustomResourceDefinition. */
+/** The names of a custom resource, with the same field names as in a CustomResourceDefinition. */
 export interface CustomResourceNames {
   readonly group: string;
   readonly version: string;
   readonly kind: string;
-  /** As in paths: lower-case. */
+  /** The lower-case plural, as it appears in URL paths. */
   readonly plural: string;
   /** Default: `Namespaced`. */
   readonly scope?: 'Namespaced' | 'Cluster';

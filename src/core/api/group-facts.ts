@@ -6,7 +6,7 @@ import type { Json } from './meta/object.ts';
 export interface GroupFacts {
   /** The client package's model of each kind. All types that they refer to are generated. */
   readonly models: readonly string[];
-  /** By their names in types.ts. */
+  /** The metadata of each type, keyed by the type's name in types.ts. */
   readonly types: Readonly<Record<string, TypeFacts>>;
 }
 
@@ -20,7 +20,7 @@ export interface TypeFacts {
   readonly goName?: string;
   /** An embedded Go struct, which has the listed fields or all `except` the listed ones. */
   readonly embeds?: Embedding;
-  /** Server-side apply owns it as a whole. */
+  /** Server-side apply treats the struct as one unit with a single ownership entry. */
   readonly structType?: 'atomic';
   /** The fields that have metadata, in struct order. `always` fields are added in this order. */
   readonly fields?: Readonly<Record<string, FieldFacts>>;
@@ -43,7 +43,7 @@ export interface FieldFacts {
   readonly pointer?: true;
   /** The value that is serialized when the field is unset. */
   readonly always?: Json;
-  /** Required, and left out all the same when it is empty. */
+  /** Marks a required field that is still omitted from JSON when it is empty. */
   readonly omitEmpty?: true;
   /** The allowed values, sorted. They appear in OpenAPI; the kind's rules enforce them. */
   readonly enum?: readonly string[];
@@ -56,11 +56,12 @@ export interface FieldFacts {
   /** The field that identifies an item. A merging list of scalars has none. */
   readonly patchMergeKey?: string;
   /**
-   * For server-side apply, like the fields below. With `listMapKeys`, the list is a map instead.
+   * The list type for server-side apply, which the fields below also configure. A list with
+   * `listMapKeys` has the type `map` instead.
    */
   readonly listType?: 'set';
   readonly listMapKeys?: readonly string[];
-  /** Values of keys that may be left out. */
+  /** The default values of those `listMapKeys` that an item may omit. */
   readonly keyDefaults?: Readonly<Record<string, string>>;
   readonly mapType?: 'atomic';
   /** Makes this field granular, although its type is atomic elsewhere. */

@@ -30,10 +30,10 @@ export type NameRule = (name: string, prefix: boolean) => string[];
 export type FieldGetter<T> = { bivarianceHack(object: T): string }['bivarianceHack'];
 
 /**
- * The rules of one kind. The functions that end in `Create`, `Update` and the defaults write to
- * `object`, which must be a private mutable copy; `old` is never written to. The order of a write:
- * applyDefaults → admission → (name generated) → prepareFor… → validate… → warnings → store.
- * The parts common to all kinds (metadata) are included.
+ * The rules of one kind, including the metadata rules that all kinds share. `applyDefaults` and the
+ * `prepareFor…` functions modify `object`, which must be a private mutable copy. They never modify
+ * `old`. A write runs these steps in order: applyDefaults → admission → name generation →
+ * prepareFor… → validate… → warnings → store.
  */
 export interface KindRules<T extends KubernetesObject = KubernetesObject> {
   /** Fills defaults in place (API-923). */

@@ -38,13 +38,16 @@ export interface SimpleKind<T extends KubernetesObject> extends Partial<
   readonly hasStatus?: boolean;
   /** False where finalizers need not be well-known ones. */
   readonly standardFinalizers?: boolean;
-  /** True for kinds with a generation that grows with the spec; or give `specChanged`. */
+  /**
+   * True for kinds whose generation increases when the spec changes. For another criterion, set
+   * `specChanged` instead.
+   */
   readonly generation?: boolean;
   /** The paths of required fields, such as `spec.attacher`. */
   readonly required?: readonly string[];
   /** The paths of immutable fields. */
   readonly fixed?: readonly string[];
-  /** More checks, of every write. */
+  /** Additional checks that run on every write. */
   check?(object: T): Causes;
 }
 

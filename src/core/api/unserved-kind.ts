@@ -1,4 +1,5 @@
-// Tells a misspelt kind or apiVersion from a custom resource whose definition is still to come.
+// Distinguishes a misspelt kind or apiVersion from a custom resource whose CRD is not installed
+// yet.
 import type { CustomResourceDefinition } from './generated/types.ts';
 import type { KubernetesObject } from './meta/object.ts';
 import { ordinalSets } from './ordinal/any-set.ts';
@@ -15,7 +16,10 @@ interface Surroundings {
 
 const groupOf = (apiVersion: string) => (apiVersion.includes('/') ? apiVersion.split('/')[0]! : '');
 
-/** Why a kind that the server does not have is a mistake. Undefined: it may be installed later. */
+/**
+ * Explains why a kind that the server does not serve must be a mistake. Undefined if its CRD may be
+ * installed later.
+ */
 export function refusalOfUnserved(
   { apiVersion, kind }: KubernetesObject,
   { served, manifests }: Surroundings,

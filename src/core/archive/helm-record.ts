@@ -8,7 +8,7 @@ export interface HelmRecord {
   readonly config?: unknown;
 }
 
-/** A record has at most 1 MiB when it is compressed. */
+/** The size limit of a decompressed record. The compressed record has at most 1 MiB. */
 const RECORD_BYTES_MAX = 64 * 2 ** 20;
 
 /** `stored` is the object's `data.release`. Throws if it is not a record. */

@@ -31,10 +31,10 @@ const NUMBER_MAX = 0o77777777777;
 const PLAIN_TIME = /^\d{1,10}$/;
 
 const ZEROS = Buffer.alloc(BLOCK_BYTES);
-/** What ends an archive. */
+/** The two zero blocks that end an archive. */
 export const ARCHIVE_END = Buffer.alloc(2 * BLOCK_BYTES);
 
-/** Zeros behind `size` bytes of data. */
+/** The zeros that pad `size` bytes of data to a whole block. */
 export function dataPadding(size: number): Buffer {
   return ZEROS.subarray(0, paddingOf(size));
 }
@@ -99,7 +99,7 @@ function writeText(block: Buffer, at: number, text: string): number {
   return sum;
 }
 
-/** Ends with a NUL, as all numbers do. */
+/** Writes an octal number that ends with a NUL, like all numbers in a header. */
 function writeOctal(block: Buffer, at: number, value: number, digits = 7): number {
   let rest = value;
   let sum = 0;

@@ -23,7 +23,7 @@ export interface FileAttributes {
   readonly mode: number;
   readonly uid: number;
   readonly gid: number;
-  /** Seconds since 1970 as a decimal number, which a double could not hold. */
+  /** Seconds since 1970 as a decimal string, because a double could not hold the full precision. */
   readonly mtime: string;
   readonly xattrs?: Readonly<Record<string, string>>;
 }
@@ -50,7 +50,8 @@ export function damaged(message: string): OrdinalError {
 
 export const WRONG_HEADER = 'this is not a tar archive, or it is damaged: a header is invalid';
 
-// An image can have a million headers, so these read bytes where it spares a call into native code.
+// An image can have a million headers, so the functions below read single bytes wherever that
+// avoids a call into native code.
 
 /** The text of a field up to its NUL. */
 export function textField(block: Buffer, offset: number, length: number): string {

@@ -52,7 +52,7 @@ export class TarReader {
     return this.#position;
   }
 
-  /** After the blocks that end an archive. */
+  /** True once the blocks that end the archive have been read. */
   get ended(): boolean {
     return this.#ended;
   }
@@ -108,7 +108,7 @@ export class TarReader {
     then(collected);
   }
 
-  /** What to do with the next `bytes`. */
+  /** Collects the next `bytes` bytes, and passes them to `then`. */
   #expect(bytes: number, then: (collected: Buffer) => void): void {
     this.#parts = [];
     this.#missing = bytes;

@@ -1,5 +1,5 @@
-// Replies in YAML, written as Go's library writes them. Loaded when first asked for: the parser
-// behind it is large.
+// Writes YAML responses as Go's library does. This module is loaded on first use, because its YAML
+// library is large.
 import { stringify, type Tags } from 'yaml';
 import type { StringifyContext } from 'yaml/util';
 
@@ -11,7 +11,8 @@ export function encodeYaml(value: object): string {
     sortMapEntries: true,
     aliasDuplicateObjects: false,
     indentSeq: false,
-    // Folded below: the library breaks lines before they are too long, Go after that.
+    // Turn off the library's line folding, and use `fold` instead. The library breaks a line before
+    // it exceeds the width, whereas Go breaks it afterwards.
     lineWidth: 0,
     customTags(tags) {
       const known = tags.map(withoutLonePoint);
@@ -28,7 +29,7 @@ export async function encodeYamlInTurns(value: object): Promise<string> {
       parts.push(encodeYaml({ [key]: member as unknown }));
       continue;
     }
-    // The key as it is written, without the empty list.
+    // Write only `key:`, by encoding the key with an empty list and cutting off the ` []`.
     parts.push(`${encodeYaml({ [key]: [] }).slice(0, -' []\n'.length)}\n`);
     for (const item of member) {
       parts.push(encodeYaml([item]));
@@ -118,7 +119,10 @@ function fold(text: string, context: StringifyContext): string {
 
 const FLOAT = 'tag:yaml.org,2002:float';
 
-/** YAML 1.1 takes a lone point for a number; Go does not, and managed fields are full of them. */
+/**
+ * Stops a lone `.` from being treated as a float. YAML 1.1 reads it as one but Go does not, and it
+ * is a very common key in managedFields.
+ */
 function withoutLonePoint(tag: Tags[number]): Tags[number] {
   if (typeof tag === 'string' || tag.tag !== FLOAT || tag.test?.test('.') !== true) return tag;
   return { ...tag, test: /^[-+]?(?:[0-9][0-9_]*\.[0-9_]*|\.[0-9_]+)$/ } as typeof tag;

@@ -5,14 +5,17 @@
 // room, the buffers are freed by the cheap collections of the young generation.
 import v8 from 'node:v8';
 
-/** Shorter streams leave the settings alone. */
+/** Streams shorter than this do not change the V8 settings. */
 const BULK_BYTES = 4 * 2 ** 20;
-/** V8 collects the young generation when it has 32 MiB of buffers. */
+/**
+ * The extra heap room for a transfer. It exceeds the 32 MiB of buffers at which V8 collects the
+ * young generation.
+ */
 const ROOM_BYTES = 64 * 2 ** 20;
-/** A large heap has that room anyway. */
+/** The minimum heap growth in percent. On a large heap, this already provides ROOM_BYTES. */
 const GROWTH_PERCENT_MIN = 30;
 
-/** How many large streams are running. They share the settings of their engine. */
+/** The number of large streams that are running in each V8 instance, whose flags they share. */
 const running = new WeakMap<Engine, number>();
 
 export interface BulkTransfer {

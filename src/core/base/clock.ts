@@ -30,7 +30,10 @@ export function steadyMs(clock: Pick<Clock, 'now' | 'steadyNow'>): number {
 /** Node clamps longer timeouts to 1 ms, so longer delays are waited for in steps. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1;
 
-/** Taken before a test can fake them, because a faked timer holds no process. */
+/**
+ * The real timer functions, captured before a test can fake them, because a fake timer does not
+ * keep the process alive.
+ */
 const { setInterval: setRealInterval, clearInterval: clearRealInterval } = globalThis;
 
 export const systemClock: Clock = {
@@ -62,7 +65,7 @@ export function keepAlive<T>(clock: Clock, work: Promise<T>): Promise<T> {
   return hold ? work.finally(() => hold.cancel()) : work;
 }
 
-/** Its timers keep the process alive. */
+/** A system clock whose timers keep the process alive. */
 export const foregroundClock: Clock = {
   ...systemClock,
   schedule(delayMs, callback) {
@@ -71,13 +74,18 @@ export const foregroundClock: Clock = {
   },
 };
 
-/** Fake timers (Vitest, Jest) may have replaced Date but not `performance`. */
+/**
+ * Returns monotonic time, or `Date.now()` under the fake timers of Vitest or Jest, which may have
+ * replaced Date but not `performance`.
+ */
 function steadyNow(): number {
   return 'clock' in Date ? Date.now() : performance.timeOrigin + performance.now();
 }
 
 const JUMP_POLL_MS = 5000;
-/** Smaller differences are ordinary clock slewing. */
+/**
+ * The smallest clock change that counts as a jump. Smaller differences are ordinary clock slewing.
+ */
 const JUMP_MS_MIN = 1000;
 
 /** Polls for clock jumps while there are listeners, because there is no event for them. */

@@ -1,7 +1,7 @@
 // Formats an error for debugging, with its stack and the causes that messages leave out (`fetch
 // failed`).
 
-/** A chain of causes may be circular. */
+/** The maximum number of causes to print, because a chain of causes may be circular. */
 const CAUSES_MAX = 5;
 
 /** The stack of an error and of what caused it, line by line. */

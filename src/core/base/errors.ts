@@ -4,7 +4,7 @@ import type { ErrorCode } from './error-codes.ts';
 
 export class OrdinalError extends Error {
   override name = 'OrdinalError';
-  /** Stable, `ORD_*`. */
+  /** A stable code that begins with `ORD_`. */
   readonly code: ErrorCode;
   /** What the user can do about it, one sentence. */
   readonly action: string | undefined;

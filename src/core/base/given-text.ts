@@ -1,8 +1,8 @@
 // Arguments that normally name a file, but may be the content itself.
 
 /**
- * True for the text of a YAML or JSON file. It may hold keys, so no error shows it: say "the given
- * text".
+ * True if the argument is YAML or JSON content instead of a file name. The content may include
+ * private keys, so errors must call it "the given text" and never print it.
  */
 export function isGivenText(argument: string): boolean {
   return /^\s*\{|\n/.test(argument);

@@ -1,4 +1,5 @@
-// Modules of Node.js that take milliseconds to load, for code that every start loads but few call.
+// Lazily loads Node.js modules that take milliseconds to load. It is for code that is imported at
+// every start but rarely called.
 export const crypto = () => process.getBuiltinModule('node:crypto');
 export const workerThreads = () => process.getBuiltinModule('node:worker_threads');
 export const tls = () => process.getBuiltinModule('node:tls');

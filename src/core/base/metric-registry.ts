@@ -1,7 +1,7 @@
 // Metrics that components publish beside those of the API server, in the Prometheus text format.
 
 export interface Metric {
-  /** The full name, as upstream where it has one. */
+  /** The full metric name. If Kubernetes has the same metric, this is its name. */
   readonly name: string;
   readonly type: 'counter' | 'gauge';
   readonly help: string;
@@ -13,7 +13,7 @@ export interface Histogram extends Omit<Metric, 'type'> {
   readonly buckets: readonly number[];
 }
 
-/** In the order in which they are shown. */
+/** The labels of a series, in the order in which they are printed. */
 export type MetricLabels = Readonly<Record<string, string>>;
 
 /** Where a component puts its metrics. */

@@ -18,8 +18,8 @@ export async function stopAll(parts: Iterable<Pick<Runnable, 'stop'>>): Promise<
 }
 
 /**
- * Starts once, part after part, and stops in the opposite order; when a part can't start, those
- * before it stop.
+ * Combines Runnables into one that can be started once. It starts the parts in order and stops them
+ * in reverse. If a part fails to start, the earlier parts are stopped.
  */
 export function inSequence(parts: readonly Runnable[]): Runnable {
   const running: Runnable[] = [];

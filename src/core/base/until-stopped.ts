@@ -17,7 +17,7 @@ const SAME_SIGNAL_MS = 300;
 /** Exit code of a program that was interrupted. */
 export const INTERRUPTED = 130;
 
-/** Calls `ask` at the first SIGINT or SIGTERM, `insist` at a later one. */
+/** Calls `ask` on the first SIGINT or SIGTERM, and `insist` on a later one. */
 export function onStopSignal(ask: () => void, insist: () => void): { stop(): void } {
   let askedMs: number | undefined;
   const listener = () => {

@@ -1,7 +1,10 @@
 // A webhook line is a reverse tunnel to an operator in development, whose machine the API server
 // cannot reach. The operator keeps WebSockets open, and each carries one connection.
 
-/** Followed by the name of a line. A user who may `post` to this path may answer for that name. */
+/**
+ * The URL path prefix, which is followed by the name of a line. A user who may `post` to that path
+ * may serve the webhook calls of that line.
+ */
 export const WEBHOOK_LINE_PATH = '/webhook-lines/';
 export const WEBHOOK_LINE_PROTOCOL = 'line.ordinal.dev';
 /** A webhook at `https://NAME` with this ending is called over the line of that name. */

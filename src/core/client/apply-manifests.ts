@@ -13,10 +13,16 @@ import { poll } from './until-seen.ts';
 
 const APPLY = { fieldManager: 'ordinal', force: true };
 const POLL_MS = 10;
-/** Checking a schema with many rules takes a while; names that are taken are never accepted. */
+/**
+ * How long to wait for a CRD to be established. Checking a schema with many rules is slow, and a
+ * CRD whose names are already taken is never established.
+ */
 const ESTABLISHED_MS_MAX = 30_000;
 
-/** Throws OrdinalError `ORD_MANIFEST`, and StatusError where one is refused. */
+/**
+ * Applies the objects in order. Throws OrdinalError `ORD_MANIFEST`, or a StatusError if the server
+ * rejects an object.
+ */
 export async function applyManifests(
   client: Client,
   objects: readonly KubernetesObject[],

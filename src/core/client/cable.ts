@@ -14,7 +14,10 @@ export interface Cable {
 
 /** A kubelet's request timeout. */
 const TIMEOUT_MS = 10_000;
-/** Announced as a watch's delay, so that waiting to open does not count as silence. */
+/**
+ * The delay that is reported to a watch while the cable is cut, so that the wait to open the watch
+ * does not trigger its idle timeout.
+ */
 const FOREVER_MS = 1e12;
 
 export function createCable(inner: Transport, clock: Clock): Cable {
@@ -69,7 +72,7 @@ class CuttableCable implements Cable {
     for (const settle of this.#waiting) settle(noAnswer());
   }
 
-  /** Resolves when it is plugged in. */
+  /** Resolves when the cable is plugged in. */
   #wait(signal: AbortSignal | undefined, patienceMs?: number): Promise<void> {
     return new Promise((resolve, reject) => {
       const settle = (error?: Error) => {

@@ -17,12 +17,13 @@ export interface PodPort {
 
 const PROTOCOL = 'v4.channel.k8s.io';
 const CHANNEL = { data: 0, error: 1 } as const;
-/** Each channel begins with the number of the port. */
+/** The length of the port number with which each channel begins. */
 const HEAD_BYTES = 2;
 
 /**
- * Throws when the API server refuses. That nothing listens on the port is an error of the stream,
- * or is thrown if it is known at once. It needs `may([pods, 'portforward'], 'get', 'create')`.
+ * Opens a stream to a port of a pod. Throws if the API server rejects the request. If nothing
+ * listens on the port, the stream emits an error, or this function throws if that is known
+ * immediately. Requires the permission `may([pods, 'portforward'], 'get', 'create')`.
  */
 export async function connectToPod(connection: HttpConnection, target: PodPort): Promise<Duplex> {
   const { namespace, pod, port, signal } = target;
@@ -43,7 +44,8 @@ export async function connectToPod(connection: HttpConnection, target: PodPort):
       reject(new Error(`cannot connect to pod ${namespace}/${pod}: ${cause.message}`, { cause }));
     });
   });
-  // The caller would miss this error, and TLS over a destroyed stream waits forever.
+  // Throw an error that has already occurred. The caller's listener would miss it, and TLS over a
+  // destroyed stream waits forever.
   if (stream.errored) throw stream.errored;
   return stream;
 }

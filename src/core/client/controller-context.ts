@@ -96,7 +96,10 @@ export class TransientError extends Error {
 }
 
 export interface EventRecorder {
-  /** Records an event about `object`; never throws, never blocks. Equal ones are counted up. */
+  /**
+   * Records an event about `object`, without throwing or blocking. A repeated event increments the
+   * count of the existing one.
+   */
   event(
     object: KubernetesObject,
     type: 'Normal' | 'Warning',
@@ -106,8 +109,9 @@ export interface EventRecorder {
 }
 
 /**
- * Signature of createEventRecorder (event-recorder.ts). Events recorded before start() are kept
- * and written after it; stop() writes what is left, trying once each and a second at most.
+ * The signature of `createEventRecorder` (event-recorder.ts). Events recorded before start() are
+ * buffered and written after it. stop() tries once to write each remaining event, for at most one
+ * second in total.
  */
 export type CreateEventRecorder = (options: {
   client: Client;

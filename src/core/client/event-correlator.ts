@@ -29,9 +29,9 @@ export interface CorrelatedEvent {
 
 /** The size of the LRU caches. */
 const MEMORY_SIZE = 4096;
-/** Events of one reason are combined at this many distinct messages … */
+/** The number of distinct messages with one reason at which events are combined into one. */
 const SIMILAR_MAX = 10;
-/** … as long as no gap between two of them is longer than this. */
+/** Events count as similar only while the gap between two of them is no longer than this. */
 const SIMILAR_WINDOW_MS = 600_000;
 /** Events about one object: a burst of 25, then one in five minutes. */
 const OBJECT_RATE = { burst: 25, perSecond: 1 / 300 };
@@ -80,7 +80,7 @@ export class EventCorrelator {
     if (messages.size < SIMILAR_MAX) {
       return { key: keyOf(group, involvedObject.fieldPath ?? '', message), message };
     }
-    // The set need not grow any more.
+    // Drop the oldest message, because the set has reached the threshold and need not grow further.
     for (const oldest of messages) {
       messages.delete(oldest);
       break;

@@ -144,7 +144,7 @@ class QueuedRecorder implements EventRecorder, Runnable {
         await this.#events.patch(name, { type: 'merge', body }, { signal });
         return;
       } catch (error) {
-        // Events expire.
+        // The event may have expired. In that case, it is created again below.
         if (!isNotFound(error)) throw error;
       }
     }
@@ -158,7 +158,10 @@ class QueuedRecorder implements EventRecorder, Runnable {
     }
   }
 
-  /** `<object>.<nanoseconds in hex>`; the clock has milliseconds, the rest is random. */
+  /**
+   * Generates a name of the form `<object>.<nanoseconds in hex>`. The clock has only millisecond
+   * precision, so the remaining digits are random.
+   */
   #newName(objectName: string, timeMs: number): string {
     const { random } = this.#options;
     const nanos = BigInt(Math.floor(timeMs)) * 1_000_000n + BigInt(random.integer(1_000_000));

@@ -37,9 +37,9 @@ export class StreamFailure extends Error {
 }
 
 /**
- * With v5 the API server translates the stream, and reports `Success` when its connection to the
- * kubelet breaks. With v4 it passes the container runtime's own status through, or none. But only
- * v5 can close standard input.
+ * Chooses protocol v5 only for a command with standard input, which only v5 can close. With v5, the
+ * API server translates the stream and reports `Success` even if its connection to the kubelet
+ * breaks. With v4, it passes on the container runtime's own status, or no status.
  */
 const protocolFor = ({ stdin }: ExecCommand) =>
   stdin === undefined ? 'v4.channel.k8s.io' : 'v5.channel.k8s.io';
@@ -47,7 +47,10 @@ const protocolFor = ({ stdin }: ExecCommand) =>
 const CHANNEL = { stdin: 0, stdout: 1, stderr: 2, status: 3, close: 255 } as const;
 /** Servers refuse much larger messages. */
 const MESSAGE_BYTES = 256 * 1024;
-/** It is kept in memory. This is enough for a warning about each of a million files. */
+/**
+ * The size limit of standard error, which is kept in memory. It is enough for a warning about each
+ * of a million files.
+ */
 const STDERR_BYTES_MAX = 256 * 2 ** 20;
 
 interface ExecStatus {
@@ -102,7 +105,8 @@ export async function execStream(
         if (stderrBytes > STDERR_BYTES_MAX) fail(new Error('the command printed too many errors'));
       }
     });
-    // A caller that tries again must get no more output from this try.
+    // Finish delivering the output before rejecting, so that a caller that retries gets no more
+    // output from this attempt.
     const end = (error: Error) => void stdout.end().then(() => reject(error), reject);
     socket.on('error', (cause) => end(new StreamFailure(cause.message, { cause })));
     socket.on('close', () => {
@@ -123,11 +127,17 @@ export async function execStream(
 export const brokenStream = () =>
   new StreamFailure('the connection to the container broke before the command had finished');
 
-/** Load balancers end a connection that is silent for a minute; a command may be so for hours. */
+/**
+ * The ping interval. Load balancers close a connection that is idle for a minute, but a command may
+ * print nothing for hours.
+ */
 const PING_MS = 20_000;
 const UNANSWERED_PINGS_MAX = 3;
 
-/** Also ends a connection whose other end stops answering, as when its node is cut off. */
+/**
+ * Pings the server to keep the connection open. Terminates the connection if the pings go
+ * unanswered, for example because the node is partitioned.
+ */
 function keepAlive(socket: WebSocket, { stdin }: ExecCommand): void {
   /** Undefined until the first answer: not every proxy passes pings on. */
   let unanswered: number | undefined;

@@ -49,7 +49,8 @@ async function execUnderShell(
     return { exitCode: Number(end[1]), stdout: outcome.stdout, stderr };
   }
   if (outcome.exitCode === 0) throw brokenStream();
-  // The shell was killed, or the container runtime reports a missing one by an exit code.
+  // The shell did not report an exit status. If it had started, it was killed. Otherwise, the exit
+  // code is the container runtime's way of reporting that there is no shell.
   return start.isSeen() ? outcome : undefined;
 }
 

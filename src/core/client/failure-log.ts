@@ -7,7 +7,7 @@ import { TransientError } from './controller-context.ts';
 
 export interface FailureLog {
   succeeded(key: string): void;
-  /** It will be tried again; `failures` counts this one. */
+  /** Logs a failure that will be retried. `failures` includes this failure. */
   failed(key: string, error: unknown, failures: number): void;
   gaveUp(key: string, error: unknown): void;
 }

@@ -29,7 +29,7 @@ export interface LeaderElectionOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** Called for every change of leadership, as an event of the lease (client-go's). */
+  /** Records every change of leadership as an Event on the Lease, as client-go does. */
   readonly recorder?: EventRecorder;
   /**
    * Guards the leader's writes. Each renewal extends it, and it closes when the lease may be lost.
@@ -57,7 +57,10 @@ export interface LeaderElectionOptions {
   readonly retryPeriodMs?: number;
 }
 
-/** One candidacy: campaigns from start() on, leads at most once, ends with stop() or the loss. */
+/**
+ * A candidate in a leader election. It campaigns from start() on, leads at most once, and ends when
+ * it is stopped or loses the lease.
+ */
 export interface LeaderElector extends Runnable {
   readonly isLeader: boolean;
   /** Identity of the holder last seen; empty when there is none. */
@@ -69,7 +72,10 @@ const JITTER = 1.2;
 
 type Attempt = 'ours' | 'theirs';
 
-/** `start()` resolves at once. Durations must be in this order: lease > deadline > 1.2 periods. */
+/**
+ * Creates a candidate, whose `start()` resolves immediately. The durations must satisfy
+ * leaseDurationMs > renewDeadlineMs > 1.2 × retryPeriodMs.
+ */
 export function createLeaderElector(options: LeaderElectionOptions): LeaderElector {
   return new LeaseElector(options);
 }

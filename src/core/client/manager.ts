@@ -1,4 +1,5 @@
-// Runs a set of controllers over shared informers, if asked to only while it is the leader.
+// Runs a group of controllers over shared informers. With leader election, they run only while this
+// process is the leader.
 import { inSequence, stopAll, type Runnable } from '../base/runnable.ts';
 import { aborted } from './abort.ts';
 import type { InformerFactory } from './informer.ts';
@@ -7,23 +8,27 @@ import { createLeaderElector } from './leader-election.ts';
 
 export interface ManagerOptions {
   readonly informers: InformerFactory;
-  /** Run all the time, before everything else: event recorders. */
+  /** Components such as event recorders, which start first and run regardless of leadership. */
   readonly background?: readonly Runnable[];
-  /** Already made, so that their informers are known. Run at once, or only while leading. */
+  /**
+   * The controllers, which must already be constructed so that their informers are known. With
+   * leader election, they run only while this process leads.
+   */
   readonly controllers: readonly Runnable[];
   readonly leaderElection?: Omit<LeaderElectionOptions, 'onStartedLeading' | 'onStoppedLeading'> & {
     /**
-     * Called when leadership ended by itself; the controllers have stopped. Time to exit. A caller
-     * that can exit without waiting for them does so in `onLeaseLost`.
+     * Called after the controllers have stopped because leadership ended without a call of stop().
+     * The process should then exit. To exit without waiting for the controllers, use `onLeaseLost`.
      */
     readonly onLost: () => void;
   };
 }
 
 /**
- * Starts background, informers, controllers, in this order, and stops them in reverse. `start()`
- * resolves when the controllers run; with leader election when the candidacy has begun. If
- * something cannot start, what has started is stopped and the error thrown.
+ * Starts the background components, the informers and the controllers in this order, and stops them
+ * in reverse. `start()` resolves when the controllers are running or, with leader election, when
+ * the campaign has begun. If a part fails to start, the started parts are stopped and the error is
+ * thrown.
  */
 export function createManager(options: ManagerOptions): Runnable {
   const { informers, background = [], controllers, leaderElection } = options;

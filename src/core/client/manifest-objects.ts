@@ -4,8 +4,9 @@ import { parseYaml } from '../api/meta/parse-yaml.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
 
 /**
- * Helm's built-in objects and functions. Rendered manifests contain other Go templates, such as
- * `{{ $labels.pod }}` in the alerts of Prometheus.
+ * Detects an unrendered Helm template by Helm's built-in objects and functions. `{{` alone is not
+ * enough, because rendered manifests contain other Go templates, such as `{{ $labels.pod }}` in
+ * Prometheus alerts.
  */
 const HELM_ACTION =
   /\{\{[^}\n]*(\.(Values|Release|Chart|Capabilities|Files)\b|\b(include|toYaml|tpl) )/;

@@ -49,7 +49,10 @@ export function mountedClaims({ node, pods = [] }: NodeSummary): MountedClaim[] 
 
 const FIGURES = ['capacityBytes', 'usedBytes', 'availableBytes', 'inodes', 'inodesFree'] as const;
 
-/** A kubelet measures the node and its volumes at different times, so the free space may differ. */
+/**
+ * How much the free space of one file system may differ between two reports, as a fraction of its
+ * capacity. A kubelet measures the node and its volumes at different times.
+ */
 const DRIFT = 0.02;
 
 function isSameFileSystem(

@@ -26,7 +26,8 @@ function explained(error: unknown, resource: ResourceDefinition, path: string): 
     const message = `${resource.resource} are namespaced, and no namespace was given: set metadata.namespace, or pass { namespace, name }`;
     return new StatusError({ ...error.status, message });
   }
-  // Where an object is missing, the server names it.
+  // A 404 for a missing object includes the object's name, so a 404 without a name means that the
+  // kind is not served.
   const isKind = error instanceof StatusError && error.code === 404 && !error.status.details?.name;
   if (!isKind) return error;
   const subresource = subresourceOf(path);
@@ -36,7 +37,10 @@ function explained(error: unknown, resource: ResourceDefinition, path: string): 
   return new StatusError({ ...error.status, message: `${message}${advice}` });
 }
 
-/** Without a namespace, such a resource can only be listed and watched. */
+/**
+ * True if the error results from omitting the namespace of a namespaced resource, which can then
+ * only be listed and watched.
+ */
 function lacksNamespace({ code }: StatusError, resource: ResourceDefinition, path: string) {
   if (!resource.namespaced) return false;
   const collection = resourcePath(resource);

@@ -63,7 +63,10 @@ export class ObjectCache<T extends KubernetesObject> {
     return previous;
   }
 
-  /** Adding an index of a name that exists keeps the first: several users may ask for the same. */
+  /**
+   * Adds an index, unless one with this name already exists. Several consumers may request the same
+   * index.
+   */
   addIndex(name: string, values: Values<T>): void {
     assert(name !== '', 'an index has a name');
     if (this.#indexes.has(name)) return;

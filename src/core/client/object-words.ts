@@ -35,13 +35,16 @@ function unknown(text: string, resources: readonly ResourceDefinition[]): Ordina
   });
 }
 
-/** As kubectl knows them: `sts`, `statefulset`, `statefulsets`, `statefulsets.v1.apps`. */
+/**
+ * True if the word names the resource in a form that kubectl accepts: `sts`, `statefulset`,
+ * `statefulsets` or `statefulsets.v1.apps`.
+ */
 export function isNamed(
   { group, version, kind, resource, shortNames }: ResourceDefinition,
   type: string,
 ): boolean {
   const [plain = '', ...rest] = type.split('.');
-  // kubectl takes the beginning of a group, too: `ingresses.networking`.
+  // kubectl also accepts a prefix of the group, as in `ingresses.networking`.
   const given = rest.join('.').replace(new RegExp(`^${version}\\.`), '');
   const isOfGroup = given === '' || `${group}.`.startsWith(`${given}.`);
   return isOfGroup && [resource, kind.toLowerCase(), ...shortNames].includes(plain);

@@ -5,8 +5,8 @@ import type { ExecCommand, ExecOutcome } from './exec.ts';
 
 export interface ClusterOptions {
   /**
-   * The name of a file, or the text of one. Default: as kubectl finds it, or the service account of
-   * the pod that we run in.
+   * The path or the content of a kubeconfig. Default: the one that kubectl would use, or else the
+   * ServiceAccount of the pod in which we run.
    */
   readonly kubeconfig?: string;
   /** The kubeconfig context. Default: the current one. */

@@ -4,9 +4,12 @@ import { keepAlive, sleep, steadyMs, systemClock, type Clock } from '../base/clo
 import { errorMessage } from '../base/errors.ts';
 import { unlessAborted } from './abort.ts';
 
-/** Two minutes of absence, and the time that a server needs to start. */
+/**
+ * How long to wait for an unavailable server: two minutes of downtime, plus the time that it needs
+ * to start.
+ */
 export const OUTAGE_MS_MAX = 180_000;
-/** A shorter outage is not reported, and is waited for even by the cleanup after Ctrl-C. */
+/** An outage shorter than this is not reported. Even the cleanup after Ctrl-C waits this long. */
 const BRIEF_MS = 2000;
 const PAUSES = { firstMs: 100, lastMs: 1000 };
 
@@ -16,14 +19,20 @@ export interface Patience {
   readonly clock?: Clock;
 }
 
-/** An attempt throws this to be repeated. Its cause is thrown when the time is up. */
+/**
+ * An attempt throws this error to request a retry. When the time limit is reached, its cause is
+ * thrown instead.
+ */
 export class Unavailable extends Error {
   constructor(cause: unknown) {
     super(errorMessage(cause), { cause });
   }
 }
 
-/** All requests to one server share the limit, so that a cleanup does not wait once more. */
+/**
+ * Retries requests during the outages of one server. All requests share one time limit, so that a
+ * cleanup after a timeout does not wait all over again.
+ */
 export class Outages {
   readonly #server: string;
   readonly #patience: Patience;
@@ -43,7 +52,9 @@ export class Outages {
     let sinceMs: number | undefined;
     for (let pauseMs = PAUSES.firstMs; ; pauseMs = Math.min(2 * pauseMs, PAUSES.lastMs)) {
       try {
-        // A cleanup gets its first try, but Ctrl-C does not wait for a server that drops packets.
+        // The first attempt ignores the abort signal, so that a cleanup after Ctrl-C can run. Once
+        // the outage is reported, retries are abortable, because they may hang on a server that
+        // drops packets.
         const isWaiting = sinceMs !== undefined && this.#isReported;
         const result = await unlessAborted(attempt(), isWaiting ? signal : undefined);
         [this.#sinceMs, this.#isReported] = [undefined, false];
@@ -60,7 +71,7 @@ export class Outages {
           warn(`waiting up to ${humanDuration(limitMs)} for ${this.#server}: ${error.message}`);
         }
       }
-      // Without a connection, nothing else keeps the program that has called us alive.
+      // Keep the process alive during the pause, because there is no open connection to do so.
       await keepAlive(clock, sleep(clock, pauseMs));
     }
   }

@@ -8,10 +8,13 @@ import type { OpenCluster } from './open-cluster.ts';
 import { Outages, Unavailable, type Patience } from './outage.ts';
 import type { Transport, TransportRequest, WatchHandler } from './transport.ts';
 
-/** A server that drops packets must not hold up Ctrl-C. */
+/** The timeout of the /readyz probe, so that a server that drops packets does not delay Ctrl-C. */
 const PROBE_MS_MAX = 5000;
 
-/** Until the server has answered once, errors are final, because the address may be wrong. */
+/**
+ * Wraps a cluster so that its requests are retried during an outage. Nothing is retried until the
+ * server has answered once, because the address may simply be wrong.
+ */
 export function patientCluster(cluster: OpenCluster, patience: Patience): OpenCluster {
   const transport = new PatientTransport(cluster.client.transport, patience);
   return { ...cluster, client: createClient(transport) };
@@ -59,7 +62,10 @@ class PatientTransport implements Transport {
     return outcome.reply;
   };
 
-  /** An earlier try may have taken effect although its answer was lost. */
+  /**
+   * Retries a request, allowing for an earlier attempt that took effect although its response was
+   * lost.
+   */
   async #repeat(request: TransportRequest): Promise<Json> {
     const { method, path, body } = request;
     try {
@@ -67,7 +73,8 @@ class PatientTransport implements Transport {
     } catch (error) {
       if (method === 'DELETE' && isNotFound(error)) return { kind: 'Status', status: 'Success' };
       const { metadata } = (body ?? {}) as Partial<KubernetesObject>;
-      // A quota is checked before the name is.
+      // Forbidden can also mean that the object exists, because the server checks quotas before it
+      // checks the name.
       const mayExist = method === 'POST' && (isAlreadyExists(error) || isForbidden(error));
       if (!mayExist || !metadata?.name) throw error;
       const live = await this.#inner
@@ -78,7 +85,10 @@ class PatientTransport implements Transport {
     }
   }
 
-  /** A server that is starting knows neither all roles nor all kinds yet. */
+  /**
+   * True if the error is caused by an outage. Even a 403 or 404 can be, because a server that is
+   * starting has not loaded all roles and kinds yet.
+   */
   async #isOfOutage(error: unknown): Promise<boolean> {
     if (!(error instanceof StatusError))
       return error instanceof OrdinalError && error.code === 'ORD_CONNECTION';
@@ -100,7 +110,7 @@ class PatientTransport implements Transport {
       await this.#inner.request({ method: 'GET', path: '/readyz', signal });
       return 'ready';
     } catch (error) {
-      // Higher codes come from a load balancer that has no server behind it.
+      // Status codes above 500 come from a load balancer that has no server behind it.
       return error instanceof StatusError && error.code <= 500 ? 'refused' : 'silent';
     }
   }

@@ -20,15 +20,15 @@ function urlOf({ server }: HttpConnection, target: ContainerName, subresource: s
   return url;
 }
 
-/** A program may never end its line. */
+/** The length at which a log line is cut, because a program may never print a newline. */
 const LINE_LENGTH_MAX = 16_384;
 
 export interface LogReading extends ContainerName {
-  /** As the API takes them: `follow`, `tailLines`. */
+  /** The query parameters of the log request, such as `follow` and `tailLines`. */
   readonly query: Readonly<Record<string, string>>;
-  /** The server has begun to answer. */
+  /** Called when the server starts to respond. */
   readonly onOpen?: () => void;
-  /** Longer lines are cut. */
+  /** Called for each line. Lines longer than LINE_LENGTH_MAX are cut. */
   readonly onLine: (line: string) => void;
   readonly signal: AbortSignal;
 }

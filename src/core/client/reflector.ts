@@ -50,7 +50,10 @@ const SHORT_WATCH_MS = 1_000;
 const SILENCE_MS = 150_000;
 /** The idle timeout until the initial events end, which some servers never signal (API-511). */
 const START_SILENCE_MS = 15_000;
-/** After this many watches break without an event, the resume point itself is suspect. */
+/**
+ * After this many watches have broken without an event, the resourceVersion from which they resume
+ * is assumed to be the cause.
+ */
 const BARREN_RESUMES_MAX = 3;
 /** The requested watch timeout is between this and twice this (API-513). */
 const WATCH_TIMEOUT_SECONDS = 300;
@@ -82,7 +85,10 @@ export class Reflector<T extends KubernetesObject> implements Runnable {
   readonly #resources: ResourceClient<T>;
   readonly #stopping = new AbortController();
   #running: Promise<void> | undefined;
-  /** Where to resume; undefined: start from a complete state. */
+  /**
+   * The resourceVersion from which to resume. If it is undefined, the complete state is fetched
+   * first.
+   */
   #version: string | undefined;
   #listedBefore = false;
   #streamsInitialEvents = true;
@@ -134,7 +140,8 @@ export class Reflector<T extends KubernetesObject> implements Runnable {
     if (this.#version !== undefined) return this.#watch(false);
     if (this.#streamsInitialEvents) return this.#watch(true);
     const { sink, selection } = this.#options;
-    // "0" takes any state, fine for a start; afterwards never go back in time.
+    // The first list uses "0", which accepts a stale state. Later lists ask for the latest state,
+    // so that the cache never goes back in time.
     const resourceVersion = this.#listedBefore ? '' : '0';
     const { signal } = this.#stopping;
     const list = await listAll(this.#resources, { ...selection, resourceVersion }, { signal });
@@ -220,7 +227,10 @@ export class Reflector<T extends KubernetesObject> implements Runnable {
     session.pending.clear();
   }
 
-  /** True once: when the server turns out not to stream initial events (API-511). */
+  /**
+   * Switches to a plain list if the error shows that the server cannot stream initial events
+   * (API-511). Returns true if it switched, which happens at most once.
+   */
   #fallsBack(error: unknown, startVersion: string | undefined): boolean {
     const starting = startVersion === undefined && this.#version === undefined;
     if (!starting || !this.#streamsInitialEvents) return false;

@@ -60,7 +60,10 @@ export interface Discovery {
   readonly failures: ReadonlyMap<string, unknown>;
 }
 
-/** A kind need not be served in the preferred version of its group. */
+/**
+ * Discovers the kinds of all group versions, because a kind may be missing from its group's
+ * preferred version.
+ */
 export async function discoverKinds(
   client: Client,
   isWanted: (groupVersion: string) => boolean = () => true,

@@ -24,7 +24,10 @@ export class SharedInformer<T extends KubernetesObject> implements Informer<T> {
   #resolveSynced: () => void = () => {};
   #hasSynced = false;
   readonly #clock: Clock;
-  /** While the server is unreachable, nothing else keeps a caller of `synced()` alive. */
+  /**
+   * Keeps the process alive for a caller of `synced()`, because nothing else does while the server
+   * is unreachable.
+   */
   #hold: Timer | undefined;
   #isStopped = false;
   #resourceVersion = '';
@@ -126,7 +129,8 @@ export class SharedInformer<T extends KubernetesObject> implements Informer<T> {
 
   #tell(changes: readonly Change<T>[]): void {
     for (const change of changes) {
-      // A copy: a handler added meanwhile was given the cache, which has this change already.
+      // Iterate over a copy. A handler that is added during the loop receives the whole cache,
+      // which already includes this change.
       const handlers = Array.from(this.#handlers);
       for (const handler of handlers) this.#call(handler, change);
     }

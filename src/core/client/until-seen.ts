@@ -5,9 +5,12 @@ import { OrdinalError } from '../base/errors.ts';
 
 const POLLS = { firstMs: 50, growth: 1.2 };
 const EAGER_POLLS = { firstMs: 15, growth: 1.05 };
-/** A long wait polls less often. */
+/** The longest interval between polls. The interval grows during a long wait. */
 const POLL_MS_MAX = 1000;
-/** A slower poll has waited for the API server. The first such delay extends the deadline. */
+/**
+ * A poll that takes longer than this is assumed to have waited for the API server. The deadline is
+ * extended by the duration of the first such poll.
+ */
 const STALLED_MS = 30_000;
 
 export interface Polling {

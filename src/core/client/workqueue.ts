@@ -27,7 +27,8 @@ export class WorkQueue {
   constructor({ clock }: { clock: Clock }) {
     this.#clock = clock;
     this.#bucket = new TokenBucket({ ...TOTAL_RATE, clock });
-    // Many delays aim at a wall-clock time, which a clock jump can bring forward.
+    // Release all delayed keys when the clock jumps. Many delays target a wall-clock time, which
+    // may now be due earlier.
     this.#unwatchClock = clock.onJump?.(() => this.#hurry());
   }
 
@@ -96,7 +97,7 @@ export class WorkQueue {
     this.addAfter(key, this.#countFailure(key));
   }
 
-  /** Milliseconds of back-off of the key. */
+  /** Counts a failure of the key, and returns its back-off in milliseconds. */
   #countFailure(key: string): number {
     const failures = this.#failures.get(key) ?? 0;
     this.#failures.set(key, failures + 1);

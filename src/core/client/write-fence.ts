@@ -6,16 +6,19 @@ import type { Clock } from '../base/clock.ts';
 import type { Transport, TransportRequest } from './transport.ts';
 
 export interface WriteFence {
-  /** Reads pass; writes only within the term. */
+  /** The fenced transport. Reads always pass, and writes pass only while the lease is held. */
   readonly transport: Transport;
   /** Applies the same fence to the transport of another cluster. */
   around(other: Transport): Transport;
-  /** The lease is ours for `limitMs` from `sinceMs` on, by the clock. */
+  /**
+   * Allows writes for `limitMs` after the clock time `sinceMs`, which is how long the lease is
+   * known to be ours.
+   */
   extend(sinceMs: number, limitMs: number): void;
   close(): void;
 }
 
-/** Shut until it is extended for the first time. */
+/** Creates a fence that blocks all writes until `extend` is first called. */
 export function createWriteFence(transport: Transport, clock: Clock): WriteFence {
   const waiting = new Set<AbortController>();
   let sinceMs = 0;

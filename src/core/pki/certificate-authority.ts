@@ -21,7 +21,7 @@ import {
   usageExtensions,
 } from './certificate-builder.ts';
 
-/** Both PEM. */
+/** A certificate and its private key, both as PEM. */
 export interface KeyedCertificate {
   readonly certificate: string;
   readonly key: string;
@@ -29,7 +29,7 @@ export interface KeyedCertificate {
 
 const YEAR_MS = 365 * 86_400_000;
 const AUTHORITY_YEARS = 10;
-/** An earlier system time must be wrong. */
+/** The earliest plausible current time. A system clock that shows an earlier time must be wrong. */
 export const EARLIEST_NOW_MS = Date.UTC(2026, 0, 1);
 
 /**
@@ -75,7 +75,7 @@ export function makeAuthority(nowMs: number, name: string): KeyedCertificate {
 }
 
 export interface Authority {
-  /** DER. */
+  /** The CA's subject in DER. */
   readonly subject: Buffer;
   readonly keyId: Buffer | undefined;
   readonly notAfterMs: number;
@@ -85,7 +85,8 @@ export interface Authority {
 export function readAuthority(certificate: string): Authority {
   const { raw, validTo } = new X509Certificate(certificate);
   const body = partsOf(partAt(partsOf(readDer(raw)), 0, DER.sequence));
-  // Version, serial number, algorithm, issuer, validity, subject, key, extensions.
+  // The fields of the body are: version, serial number, algorithm, issuer, validity, subject, key
+  // and extensions.
   const subject = partAt(body, 5, DER.sequence).raw;
   const wrapped = body.find(({ tag }) => tag === contextTag(3, { constructed: true }));
   const extensions = wrapped ? partsOf(wrapped).flatMap(partsOf).map(partsOf) : [];
@@ -94,7 +95,10 @@ export function readAuthority(certificate: string): Authority {
   return { subject, keyId: value && readDer(value).content, notAfterMs: Date.parse(validTo) };
 }
 
-/** OpenSSL 3 takes milliseconds to parse a key or a certificate, and a CA issues several. */
+/**
+ * Caches the parsed key and certificate of each CA. OpenSSL 3 takes milliseconds to parse them, and
+ * a CA issues several certificates.
+ */
 const signers = new WeakMap<KeyedCertificate, Signer>();
 
 type Signer = Pick<Authority, 'subject' | 'keyId'> & { readonly privateKey: KeyObject };

@@ -130,7 +130,7 @@ function signatureAlgorithm(key: KeyObject): Buffer {
     : writeDer(DER.sequence, writeOid('1.2.840.10045.4.3.2'));
 }
 
-/** Positive, and not zero. */
+/** Generates a random serial number that is greater than zero. */
 function serialNumber(): Buffer {
   const bytes = randomBytes(SERIAL_BYTES);
   bytes[0] = ((bytes[0] ?? 0) & 0x7f) | 0x40;
@@ -140,14 +140,15 @@ function serialNumber(): Buffer {
 const integer = (bytes: Buffer) => writeDer(DER.integer, bytes);
 
 /**
- * For a one-byte set of flags, pass that non-zero byte as `flags` to drop its trailing zero bits.
+ * Encodes a BIT STRING. For a one-byte set of flags, also pass that non-zero byte as `flags`, so
+ * that its trailing zero bits are marked as unused.
  */
 function bitString(bytes: Buffer, flags?: number): Buffer {
   const unused = flags === undefined ? 0 : 31 - Math.clz32(flags & -flags);
   return writeDer(DER.bitString, Buffer.from([unused]), bytes);
 }
 
-/** Two digits of the year up to 2049, four from then on. */
+/** Encodes a time, with a two-digit year up to 2049 and a four-digit year after that. */
 function time(ms: number): Buffer {
   const digits = `${new Date(ms).toISOString().replaceAll(/[-:T]|\.\d+Z$/g, '')}Z`;
   return ms < Date.UTC(2050)

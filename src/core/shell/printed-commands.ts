@@ -93,7 +93,7 @@ function realPath(path: string): string | undefined {
   }
 }
 
-/** `ordinal down --data-dir '/my data'`. */
+/** Formats a quoted command line for this program, such as `ordinal down --data-dir '/my data'`. */
 export function ordinalCommand(...args: readonly string[]): string {
   return [programWords(process.env), ...args.map(word)].join(' ');
 }

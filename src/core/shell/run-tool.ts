@@ -15,10 +15,13 @@ interface ToolOptions {
   readonly cwd?: string | undefined;
 }
 
-/** More than the manifests of the largest charts. */
+/** The limit on standard output, which is more than the manifests of the largest charts need. */
 const STDOUT_LENGTH_MAX = 64 * 2 ** 20;
 const STDERR_LENGTH_MAX = 8000;
-/** A child that it has left in the background may hold the pipes open. */
+/**
+ * How long to wait for more output after the program exits. A background process that it started
+ * may keep the pipes open.
+ */
 const LAST_OUTPUT_MS = 1000;
 
 /** Returns undefined if the program is not installed. An abort kills it with its children. */
@@ -39,7 +42,7 @@ export async function runTool(
     try {
       if (child.pid !== undefined) process.kill(hasGroups ? -child.pid : child.pid, 'SIGKILL');
     } catch {
-      // It has ended already.
+      // The process has already exited.
     }
   };
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
@@ -53,7 +56,8 @@ export async function runTool(
   try {
     const exitCode = await new Promise<number | null>((resolve, reject) => {
       child.on('error', reject).on('close', resolve);
-      // If this process was busy meanwhile, the timer fires before the pipes have been read.
+      // Wait one more turn of the event loop, because in a busy process the timer can fire before
+      // the pipes have been read.
       const afterReading = (code: number | null) => setImmediate(() => resolve(code));
       child.on('exit', (code) => setTimeout(() => afterReading(code), LAST_OUTPUT_MS).unref());
     });

@@ -17,7 +17,7 @@ const linesOf = (commands: readonly (readonly string[])[], write: (word: string)
   commands.map((argv) => argv.map(write).join(' '));
 
 const posix: Shell = {
-  // zsh takes `=name` for the path of a program.
+  // Quote a word that starts with `=`, because zsh expands `=name` to the path of a program.
   word: (text) => (text.startsWith('=') ? shellQuote(text) : shellWord(text)),
   setVariable: (name, value) => `export ${name}=${posix.word(value)}`,
   loop({ first, last }, ...commands) {
@@ -32,7 +32,7 @@ const literal = (text: string) => `'${text.replaceAll(/['\u2018-\u201b]/g, '$&$&
 const taskkill = (pid: number) => `taskkill /F /PID ${pid}`;
 
 const powershell: Shell = {
-  // `-a.b` and `-a:b` would be cut in two.
+  // Quote words like `-a.b` and `-a:b` too, because PowerShell would split them in two.
   word: (text) => (/^(?!-[^-].*[.:])[\w+=:./\\-]+$/.test(text) ? text : literal(text)),
   setVariable: (name, value) => `$env:${name} = ${literal(value)}`,
   loop({ first, last }, ...commands) {
@@ -74,7 +74,8 @@ export function shellOf(environment: NodeJS.ProcessEnv, platform: NodeJS.Platfor
   const named = Object.hasOwn(SHELLS, ORDINAL_SHELL) ? SHELLS[ORDINAL_SHELL] : undefined;
   if (named) return named;
   if (platform !== 'win32' || MSYSTEM !== undefined) return posix;
-  // cmd sets PROMPT even when it only runs npm for PowerShell, which shows in PSModulePath.
+  // PROMPT indicates cmd, but is also set when PowerShell runs npm through cmd. In that case,
+  // PSModulePath contains the user's profile folder.
   const isBelowPowerShell = USERPROFILE !== undefined && PSModulePath.includes(USERPROFILE);
   return PROMPT === undefined || isBelowPowerShell ? powershell : cmd;
 }

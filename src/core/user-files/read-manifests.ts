@@ -8,7 +8,7 @@ import { objectsOf } from '../client/manifest-objects.ts';
 import { readUserFile } from './user-file.ts';
 
 const EXTENSIONS = ['.json', '.yaml', '.yml'];
-/** The largest charts render a few MiB, most of it CRDs. */
+/** The size limit of a manifest file. The largest charts render a few MiB, most of it CRDs. */
 const FILE_MIB_MAX = 64;
 
 /**

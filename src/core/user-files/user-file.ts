@@ -55,7 +55,8 @@ export function readYamlMapping(file: UserFile, text = readUserFile(file)): Json
     ({ value } = parseYaml(text));
   } catch (cause) {
     const action = yamlHint(errorMessage(cause), text);
-    // An unquoted password that starts with `*` is read as the name of an anchor.
+    // Remove the anchor's name from the message, because it may be an unquoted password that starts
+    // with `*`.
     const problem = errorMessage(cause).replace(
       /unknown anchor '.*' referenced/s,
       'a value starts with * but names no anchor; put it in quotes',

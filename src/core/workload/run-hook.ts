@@ -5,7 +5,7 @@ import type { AnySet, SetHook } from '../api/ordinal/any-set.ts';
 import type { HttpConnection } from '../client/connection/http-transport.ts';
 import { execInPod } from '../client/exec.ts';
 
-/** Limited by the size of an Event's message. */
+/** How much of a hook's output is kept. It has to fit into an Event's message. */
 export const HOOK_OUTPUT_CHARS_MAX = 500;
 
 export interface HookOutcome {
@@ -52,7 +52,8 @@ export async function runHook(
   { set, pod, hook }: HookRun,
   signal: AbortSignal,
 ): Promise<void> {
-  // The pod's own first container may be an injected sidecar.
+  // Default to the first container of the set's template, because the pod's first container may be
+  // an injected sidecar.
   const { command, container = set.spec?.template.spec?.containers[0]?.name ?? '' } = hook;
   const { exitCode, output } = await runOver(connection)(pod, { command, container }, signal);
   if (exitCode !== 0) throw new Error(hookFailure({ exitCode, output }));

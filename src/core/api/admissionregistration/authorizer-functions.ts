@@ -6,7 +6,7 @@ import { CelObject } from '../cel/language/values.ts';
 import type { ResourceAction } from '../rbac/policy-rule.ts';
 
 const TYPE = 'kubernetes.authorization';
-/** The types of the variables. */
+/** The CEL types of the variables `authorizer` and `authorizer.requestResource`. */
 export const AUTHORIZER = structOf(`${TYPE}.Authorizer`);
 export const RESOURCE_CHECK = structOf(`${TYPE}.ResourceCheck`);
 

@@ -42,7 +42,7 @@ function authorizers(which: Speaking['authorizer']): Record<string, CelVariable>
   return { authorizer, 'authorizer.requestResource': { type: RESOURCE_CHECK } };
 }
 
-/** Compiles an expression. `error` is upstream's text. */
+/** Compiles an expression. If that fails, `error` is the message that upstream would return. */
 export function compileInAdmission(text: string, speaking: Speaking = {}): Compilation {
   const { returns, variables, object = 'dyn', authorizer = 'all', mutates = true } = speaking;
   const params = 'params' in speaking ? speaking.params : 'dyn';

@@ -74,7 +74,7 @@ function isMutation(struct: string): boolean {
   return struct === PATCH || isObject(struct);
 }
 
-/** `JSONPatch{…}` and `Object{spec: Object.spec{…}}`. */
+/** The structs that a mutation may construct: `JSONPatch{…}` and `Object{spec: Object.spec{…}}`. */
 export const mutationStructs: StructTypes = {
   fieldType: (struct, field) =>
     struct === PATCH ? PATCH_FIELDS.get(field) : isObject(struct) ? DYN : undefined,

@@ -70,7 +70,7 @@ function validateResources(resources: readonly string[], path: FieldPath): Cause
     const at = path.index(index);
     const slash = resource.indexOf('/');
     if (resource === '') causes.push(required(at));
-    // Upstream looks at the last one only.
+    // As upstream, only the last resource without a subresource determines `plain`.
     else if (slash < 0) plain = resource !== '*';
     if (slash < 0) continue;
     const main = resource.slice(0, slash);

@@ -31,7 +31,7 @@ export function isSameKind(a: CustomResourceDefinition, b: CustomResourceDefinit
 
 const NO_SCHEMA: Schema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
 
-/** In the order in which discovery has them. */
+/** The verbs of a custom resource, in the order in which discovery lists them. */
 // prettier-ignore
 const VERBS: readonly Verb[] = [
   'delete', 'deletecollection', 'get', 'list', 'patch', 'create', 'update', 'watch',
@@ -41,7 +41,7 @@ function schemaOf({ schema }: CustomResourceDefinitionVersion): Schema {
   return schema?.openAPIV3Schema ?? NO_SCHEMA;
 }
 
-/** The served resources of a CRD, whether established or not. Without their rules. */
+/** The served resources of a CRD, whether it is established or not. They have no KindRules yet. */
 export function namesOfDefinition(definition: CustomResourceDefinition) {
   const { spec, status } = definition;
   const names = status?.acceptedNames ?? spec.names;

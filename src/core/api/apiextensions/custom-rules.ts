@@ -28,7 +28,10 @@ export interface CustomRulesOptions {
   readonly version: CustomResourceDefinitionVersion;
   readonly schema: Schema;
   /** The CEL rules of the schema; undefined when it has none. */
-  /** Finding them walks the whole schema, which a request that only reads does not need. */
+  /**
+   * This is a function because finding the rules walks the whole schema, which a read request does
+   * not need.
+   */
   readonly schemaRules: () => SchemaRules | undefined;
 }
 
@@ -42,7 +45,8 @@ export function customRules(options: CustomRulesOptions): KindRules {
   const rules = defineKind<Custom>({
     namespaced,
     nameRule: subdomainName,
-    // Status is not reset to an empty object but removed, see below.
+    // Turns off the generic reset of the status to `{}`, because the hooks below remove the status
+    // instead.
     hasStatus: false,
     specChanged: (object, old) => !jsonEqual({ ...object, metadata: {} }, { ...old, metadata: {} }),
     unconditionalUpdate: false,

@@ -11,7 +11,7 @@ import type { Schema } from './structural-schema.ts';
 
 export interface DecodedCustom {
   readonly object: KubernetesObject;
-  /** `unknown field "…"`. */
+  /** A message of the form `unknown field "…"` for each field that was dropped. */
   readonly problems: readonly string[];
 }
 
@@ -42,7 +42,8 @@ function coerce(value: Json, schema: Schema | undefined, place: Place): Json {
     }
   } else if (isJsonObject(value)) {
     for (const [name, member] of Object.entries(value)) {
-      // A body from within the process may have members that JSON would have left out.
+      // The body of an in-process request may have undefined properties, which JSON would have
+      // omitted.
       if (member === undefined) {
         delete value[name];
         continue;

@@ -1,5 +1,6 @@
-// Whether a CustomResourceDefinition is valid (API-1001, API-1002), in upstream's order. What all
-// versions have in common is reported at the top, `spec.validation`, as upstream keeps it there.
+// Validates a CustomResourceDefinition (API-1001, API-1002) in upstream's order. Errors in a field
+// that is equal in all versions are reported at the top level, such as `spec.validation`, because
+// upstream keeps the field there internally.
 import { addAll } from '../meta/add-all.ts';
 import type {
   CustomResourceDefinition,
@@ -232,7 +233,7 @@ function validateSpecNames(names: CustomResourceDefinitionNames): Causes {
   return causes;
 }
 
-/** One cause with all that is wrong with a DNS-1035 label. */
+/** Validates a DNS-1035 label, and joins all of its errors into one cause. */
 function joined(
   path: FieldPath,
   value: string,

@@ -61,7 +61,7 @@ export function wrongType(
   findings.add(text, typeInvalid(fieldOf(where), value, text));
 }
 
-/** `… in body should …`. */
+/** Reports a violation with a message of the form `<path> in body should …`. */
 export function shouldBe(
   findings: Findings,
   where: Where,
@@ -77,7 +77,7 @@ export function badFactor(findings: Findings, where: Where, factor: number): voi
   findings.add(text, invalidValue(fieldOf(where), factor, text));
 }
 
-/** A complaint that upstream does not attach to a field. */
+/** Reports an error that upstream does not attach to a specific field. */
 export function unplaced(findings: Findings, { base }: Where, text: string): void {
   findings.add(text, invalidValue(base === '' ? NO_PATH : base, '', text));
 }

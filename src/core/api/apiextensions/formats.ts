@@ -25,7 +25,7 @@ const DURATION_MAX = 256;
 const CREDIT_CARD =
   /^(?:4[0-9]{12}(?:[0-9]{3})?|5[1-5][0-9]{14}|6(?:011|5[0-9][0-9])[0-9]{12}|3[47][0-9]{13}|3(?:0[0-5]|[68][0-9])[0-9]{11}|(?:2131|1800|35\d{3})\d{11})$/; // prettier-ignore
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
-// 6, 8 or 20 bytes.
+// Matches a MAC address of 6, 8 or 20 bytes.
 const MAC =
   /^(?:[0-9a-f]{2}([:-])(?:[0-9a-f]{2}\1){4}(?:(?:[0-9a-f]{2}\1){2}|(?:[0-9a-f]{2}\1){14})?[0-9a-f]{2}|[0-9a-f]{4}(?:\.[0-9a-f]{4}){2,3}|(?:[0-9a-f]{4}\.){9}[0-9a-f]{4}|[0-9a-f]{12}|[0-9a-f]{16}|[0-9a-f]{40})$/i; // prettier-ignore
 const EMAIL = /^(?:[^<>]*<)?[^\s@<>()[\]\\,;:"]+@[^\s@<>()[\]\\,;:"]+>?$/;
@@ -51,7 +51,7 @@ function isDateTime(text: string): boolean {
 }
 
 function isHostname(text: string): boolean {
-  // Length first: the pattern takes its time with long texts.
+  // Check the length first, because the pattern is slow on long strings.
   if (text.length > 255 || !hostnamePattern().test(text)) return false;
   return text.split('.').every((part) => part.length <= 63);
 }
@@ -112,7 +112,8 @@ function isRgb(text: string): boolean {
   return parts.length === 3 && parts.every((part) => Number(part) <= 255);
 }
 
-// By names without dashes: upstream takes `date-time` and `datetime` alike.
+// The check of each format. The names have no dashes, because upstream treats `date-time` and
+// `datetime` as the same format.
 const checks: ReadonlyMap<string, Check> = new Map<string, Check>([
   ['bsonobjectid', matching(/^[0-9a-f]{24}$/i)],
   ['uri', isUri],

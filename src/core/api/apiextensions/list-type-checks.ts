@@ -45,7 +45,8 @@ const ATOMIC = 'must be atomic as item of a list with x-kubernetes-list-type=set
 
 function checkSetItems(schema: Schema, path: FieldPath): Causes {
   const items = itemsOf(schema);
-  // Upstream shows the list type in either case.
+  // Upstream prints the list type as the invalid value in both errors, even in the one about the
+  // map type.
   const shown = items?.['x-kubernetes-list-type'] ?? null;
   const causes: StatusCause[] = [];
   if (items?.type === 'array' && shown !== null && shown !== 'atomic') {

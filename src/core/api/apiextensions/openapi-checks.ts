@@ -16,7 +16,9 @@ interface Context {
   readonly isRoot: boolean;
   /** Inside of the metadata of an object. */
   readonly inMeta: boolean;
-  /** Why there may be no defaults. */
+  /**
+   * Set if defaults are forbidden at this position. The value is the reason for the error message.
+   */
   readonly noDefaults?: string | undefined;
 }
 

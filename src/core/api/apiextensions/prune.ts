@@ -28,7 +28,10 @@ export interface Pruned {
   readonly unknown: readonly string[];
 }
 
-/** Drops what `schema` does not know; `isRoot` spares apiVersion, kind and metadata. */
+/**
+ * Drops the fields that `schema` does not declare. With `isRoot`, apiVersion, kind and metadata are
+ * kept.
+ */
 export function prune(value: Json, schema: Schema, isRoot: boolean): Pruned {
   const unknown: string[] = [];
   const own = isRoot ? asResourceRoot(schema) : schema;

@@ -1,4 +1,4 @@
-// The texts of x-kubernetes-validations, before the rules are compiled (API-1010).
+// Validates the text fields of x-kubernetes-validations before the rules are compiled (API-1010).
 import { addAll } from '../meta/add-all.ts';
 import type { StatusCause, ValidationRule } from '../generated/types.ts';
 import { invalidValue, notSupported, required } from '../meta/field-errors.ts';

@@ -1,4 +1,5 @@
-// The numbers and the selector that the scale subresource of a custom resource reads (API-702).
+// Validates the replica counts and the selector that the scale subresource of a custom resource
+// reads (API-702).
 import type { CustomResourceSubresourceScale, StatusCause } from '../generated/types.ts';
 import { renderValue, invalidValue } from '../meta/field-errors.ts';
 import type { Json } from '../meta/object.ts';

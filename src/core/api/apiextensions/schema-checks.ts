@@ -36,7 +36,10 @@ function hasLargePatterns(schema: Schema): boolean {
   });
 }
 
-/** Validates a root schema; `old` spares rules that were there before. */
+/**
+ * Validates a root schema. If it is equal to the previous schema `old`, the cost of its CEL rules
+ * is accepted.
+ */
 export function checkSchema(
   schema: Schema,
   path: FieldPath,

@@ -54,7 +54,10 @@ function defaultMembers(object: JsonObject, schema: Schema): JsonObject {
   return result ?? object;
 }
 
-/** Undefined for a null that is dropped. */
+/**
+ * Applies the defaults to one property. Returns undefined for a forbidden null that has no default,
+ * which is dropped.
+ */
 function defaultMember(value: Json, schema: Schema): Json | undefined {
   if (!isForbiddenNull(value, schema)) return withDefaults(value, schema);
   const given = copyOfDefault(schema);

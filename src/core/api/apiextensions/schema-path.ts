@@ -12,7 +12,7 @@ export interface SchemaAtPath {
 
 const NOT_A_FIELD = 'does not refer to a valid field';
 
-/** The schema a path leads to, and the path in our own form. */
+/** Resolves a path in a schema. Returns the schema at that path, and the path as a FieldPath. */
 export function schemaAtPath(text: string, root: Schema, allowBrackets = true): SchemaAtPath {
   let schema = root;
   let path: FieldPath | undefined;

@@ -3,6 +3,6 @@ import type { StatusCause } from '../generated/types.ts';
 import type { Json } from '../meta/object.ts';
 
 export interface SchemaRules {
-  /** Validates a value; with the old one on an update. */
+  /** Validates a value. On an update, `old` is the previous value. */
   validate(value: Json, old: Json | undefined): StatusCause[];
 }

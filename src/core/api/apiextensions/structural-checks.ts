@@ -20,7 +20,7 @@ import type { Schema } from './structural-schema.ts';
 type Causes = readonly StatusCause[];
 type Level = 'root' | 'item' | 'field';
 
-/** Validates a schema that is not structural, sorted by their texts. */
+/** Returns the reasons why a schema is not structural, sorted by field and message. */
 export function validateStructural(schema: Schema, path: FieldPath): StatusCause[] {
   const causes = [
     ...checkLevel(schema, 'root', path),
@@ -67,7 +67,10 @@ function checkExtensions(schema: Schema, path: FieldPath): Causes {
 
 const INT_OR_STRING = [{ type: 'integer' }, { type: 'string' }];
 
-/** allOf, anyOf, oneOf, not; the two ways to write "a number or a string" have types. */
+/**
+ * Validates allOf, anyOf, oneOf, not and the pattern. Nested schemas must not declare types, except
+ * in the two standard ways to write int-or-string.
+ */
 function checkCombinations(schema: Schema, path: FieldPath): Causes {
   const { allOf = [], anyOf = [] } = schema;
   const causes: StatusCause[] = [];

@@ -22,7 +22,7 @@ const FORBIDDEN: ReadonlyArray<readonly [keyof Schema, string]> = [
   ['x-kubernetes-map-type', UNDEFINED], ['x-kubernetes-validations', EMPTY],
 ];
 
-/** Validates such a nested schema recursively. */
+/** Recursively validates a schema inside allOf, anyOf, oneOf or not. */
 export function checkNested(schema: Schema, path: FieldPath): Causes {
   const causes: StatusCause[] = [];
   for (const name of ['anyOf', 'allOf', 'oneOf'] as const) {

@@ -48,11 +48,15 @@ export function isIntOrString(schema: Schema): boolean {
   return schema['x-kubernetes-int-or-string'] === true;
 }
 
-/** True when `test` holds for the schema or one that it holds, also in allOf and the like. */
+/**
+ * True if `test` holds for the schema or any nested schema, including those in allOf, anyOf, oneOf
+ * and not.
+ */
 export function schemaHas(schema: Schema | undefined, test: (schema: Schema) => boolean): boolean {
   if (schema === undefined) return false;
   if (test(schema)) return true;
-  // Without a list of all children: every start searches the schemas of the CRDs for rules.
+  // Avoid building a list of all children, because this search runs over the schemas of all CRDs at
+  // every start.
   const has = (child: Schema | undefined) => schemaHas(child, test);
   const { not, allOf, anyOf, oneOf, properties } = schema;
   if (has(itemsOf(schema)) || has(additionalSchema(schema)) || has(not)) return true;

@@ -70,7 +70,10 @@ export function checkType(
   return false;
 }
 
-/** Length, pattern and format; of the first two only the first complaint counts. */
+/**
+ * Validates the length, pattern and format of a string. The pattern is checked only if the length
+ * is valid.
+ */
 export function checkString(
   findings: Findings,
   where: Where,
@@ -97,7 +100,7 @@ function checkText(findings: Findings, where: Where, { value, schema }: Check<st
 const INT32_MIN = -(2 ** 31);
 const INT32_MAX = 2 ** 31 - 1;
 
-/** Range of the format, multipleOf, maximum and minimum. */
+/** Validates a number against the range of its format, `multipleOf`, `maximum` and `minimum`. */
 export function checkNumber(
   findings: Findings,
   where: Where,

@@ -1,5 +1,5 @@
-// Whether a value fits its schema (API-1005), in the order and with the texts of upstream's
-// validator. On an update, what was wrong before and has not changed passes (ratcheting).
+// Validates a value against its schema (API-1005), with the order and the messages of upstream's
+// validator. On an update, an invalid value is accepted if it has not changed (ratcheting).
 import type { StatusCause } from '../generated/types.ts';
 import { isJsonObject, isNumber } from '../meta/object.ts';
 import type { Json, JsonObject } from '../meta/object.ts';
@@ -22,9 +22,9 @@ import { additionalSchema, itemsOf, propertyOf } from './structural-schema.ts';
 import type { Schema } from './structural-schema.ts';
 
 export interface ValueValidation {
-  /** Put before all fields: `status`; default none. */
+  /** A prefix for all field paths in errors, such as `status`. Default: none. */
   readonly base?: string;
-  /** The old value on an update, with the new one. */
+  /** On an update, the pair of the old and the new value. */
   readonly pair?: Correlation | undefined;
 }
 
@@ -155,7 +155,8 @@ function checkMembers(findings: Findings, place: Place, { value, schema }: Check
   for (const name of Object.keys(value)) {
     if (propertyOf(schema, name)) continue;
     if (schema.additionalProperties === false) forbidMember(findings, place, name);
-    // Upstream writes a dot before the first name here, and only here.
+    // Upstream starts the path of a top-level additional property with a dot, unlike all other
+    // paths.
     if (additional) {
       checkMember(findings, place, {
         value,
@@ -208,7 +209,7 @@ function checkMember(
   findings.merge(validateAt(value[name] ?? null, schema, below));
 }
 
-/** allOf, anyOf, oneOf and not. */
+/** Validates a value against allOf, anyOf, oneOf and not. */
 function combine(findings: Findings, place: Place, { value, schema }: Check<Json>): void {
   const { anyOf = [], oneOf = [], allOf = [], not } = schema;
   // These subschemas are not ratcheted individually.
@@ -243,7 +244,7 @@ function combine(findings: Findings, place: Place, { value, schema }: Check<Json
   findings.matches += 1;
 }
 
-/** The first of those with the most passed checks. */
+/** Returns the result with the most passed checks. In a tie, the first one wins. */
 function best(results: readonly Findings[]): Findings {
   return results.reduce((left, right) => (right.matches > left.matches ? right : left));
 }

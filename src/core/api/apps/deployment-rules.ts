@@ -45,7 +45,8 @@ export const deploymentRules = defineKind<Deployment>({
   namespaced: true,
   nameRule: subdomainName,
   hasStatus: true,
-  // API-404: annotations are copied to the replica sets, so they count.
+  // API-404: changed annotations also increment the generation, because they are copied to the
+  // ReplicaSets.
   specChanged: (object, old) =>
     specDiffers(object, old) ||
     !semanticEqual(object.metadata.annotations, old.metadata.annotations),

@@ -1,10 +1,13 @@
-// The API server accepts names of sets that leave no room for the labels of their pods (SS-122).
+// The API server accepts a set whose name is too long for the revision label of its pods (SS-122).
 import { nameOf, type KubernetesObject } from '../meta/object.ts';
 
 /** A label's value has 63 characters, and the revision label adds a dash and a hash of ten. */
 export const SET_NAME_LENGTH_MAX = 52;
 
-/** Why the pods of a StatefulSet or an OrdinalSet are rejected, as a clause. */
+/**
+ * Explains why the pods of a StatefulSet or an OrdinalSet are rejected if its name is too long. The
+ * text is a clause to embed in a message.
+ */
 export function nameLengthFault(set: KubernetesObject): string | undefined {
   const { length } = nameOf(set);
   if (length <= SET_NAME_LENGTH_MAX || !/^(Stateful|Ordinal)Set$/.test(set.kind)) return undefined;

@@ -31,7 +31,7 @@ export function statefulSetDefaults(set: StatefulSet, context: Gates): void {
   }
 }
 
-/** SS-702, SS-703: the block is added only when the type is absent. */
+/** SS-702, SS-703: an empty `rollingUpdate` is added only if the strategy has no type. */
 function defaultUpdateStrategy(spec: StatefulSetSpec, context: Gates): void {
   spec.updateStrategy ??= {};
   const strategy = spec.updateStrategy;

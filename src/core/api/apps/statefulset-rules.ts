@@ -49,7 +49,8 @@ function statefulSetWarnings(set: StatefulSet, old: StatefulSet | undefined): st
     warnings.push(...podTemplateWarnings(template, fieldPath('spec', 'template')));
   }
   for (const [i, { spec }] of (set.spec?.volumeClaimTemplates ?? []).entries()) {
-    // Upstream's paths: without the spec at create, with a capital letter at update.
+    // As upstream, the warning's path omits `spec` on a create, and has the capitalized `Spec` on
+    // an update.
     const path = fieldPath('spec', 'volumeClaimTemplates').index(i);
     warnings.push(...claimSpecWarnings(spec ?? {}, old === undefined ? path : path.child('Spec')));
   }

@@ -10,7 +10,7 @@ import { decodedEqual } from '../meta/json-equal.ts';
 import { validateStatefulSetSpec } from './statefulset-validation.ts';
 import { validateCollisionCount, validateCounts } from './workload-validation.ts';
 
-/** SS-731: what may change, in the order the message names it. */
+/** SS-731: the spec fields that may change, in the order in which the error message lists them. */
 const MUTABLE_FIELDS = [
   'replicas',
   'ordinals',
@@ -20,7 +20,7 @@ const MUTABLE_FIELDS = [
   'persistentVolumeClaimRetentionPolicy',
   'minReadySeconds',
 ] as const;
-/** SS-735: since 1.37, each of the others is rejected by its name. */
+/** SS-735: the immutable spec fields. Since 1.37, a change to each of them gets its own error. */
 const IMMUTABLE_FIELDS = [
   'selector',
   'volumeClaimTemplates',
@@ -42,7 +42,8 @@ export function validateStatefulSetUpdate(
   const { spec } = set;
   const oldSpec = old.spec;
   if (spec === undefined || oldSpec === undefined) return causes;
-  // SS-734: a set that has the strategy keeps it when the gate is turned off.
+  // SS-734: a set that already uses the Recreate strategy may keep it when the feature gate is
+  // turned off.
   const allowRecreate =
     gateEnabled(context, 'StatefulSetRecreateStrategy') ||
     oldSpec.updateStrategy?.type === 'Recreate';

@@ -41,13 +41,15 @@ import {
 const SPEC = fieldPath('spec');
 const TEMPLATE = fieldPath('spec', 'template');
 
-/** What an update skips, and which strategies exist. */
+/** Selects the checks that an update skips, and the update strategies that are allowed. */
 export interface StatefulSetOptions {
   /** SS-734: `Recreate` is a known strategy. */
   readonly allowRecreate: boolean;
   /** SS-733: serviceName and claim templates cannot change, so they are not validated again. */
   readonly update?: boolean;
-  /** SS-733: the stored template is not valid either. */
+  /**
+   * SS-733: skips the validation of the pod template, because the stored set is already invalid.
+   */
   readonly skipTemplate?: boolean;
 }
 
@@ -94,7 +96,7 @@ function validateManagementPolicy(policy: string | undefined): Causes {
   return [];
 }
 
-/** SS-713 … SS-716: its type, partition and maxUnavailable. */
+/** SS-713 … SS-716: validates the type, partition and maxUnavailable of the update strategy. */
 function validateUpdateStrategy(
   strategy: StatefulSetUpdateStrategy,
   allowRecreate: boolean,
@@ -122,7 +124,7 @@ function validateUpdateStrategy(
   return causes;
 }
 
-/** Messages show upstream's internal form of the block. */
+/** Converts `rollingUpdate` to upstream's internal Go form, which error messages print. */
 function internalRollingUpdate(block: RollingUpdateStatefulSetStrategy | undefined) {
   if (block === undefined) return null;
   return { Partition: block.partition ?? 0, MaxUnavailable: block.maxUnavailable ?? null };
@@ -142,7 +144,7 @@ function validateRollingUpdate(block: RollingUpdateStatefulSetStrategy, path: Fi
   return causes;
 }
 
-/** SS-717: both are Retain or Delete. */
+/** SS-717: `whenDeleted` and `whenScaled` must each be Retain or Delete. */
 function validateRetentionPolicy(
   policy: StatefulSetSpec['persistentVolumeClaimRetentionPolicy'],
 ): Causes {

@@ -92,7 +92,7 @@ interface ReplicatedSpec {
 /** Selector and template of a Deployment or ReplicaSet. */
 export function validateSelectorAndTemplate(spec: ReplicatedSpec): Causes {
   const path = fieldPath('spec', 'selector');
-  // Upstream says "deployment" for replica sets too.
+  // Upstream's error message says "deployment" for ReplicaSets too.
   const causes: StatusCause[] = [];
   addAll(causes, validateSelector(spec.selector, path, 'deployment'));
   const selector = usableSelector(spec.selector);
@@ -104,7 +104,7 @@ export function validateSelectorAndTemplate(spec: ReplicatedSpec): Causes {
   const templatePath = fieldPath('spec', 'template');
   addAll(causes, validateTemplateLabels(template, selector, templatePath));
   addAll(causes, validatePodTemplate(template, templatePath));
-  // Upstream says "ReplicaSet" for deployments too.
+  // Upstream's error message says "ReplicaSet" for Deployments too.
   addAll(causes, validateAlwaysRunning(template, templatePath, 'ReplicaSet'));
   return causes;
 }

@@ -92,7 +92,8 @@ export function validateReplicas(
   { minReplicas, maxReplicas = 0 }: Replicas,
   old: Replicas | undefined,
 ): Causes {
-  // Scaling to zero needs a feature gate that is off.
+  // Scaling to zero needs a feature gate that is off, so 0 is allowed only if the stored object
+  // already has it.
   const least = old?.minReplicas === 0 ? 0 : 1;
   const causes: StatusCause[] = [];
   if (minReplicas !== undefined && minReplicas < least) {

@@ -65,7 +65,7 @@ export function versionFault(apiVersion: string, rules: ReferenceRules): string 
   return grouped || rules.emptyGroup === true ? undefined : 'apiVersion must specify API group';
 }
 
-/** One of `spec.metrics`. */
+/** Validates one item of `spec.metrics`. */
 export function validateMetric(metric: MetricSpec, path: FieldPath, rules: ReferenceRules): Causes {
   const { type } = metric;
   const typePath = path.child('type');
@@ -145,7 +145,10 @@ function validateIdentifier({ name }: MetricIdentifier, path: FieldPath): Causes
   return invalidForEach(path.child('name'), name, validatePathSegmentName(name));
 }
 
-/** A target as a value, or as an average of the pods, but not both. */
+/**
+ * Validates the target of an external metric, which must set either `value` or `averageValue`, but
+ * not both.
+ */
 function validateExternal(target: MetricTarget, path: FieldPath): Causes {
   const causes: StatusCause[] = [];
   addAll(causes, validateAmount(target, path));

@@ -60,7 +60,7 @@ function validateSpec(spec: Spec, old: Spec | undefined): Causes {
   addAll(causes, validateTarget(target, SPEC.child('scaleTargetRef'), rules));
   const percent = spec.targetCPUUtilizationPercentage;
   if (percent !== undefined && percent < 1) {
-    // Upstream names the metric that the percentage becomes.
+    // Upstream reports this error at the v2 metric to which the percentage is converted.
     const path = SPEC.child('metrics').index(0).child('resource', 'target', 'averageUtilization');
     causes.push(invalidValue(path, percent, 'must be greater than 0'));
   }

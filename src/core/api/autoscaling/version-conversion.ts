@@ -115,7 +115,7 @@ function parsed(text: string): Json {
   }
 }
 
-/** Without members that are undefined. */
+/** Returns a copy without the properties that are undefined. */
 function defined(object: object): KubernetesObject {
   const members = Object.entries(object).filter(([, value]) => value !== undefined);
   return Object.fromEntries(members) as unknown as KubernetesObject;

@@ -18,7 +18,10 @@ import { jobTemplateDefaults, jobWarnings } from './job-rules.ts';
 import { validateJobParts } from './job-validation.ts';
 
 const SPEC = fieldPath('spec');
-/** The controller appends a time of 11 characters to the names of jobs. */
+/**
+ * The longest CronJob name. The controller appends an 11-character time suffix to form the names of
+ * the Jobs.
+ */
 const NAME_MAX = 52;
 const TIME_ZONE_WARNING =
   'cannot use TZ or CRON_TZ in spec.spec.schedule, use timeZone instead, see ' +

@@ -4,7 +4,7 @@ import { goDurationMs } from '../meta/go-duration.ts';
 interface Field {
   readonly min: number;
   readonly max: number;
-  /** Names of values, from `min` on. */
+  /** Names that may be used instead of numbers. The first name stands for `min`. */
   readonly names?: readonly string[];
 }
 
@@ -54,7 +54,7 @@ function descriptorFault(text: string): string | undefined {
   return `failed to parse duration ${text}: time: invalid duration "${duration}"`;
 }
 
-/** `*`, `5`, `1-5`, and each with a step: `1-10/2`. */
+/** A range in a schedule field: `*`, `5` or `1-5`, optionally with a step, as in `1-10/2`. */
 interface Range {
   readonly start: number;
   readonly end: number;

@@ -4,7 +4,10 @@ import { readFields, type AllowedValues } from './cron-schedule.ts';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
-/** A schedule that is not due within this time never is, such as one for 30 February. */
+/**
+ * How far ahead to search. A schedule that is not due within this time, such as 30 February, is
+ * never due.
+ */
 const HORIZON_MS = 5 * 366 * 24 * HOUR_MS;
 
 export interface CronTimes {
@@ -12,7 +15,7 @@ export interface CronTimes {
   next(ms: number): number | undefined;
 }
 
-/** The schedule must be valid. */
+/** Parses a schedule, which must be valid, to compute its due times. */
 export function cronTimes(schedule: string, timeZone = 'UTC'): CronTimes {
   const [prefix = '', named] = /^(?:CRON_)?TZ=(\S+)\s*/.exec(schedule) ?? [];
   const text = schedule.slice(prefix.length).trim();

@@ -1,7 +1,7 @@
 // The text form of indexes of an indexed Job: `1,3-5,7`.
 
 export interface Indexes {
-  /** How many there are. */
+  /** The number of indexes in the list. */
   readonly total: number;
   /** What is wrong with the text, in upstream's words. */
   readonly fault: string | undefined;

@@ -34,7 +34,7 @@ const STATUSES = ['False', 'True', 'Unknown'];
 
 const quoted = (values: readonly string[]) => `[${values.map(goQuote).join(' ')}]`;
 
-/** `spec.podFailurePolicy`. */
+/** Validates `spec.podFailurePolicy`. */
 export function validateFailurePolicy(
   spec: JobSpec,
   { rules }: PodFailurePolicy,
@@ -126,7 +126,7 @@ function validateExitCodes(
   return causes;
 }
 
-/** `spec.successPolicy` of an indexed job. */
+/** Validates `spec.successPolicy` of an indexed Job. */
 export function validateSuccessPolicy(
   spec: JobSpec,
   { rules }: SuccessPolicy,

@@ -50,7 +50,7 @@ export const jobRules = defineKind<Job>({
   },
   validate: validateJob,
   validateUpdate(job, old) {
-    // Upstream checks the job as a new one first, so some faults are found twice.
+    // Upstream first validates the updated Job like a new one, so some errors are found twice.
     return [
       ...validateJob(job),
       ...validateMetadataUpdate(job.metadata, old.metadata),
@@ -104,13 +104,18 @@ function jobSpecDefaults(spec: JobSpec): void {
   spec.manualSelector ??= false;
 }
 
-/** As upstream, both share one map, so the template's generated labels also appear on the Job. */
+/**
+ * Gives a Job without labels the labels of its pod template. As upstream, both then share one map,
+ * so labels that are later generated for the template also appear on the Job.
+ */
 function takeTemplateLabels({ metadata, spec }: Job): void {
   const labels = spec?.template?.metadata?.labels;
   if (labels && Object.keys(metadata.labels ?? {}).length === 0) metadata.labels = labels;
 }
 
-/** A selector that no other job has, and the labels that satisfy it. */
+/**
+ * Generates a selector that is unique to the Job, and adds the matching labels to its pod template.
+ */
 function generateSelector({ metadata }: Job, spec: JobSpec): void {
   spec.template.metadata ??= {};
   const labels = (spec.template.metadata.labels ??= {});
@@ -173,7 +178,7 @@ function validateSpec(spec: JobSpec): Causes {
   return causes;
 }
 
-/** The pods of an indexed job are named after it. */
+/** Checks that `<job name>-<index>` is a valid DNS label for every index of an indexed Job. */
 function validatePodNames({ metadata }: Job, spec: JobSpec): Causes {
   const { completionMode, completions = 0 } = spec;
   if (completionMode !== 'Indexed' || completions <= 0) return [];

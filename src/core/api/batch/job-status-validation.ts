@@ -151,7 +151,9 @@ function validateIndexes(change: Change): Causes {
   return causes;
 }
 
-/** Which indexes the mode of the job allows. */
+/**
+ * Rejects `completedIndexes` and `failedIndexes` in the status if the Job's spec does not use them.
+ */
 function validateMode({ job, status, changed }: Change): Causes {
   const { completedIndexes = '', failedIndexes } = status;
   const { backoffLimitPerIndex, completionMode } = job.spec ?? {};

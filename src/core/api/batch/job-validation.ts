@@ -53,7 +53,7 @@ export function validateJobParts(spec: JobSpec, path: FieldPath): Causes {
   return causes;
 }
 
-/** Messages show upstream's internal form. */
+/** Converts a success policy to upstream's internal Go form, which error messages print. */
 function internalSuccessPolicy({ rules }: SuccessPolicy): object {
   const Rules = rules?.map(({ succeededIndexes, succeededCount }) => ({
     SucceededIndexes: succeededIndexes ?? null,

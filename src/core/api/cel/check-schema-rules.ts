@@ -17,7 +17,7 @@ const RULE_COST_MAX = 10_000_000;
 const SCHEMA_COST_MAX = 100_000_000;
 /** How many rules the error names when their total cost is too high. */
 const EXPENSIVE_SHOWN = 4;
-/** Cheaper ones are not named. */
+/** The minimum cost of a rule that the error names. */
 const EXPENSIVE_MIN = SCHEMA_COST_MAX / 100;
 
 const UNTYPED =
@@ -26,7 +26,10 @@ const UNTYPED =
 
 interface Context {
   readonly isRoot: boolean;
-  /** How many values the schema may apply to; undefined: as many as a request may hold. */
+  /**
+   * The maximum number of values to which the schema applies. Undefined if only the request size
+   * limits it.
+   */
   readonly count: number | undefined;
   /** The path from which old and new values cannot be correlated. */
   readonly unknownOld: FieldPath | undefined;

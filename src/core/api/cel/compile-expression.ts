@@ -47,15 +47,15 @@ export type CelVariable =
       /** True when no name of a member has to be escaped. */
       readonly isPlain?: boolean;
     }
-  /** Values are CEL values already. */
+  /** A variable whose values are already CEL values and need no conversion. */
   | { readonly type: CelType }
   /** A type that does not come from a schema. */
   | { readonly declared: DeclaredType };
 
 export interface CompileOptions {
-  /** By name; names may have dots. */
+  /** The variables by name. A name may contain dots. */
   readonly variables: Readonly<Record<string, CelVariable>>;
-  /** The types it may have: `bool`, `string`, … Default: any. */
+  /** The allowed result types, such as `bool` or `string`. Default: any. */
   readonly returns?: readonly string[];
   /** Functions in addition to the standard ones. */
   readonly functions?: readonly Declaration[];
@@ -78,7 +78,7 @@ export interface StructTypes {
 }
 
 export interface Evaluation {
-  /** A CEL value, so integers are bigint. */
+  /** The result as a CEL value, so integers are bigint. */
   readonly result: unknown;
   readonly cost: number;
 }
@@ -86,16 +86,19 @@ export interface Evaluation {
 export interface CompiledExpression {
   /** `bool`, `string`, `dyn`, `list(string)`, … */
   readonly resultType: CelType;
-  /** The least and most that it can cost. */
+  /** The estimated minimum and maximum cost of an evaluation. */
   readonly cost: Range;
   /** True if the expression refers to the variable. */
   uses(variable: string): boolean;
-  /** Values by variable. Throws CelEvaluationError, also when it costs more than `costMax`. */
+  /**
+   * Evaluates the expression with the given variable values. Throws CelEvaluationError if it fails
+   * or costs more than `costMax`.
+   */
   evaluate(values: Readonly<Record<string, unknown>>, options?: EvaluateOptions): Evaluation;
 }
 
 export interface EvaluateOptions {
-  /** Default: what one evaluation may cost. */
+  /** The cost limit. Default: CALL_COST_MAX. */
   readonly costMax?: number;
   /** Variables whose values are CEL values already. */
   readonly raw?: readonly string[];
@@ -103,7 +106,7 @@ export interface EvaluateOptions {
 
 export type Compilation =
   | { readonly expression: CompiledExpression; readonly error?: undefined }
-  /** Upstream's text, without `compilation failed: `. */
+  /** Upstream's error message, without the prefix `compilation failed: `. */
   | { readonly expression?: undefined; readonly error: string };
 
 /** An expression failed while it ran; the message is upstream's. */

@@ -1,5 +1,5 @@
-// The rules in a schema, x-kubernetes-validations (API-1010): evaluated for a value and all that it
-// holds, with one budget for the whole object.
+// Evaluates the x-kubernetes-validations rules of a schema (API-1010) for a value and everything
+// nested in it. One cost budget covers the whole object.
 import type { StatusCause, ValidationRule } from '../generated/types.ts';
 import { isUnchanged, itemPair, memberPair } from '../apiextensions/correlation.ts';
 import type { Correlation } from '../apiextensions/correlation.ts';
@@ -55,7 +55,7 @@ export function compileSchemaRules(root: Schema): SchemaRules | undefined {
 interface Place {
   /** Path to the value; the empty string for the whole object. */
   readonly field: string;
-  /** The value with the old one, if the two can be correlated. */
+  /** The pair of the new and the old value, if the two can be correlated. */
   readonly pair: Correlation | undefined;
   /** The pair of the nearest correlated ancestor. */
   readonly outer: Correlation | undefined;
@@ -111,7 +111,9 @@ class RuleRun {
     this.causes.push(failedRule(fieldOf(place.field, compiled), { rule, value, detail }));
   }
 
-  /** Undefined when the rule could not be evaluated, which is a cause of its own. */
+  /**
+   * Evaluates a rule. If that fails or the budget is spent, records a cause and returns undefined.
+   */
   #test(compiled: CompiledRule, values: Values, field: string): boolean | undefined {
     if (this.#budget <= 0) {
       this.#budget = -1;

@@ -21,7 +21,7 @@ export interface DeclaredType {
   readonly sizeMax: number;
   /** The length of the shortest JSON encoding of a value. */
   readonly bytesMin: number;
-  /** By the names that expressions use. */
+  /** The fields of a struct, keyed by the names that CEL expressions use for them. */
   readonly fields?: ReadonlyMap<string, Field>;
   /** The element type of a list or map. */
   readonly element?: DeclaredType;
@@ -150,7 +150,7 @@ export function declareType(schema: Schema, naming: Naming): DeclaredType | unde
 
 const asDouble = (value: Json) => (typeof value === 'bigint' ? Number(value) : value);
 
-/** Bytes of one character of UTF-8. */
+/** The maximum number of bytes of one character in UTF-8. */
 const CHARACTER_MAX = 4;
 
 function textMax({ maxLength, enum: values = [] }: Schema): number {
@@ -237,7 +237,10 @@ const metaProperties: Readonly<Record<string, Schema>> = {
   },
 };
 
-/** An embedded resource that declares all of these itself keeps the rest of its metadata too. */
+/**
+ * True if the schema itself declares apiVersion, kind, metadata.name and metadata.generateName. An
+ * embedded resource that does so also keeps the other metadata fields that it declares.
+ */
 function declaresMeta({ properties: { apiVersion, kind, metadata } = {} }: Schema): boolean {
   const { name, generateName } = metadata?.properties ?? {};
   return [apiVersion, kind, name, generateName].every((field) => field?.type === 'string');

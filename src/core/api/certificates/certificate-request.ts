@@ -3,7 +3,7 @@ import { createPublicKey, verify } from 'node:crypto';
 import { contextTag, DER, partAt, partsOf, readDer, readOid, type DerValue } from './der.ts';
 
 export interface CertificateRequest {
-  /** DER, as it appears in the request. */
+  /** The subject in DER, exactly as it appears in the request. */
   readonly subject: Buffer;
   readonly publicKey: Buffer;
   readonly commonName: string;
@@ -25,7 +25,7 @@ const ALTERNATIVE_NAMES = '2.5.29.17';
 const NAME_TAG = { email: 1, dns: 2, uri: 6, ip: 7 } as const;
 
 interface Algorithm {
-  /** For node:crypto. */
+  /** The name of the digest algorithm, as node:crypto expects it. */
   readonly digest: string | null;
   /** Upstream's words for a bad signature. */
   readonly failure: string;

@@ -29,7 +29,7 @@ export function contextTag(number: number, { constructed }: { constructed: boole
   return (constructed ? 0xa0 : 0x80) | number;
 }
 
-/** The only value in `bytes`. Throws Error when there is another or none. */
+/** Parses `bytes` as a single DER value. Throws Error if it holds more than one value, or none. */
 export function readDer(bytes: Buffer): DerValue {
   const values = readAll(bytes);
   const [first] = values;
@@ -42,7 +42,7 @@ export function partsOf({ content }: DerValue): DerValue[] {
   return readAll(content);
 }
 
-/** The part at an index, which must be of the tag. Throws Error. */
+/** Returns the part at `index`. Throws Error unless it has the given tag. */
 export function partAt(parts: readonly DerValue[], index: number, tag: number): DerValue {
   const part = parts[index];
   if (part?.tag !== tag) throw new Error("asn1: structure error: tags don't match");

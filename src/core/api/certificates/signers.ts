@@ -1,5 +1,5 @@
-// The signers of Kubernetes for certificates that the API server trusts, and what each of them asks
-// of a request. Pure; used by the approving and the signing controller.
+// The built-in Kubernetes signers whose certificates the API server trusts, and their requirements
+// for a request. The approving and the signing controller both use these pure functions.
 import type { CertificateSigningRequest } from '../generated/types.ts';
 import type { CertificateRequest } from './certificate-request.ts';
 
@@ -81,7 +81,10 @@ function nameProblem({ commonName }: CertificateRequest): string | undefined {
   return 'subject common name does not begin with system:node:';
 }
 
-/** Exactly these usages; key encipherment is for RSA only. */
+/**
+ * Requires the usages `digital signature` and `purpose`. The only other usage allowed is `key
+ * encipherment`, which RSA keys need.
+ */
 function kubeletUsageProblem(usages: readonly string[], purpose: string): string | undefined {
   const needed = new Set(['digital signature', purpose]);
   const allowed = new Set([...needed, 'key encipherment']);

@@ -1,5 +1,5 @@
-// The API server's rules for certificate signing requests. The server records the requester; the
-// three parts of an object (itself, /status, /approval) change different things.
+// The API server's rules for CertificateSigningRequests. The server records the requester. Writes
+// to the main resource, to /status and to /approval may each change different fields.
 import type {
   CertificateSigningRequest,
   CertificateSigningRequestCondition,
@@ -47,7 +47,10 @@ export const signingRequestRules = defineKind<CertificateSigningRequest>({
     validateSigningRequestUpdate(object, old, { verdict: false, certificate: true }),
 });
 
-/** As signingRequestRules, for /approval in the place of /status. */
+/**
+ * The rules for writes to /approval, which take the place of the /status rules in
+ * `signingRequestRules`.
+ */
 export const signingApprovalRules = defineKind<CertificateSigningRequest>({
   ...common,
   prepareForStatusUpdate(object, old, { now }) {

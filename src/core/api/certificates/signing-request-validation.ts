@@ -173,7 +173,7 @@ function validateSignerName(signer: string, path: FieldPath): Causes {
   return causes;
 }
 
-/** The messages about the first label that has any. */
+/** Returns the validation messages of the first invalid label. */
 function firstProblems(
   labels: readonly string[],
   validate: (label: string) => readonly string[],
@@ -209,7 +209,9 @@ function conditionsOf({ status }: CertificateSigningRequest, type: string) {
   return (status?.conditions ?? []).filter((condition) => condition.type === type);
 }
 
-/** `base64` of one or more PEM blocks; empty is fine. */
+/**
+ * Checks that `base64` is empty or encodes one or more PEM certificates. Returns the error, if any.
+ */
 function certificateProblem(base64: string): string | undefined {
   if (base64 === '') return undefined;
   const text = Buffer.from(base64, 'base64').toString('latin1');

@@ -32,7 +32,10 @@ export const leaseRules = defineKind<Lease>({
   },
 });
 
-/** Coordinated leader election is behind a gate that is off. */
+/**
+ * Drops the fields of coordinated leader election, whose feature gate is off, unless the stored
+ * Lease already has them.
+ */
 function dropCoordination(lease: Lease, old?: unknown): void {
   const before = (old as Lease | undefined)?.spec;
   if (lease.spec === undefined) return;

@@ -56,7 +56,7 @@ function validateConfigMap({ metadata, data, binaryData }: ConfigMap): Causes {
     );
     size += Buffer.byteLength(value, 'base64');
   }
-  // Upstream's path of the whole object reads `[]`.
+  // Upstream prints `[]` as the field path of an error about the whole object.
   if (size > DATA_LIMIT) causes.push(tooLong('[]', DATA_LIMIT));
   return causes;
 }

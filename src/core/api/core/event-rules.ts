@@ -68,7 +68,10 @@ type EventTexts = Pick<
   | 'message'
 >;
 
-/** Events about cluster-scoped objects are in `default` (or, of the new style, `kube-system`). */
+/**
+ * True if the event's namespace is valid for an object in the namespace `about`. Events about
+ * cluster-scoped objects belong in `default`, or also in `kube-system` if they have an `eventTime`.
+ */
 function sameNamespace(event: Pick<Event, 'eventTime'>, namespace: string, about: string): boolean {
   const newStyle = !isBlank(event.eventTime);
   if (about !== '') return newStyle || namespace === about;

@@ -1,5 +1,6 @@
-// Small checks that many kinds share. Every check gives a list of causes, so that the order of the
-// errors is the order of the code. No generators: these cost more than most checks themselves.
+// Small checks that many kinds share. Each check returns a list of causes, so errors appear in the
+// order of the code. The checks are not generators, whose overhead would exceed the cost of most
+// checks.
 import { addAll } from '../meta/add-all.ts';
 import type { StatusCause } from '../generated/types.ts';
 import { compareBytewise } from '../meta/canonical-json.ts';
@@ -23,17 +24,17 @@ export const IMMUTABLE = 'field is immutable';
 /** The message about a negative number. */
 export const NOT_NEGATIVE = 'must be greater than or equal to 0';
 
-/** Absent counts as 0. */
+/** Rejects a negative number. An absent value is accepted. */
 export function nonNegative(value: number | undefined, path: FieldPath): Causes {
   return value !== undefined && value < 0 ? [invalidValue(path, value, NOT_NEGATIVE)] : [];
 }
 
-/** Absent counts as 0, which is not positive. */
+/** Rejects a number that is not positive. An absent value counts as 0, so it is rejected too. */
 export function positive(value: number | undefined, path: FieldPath): Causes {
   return (value ?? 0) <= 0 ? [invalidValue(path, value ?? 0, 'must be greater than zero')] : [];
 }
 
-/** `Invalid value …: field is immutable` when the values differ. */
+/** Reports `field is immutable` if the value differs from the old one. */
 export function immutable(value: unknown, old: unknown, path: FieldPath): Causes {
   return !decodedEqual(value, old) ? [invalidValue(path, value ?? null, IMMUTABLE)] : [];
 }
@@ -43,12 +44,12 @@ export function isBlank(value: string | null | undefined): value is null | undef
   return value === undefined || value === null || value === '';
 }
 
-/** Required when blank. */
+/** Reports `Required value` for an absent or empty string. */
 export function requiredText(value: string | undefined, path: FieldPath): Causes {
   return isBlank(value) ? [required(path)] : [];
 }
 
-/** A value of an enumeration whose members are listed in byte order; blank is Required. */
+/** Validates a required enum value. `supported` must be sorted in byte order. */
 export function requiredOneOf(
   value: string | undefined,
   path: FieldPath,
@@ -59,7 +60,7 @@ export function requiredOneOf(
   return [];
 }
 
-/** A value of an enumeration; absent is fine. */
+/** Validates an optional enum value. */
 export function oneOf(
   value: string | undefined,
   path: FieldPath,

@@ -12,7 +12,10 @@ export function jsonSyntaxError(text: string): string | undefined {
   }
 }
 
-/** A scan that is exact for the usual mistakes: an empty text, a wrong first or last character. */
+/**
+ * Finds Go's error message for invalid JSON. The message is exact only for the common mistakes: an
+ * empty text, or a wrong first or last character.
+ */
 function scan(text: string): string {
   let i = 0;
   while (i < text.length && SPACE.test(text.charAt(i))) i++;

@@ -46,7 +46,10 @@ function validateLimitRange({ metadata, spec }: LimitRange): Causes {
   ];
 }
 
-/** Missing defaults follow from the limits, missing requests from the defaults. */
+/**
+ * Fills a missing `default` from `max`, and a missing `defaultRequest` from `default` or else
+ * `min`.
+ */
 function fillContainer(item: LimitRangeItem): void {
   const defaults = { ...item.max, ...item.default };
   const requests = { ...item.min, ...defaults, ...item.defaultRequest };
@@ -103,7 +106,7 @@ function validateName(type: string, name: string, path: FieldPath): Causes {
   return (ofContainers ? validateContainerResourceName : validateResourceName)(name, path);
 }
 
-/** Pairs that must be in order: the first never above the second. */
+/** Pairs of limits in which the first must not exceed the second, with the details of the error. */
 const ORDERED: readonly (readonly [Limit, Limit, blamed: Limit, shown: Limit, text: string])[] = [
   ['min', 'max', 'min', 'min', 'min value A is greater than max value B'],
   [

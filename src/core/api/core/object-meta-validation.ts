@@ -47,7 +47,7 @@ export function validateMetadata(
   return validateObjectMeta(metadata, { namespaced, nameRule, standardFinalizers: true });
 }
 
-/** Name, namespace, generation, labels, annotations, owners and finalizers. */
+/** Validates the name, namespace, generation, labels, annotations, owners and finalizers. */
 export function validateObjectMeta(metadata: ObjectMeta, rules: ObjectMetaRules): Causes {
   const { nameRule } = rules;
   const generateName = metadata.generateName ?? '';
@@ -191,7 +191,10 @@ function standardFinalizer(finalizer: string, path: FieldPath): Causes {
   return [invalidValue(path, finalizer, message)];
 }
 
-/** A finalizer outside metadata (a namespace's spec): syntax and well-known names. */
+/**
+ * Validates a finalizer outside metadata, as in a Namespace's spec. It needs valid syntax, and
+ * either a domain or a well-known name.
+ */
 export function validateFinalizerName(finalizer: string, path: FieldPath): Causes {
   return [...finalizerSyntax(finalizer, path), ...standardFinalizer(finalizer, path)];
 }
@@ -224,7 +227,10 @@ export function validateObjectMetaUpdate(metadata: ObjectMeta, old: ObjectMeta):
   return causes;
 }
 
-/** validateObjectMetaUpdate as the built-in kinds repeat it, with the well-known finalizers. */
+/**
+ * The metadata check that built-in kinds repeat on an update: `validateObjectMetaUpdate`, plus the
+ * check that finalizers without a domain are well-known ones.
+ */
 export function validateMetadataUpdate(metadata: ObjectMeta, old: ObjectMeta): Causes {
   return [
     ...validateObjectMetaUpdate(metadata, old),

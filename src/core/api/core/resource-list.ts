@@ -51,7 +51,7 @@ export function isStandardContainerResource(name: string): boolean {
   return CONTAINER.has(name) || isHugePages(name);
 }
 
-/** Without a domain, or with Kubernetes' own. */
+/** True for a resource name that has no domain, or the domain `kubernetes.io`. */
 export function isNativeResource(name: string): boolean {
   return !name.includes('/') || name.includes('kubernetes.io/');
 }

@@ -106,7 +106,7 @@ function validateConflicts(
 }
 
 function validateScopeSelector(spec: ResourceQuotaSpec, selector: ScopeSelector): Causes {
-  // Upstream reports all expressions at the list.
+  // Upstream reports the errors of all expressions at the path of the list, without an index.
   const path = SPEC.child('scopeSelector', 'matchExpressions');
   const expressions = selector.matchExpressions ?? [];
   const causes: StatusCause[] = [];
@@ -128,7 +128,7 @@ function validateScopeSelector(spec: ResourceQuotaSpec, selector: ScopeSelector)
   return causes;
 }
 
-/** Messages show upstream's internal form. */
+/** Converts a scope selector to upstream's internal Go form, which error messages print. */
 function internalSelector({ matchExpressions }: ScopeSelector): object {
   const list = matchExpressions?.map(({ scopeName, operator, values }) => ({
     ScopeName: scopeName,
@@ -187,7 +187,10 @@ function isStandard(name: string): boolean {
   return STANDARD.has(name) || isHugePages(name) || name.startsWith('requests.hugepages-');
 }
 
-/** Scopes select pods, so they fit resources of pods only. */
+/**
+ * True if a quota with this scope may limit the resource `name`. Most scopes select pods, so they
+ * allow only pod resources.
+ */
 function scopeCovers(scope: string, name: string): boolean {
   if (scope === 'BestEffort') return name === 'pods';
   if (scope === 'VolumeAttributesClass') {

@@ -27,11 +27,11 @@ export interface VersionOptions<Spec extends Field, Status extends Field> {
   readonly spec: Spec;
   /** Enables the `status` subresource. */
   readonly status?: Status;
-  /** In CEL, about the whole object: its name, or spec and status together. */
+  /** CEL rules for the whole object, which can check its name or compare its spec and status. */
   readonly rules?: readonly ValidationRule[];
   /** The columns of `kubectl get`, before the age. */
   readonly columns?: readonly CustomResourceColumnDefinition[];
-  /** For `kubectl scale` and autoscalers. */
+  /** Enables the `scale` subresource, which `kubectl scale` and autoscalers use. */
   readonly scale?: CustomResourceSubresourceScale;
   /** The deprecation warning for this version. */
   readonly deprecation?: string;
@@ -68,9 +68,9 @@ export interface DefinedKind<
   Written = never,
 > extends ResourceDefinition<T> {
   readonly definition: CustomResourceDefinition;
-  /** By the names of the other versions. */
+  /** The conversions to and from the other versions, keyed by version name. */
   readonly conversions: Readonly<Record<string, Conversion<AnyObject, AnyObject>>>;
-  /** An object to create, with the defaults; its namespace is `default` if none is named. */
+  /** Builds an object to create, with the defaults applied. Its namespace defaults to `default`. */
   object(metadata: ObjectMeta, spec: Written): T;
   /** Adds a served version. The operator of the kind converts between the versions. */
   withVersion<Spec extends Field, Status extends Field = Field<never>>(

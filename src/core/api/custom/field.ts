@@ -6,11 +6,14 @@ import type { Json } from '../meta/object.ts';
 /** Whether a field must be set, gets a default, or may be absent. */
 type Presence = 'required' | 'defaulted' | 'optional';
 
-/** `Read`: its value in objects that come from the server. `Written`: what may be sent. */
+/**
+ * A field of a custom kind. `Read` is its type in objects from the server, and `Written` is the
+ * type that clients may send.
+ */
 export interface Field<Read = unknown, Written = Read, P extends Presence = Presence> {
   readonly schema: JSONSchemaProps;
   readonly presence: P;
-  /** Never set: carries the types. */
+  /** Exists only to carry the types for the compiler, and is never set at run time. */
   readonly types?: { readonly read: Read; readonly written: Written };
 }
 
@@ -18,12 +21,12 @@ export type ReadOf<F extends Field> = NonNullable<F['types']>['read'];
 export type WrittenOf<F extends Field> = NonNullable<F['types']>['written'];
 
 export interface FieldOptions<Written> {
-  /** For `kubectl explain`. */
+  /** The description that `kubectl explain` prints. */
   readonly description?: string;
   readonly default?: Written;
   /** Without this or a default the field is required. */
   readonly optional?: true;
-  /** In CEL: `{ rule: 'self >= oldSelf', message: 'can only grow' }`. */
+  /** CEL validation rules, such as `{ rule: 'self >= oldSelf', message: 'can only grow' }`. */
   readonly rules?: readonly ValidationRule[];
 }
 
@@ -33,7 +36,9 @@ type NumberOptions = FieldOptions<number> & Limits<'minimum' | 'maximum' | 'mult
 type MapOptions<W> = FieldOptions<Readonly<Record<string, W>>> &
   Limits<'minProperties' | 'maxProperties'>;
 interface ListOptions<W> extends FieldOptions<readonly W[]>, Limits<'minItems' | 'maxItems'> {
-  /** No item twice: `true` for plain values, or the fields that tell objects apart. */
+  /**
+   * Forbids duplicate items. Use `true` for scalars, or list the fields that identify an object.
+   */
   readonly unique?: true | readonly (keyof W & string)[];
 }
 
@@ -115,7 +120,7 @@ function oneOf<const T extends string, const O extends FieldOptions<T> | NoOptio
   words: readonly T[],
   options?: Exactly<O, FieldOptions<T>> & FieldOptions<NoInfer<T>>,
 ) {
-  // The length keeps the estimated cost of rules low.
+  // Setting `maxLength` keeps the estimated cost of CEL rules low.
   const maxLength = Math.max(...words.map((word) => word.length));
   return make<T, T, O>({ type: 'string', enum: [...words], maxLength }, options);
 }

@@ -4,15 +4,18 @@ import type { ResourceDefinition, Verb } from '../resource-definition.ts';
 
 export interface Right {
   readonly group: string;
-  /** With its subresource: `pods/exec`. */
+  /** The resource name, including any subresource, such as `pods/exec`. */
   readonly resource: string;
   readonly namespaced: boolean;
   readonly verbs: readonly Verb[];
-  /** Absent: all objects. */
+  /** The names of the objects that the permission covers. If absent, it covers all objects. */
   readonly names?: readonly string[];
 }
 
-/** `may(secrets, 'get')`; of a subresource `may([pods, 'exec'], 'get', 'create')`. */
+/**
+ * Declares a permission, such as `may(secrets, 'get')`, or `may([pods, 'exec'], 'get', 'create')`
+ * for a subresource.
+ */
 export function may(
   what: ResourceDefinition | readonly [ResourceDefinition, string],
   ...verbs: [Verb, ...Verb[]]

@@ -53,7 +53,7 @@ export const endpointSliceRules = defineKind<EndpointSlice>({
   namespaced: true,
   nameRule: subdomainName,
   hasStatus: false,
-  // API-404: everything but metadata counts, and of the metadata the labels.
+  // API-404: the generation increases when the labels or any field outside the metadata change.
   specChanged: (slice, old) =>
     !semanticEqual({ ...slice, metadata: 0 }, { ...old, metadata: 0 }) ||
     !semanticEqual(slice.metadata.labels, old.metadata.labels),

@@ -1,4 +1,5 @@
-// Events of events.k8s.io are core events under other names.
+// Converts between the Events of events.k8s.io and core Events, which hold the same data under
+// different field names.
 import type { FormConversion } from '../form-conversion.ts';
 import type { KubernetesObject } from '../meta/object.ts';
 import { events } from '../resources.ts';

@@ -28,10 +28,10 @@ const VERBS = [
 ];
 /** The field that each kind of subject must set. */
 const PARTS = { ServiceAccount: 'serviceAccount', User: 'user', Group: 'group' } as const;
-/** The order in which parts that do not belong are reported. */
+/** The order in which subject fields that do not match the subject's `kind` are reported. */
 const FOREIGN = ['ServiceAccount', 'User', 'Group'] as const;
 
-/** One of `spec.rules`. */
+/** Validates one item of `spec.rules`. */
 export function validateFlowRule(rule: Partial<PolicyRulesWithSubjects>, path: FieldPath): Causes {
   const { subjects = [], resourceRules = [], nonResourceRules = [] } = rule;
   const subjectsPath = path.child('subjects');
@@ -109,7 +109,7 @@ function validateAlone(list: readonly string[], path: FieldPath, what: string): 
 
 function validateResourceRule(rule: Partial<ResourcePolicyRule>, path: FieldPath): Causes {
   const { verbs = [], apiGroups = [], resources = [] } = rule;
-  // Null if unset.
+  // `namespaces` is null if it is unset.
   const namespaces = rule.namespaces ?? [];
   const causes: StatusCause[] = [];
   addAll(causes, validateVerbs(verbs, path.child('verbs')));

@@ -1,4 +1,5 @@
-// The rules of flow schemas and priority levels. The server keeps them and does not act on them.
+// The rules for FlowSchemas and PriorityLevelConfigurations. The server stores them but does not
+// enforce them.
 import { addAll } from '../meta/add-all.ts';
 import type {
   ExemptPriorityLevelConfiguration,
@@ -56,7 +57,7 @@ function validateSchema({ metadata, spec, status }: FlowSchema): Causes {
   const method = given.distinguisherMethod;
   if (method && !METHODS.includes(method.type)) {
     const path = SPEC.child('distinguisherMethod', 'type');
-    // Messages show upstream's internal form.
+    // As upstream, the error prints the whole Go struct as the invalid value.
     causes.push(notSupported(path, { Type: method.type }, METHODS));
   }
   const levelPath = SPEC.child('priorityLevelConfiguration', 'name');

@@ -15,7 +15,7 @@ export function inBinaryUnit(bytes: number): { amount: number; unit: string } {
   return { amount: bytes / 1024 ** power, unit: BINARY_UNITS[power] ?? '' };
 }
 
-/** `1.2Gi`, as PVCs are measured. */
+/** Formats a size with a binary unit, as is usual for PVCs: `1.2Gi`. */
 export function formatBinary(bytes: number): string {
   const { amount, unit } = inBinaryUnit(bytes);
   return `${Number(amount.toPrecision(3))}${unit}`;

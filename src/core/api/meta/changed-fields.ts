@@ -4,7 +4,7 @@ import { isJsonObject, memberOf, type Json, type JsonObject } from './object.ts'
 import { LAST_APPLIED } from './patch/apply-patch.ts';
 
 export interface FieldChange {
-  /** `spec.template.spec.containers[nginx].image`. */
+  /** The path of the field, such as `spec.template.spec.containers[nginx].image`. */
   readonly field: string;
   /** Absent if the field is added. */
   readonly from?: Json;
@@ -59,7 +59,9 @@ function compareItems(from: readonly Json[], to: readonly Json[], field: string)
   return names.flatMap((name) => compare(old.get(name), wanted.get(name), `${field}[${name}]`));
 }
 
-/** The name of a claim template is in its metadata. */
+/**
+ * Returns the name of a list item: its `name`, or else its `metadata.name`, as in a claim template.
+ */
 function nameOf(item: Json): string | undefined {
   if (!isJsonObject(item)) return undefined;
   const metadata = memberOf(item, 'metadata');

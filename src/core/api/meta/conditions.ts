@@ -23,10 +23,10 @@ export function isConditionTrue(
 }
 
 /**
- * A list with `condition` in it: in the place of the entry of the same type, or at the end.
- * While the status does not change, the old lastTransitionTime stays; otherwise it is the one
- * given or `now`, an RFC 3339 time or a Date. The input is not changed; an equal list is returned
- * itself.
+ * Returns the list with `condition` replacing the entry of the same type, or appended if there is
+ * none. If the status is unchanged, the old lastTransitionTime is kept. Otherwise the condition's
+ * own time is used, or else `now`, which is an RFC 3339 time or a Date. The input is never
+ * modified, and is returned itself if nothing changes.
  */
 export function setCondition<C extends ConditionLike>(
   conditions: readonly C[] | undefined,

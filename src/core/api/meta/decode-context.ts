@@ -13,7 +13,7 @@ export type ValuePath = readonly (string | number)[];
 /** A value does not fit its type; the message is upstream's. */
 export class DecodeError extends Error {
   override name = 'DecodeError';
-  /** Where the value is, which not every message says. */
+  /** The path of the invalid value, which some messages do not include. */
   path: ValuePath = [];
 }
 
@@ -38,7 +38,7 @@ export function recordUnknown(context: DecodeContext, name: string): void {
   if (context.unknown.length < COMPLAINTS_MAX) context.unknown.push([...context.path, name]);
 }
 
-/** `spec.containers[0].image`. */
+/** Formats a path, such as `spec.containers[0].image`. */
 export function pathText(path: readonly (string | number)[]): string {
   let text = '';
   for (const part of path) {
@@ -47,7 +47,10 @@ export function pathText(path: readonly (string | number)[]): string {
   return text;
 }
 
-/** For people. Upstream's message about a quantity has a regular expression, and no field. */
+/**
+ * Returns a message for users. It replaces upstream's message for an invalid quantity, which quotes
+ * a regular expression and does not name the field.
+ */
 export function plainMessage({ cause, path, message }: DecodeError): string {
   return cause instanceof QuantityError
     ? `${pathText(path)} must be a quantity such as 10Gi, 10G or 500m`

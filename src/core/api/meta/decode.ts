@@ -19,7 +19,7 @@ import type { TypeModel, TypeRef } from './type-model.ts';
 
 interface FieldDecoder {
   readonly decode: Decoder;
-  /** True when a zero or empty value is the same as none. */
+  /** True if a zero or empty value is equivalent to an absent one, and is dropped. */
   readonly dropsZero: boolean;
 }
 
@@ -82,7 +82,7 @@ function emptyDecoder(type: TypeRef, model: TypeModel): Decoder {
     return (_, context) => decode({}, context);
   }
   const zero = type.form === 'scalar' ? zeroValues[type.scalar] : null;
-  // Go's nil bytes come back from upstream's store as empty ones.
+  // A null byte string becomes an empty one, because upstream's storage returns nil bytes that way.
   return () => (type.form === 'scalar' && type.scalar === 'bytes' ? '' : zero);
 }
 
@@ -214,7 +214,8 @@ function arranged(object: JsonObject, order: readonly string[]): JsonObject {
 
 function buildObjectDecoder(type: ObjectType, model: TypeModel): Decoder {
   const fields = new Map<string, FieldDecoder>();
-  // On first use: a start decodes an empty object of every kind, for the bookmarks of its watches.
+  // Field decoders are built on first use. Startup decodes an empty object of every kind for watch
+  // bookmarks, and should not pay for all of their fields.
   const addField = (name: string) => {
     const field = type.fields.get(name);
     const built = field && buildField(type.name, field, model);
@@ -250,7 +251,7 @@ export interface DecodeOptions {
   readonly type: string;
   readonly model?: TypeModel;
   readonly style?: DecodeStyle;
-  /** The JSON text `value` was parsed from: with it duplicate keys are found. */
+  /** The JSON text from which `value` was parsed. It is needed to detect duplicate keys. */
   readonly text?: string | undefined;
   /** Receives the paths of the unknown fields. */
   readonly unknown?: ValuePath[];
@@ -276,8 +277,9 @@ export function decodeObject(value: Json, options: DecodeOptions): Decoded {
 }
 
 /**
- * Go's decoder continues after a value of a wrong type and reports the first one at the end, unless
- * a type that reads its own JSON (quantities, times) refuses a value after it.
+ * Decodes a whole object, and throws the same error as Go. Go's decoder continues after a value of
+ * the wrong type and reports the first such value at the end. However, a later error from a type
+ * with its own unmarshaller (a quantity or a time) takes precedence.
  */
 function decodeRoot(value: Json, context: DecodeContext): JsonObject {
   const decode = objectDecoder(context.type, context.model);

@@ -146,7 +146,8 @@ export function jsonText(value: unknown, indent = 0): string {
   try {
     return JSON.stringify(value, null, indent);
   } catch (error) {
-    // JSON.stringify rejects bigints with its own message.
+    // JSON.stringify throws a TypeError for a bigint. Only in that case, fall back to our own
+    // serializer.
     if (!(error instanceof TypeError && error.message.includes('BigInt'))) throw error;
     return write(value, '\n', ' '.repeat(indent)) ?? 'null';
   }

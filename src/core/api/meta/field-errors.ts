@@ -124,7 +124,7 @@ export function invalidValue(path: FieldLike, value: unknown, detail: string): S
   return causeWith('FieldValueInvalid', path, { what: 'Invalid value', value, detail });
 }
 
-/** As invalidValue, for a value too large to show. */
+/** Like `invalidValue`, but omits the value because it is too large to print. */
 export function wrongWhole(path: FieldLike, detail: string): StatusCause {
   return cause('FieldValueInvalid', path, ['Invalid value', detail]);
 }

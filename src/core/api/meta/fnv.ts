@@ -7,7 +7,7 @@ const PRIME = 0x01000193;
 export function fnv32(text: string): number {
   let hash = OFFSET_BASIS;
   const bytes = Buffer.from(text, 'utf8');
-  // An iterator is several times slower until V8 has optimized it.
+  // Use an index loop, because an iterator is several times slower until V8 has optimized it.
   for (let index = 0; index < bytes.length; index++) hash = Math.imul(hash, PRIME) ^ bytes[index]!;
   return hash >>> 0;
 }
@@ -15,8 +15,8 @@ export function fnv32(text: string): number {
 const SAFE_ALPHABET = 'bcdfghjklmnpqrstvwxz2456789';
 
 /**
- * Maps each character to one that cannot spell a word; applied to the decimal text of a hash it
- * gives the suffix of names (SS-513).
+ * Maps each character to an alphabet without vowels, so that the result cannot spell a word.
+ * Applied to the decimal digits of a hash, it produces the suffix of a name (SS-513).
  */
 export function safeEncode(text: string): string {
   let encoded = '';

@@ -1,7 +1,10 @@
 // Label selectors as Go prints the struct: in tables and in messages of events.
 import type { LabelSelector } from '../generated/types.ts';
 
-/** `&LabelSelector{MatchLabels:map[string]string{app: web,},MatchExpressions:[]…{},}`. */
+/**
+ * Formats a selector as `&LabelSelector{MatchLabels:map[string]string{app:
+ * web,},MatchExpressions:[]…{},}`.
+ */
 export function goSelectorText({ matchLabels = {}, matchExpressions = [] }: LabelSelector): string {
   const labels = Object.entries(matchLabels).toSorted(([a], [b]) => (a < b ? -1 : 1));
   const pairs = labels.map(([key, value]) => `${key}: ${value},`).join('');

@@ -16,7 +16,10 @@ export const releaseNameOf = ({ metadata }: KubernetesObject) =>
 export const releaseNamespaceOf = ({ metadata }: KubernetesObject) =>
   metadata.annotations?.[HELM_RELEASE_NAMESPACE];
 
-/** The release name for use in printed commands, so an invalid name is ignored. */
+/**
+ * The object's release name, or undefined if the name is invalid. The result is safe to use in
+ * printed commands.
+ */
 export const helmReleaseOf = (object: KubernetesObject) => ifValid(releaseNameOf(object));
 
 /** Whether the object is a Secret or ConfigMap in which Helm stores a revision of a release. */
@@ -36,14 +39,18 @@ export function isReleaseRecordOf(member: KubernetesObject): (object: Kubernetes
 }
 
 /**
- * The annotation for a set that changes its kind. Without it, Helm deletes the set when an upgrade
- * or a rollback has the other kind.
+ * Returns the `keep` annotation for a Helm-managed set that is converted between StatefulSet and
+ * OrdinalSet. Without it, Helm deletes the set when it upgrades or rolls back to a revision that
+ * has the other kind.
  */
 export function keptByHelm(object: KubernetesObject): Record<string, string> {
   return helmReleaseOf(object) ? { 'helm.sh/resource-policy': 'keep' } : {};
 }
 
-/** How to roll the release back. A revision with another kind would delete an OrdinalSet. */
+/**
+ * The instructions for rolling the release back. For an OrdinalSet, they warn that a revision with
+ * a StatefulSet can delete the set.
+ */
 export function helmRollbackText(object: KubernetesObject, release: string): string {
   const namespace = ifValid(releaseNamespaceOf(object)) ?? namespaceOf(object);
   const limit =

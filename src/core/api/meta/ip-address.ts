@@ -112,11 +112,14 @@ export function inNetwork(address: string, network: string): boolean {
   return blockOf(address) === blockOf(base);
 }
 
-/** In 127.0.0.0/8. Resolvers read `0127.0.0.1` as octal, so that is not. */
+/**
+ * True for a dotted address in 127.0.0.0/8. `0127.0.0.1` does not count, because resolvers read it
+ * as octal.
+ */
 export const isIpv4Loopback = (text: string): boolean =>
   text.startsWith('127.') && isDottedIpv4(text);
 
-/** `localhost`, 127.0.0.0/8 and ::1, with or without brackets. */
+/** True for `localhost`, an address in 127.0.0.0/8, or ::1 with or without brackets. */
 export function isLoopback(hostname: string): boolean {
   const host = hostname.replace(/^\[(.*)\]$/, '$1').toLowerCase();
   return host === 'localhost' || isIpv4Loopback(host) || canonicalIp(host) === '::1';

@@ -8,8 +8,9 @@ interface Explained extends ConditionLike {
 }
 
 /**
- * The conditions with `Reconciling` and `Stalled` derived from `Ready`. While `Ready` is not true,
- * one of them is, with its reason: `Stalled` if the object cannot become ready without a change.
+ * Derives the conditions `Reconciling` and `Stalled` from `Ready`. While `Ready` is not True,
+ * exactly one of the two is True and carries the reason of `Ready`: `Stalled` if the object cannot
+ * become ready without a change, and `Reconciling` otherwise.
  */
 export function withKstatus<C extends Explained>(
   conditions: readonly C[],
@@ -33,7 +34,10 @@ export function withKstatus<C extends Explained>(
 /** The reason in the status that a new object has until its controller writes one. */
 export const PENDING = 'Pending';
 
-/** For the default of a status: kstatus takes an object without a status for up to date. */
+/**
+ * A placeholder condition for a CRD's default status. Without any status, kstatus would consider a
+ * new object up to date.
+ */
 export function pendingCondition<S extends string>(type: string, status: S) {
   const message = 'the controller has not seen this object yet';
   return { type, status, reason: PENDING, message, lastTransitionTime: '1970-01-01T00:00:00Z' };

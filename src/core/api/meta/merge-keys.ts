@@ -1,12 +1,15 @@
-// How lists and maps of the built-in types merge: facts the generated type model does not know.
-// Strategic merge takes the first table; server-side apply takes the others (Appendix A of the API
-// specification). Everything not listed: lists are replaced whole, maps merge. The facts are those
-// of the groups (../group-facts.ts).
+// Describes how the lists and maps of built-in types merge, which the generated type model does not
+// record. `mergeRule` and `retainKeysFields` are for strategic merge patches, and the other tables
+// are for server-side apply (Appendix A of the API specification). By default, lists are replaced
+// whole and maps are merged. The data comes from ../group-facts.ts.
 import table from '../generated/merge-keys.json' with { type: 'json' };
 
 /** How a field merges in a strategic merge patch. */
 export interface MergeRule {
-  /** `merge`: items by key (or as a set without one); `replace`: whole, for maps too. */
+  /**
+   * `merge` merges list items by their key, or as a set if there is no key. `replace` replaces the
+   * whole list or map.
+   */
   readonly strategy: 'merge' | 'replace';
   /** Member that identifies an item; the empty string for sets of scalars. */
   readonly key: string;
@@ -56,5 +59,5 @@ export const atomicTypes: ReadonlySet<string> = new Set(table.atomicTypes);
 /** Maps server-side apply owns as a whole. */
 export const atomicMaps: ReadonlySet<string> = new Set(table.atomicMaps);
 
-/** Fields of an atomic type that are granular all the same. */
+/** Fields that server-side apply treats as granular although their type is atomic. */
 export const atomicExceptions: ReadonlySet<string> = new Set(table.granular);

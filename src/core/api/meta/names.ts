@@ -1,5 +1,5 @@
-// The rules for names, each giving the reasons why a text breaks it: an empty list means valid.
-// Texts are upstream's, regular expressions included (API-410).
+// Validators for names. Each returns the reasons why a text is invalid, or an empty list. The
+// messages are upstream's, including the regular expressions in them (API-410).
 
 const LABEL = '[a-z0-9]([-a-z0-9]*[a-z0-9])?';
 const SUBDOMAIN = `${LABEL}(\\.${LABEL})*`;
@@ -141,7 +141,7 @@ export function validateDns1123SubdomainWithUnderscore(value: string): string[] 
   return [...limited(value, SUBDOMAIN_LIMIT, 'characters'), ...check(value, underscoreSubdomain)];
 }
 
-/** A subdomain after `*.`. */
+/** A wildcard DNS name: `*.` followed by a subdomain. */
 export function validateWildcardDns1123Subdomain(value: string): string[] {
   return [...limited(value, SUBDOMAIN_LIMIT, 'characters'), ...check(value, wildcardSubdomain)];
 }
@@ -197,7 +197,9 @@ function dotPrefix(value: string): string[] {
   return value.startsWith('..') ? ["must not start with '..'"] : [];
 }
 
-/** The strict rule for environment variables: keys taken by `envFrom`. */
+/**
+ * The strict rule for environment variable names, which applies to the keys that `envFrom` imports.
+ */
 export function validateEnvVarName(value: string): string[] {
   return [...check(value, envVarName), ...dotPrefix(value)];
 }

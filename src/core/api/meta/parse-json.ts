@@ -255,7 +255,10 @@ class Scanner {
     } else this.#numberEnd();
   }
 
-  /** After a number: a point or exponent here lacks its digits. */
+  /**
+   * Throws if a decimal point or an exponent follows the number just read, because that means its
+   * digits are missing.
+   */
   #numberEnd(): void {
     const broken = this.#take(/\.|[eE][+-]?/y);
     if (broken === '.') this.#unexpected('after decimal point in numeric literal');

@@ -1,6 +1,6 @@
-// Reads a YAML body as kube-apiserver does: version 1.1 rules (`yes` is true), the first document
-// only, converted to JSON values. The time it takes grows with the text, whatever is in it. Loaded
-// when the first YAML body arrives.
+// Reads a YAML body as kube-apiserver does: by the rules of YAML 1.1 (`yes` is true), only the
+// first document, and converted to JSON values. The parse time is proportional to the size of the
+// text, whatever it contains. This module is loaded when the first YAML body arrives.
 import type { Json } from './object.ts';
 import { decodeText } from './text-encoding.ts';
 import { Composer } from './yaml/composer.ts';

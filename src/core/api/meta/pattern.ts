@@ -57,7 +57,10 @@ function compile({ RE2JS, RE2JSSyntaxException }: Engine, text: string): Pattern
 
 const COUNT = /\{([0-9]+)(?:,([0-9]*))?\}/y;
 
-/** About how many steps the compiled pattern has: `(ab){1,100}` is written out a hundred times. */
+/**
+ * Estimates the size of the compiled pattern in steps. Repetitions are expanded, so `(ab){1,100}`
+ * counts a hundred times.
+ */
 export function patternSize(text: string): number {
   const groups = [0];
   let last = 0;
@@ -76,7 +79,7 @@ export function patternSize(text: string): number {
       at += whole.length - 1;
     } else {
       if (character === '\\') at += 1;
-      // A set of characters is one step.
+      // A character class counts as one step.
       else if (character === '[') at = Math.max(text.indexOf(']', at + 2), at);
       add(1);
     }

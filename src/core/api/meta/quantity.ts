@@ -36,7 +36,10 @@ const BINARY_NAMES = new Map([...BINARY_SUFFIXES].map(([name, power]) => [power,
 
 const NANO = -9;
 const INT64_MAX = 2n ** 63n - 1n;
-/** The digits that always fit in an int64. Within them, upstream may keep the original text. */
+/**
+ * The number of decimal digits that always fit in an int64. Upstream may keep the original text of
+ * a quantity that has no more digits.
+ */
 const INT64_DIGITS = 18;
 /** Longer quantities are refused, because exact arithmetic on them is expensive. */
 const LENGTH_MAX = 1000;
@@ -243,7 +246,7 @@ export function isWholeQuantity(quantity: Quantity): boolean {
   return integerValue(quantity) !== undefined;
 }
 
-/** Negative, zero or positive, as the value is. */
+/** Returns -1, 0 or 1 for a negative, zero or positive quantity. */
 export function quantitySign({ mantissa }: Quantity): number {
   return mantissa === 0n ? 0 : mantissa < 0n ? -1 : 1;
 }

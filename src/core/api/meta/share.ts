@@ -14,6 +14,7 @@ export function shareOf(
 /** How many of `members` must be ready by the `minAvailable` of an OrdinalSet. */
 export function quorumSize(asked: number | string | undefined, members: number): number {
   if (asked !== 'Majority') return shareOf(asked, members, 'up');
-  // A majority of two would block every update, so one member may always be down.
+  // With two members, a majority is both of them, which would block every update. So at least one
+  // member may always be down.
   return Math.max(0, Math.min(Math.floor(members / 2) + 1, members - 1));
 }

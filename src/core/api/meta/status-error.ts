@@ -161,8 +161,8 @@ export function internalError(message: string): StatusError {
 }
 
 /**
- * API-314: `causes` are the field errors, in order; the message lists them. Reviews have no kind
- * here.
+ * API-314: 422 with the field errors `causes`, which the message lists in order. For a review, such
+ * as a SubjectAccessReview, the caller passes an empty kind.
  */
 export function invalid(
   kind: { group: string; kind: string },
@@ -206,7 +206,7 @@ export const isForbidden = (error: unknown): boolean => hasReason(error, 'Forbid
 export const isHidden = (error: unknown): boolean => hasReason(error, 'NotFound', 'Forbidden');
 /** True for 429, which an eviction gets if it would violate a PodDisruptionBudget. */
 export const isTooManyRequests = (error: unknown): boolean => hasReason(error, 'TooManyRequests');
-/** True for 410 of both reasons: the reader must list again. */
+/** True for a 410 with the reason `Expired` or `Gone`. The reader must then list again. */
 export const isExpired = (error: unknown): boolean => hasReason(error, 'Expired', 'Gone');
 /** True when a namespace refuses new objects because it is being deleted (API-909). */
 export function isNamespaceTerminating(error: unknown): boolean {

@@ -1,6 +1,6 @@
-// Text as editors and shells of other systems save it: with a byte order mark, or in UTF-16, which
-// kubectl and kube-apiserver read too. Everything else is refused, since guessing would change
-// passwords. Pure.
+// Decodes text files as various editors and shells save them: UTF-8 with or without a byte order
+// mark, or UTF-16, which kubectl and kube-apiserver also read. Other encodings are rejected,
+// because a wrong guess would corrupt passwords. The functions are pure.
 
 export interface EncodedText {
   /** Without the byte order mark. */
@@ -18,7 +18,10 @@ const MARKS: readonly (readonly [encoding: Encoding, mark: Buffer])[] = [
 ];
 const LINE_FEED = 10;
 
-/** Decodes UTF-8, or the encoding of a byte order mark. Throws Error: `has characters …`. */
+/**
+ * Decodes UTF-8, or the encoding that a byte order mark specifies. Throws an Error whose message
+ * has no subject: `has characters …`.
+ */
 export function decodeText(bytes: Uint8Array): string {
   return readEncodedText(bytes).text;
 }
@@ -30,7 +33,10 @@ export function decodeTextFile(bytes: Uint8Array): string {
   throw new Error('is binary, or UTF-16 without a byte order mark; save it as UTF-8');
 }
 
-/** For keys and certificates, whose comments may be in any encoding. Never throws. */
+/**
+ * Decodes a PEM file. It never throws, because the comments around keys and certificates may be in
+ * any encoding.
+ */
 export function decodePemFile(bytes: Buffer): string {
   try {
     return decodeText(bytes);
@@ -39,7 +45,7 @@ export function decodePemFile(bytes: Buffer): string {
   }
 }
 
-/** The same as `decodeText`, for files that are written again. */
+/** Like `decodeText`, but also returns an encoder, for files that are written back. */
 export function readEncodedText(bytes: Uint8Array): EncodedText {
   const found = MARKS.find(([, mark]) => mark.every((byte, index) => bytes[index] === byte));
   const [encoding, mark] = found ?? (['utf-8', Buffer.alloc(0)] as const);

@@ -20,7 +20,7 @@ const NULLS: Readonly<Record<string, readonly string[]>> = {
   CertificateSigningRequest: ['spec.request'],
 };
 
-/** The members of an object of a built-in type beyond its kind and metadata, without values. */
+/** Returns the zero-valued fields of a built-in type, other than its kind and metadata. */
 export function zeroMembers(type: string): JsonObject {
   const { metadata: _, ...members } = decodeObject({}, { type }).object;
   for (const path of NULLS[type] ?? []) setNull(members, path.split('.'));

@@ -37,5 +37,5 @@ export const podMetrics = define<PodMetrics>(METRICS, ['pods', 'PodMetrics'], {
   verbs: ['get', 'list'],
 });
 
-/** These are in no other resource table, because they are not stored. */
+/** The metrics resources. They appear in no other resource table, because they are not stored. */
 export const metricsResources: readonly ResourceDefinition[] = [nodeMetrics, podMetrics];

@@ -8,7 +8,7 @@ import type { ServiceImportSpec } from './service-resources.ts';
 export interface ExportedService {
   readonly namespace: string;
   readonly name: string;
-  /** When the ServiceExport was made: the oldest decides a conflict. */
+  /** When the ServiceExport was created. If exports conflict, the oldest one wins. */
   readonly since: string;
   readonly spec: Omit<ServiceImportSpec, 'ips'>;
   readonly labels: Readonly<Record<string, string>>;

@@ -6,7 +6,8 @@ import type { ClusterRoleBinding } from '../generated/types.ts';
 export type LinkScope = 'all' | readonly string[];
 
 /**
- * On the link's ClusterRoleBinding: `*`, or names with commas. Absent: an earlier version's link.
+ * The annotation on a link's ClusterRoleBinding that holds its scope: `*`, or comma-separated
+ * namespaces. Links that an earlier version created do not have it.
  */
 export const SCOPE_ANNOTATION = 'ordinal.dev/link-namespaces';
 
@@ -18,13 +19,17 @@ export function scopeOf(binding: ClusterRoleBinding | undefined): LinkScope | un
 }
 
 /**
- * `kube-system` has the Secrets of all links. A pod in the controller's namespace could use the
- * controller's ServiceAccount, which reads them.
+ * True for a namespace that a link must not use, because it gives access to the Secrets of all
+ * links. `kube-system` holds those Secrets, and a pod in the controller's namespace could read them
+ * with the controller's ServiceAccount.
  */
 export function isProtected(namespace: string, subjects: ClusterRoleBinding['subjects'] = []) {
   const isOfController = subjects.some((subject) => subject.namespace === namespace);
   return namespace.startsWith('kube-') || namespace === 'ordinal-system' || isOfController;
 }
 
-/** The ClusterRole that is bound in each namespace. No link has a dot in its name. */
+/**
+ * The name of the ClusterRole that is bound in each namespace of a link's scope. It cannot collide
+ * with another link's objects, because their names contain no dot.
+ */
 export const setsRoleName = (linkObject: string) => `${linkObject}.sets`;

@@ -26,7 +26,9 @@ export const LINK_SECRETS = { namespace: LINK_NAMESPACE, labelSelector: LINK_LAB
 /** What a linked cluster may do cluster-wide. */
 export const LINK_RIGHTS: readonly Right[] = [may(namespaces, 'get')];
 
-/** What it may do in the namespaces of its scope, to run sets that span both clusters. */
+/**
+ * What a linked cluster may do in the namespaces of its scope, to run sets that span both clusters.
+ */
 export const LINK_SET_RIGHTS: readonly Right[] = [
   may(ordinalSets, 'get', 'create', 'update', 'delete'),
   may([ordinalSets, 'status'], 'update'),
@@ -59,7 +61,7 @@ export interface Link {
 export interface LinkedApi {
   readonly server: string;
   readonly token: string;
-  /** PEM. Absent: the CAs that Node.js trusts. */
+  /** The CA certificate as PEM. If absent, the CAs that Node.js trusts are used. */
   readonly ca?: string;
   readonly tlsServerName?: string;
 }

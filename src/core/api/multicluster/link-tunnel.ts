@@ -13,9 +13,15 @@ export interface LinkTunnel {
   readonly peerName: string;
   /** The number of the link in this cluster; see stand-ins.ts. */
   readonly number: number;
-  /** Port 0: any. Absent: this cluster can't be reached, and only dials. */
+  /**
+   * The address on which this cluster listens; port 0 picks a free port. Absent if this cluster is
+   * unreachable and only dials out.
+   */
   readonly listen?: TunnelAddress;
-  /** Port 0: not known before the other cluster has reported it. Absent: it can't be reached. */
+  /**
+   * The address of the other cluster. The port is 0 until that cluster has reported it. Absent if
+   * that cluster is unreachable.
+   */
   readonly dial?: TunnelAddress;
 }
 
@@ -26,11 +32,11 @@ export interface TunnelAddress {
 
 export interface TunnelState {
   readonly isUp: boolean;
-  /** Why it is down, or what it does not carry. */
+  /** Why the tunnel is down, or which traffic it does not carry. */
   readonly message?: string;
-  /** Absent: it has not tried yet, or only dials. */
+  /** Whether this cluster is listening. Absent if it has not tried yet, or only dials out. */
   readonly isListening?: boolean;
-  /** Where this cluster and the other one listen, or did last. */
+  /** The ports on which this cluster and the other cluster listen, or last listened. */
   readonly port?: number;
   readonly peerPort?: number;
   /** The pods of the other cluster, as it last reported them. */

@@ -44,7 +44,7 @@ export const serviceImports = define<ServiceImport>(VERSION, ['serviceimports', 
   subresources,
 });
 
-/** On the endpoint slices of a ServiceImport. */
+/** Labels on the EndpointSlices of a ServiceImport. */
 export const IMPORT_NAME_LABEL = 'multicluster.kubernetes.io/service-name';
 export const SOURCE_CLUSTER_LABEL = 'multicluster.kubernetes.io/source-cluster';
 /** Marks slices whose endpoints are in a linked cluster. */

@@ -13,7 +13,10 @@ export interface LinkedPods {
   readonly knownAs: string;
 }
 
-/** `networks` is keyed by link number. If two are equal, the higher number gets NAT addresses. */
+/**
+ * Decides which linked pod networks need NAT addresses: those equal to our `own` network or to that
+ * of a link with a lower number. `networks` is keyed by link number.
+ */
 export function placeLinkedPods(
   own: string,
   networks: ReadonlyMap<number, string>,

@@ -118,7 +118,7 @@ export const ipAddressRules = simpleKind<IPAddress>({
   },
 });
 
-/** Messages show upstream's internal form. */
+/** Converts a parent reference to upstream's internal Go form, which error messages print. */
 function internalParent(parent: Partial<ParentReference> | undefined): GoStruct | null {
   if (!parent) return null;
   const { group = '', resource = '', namespace = '', name = '' } = parent;
@@ -170,7 +170,7 @@ function validateRanges(cidrs: readonly string[]): Causes {
   const causes: StatusCause[] = [];
   if (cidrs.length === 0) causes.push(required(CIDRS, 'at least one CIDR required'));
   if (cidrs.length > 2) {
-    // Messages show upstream's internal form.
+    // As upstream, the error prints the Go form of the spec as the invalid value.
     causes.push(invalidValue(CIDRS, { CIDRs: cidrs }, 'may only hold up to 2 values'));
     return causes;
   }

@@ -2,7 +2,7 @@
 import { keyPairFault } from '../core/secret-warnings.ts';
 import type { Secret } from '../generated/types.ts';
 
-/** Both PEM. */
+/** A certificate and its private key, both as PEM. */
 export interface KeyPair {
   readonly certificate: string;
   readonly key: string;
@@ -13,7 +13,10 @@ export interface UnfitSecret {
   readonly message: string;
 }
 
-/** `name` is for the message. */
+/**
+ * Reads the key pair from a TLS Secret, or explains why it cannot be used. `name` appears only in
+ * that message.
+ */
 export function readKeyPair(name: string, secret: Secret | undefined): KeyPair | UnfitSecret {
   if (!secret) return { reason: 'SecretNotFound', message: `the Secret ${name} does not exist` };
   const fault = keyPairFault(secret);

@@ -1,6 +1,10 @@
-// The labels and annotations by which Ordinal's own pods address the addons of a cluster.
+// The labels and annotations that tell a cluster's add-ons, such as service meshes, how to treat
+// Ordinal's own pods.
 
-/** These pods need no service of a mesh, and its sidecar would keep their Job from ending. */
+/**
+ * Labels that opt a pod out of sidecar injection. Ordinal's pods need no service mesh, and a mesh
+ * sidecar would keep their Job from completing.
+ */
 export const NO_MESH_LABELS = {
   'sidecar.istio.io/inject': 'false',
   'kuma.io/sidecar-injection': 'disabled',

@@ -22,7 +22,8 @@ export function aggregatedRoles({ spec }: CustomResourceDefinition): ClusterRole
   });
   return [
     role('view', ['admin', 'edit', 'view'], [...writable, `${plural}/status`], READ),
-    // The status is the controller's alone: it holds state on which safety depends.
+    // Users get no write access to the status, because the controller keeps safety-critical state
+    // there.
     role('edit', ['admin', 'edit'], writable, WRITE),
   ];
 }

@@ -49,7 +49,10 @@ export type AnySetOverride = NonNullable<OwnSpec['overrides']>[number];
 export type SetHook = NonNullable<NonNullable<OwnSpec['hooks']>['join']>;
 export type SetCluster = NonNullable<OwnSpec['clusters']>[number];
 export type VolumeGrowth = NonNullable<OwnSpec['volumeGrowth']>;
-/** For a multi-cluster set: which cluster decides, and where members may run. */
+/**
+ * The layout of a multi-cluster set: which cluster makes the decisions, and in which clusters its
+ * members may run.
+ */
 export type Division = NonNullable<OwnStatus['division']>;
 export type ClusterShare = Division['clusters'][number];
 /** The reported state of one cluster of a set. */
@@ -69,10 +72,16 @@ export const isDivided = ({ spec, status }: AnySet): boolean =>
 
 export const ORDINAL_GROUP = 'apps.ordinal.dev';
 
-/** On a leader's pod: when it handed over so that it may be evicted (OS-329). */
+/**
+ * The annotation on a leader's pod that records when it handed over its leadership so that it can
+ * be evicted (OS-329).
+ */
 export const HANDED_OVER = `${ORDINAL_GROUP}/handed-over`;
 
-/** On a restored set: its members in other clusters start only when their PVCs exist. */
+/**
+ * The annotation on a restored set that keeps its members in other clusters from starting until
+ * their PVCs exist.
+ */
 export const AWAITS_RESTORE = `${ORDINAL_GROUP}/awaits-restore`;
 
 export const ordinalSets = define<AnySet>(

@@ -44,7 +44,10 @@ export const breakageAnnotation = (breakage: Breakage): string => `break.ordinal
 export const ASKED = 'asked';
 export const MENDING = 'mending';
 const REFUSED = 'refused: ';
-/** The refusal that is about the state of a pod, and not about what the cluster can do. */
+/**
+ * The reason for refusing a fault because the pod is not running. Other refusals mean that the
+ * cluster does not support the fault.
+ */
 export const NOT_RUNNING = 'none of its containers is running';
 export const refusal = (why: string): string => `${REFUSED}${why}`;
 

@@ -2,7 +2,7 @@
 import type { AnySet, AnySetSpec } from './any-set.ts';
 import { parseRanges, rangeWith, refuseTooMany } from './ordinal-ranges.ts';
 
-/** The fields of a spec for exactly these members. */
+/** Returns the `replicas` and `ordinals` that give a set exactly the chosen ordinals. */
 export function withOrdinals(chosen: Iterable<number>): Pick<AnySetSpec, 'replicas' | 'ordinals'> {
   const ordinals = [...new Set(chosen)].sort((a, b) => a - b);
   const removed = ordinals.flatMap((ordinal, index) => {

@@ -2,7 +2,7 @@
 import { type AnySet, type AnySetSpec, isDivided, type SetCluster } from './any-set.ts';
 import { parseOrdinals, parseRange, parseRanges, type Range, rangeWith } from './ordinal-ranges.ts';
 
-/** A sentence for each fault. */
+/** Returns a message for each validation error in `spec.clusters`. */
 export function clusterFaults(set: AnySet): string[] {
   const { spec } = set;
   if (!spec || !isDivided(set)) return [];
@@ -41,7 +41,10 @@ function firstShared(left: readonly Range[], right: readonly Range[]): number | 
   return starts.find((ordinal) => rangeWith(left, ordinal) && rangeWith(right, ordinal));
 }
 
-/** Steps through ranges instead of ordinals, because there may be a billion replicas. */
+/**
+ * Finds the first desired ordinal that no cluster has. It steps through ranges instead of ordinals,
+ * because there may be a billion replicas.
+ */
 function firstWithoutCluster(spec: AnySetSpec, clusters: readonly SetCluster[]) {
   const given = clusters.flatMap(({ ordinals }) => parseOrdinals(ordinals));
   const removed = parseRanges(spec.ordinals?.removed);

@@ -1,13 +1,19 @@
-// Where the data of a PVC comes from, if a migration, a move or a reassignment has brought it
-// there. Backups use this to tell such a PVC from one that was recreated empty.
+// Tracks where the data of a PVC came from after a migration, a move or a reassignment. Backups use
+// this to distinguish such a PVC from one that was recreated empty.
 import type { PersistentVolumeClaim } from '../generated/types.ts';
 import { uidOf } from '../meta/object.ts';
 import { RESTORED_UID, restoredFromOf } from './restore-marks.ts';
 
-/** Manifests copy annotations, so it counts only on a PVC of the PersistentVolume that it names. */
+/**
+ * The PVC annotation that records the origin of its data. Manifests may copy it to other PVCs, so
+ * it counts only if the PVC is bound to the PersistentVolume that the annotation names.
+ */
 export const DATA_ORIGIN = 'ordinal.dev/data-origin';
 
-/** More migrations than this between two backups look like a replacement. */
+/**
+ * How many PVC UIDs are remembered. After more migrations than this between two backups, the PVC
+ * appears to have been replaced.
+ */
 const CLAIMS_MAX = 8;
 
 export interface DataOrigin {

@@ -1,4 +1,5 @@
-// A move keeps all of its state on its two sets, so that any command can resume it.
+// The state of `ordinal move`, which is stored entirely on the source and target sets so that a
+// later command can resume the move.
 import type { ManagedFieldsEntry, PodSpec } from '../generated/types.ts';
 import type { AnySet, AnySetSpec } from './any-set.ts';
 import { fnv32 } from '../meta/fnv.ts';
@@ -8,16 +9,22 @@ import { parseRanges, rangeWith } from './ordinal-ranges.ts';
 
 /** The annotation with the MoveRecord, on the source ("home") set. */
 export const MOVE = 'ordinal.dev/move';
-/** On both sets: the command that may write. Another takes over by changing it on both. */
+/**
+ * The annotation on both sets that identifies the one command that may write to them. Another
+ * command takes over by changing it on both sets.
+ */
 export const MOVER = 'ordinal.dev/mover';
 /**
- * On a set without members: the UID of the set that runs the members, and a hash of that set's
- * spec.
+ * The annotation on an empty placeholder set. It holds the UID of the set that runs the members,
+ * and a hash of that set's spec.
  */
 export const STANDS_FOR = 'ordinal.dev/stands-for';
 /** On a moved set: the context that it came from. */
 export const MOVED_FROM = 'ordinal.dev/moved-from';
-/** On a claim that a move may write over: the uid of the set that has the data. */
+/**
+ * The annotation on a PVC that a move may overwrite. It holds the UID of the set that has the
+ * original data.
+ */
 export const COPY_OF = 'ordinal.dev/copy-of';
 
 /** The scheduling gate of pods that must not start, because their members have moved away. */
@@ -41,7 +48,7 @@ export type HeldFields = Pick<AnySetSpec, (typeof HELD_FIELDS)[number]>;
 /** A hash for each field of the spec, except for HELD_FIELDS. */
 export type SpecHashes = Readonly<Record<string, string>>;
 
-/** Records of version 0.1.0 lack `heldOwners` and `specs`. */
+/** The progress of a move. Records that version 0.1.0 wrote lack `heldOwners` and `specs`. */
 export interface MoveRecord {
   /** The other cluster's kubeconfig context, for display. */
   readonly to: string;
@@ -49,9 +56,12 @@ export interface MoveRecord {
   readonly awayUid: string;
   /** The values of the held fields before the move. */
   readonly own: HeldFields;
-  /** Their field managers before the move. */
+  /** The field managers of the held fields before the move. */
   readonly heldOwners?: readonly ManagedFieldsEntry[];
-  /** Both specs, without the changes that have yet to reach the other side. */
+  /**
+   * The hashes of each side's spec, excluding changes that have not yet been copied to the other
+   * side.
+   */
   readonly specs?: Readonly<Record<Side, SpecHashes>>;
   /** This many members, those with the lowest ordinals, have their data in the home cluster. */
   readonly atHome: number;
@@ -146,7 +156,10 @@ export function standsFor(set: AnySet): string {
 export const isStandIn = (empty: AnySet | undefined, set: AnySet) =>
   annotationOf(empty, STANDS_FOR)?.split(' ')[0] === uidOf(set);
 
-/** True if a move left the empty set for another set or spec. A user-created one has no hash. */
+/**
+ * True if a move left this empty placeholder for a different set, or for an older spec of `set`. A
+ * placeholder that a user created has no spec hash, and is never outdated.
+ */
 export function isOutdated(empty: AnySet, set: AnySet): boolean {
   const mark = annotationOf(empty, STANDS_FOR) ?? '';
   return mark.includes(' ') && mark !== standsFor(set);

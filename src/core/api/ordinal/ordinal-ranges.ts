@@ -46,7 +46,7 @@ export function rangeWith(ranges: readonly Range[], ordinal: number): Range | un
   return ranges.find(({ first, last }) => first <= ordinal && ordinal <= last);
 }
 
-/** `0-2,4`; the same text whatever their order. */
+/** Formats ordinals as ranges, such as `0-2,4`. The order of the input does not matter. */
 export function formatOrdinals(ordinals: readonly number[]): string {
   const ranges: { first: number; last: number }[] = [];
   for (const ordinal of ordinals.toSorted((a, b) => a - b)) {

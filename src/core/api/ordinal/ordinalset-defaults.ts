@@ -46,7 +46,8 @@ function fill(set: AnySet, gates: Gates): AnySet {
   const { spec, status } = set;
   const { updateStrategy = {}, ordinals, ...rest } = common.spec ?? ({} as typeof common.spec & {});
   const ours = spec?.updateStrategy?.rollingUpdate;
-  // Without the block a StatefulSet may give a new pod the old revision, which would be replaced.
+  // Always add `rollingUpdate` for this strategy. Without it, the StatefulSet rules may give a new
+  // pod the old revision, and that pod would then have to be replaced.
   const rollingUpdate =
     updateStrategy.type === 'RollingUpdate' || updateStrategy.rollingUpdate
       ? { partition: 0, ...updateStrategy.rollingUpdate, ...valuesOf(ownRollingUpdate, ours) }

@@ -36,13 +36,18 @@ export const oneOf = (...words: string[]) => optional<string>({ type: 'string', 
 const numberOr = (pattern: string) =>
   optional<number | string>({ 'x-kubernetes-int-or-string': true, pattern });
 export const numberOrPercent = numberOr('^[0-9]+%$');
-/** A strategic merge patch has directives and nulls, which no schema can describe. */
+/**
+ * The schema of a strategic merge patch. It is untyped, because no schema can describe a patch's
+ * directives and nulls.
+ */
 const PATCH = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
 
 const SIZE = String.raw`[0-9]+(\.[0-9]+)?([KMGTPE]i|[kMGTPE])?`;
 const RANGE = String.raw`\s*\d{1,9}(\s*-\s*\d{1,9})?\s*`;
 const ordinalRange = numberOr(`^${RANGE}$`)();
-/** Every sync of a set contacts each of its clusters. */
+/**
+ * The maximum number of clusters of a set. It is small because every sync contacts each of them.
+ */
 const CLUSTERS_MAX = 16;
 
 export const labelSelector = optional<LabelSelector>(

@@ -12,8 +12,8 @@ import { parseRange } from './ordinal-ranges.ts';
 import { limitFaults } from './set-limits.ts';
 
 /**
- * A sentence for each fault of a set that has its defaults; none for a valid one. The API server
- * has checked a StatefulSet, except for our limits.
+ * Returns a message for each validation error of a set whose defaults are applied. A StatefulSet is
+ * checked only against our size limits, because the API server has validated the rest.
  */
 export function faultsOf(set: AnySet): string[] {
   const { spec } = set;
@@ -46,14 +46,17 @@ function quorumFaults({ minAvailable, updateStrategy }: AnySetSpec): string[] {
     : wrong;
 }
 
-/** A member with its override must be valid too: above all it must still match the selector. */
+/**
+ * Checks that the pod template is still valid after each override. In particular, it must still
+ * match the selector.
+ */
 function overrideFaults(spec: AnySetSpec): string[] {
   return [...(spec.overrides ?? []).entries()].flatMap(([at, { ordinals, template = {} }]) => {
     const path = fieldPath('spec', 'overrides').index(at);
     const wrong = rangeFaults(path.child('ordinals'), ordinals);
     try {
       const member = { ...spec, template: structuredClone(mergeTemplate(spec.template, template)) };
-      // A container or a port that the override adds gets its defaults with the pod.
+      // Apply the defaults to any container or port that the override adds, as pod creation would.
       templateDefaults(member.template);
       const causes = validateStatefulSetSpec(member as StatefulSetSpec, { allowRecreate: true });
       return [

@@ -5,7 +5,8 @@ import { matches, selectorFromObject } from '../meta/labels.ts';
 
 export const BLOCKER = 'ordinal.dev/blocker';
 /**
- * The helper pod of a backup blocks stopped pods in the same way. The value is the backup's name.
+ * Marks the helper pod of a backup, which keeps stopped pods from being scheduled just as a blocker
+ * does. The value is the backup's name.
  */
 export const STOPS_FOR_BACKUP = 'ordinal.dev/stops-for-backup';
 

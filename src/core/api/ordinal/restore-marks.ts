@@ -2,7 +2,10 @@
 // annotations to new objects, so a PVC counts as restored only if the record has its own UID.
 import type { KubernetesObject } from '../meta/object.ts';
 
-/** A label of a namespace. With the value `true`, a user allows a verification to empty it. */
+/**
+ * A namespace label. By setting it to `true`, a user allows a backup verification to delete
+ * everything in that namespace.
+ */
 export const SCRATCH_LABEL = 'ordinal.dev/scratch';
 
 /** On an object that a restore has created and not yet completed: the name of the backup. */
@@ -38,7 +41,7 @@ export const restoredMarks = (backup: string, uid: string) => ({
   [KEPT_UID]: null,
 });
 
-/** True for a PVC that a restore has begun to write, and that nothing may therefore start on. */
+/** True for a PVC that a restore has only partly written, so no pod may start on it. */
 export function isPartlyRestored(claim: KubernetesObject): boolean {
   const { annotations = {} } = claim.metadata;
   const isSettled = !!restoredFromOf(claim) || hasKeptData(claim);

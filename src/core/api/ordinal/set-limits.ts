@@ -3,7 +3,10 @@
 import type { AnySet, OrdinalRange } from './any-set.ts';
 import { MEMBERS_MAX, parseRanges } from './ordinal-ranges.ts';
 
-/** Every ordinal is looked up in these lists. */
+/**
+ * The maximum number of ordinal ranges in a list. It is limited because every ordinal is looked up
+ * in these lists.
+ */
 export const RANGES_MAX = 1000;
 
 /** A sentence for each limit that a StatefulSet or an OrdinalSet exceeds. */
@@ -14,7 +17,7 @@ export function limitFaults({ spec }: AnySet): string[] {
   const tooMany = (path: string, value: unknown) =>
     `${path}: Invalid value: ${JSON.stringify(value)}: must be at most ${MEMBERS_MAX} members`;
   const ofClusters = clusters.flatMap((cluster) => String(cluster.ordinals ?? '').split(','));
-  // An override without ordinals costs as much as one with a range.
+  // Count an override without ordinals as one range, because it costs as much to process.
   const ofOverrides = overrides.flatMap((one) => (one.ordinals.length > 0 ? one.ordinals : ['']));
   return [
     ...(replicas > MEMBERS_MAX ? [tooMany('spec.replicas', replicas)] : []),

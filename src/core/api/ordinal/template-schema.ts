@@ -83,7 +83,7 @@ function schemaOf(type: TypeRef, isQuantity: boolean): JSONSchemaProps {
   const element = (of: TypeRef) => ({ ...schemaOf(of, isQuantity), nullable: true });
   if (type.form === 'list') return { type: 'array', items: element(type.item) };
   if (type.form === 'map') return { type: 'object', additionalProperties: element(type.value) };
-  // Int-or-string would refuse `cpu: 0.5`.
+  // Quantities stay untyped, because int-or-string would reject `cpu: 0.5`.
   if (isQuantity) return ANY;
   return type.form === 'object' ? templateSchema(type.name) : (SCALARS[type.scalar] ?? ANY);
 }

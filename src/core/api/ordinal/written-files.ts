@@ -4,7 +4,7 @@
 // are listed and flushed to their disks, and SQLite databases among them come with their contents.
 
 export interface WrittenFile {
-  /** As the container sees it. */
+  /** The path of the file inside the container. */
   readonly path: string;
   readonly size: number;
   /** The permission bits. */
@@ -24,7 +24,7 @@ export interface ContainerFiles {
   readonly name: string;
   /** One of the container's writable locations has more files than are listed. */
   readonly truncated: boolean;
-  /** A truncated location is a PVC. */
+  /** True if at least one of the truncated locations is a PVC. */
   readonly claimsTruncated?: boolean;
   readonly files: readonly WrittenFile[];
 }

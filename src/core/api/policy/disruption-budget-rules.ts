@@ -38,7 +38,7 @@ function validateSpec(spec: PodDisruptionBudgetSpec): Causes {
   const { minAvailable, maxUnavailable, selector, unhealthyPodEvictionPolicy } = spec;
   const causes: StatusCause[] = [];
   if (minAvailable !== undefined && maxUnavailable !== undefined) {
-    // Messages show upstream's internal form of the spec.
+    // Error messages print the spec in upstream's internal Go form.
     const shown = {
       MinAvailable: minAvailable,
       Selector: selector ?? null,

@@ -96,7 +96,10 @@ function computeUsage(requests: ResourceList, limits: ResourceList): ResourceLis
   return usage;
 }
 
-/** `must specify limits.cpu for: a,b; requests.cpu for: a`. */
+/**
+ * Reports the containers that omit a resource which the quota requires: `must specify limits.cpu
+ * for: a,b; requests.cpu for: a`.
+ */
 function missingOf({ spec }: Pod, names: readonly string[]): string | undefined {
   if (!spec || hasOwnResources(spec)) return undefined;
   const demanded = names.filter((name) => DEMANDED.has(name));

@@ -28,7 +28,7 @@ function usageOf({ spec }: Service): ResourceList {
   };
 }
 
-/** Ports are not allocated yet: what counts is what was asked for. */
+/** Counts the node ports that a Service requests, because none are allocated yet at admission. */
 function nodePorts(spec: Service['spec']): number {
   const ports = spec?.ports ?? [];
   if (spec?.type === 'NodePort') return ports.length;

@@ -19,13 +19,13 @@ import { checkList } from './check-list.ts';
 
 const VALUES_MAX = 10;
 
-/** Only devices that are shared have a policy. */
+/** Rejects a `requestPolicy` on a device that claims cannot share. */
 export function validateExclusiveCapacity(capacity: DeviceCapacity, path: FieldPath): Causes {
   if (!capacity.requestPolicy) return [];
   return [forbidden(path.child('requestPolicy'), 'allowMultipleAllocations must be true')];
 }
 
-/** The policy of a capacity that claims share. */
+/** Validates the `requestPolicy` of a capacity that several claims share. */
 export function validateSharedCapacity(capacity: DeviceCapacity, path: FieldPath): Causes {
   const { requestPolicy: policy, value } = capacity;
   if (!policy) return [];
@@ -37,7 +37,7 @@ export function validateSharedCapacity(capacity: DeviceCapacity, path: FieldPath
   }
   const kind = validValues.length > 0 ? 'validValues' : 'validRange';
   if (kind === 'validRange' && !validRange) return [];
-  // Null if unset.
+  // `default` is null if it is unset.
   const usual = (policy.default as string | null | undefined) ?? undefined;
   if (usual === undefined)
     return [required(own.child('default'), `required when ${kind} is defined`)];
@@ -118,7 +118,7 @@ function validateStep(
     causes.push(invalidValue(path, step, message));
   }
   const whole = (text: string) => quantityValue(parseQuantity(text));
-  // Upstream fails on a step of zero. Here, no value is a multiple of it.
+  // A step of zero makes upstream fail. Here, it means that no value is a valid multiple.
   const isStep = (value: string) =>
     whole(step) !== 0n && (whole(value) - whole(min)) % whole(step) === 0n;
   for (const value of max === undefined ? [usual] : [usual, max]) {

@@ -15,7 +15,7 @@ export interface ListChecks<T> {
   readonly shown?: (item: T) => unknown;
 }
 
-/** The length of a list, its items, and that none is there twice. */
+/** Validates the length of a list, each of its items, and that there are no duplicates. */
 export function checkList<T>(
   list: readonly T[] | null | undefined,
   path: FieldPath,
@@ -43,7 +43,7 @@ export interface MapChecks<T> {
   readonly check?: (value: T, path: FieldPath) => Causes;
 }
 
-/** The size of a map, its keys and its values. */
+/** Validates the size of a map, its keys and its values. */
 export function checkMap<T>(
   map: Record<string, T> | undefined,
   path: FieldPath,

@@ -56,12 +56,12 @@ type Allocated = Pick<
   'driver' | 'pool' | 'device' | 'shareID'
 >;
 
-/** `driver/pool/device`, and the share where a device has several users. */
+/** Returns `driver/pool/device`, followed by the share ID if the device is shared. */
 function deviceId({ driver, pool, device, shareID = '' }: Allocated): string {
   return [driver, pool, device, ...(shareID === '' ? [] : [shareID])].join('/');
 }
 
-/** Messages show upstream's internal form. */
+/** Converts a device ID to upstream's internal Go form, which error messages print. */
 function internalId({ driver, pool, device, shareID = '' }: Allocated): GoStruct {
   return new GoStruct({ Driver: driver, Pool: pool, Device: device, ShareID: shareID });
 }
@@ -136,7 +136,8 @@ function validateAllocation(
   };
   addAll(causes, checkList(devices?.results, path.child('devices', 'results'), results));
   const settings = {
-    // The configurations of the class and of the claim together.
+    // The limit is doubled, because the list holds the configurations of both the class and the
+    // claim.
     max: 2 * LIST_MAX,
     check: (config: DeviceAllocationConfiguration, own: FieldPath) =>
       validateSettings(config, own, names),

@@ -26,7 +26,9 @@ const mapOf = (element: DeclaredType, keySizeMax: number): DeclaredType => ({
 const value = scalar(t.ANY, VALUE_MAX);
 const quantity = scalar(t.structOf('kubernetes.Quantity'), 0);
 
-/** By domain, then by identifier. */
+/**
+ * The fields of `device`. Attributes and capacities are keyed by domain, and then by identifier.
+ */
 const members: Readonly<Record<string, DeclaredType>> = {
   driver: scalar(t.STRING, DOMAIN_MAX),
   allowMultipleAllocations: scalar(t.BOOL, 1),
@@ -44,7 +46,10 @@ const device: DeclaredType = {
 /** What is wrong with a selector, in upstream's words. */
 export type SelectorFault = 'too complex' | { readonly error: string };
 
-/** The caller must have loaded the expression engines. */
+/**
+ * Compiles a device selector, and returns its error, if any. The caller must have loaded the
+ * expression engines.
+ */
 export function selectorFault(text: string): SelectorFault | undefined {
   const { expression, error } = compileExpression(text, {
     variables: { device: { declared: device } },

@@ -40,7 +40,7 @@ const VERSION = new RegExp(
     String.raw`(\+${BUILD}(\.${BUILD})*)?$`,
 );
 
-/** One of `spec.devices`; `old` is the device of that name before. */
+/** Validates one item of `spec.devices`. `old` is the device with that name before the update. */
 export function validateDevice(
   device: Device,
   path: FieldPath,
@@ -94,7 +94,7 @@ function validateAttribute(attribute: DeviceAttribute, path: FieldPath): Causes 
   return causes;
 }
 
-/** Messages show upstream's internal form. */
+/** Converts an attribute to upstream's internal Go form, which error messages print. */
 function internalAttribute({ int, bool, string, version }: DeviceAttribute): object {
   return {
     IntValue: int ?? null,
@@ -123,7 +123,10 @@ function validateConsumption(consumption: DeviceCounterConsumption, path: FieldP
   return validateCounters(counterSet, counters, path, 'counterSet');
 }
 
-/** A named set of counters, whole or as a device consumes it. */
+/**
+ * Validates a named set of counters, either a slice's shared set or the part that a device
+ * consumes.
+ */
 export function validateCounters(
   name: string,
   counters: Record<string, unknown> | undefined,

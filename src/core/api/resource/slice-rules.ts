@@ -24,7 +24,7 @@ import { chosenNodes, validateChoice } from './node-choice.ts';
 const SPEC = fieldPath('spec');
 const POOL = SPEC.child('pool');
 const DEVICES_MAX = 128;
-/** The lower limit for a slice whose devices have taints or counters. */
+/** The reduced maximum number of devices in a slice whose devices have taints or counters. */
 const LARGE_DEVICES_MAX = 64;
 const COUNTER_SETS_MAX = 8;
 

@@ -14,7 +14,7 @@ import { fieldPath, forbidden } from '../meta/field-errors.ts';
 const SYSTEM_PREFIX = 'system-';
 const USER_MAX = 1_000_000_000;
 
-/** Made at the first start, by name. */
+/** The system PriorityClasses by name. They are created when the cluster first starts. */
 export const systemPriorityClasses: ReadonlyMap<string, { value: number; description: string }> =
   new Map([
     [

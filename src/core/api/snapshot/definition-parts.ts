@@ -65,7 +65,7 @@ export interface DefinitionParts {
   readonly columns: readonly Column[];
   /** The URL of the API approval, which CRDs in Kubernetes' own groups need. */
   readonly approval?: string;
-  /** Versions with the same fields. */
+  /** Further API versions that are served with the same schema. */
   readonly alsoServed?: readonly string[];
 }
 

@@ -81,7 +81,10 @@ export const volumeSnapshotContents = define<VolumeSnapshotContent>(
   { cluster: true, shortNames: ['vsc', 'vscs'], subresources: status },
 );
 
-/** On classes of single snapshots, and of groups. */
+/**
+ * The annotations that mark the default VolumeSnapshotClass and the default
+ * VolumeGroupSnapshotClass.
+ */
 const DEFAULT_CLASS = [
   'snapshot.storage.kubernetes.io/is-default-class',
   'groupsnapshot.storage.kubernetes.io/is-default-class',

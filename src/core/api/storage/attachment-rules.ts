@@ -1,4 +1,4 @@
-// The API server's rules for volume attachments and of classes of volume attributes,.
+// The API server's rules for VolumeAttachments and VolumeAttributesClasses.
 import { addAll } from '../meta/add-all.ts';
 import type {
   VolumeAttachment,
@@ -56,7 +56,7 @@ function validateAttachmentUpdate(attachment: VolumeAttachment, old: VolumeAttac
   return causes;
 }
 
-/** Messages show upstream's internal form. */
+/** Converts the spec to upstream's internal Go form, which error messages print. */
 function internalSpec(spec: Partial<VolumeAttachmentSpec> = {}): object {
   const { attacher = '', source, nodeName = '' } = spec;
   const { persistentVolumeName = null, inlineVolumeSpec = null } = source ?? {};

@@ -17,7 +17,10 @@ export function isCloudDisk(volume: PersistentVolume): boolean {
   return isOurs(volume) && volume.metadata.annotations?.[DISK_TYPE] === CLOUD;
 }
 
-/** A cloud disk that can only be read needs no attachment: all nodes may have it at once. */
+/**
+ * True for a cloud disk that only one node may use at a time. A read-only disk needs no attachment,
+ * so all nodes may use it at once.
+ */
 export function isExclusiveDisk(volume: PersistentVolume): boolean {
   const modes = volume.spec?.accessModes ?? [];
   return isCloudDisk(volume) && modes.some((mode) => mode !== 'ReadOnlyMany');

@@ -17,7 +17,7 @@ export function attachmentName({ driver, volumeHandle }: CsiIdentity, nodeName: 
   return `csi-${sha256(volumeHandle + driver + nodeName)}`;
 }
 
-/** Its name in `volumesInUse` of nodes. */
+/** The name of a volume in `status.volumesInUse` of a Node. */
 export function uniqueVolumeName({ driver, volumeHandle }: CsiIdentity): string {
   return `kubernetes.io/csi/${driver}^${volumeHandle}`;
 }

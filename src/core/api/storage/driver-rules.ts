@@ -67,7 +67,7 @@ export const csiDriverRules = simpleKind<CSIDriver>({
   prepareForCreate: dropSchedulingHint,
   prepareForUpdate(driver, old) {
     dropSchedulingHint(driver);
-    // Upstream starts without a generation and counts changes all the same.
+    // As upstream, a new CSIDriver has no generation, but each spec change still increments it.
     if (semanticEqual(driver.spec, old.spec)) return;
     driver.metadata.generation = (old.metadata.generation ?? 0) + 1;
   },
@@ -98,7 +98,7 @@ function specOf({ spec }: { readonly spec?: CSIDriverSpec }): CSIDriverSpec {
   return spec ?? {};
 }
 
-/** The field is behind a gate that is off. */
+/** Drops `preventPodSchedulingIfMissing`, whose feature gate is off. */
 function dropSchedulingHint({ spec }: CSIDriver): void {
   delete spec?.preventPodSchedulingIfMissing;
 }
@@ -194,7 +194,10 @@ function validateDrivers(drivers: readonly Partial<CSINodeDriver>[]): Causes {
   return causes;
 }
 
-/** Upstream reports every key at the driver. */
+/**
+ * Validates topology keys. As upstream, all errors are reported at the driver's path, not at the
+ * key's.
+ */
 function validateTopologyKeys(keys: readonly string[], path: FieldPath): Causes {
   const seen = new Set<string>();
   const causes: StatusCause[] = [];

@@ -5,7 +5,10 @@ import type { Node, PersistentVolume } from '../generated/types.ts';
 /** On a PVC of an OrdinalSet, with the value `true`: its member gets empty volumes (OS-413). */
 export const REPLACE = 'apps.ordinal.dev/replace';
 
-/** Matches the topology keys of a single node. A zonal disk outlives all nodes of its zone. */
+/**
+ * Matches the topology keys that identify a single node. Zone keys do not match, because a zonal
+ * disk outlives all nodes of its zone.
+ */
 const OF_ONE_NODE = /^metadata\.name$|(^|\/)(host|node)-?(name|id)?$/i;
 
 /** True if the volume is tied to single nodes, and none of them exists any more. */

@@ -1,5 +1,5 @@
-// Which existing volume suits a claim (SS-862, SS-863). The binder and the scheduler agree by
-// sharing it.
+// Finds an existing volume that suits a PVC (SS-862, SS-863). The binder and the scheduler share
+// this code, so that they agree.
 import type { PersistentVolume, PersistentVolumeClaim, StorageClass } from '../generated/types.ts';
 import { matches, selectorFromObject } from '../meta/labels.ts';
 import { isTerminating, nameOf, namespaceOf, uidOf } from '../meta/object.ts';
@@ -10,7 +10,9 @@ export function waitsForConsumer(storageClass: StorageClass | undefined): boolea
   return storageClass?.volumeBindingMode === 'WaitForFirstConsumer';
 }
 
-/** True when the volume is reserved for the claim, by name or by uid too. */
+/**
+ * True if the volume's `claimRef` names this PVC. If the reference has a UID, that must match too.
+ */
 export function isReservedFor(volume: PersistentVolume, claim: PersistentVolumeClaim): boolean {
   const reference = volume.spec?.claimRef;
   if (reference?.name !== nameOf(claim) || reference.namespace !== namespaceOf(claim)) return false;
@@ -39,7 +41,7 @@ export interface VolumeSearch {
   readonly reservedOnly?: boolean;
   /** True for a volume whose binding to another PVC is in progress. */
   readonly isTaken?: (volume: PersistentVolume) => boolean;
-  /** The node that needs the volume reaches it. */
+  /** True if the node that needs the volume can reach it. */
   readonly isReachable?: (volume: PersistentVolume) => boolean;
 }
 

@@ -100,7 +100,7 @@ export function validateParameters(parameters: Record<string, string>, path: Fie
 }
 
 function validateTopologies(terms: readonly TopologySelectorTerm[], path: FieldPath): Causes {
-  // Upstream's list of what was seen starts with empty terms.
+  // As upstream, an empty term counts as already seen, so even the first one is a duplicate.
   const seen = new Set(['{}']);
   const causes: StatusCause[] = [];
   for (const [i, { matchLabelExpressions = [] }] of terms.entries()) {

@@ -8,12 +8,16 @@ export const STORAGE_PROVISIONER = 'volume.kubernetes.io/storage-provisioner';
 export const LOCAL_PROVISIONER = 'ordinal.dev/local';
 
 /**
- * On a VolumeSnapshot or VolumeGroupSnapshot: a time in seconds since 1970. The driver may omit the
- * data of files that have one name, more than `OMITTED_FILE_BYTES`, and no later change time.
- * A PVC can be created from such a snapshot only if it has this annotation too.
+ * An annotation on a VolumeSnapshot or VolumeGroupSnapshot that holds a time in seconds since 1970.
+ * The driver may omit the data of each file that has no other hard links, is larger than
+ * `OMITTED_FILE_BYTES`, and has not changed after that time. A PVC can be created from such a
+ * snapshot only if the PVC has this annotation too.
  */
 export const OMIT_UNCHANGED_SINCE = 'ordinal.dev/omit-files-unchanged-since';
-/** Never lower this: the backup commands of other versions rely on it. */
+/**
+ * Only files larger than this may be omitted. Never lower it, because the backup commands of other
+ * versions rely on it.
+ */
 export const OMITTED_FILE_BYTES = 16 * 2 ** 20;
 
 /** Undefined if the snapshot has to be complete. */
@@ -37,7 +41,7 @@ export function isOurs({ metadata }: PersistentVolume): boolean {
   return metadata.annotations?.[PROVISIONED_BY] === LOCAL_PROVISIONER;
 }
 
-/** Containers get it as a device, without a file system. */
+/** True for a raw block volume, which containers get as a device without a file system. */
 export function isBlock({ spec }: PersistentVolume | PersistentVolumeClaim): boolean {
   return spec?.volumeMode === 'Block';
 }
@@ -47,7 +51,10 @@ export function hasOwnDisk(volume: PersistentVolume): boolean {
   return isOurs(volume) && (isBlock(volume) || volume.spec?.local?.fsType !== undefined);
 }
 
-/** `"true"` on a StorageClass, and from there on its volumes: any user can write to a new one. */
+/**
+ * If this is `"true"` on a StorageClass, its new volumes are writable by any user. The volumes
+ * inherit the setting.
+ */
 export const WORLD_WRITABLE = 'ordinal.dev/world-writable';
 
 export const isWorldWritable = ({ metadata }: { metadata: ObjectMeta }): boolean =>

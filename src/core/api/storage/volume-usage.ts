@@ -16,11 +16,11 @@ export interface VolumeStats extends FileSystem {
   readonly inodesFree?: number;
 }
 
-/** What the kubelet has not reported is absent. */
+/** The usage of a volume. Values that the kubelet has not reported are absent. */
 export interface Usage extends FileSystem {
   readonly usedBytes?: number;
   readonly availableBytes?: number;
-  /** Absent for a file system that has no fixed number of them. */
+  /** Absent if the file system has no fixed number of inodes. */
   readonly inodesUsed?: number;
   readonly inodesFree?: number;
 }
@@ -44,11 +44,14 @@ function percentage(used?: number, free?: number): number | undefined {
 export const bytesOf = (resources: Readonly<Record<string, string>> | undefined) =>
   quantityToNumber(parseQuantity(resources?.['storage'] ?? '0'));
 
-/** The requested size, until the PVC is bound. */
+/** The capacity of a PVC in bytes, or its requested size while it is not bound. */
 export const capacityOf = ({ spec, status }: PersistentVolumeClaim) =>
   bytesOf({ ...spec?.resources?.requests, ...status?.capacity });
 
-/** Provisioners round a size up, and no file system is smaller than a few mebibytes. */
+/**
+ * How much larger than its PVC a dedicated file system may be. Provisioners round sizes up, and no
+ * file system is smaller than a few MiB.
+ */
 const ROUNDING = { factor: 1.25, bytes: 8 * 2 ** 20 };
 
 /**

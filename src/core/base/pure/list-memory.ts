@@ -5,7 +5,10 @@
 /** How many consecutive removed items the diff looks past. */
 const GAP_MAX = 8;
 
-/** An item that has moved is in both lists. */
+/**
+ * The items that were removed from a list and added to it. An item that moved appears in both
+ * `left` and `entered`.
+ */
 export interface ListChanges<T> {
   readonly left: readonly T[];
   readonly entered: readonly T[];
@@ -52,7 +55,10 @@ export class ListMemory<T extends object, V> {
     return this.#find(items, key)?.latest;
   }
 
-  /** `entered`: the items that the list of this key did not have before. */
+  /**
+   * Caches the value for a list. `entered` has the items that the previous list with this key did
+   * not have.
+   */
   keep(note: Note<T, V>, entered: readonly T[] = note.items): void {
     const known = this.#find(note.items, note.key);
     if (known) known.latest = note;

@@ -1,6 +1,9 @@
-// Recognizes a slip of the keyboard.
+// Detects typos.
 
-/** Shorter words differ by one letter all the time. */
+/**
+ * The minimum word length for typo detection, because shorter words often differ by only one
+ * letter.
+ */
 const LETTERS_MIN = 4;
 
 /** Apart from case, at most one letter is added, missing, replaced or swapped with the next. */

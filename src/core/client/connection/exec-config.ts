@@ -18,7 +18,7 @@ interface Surroundings {
   /** Relative commands start from the folder of the kubeconfig. */
   readonly folder: string;
   readonly cluster: Readonly<Record<string, unknown>>;
-  /** Base64, also where the kubeconfig names a file. */
+  /** The CA certificate in base64, even if the kubeconfig refers to it as a file. */
   readonly ca: string | undefined;
 }
 

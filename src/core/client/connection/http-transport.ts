@@ -32,8 +32,8 @@ export interface HttpConnection {
   /** Rereads the certificate and key files. Called for every request, because they are renewed. */
   readonly identity?: () => Promise<ClientIdentity | undefined>;
   /**
-   * Bearer token; a function is asked for every request, since tokens in files are renewed. Empty:
-   * there is none.
+   * The bearer token. If this is a function, it is called for every request, because token files
+   * are renewed. An empty string means no token.
    */
   readonly token?: string | (() => Promise<string>);
   /** Sent with every request. */
@@ -54,15 +54,18 @@ export interface HttpConnection {
 }
 
 export interface HttpTransportOptions extends HttpConnection {
-  /** `ordinal/0.1.0 (linux/x64)`. */
+  /** The User-Agent header, such as `ordinal/0.1.0 (linux/x64)`. */
   readonly userAgent: string;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Names proxies, as HTTPS_PROXY and NO_PROXY do; default: there are none. */
+  /**
+   * The environment variables that select proxies, such as HTTPS_PROXY and NO_PROXY. Default: no
+   * proxy.
+   */
   readonly environment?: Environment;
 }
 
-/** API-110: as client-go. */
+/** API-110: the maximum number of attempts for a request, as in client-go. */
 const TRIES_MAX = 10;
 const CONNECT_TIMEOUT_MS = 30_000;
 /** Somewhat longer than the server's own request timeout of 60 s (API-113). */
@@ -174,8 +177,9 @@ function target({ method, path, query = {}, body, signal }: TransportRequest, ba
 }
 
 /**
- * Kubernetes stores the data of a ControllerRevision as it was sent, encodes it again on every
- * patch, and compares the bytes. Sent in any form but Go's, it can never be patched (SS-536).
+ * Serializes a request body. A ControllerRevision must be encoded exactly as Go does it, or it can
+ * never be patched (SS-536): Kubernetes stores its data as sent, re-encodes the data on every
+ * patch, and compares the bytes.
  */
 function bodyText(body: unknown): string {
   const isRevision = (body as { kind?: unknown } | null)?.kind === 'ControllerRevision';

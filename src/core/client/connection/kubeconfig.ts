@@ -51,9 +51,9 @@ export interface KubeconfigOptions {
 }
 
 /**
- * The connection of a context (default: the current one). Of several files the first that has an
- * entry wins and some may be missing, as with KUBECONFIG; default `~/.kube/config`. Throws
- * OrdinalError `ORD_KUBECONFIG`.
+ * Loads the connection of a context (default: the current one) from kubeconfig files (default:
+ * `~/.kube/config`). As with KUBECONFIG, the first file that has an entry wins, and some of the
+ * files may be missing. Throws OrdinalError `ORD_KUBECONFIG`.
  */
 export function loadKubeconfig({
   path = join(homedir(), '.kube', 'config'),
@@ -142,7 +142,10 @@ function parseYaml(path: string): Record<string, unknown> {
   throw problem(`${name} is not a kubeconfig file`);
 }
 
-/** `[{name, context: {…}}]` → map; the first of a name wins. */
+/**
+ * Adds a list of the form `[{name, context: {…}}]` to a map by name. The first entry with a name
+ * wins.
+ */
 function collect(
   into: Map<string, Entry>,
   list: unknown,
@@ -212,7 +215,7 @@ function userConnection(
     ...optional('key', key),
     ...identityOf(user),
     ...impersonation(user),
-    // As kubectl: the file is fresher than the token written beside it.
+    // As in kubectl, `tokenFile` wins over an inline `token`, because the file is more up to date.
     ...(tokenFile !== undefined
       ? { token: tokenReader(resolve(user.folder, tokenFile)) }
       : token === undefined

@@ -19,7 +19,9 @@ export function throughProxy(proxy: URL, how: { isSecure: boolean }): OpenConnec
   return throughTunnel((target) => openTunnel(proxy, target), how);
 }
 
-/** `open` gets `host:port`. */
+/**
+ * Opens connections through a tunnel, which `open` creates for a target of the form `host:port`.
+ */
 export function throughTunnel(
   open: (target: string) => Promise<Duplex>,
   { isSecure }: { isSecure: boolean },

@@ -20,7 +20,7 @@ export function proxyFor(url: URL, env: Environment): URL | undefined {
   const address = /^[a-z0-9]+:\/\//i.test(setting) ? setting : `http://${setting}`;
   const proxy = URL.canParse(address) ? new URL(address) : undefined;
   if (proxy && PROTOCOLS.includes(proxy.protocol)) return proxy;
-  // The value may hold a password.
+  // The message omits the variable's value, which may contain a password.
   throw new OrdinalError(
     'ORD_PROXY',
     `the environment variable ${name} is not the URL of an HTTP proxy`,
@@ -48,7 +48,10 @@ function isExempt(url: URL, list: string): boolean {
   return entries.some((entry) => entry === '*' || covers(entry, { host, port }));
 }
 
-/** `example.com` covers its subdomains too, `.example.com` only those; a port narrows it. */
+/**
+ * True if a NO_PROXY entry covers the host. `example.com` covers that domain and its subdomains,
+ * and `.example.com` only the subdomains. An entry with a port covers only that port.
+ */
 function covers(entry: string, { host, port }: { host: string; port: string }): boolean {
   if (entry === '') return false;
   if (entry.includes('/')) return coversAddress(entry, host);
@@ -61,7 +64,10 @@ function covers(entry: string, { host, port }: { host: string; port: string }): 
   return domain.startsWith('.') ? host.endsWith(domain) : `.${host}`.endsWith(`.${domain}`);
 }
 
-/** `10.0.0.0/8`; covers addresses only, names are not looked up. */
+/**
+ * True if a CIDR entry such as `10.0.0.0/8` covers the host. Only IP addresses can match, because
+ * names are not resolved.
+ */
 function coversAddress(entry: string, host: string): boolean {
   const [network = '', length = ''] = entry.split('/');
   const family = isIP(network);

@@ -2,7 +2,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { Dispatcher } from 'undici';
 
-/** PEM. */
+/** A client certificate and its key, as PEM. */
 export interface ClientIdentity {
   readonly cert: string | Buffer;
   readonly key: string | Buffer;
@@ -16,8 +16,8 @@ export interface AgentSource {
 }
 
 /**
- * Creates an agent with the first request, and another one whenever `renewed` gives a new identity.
- * Requests on the connections of the old one may finish there.
+ * Creates an agent on the first request, and a new agent whenever `renewed` returns a new identity.
+ * Requests in flight may finish on the old agent's connections.
  */
 export function agentSource(
   create: (identity?: ClientIdentity) => Promise<Dispatcher>,
@@ -53,7 +53,7 @@ async function retire(agent: Promise<Dispatcher>): Promise<void> {
   try {
     await (await agent).close();
   } catch {
-    // It was never made, or was destroyed meanwhile.
+    // The agent could not be created, or has already been destroyed.
   }
 }
 
@@ -61,7 +61,7 @@ function isSame(a: ClientIdentity, b: ClientIdentity | undefined): boolean {
   return String(a.cert) === String(b?.cert) && String(a.key) === String(b?.key);
 }
 
-/** True if the key matches the certificate, which it does not midway through a rotation. */
+/** True if the key matches the certificate. Midway through a rotation, the two do not match. */
 function isPair({ cert, key }: ClientIdentity): boolean {
   try {
     return new X509Certificate(cert).checkPrivateKey(createPrivateKey(key));

@@ -229,7 +229,7 @@ class FakeState {
   }
 }
 
-/** What arrives when a body crosses a connection: members that are undefined are absent. */
+/** Copies a body as if it had been sent over a connection, which drops undefined properties. */
 function wireCopy(body: object = {}): object {
   return JSON.parse(JSON.stringify(body)) as object;
 }

@@ -156,7 +156,7 @@ function graceOf(resource: ResourceDefinition, stored: FakeObject, options: Dele
   return typeof asked === 'number' ? asked : DEFAULT_GRACE_SECONDS;
 }
 
-/** What `generation` counts changes of. */
+/** The part of an object whose changes increment `generation`. */
 function contents(object: FakeObject): object {
   return { ...object, metadata: undefined, status: undefined };
 }

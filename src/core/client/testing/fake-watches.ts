@@ -93,7 +93,10 @@ export class FakeWatches {
     for (const { handler } of this.#snapshot()) handler.event(event as WatchEvent);
   }
 
-  /** Handlers may open and close watches while events are handed out. */
+  /**
+   * Copies the list of open watches, because handlers may open and close watches while events are
+   * delivered.
+   */
   #snapshot(): OpenWatch[] {
     return Array.from(this.#open);
   }

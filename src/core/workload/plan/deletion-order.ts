@@ -10,7 +10,10 @@ const COST = /^(0|-?[1-9][0-9]*)$/;
 const COST_MAX = 2 ** 31 - 1;
 
 export interface DeletionContext {
-  /** Absent: ages are compared to the second, not by magnitude. */
+  /**
+   * The current time. If it is absent, pod ages are compared to the second instead of on a
+   * logarithmic scale.
+   */
   readonly nowMs?: number | undefined;
   /** The owner's minReadySeconds; used only with `nowMs`. */
   readonly minReadySeconds?: number | undefined;
@@ -18,7 +21,7 @@ export interface DeletionContext {
   readonly neighbours?: (pod: Pod) => number;
 }
 
-/** The pods, those to be deleted first in front. */
+/** Sorts pods in the order in which they should be deleted. */
 export function inDeletionOrder(pods: readonly Pod[], context: DeletionContext): Pod[] {
   return pods.toSorted((left, right) => {
     for (const compare of ORDER) {
@@ -83,7 +86,7 @@ function byAge(
   return order === 0 ? (uidOf(left) < uidOf(right) ? -1 : 1) : order;
 }
 
-/** The power of two in nanoseconds, upstream's unit. */
+/** The base-2 logarithm of an age in nanoseconds, which is upstream's unit, rounded down. */
 function magnitude(ageMs: number): number {
   return ageMs > 0 ? Math.floor(Math.log2(ageMs * 1e6)) : -1;
 }

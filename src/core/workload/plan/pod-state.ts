@@ -3,7 +3,7 @@ import type { Pod } from '../../api/generated/types.ts';
 import { isTerminating } from '../../api/meta/object.ts';
 import { liesAhead, parseTime } from '../../base/pure/time.ts';
 
-/** A pod read back from the API always has a phase. */
+/** True if the pod has a phase, which every pod that is read from the API has. */
 export function isCreated(pod: Pod): boolean {
   return (pod.status?.phase ?? '') !== '';
 }
@@ -12,7 +12,7 @@ export function isPending(pod: Pod): boolean {
   return pod.status?.phase === 'Pending';
 }
 
-/** Phase Failed or Succeeded: both are replaced (SS-306, SS-307). */
+/** True for the phases Failed and Succeeded. A pod in either phase is replaced (SS-306, SS-307). */
 export function isTerminal(pod: Pod): boolean {
   return pod.status?.phase === 'Failed' || pod.status?.phase === 'Succeeded';
 }
@@ -47,7 +47,7 @@ export function isAvailableSince(
   return readySinceMs + minReadySeconds * 1000 <= nowMs || liesAhead(readySinceMs, nowMs);
 }
 
-/** Ignores the phase. */
+/** True if the pod has been ready for minReadySeconds, regardless of its phase. */
 export function isAvailable(pod: Pod, availability: Availability): boolean {
   return isAvailableSince({ isReady: isReady(pod), readySinceMs: readySinceMs(pod) }, availability);
 }
@@ -82,7 +82,7 @@ export function readySinceMs(pod: Pod): number | undefined {
   return parseTime(readyCondition(pod)?.lastTransitionTime);
 }
 
-/** Ignores the phase. */
+/** True if the pod's Ready condition is True, regardless of its phase. */
 export function isReady(pod: Pod): boolean {
   return readyCondition(pod) !== undefined;
 }

@@ -9,8 +9,8 @@ import { compareText } from '../../base/pure/text.ts';
 const canonicalData = new WeakMap<object, string>();
 
 /**
- * Only the template, to be applied as a replacement (SS-511). Its keys are in order, for kubectl
- * compares it with the present template byte by byte.
+ * Builds revision data that holds only the template, as a patch that replaces it (SS-511). The keys
+ * are sorted, because kubectl compares the data with the current template byte by byte.
  */
 export function templateData(template: PodTemplateSpec | undefined): JsonObject {
   const text = canonicalJson({ spec: { template: { ...template, $patch: 'replace' } } });
@@ -20,8 +20,8 @@ export function templateData(template: PodTemplateSpec | undefined): JsonObject 
 }
 
 /**
- * The canonical text of a revision's data (SS-512); what equality (SS-519) and the hash are made
- * of.
+ * The canonical text of a revision's data (SS-512), from which equality (SS-519) and the hash are
+ * computed.
  */
 export function dataText(data: unknown): string {
   if (typeof data !== 'object' || data === null) return canonicalJson(data ?? null);

@@ -5,7 +5,7 @@ import { selectorFromMap, selectorFromObject, type Selector } from '../../api/me
 
 const parsed = new WeakMap<object, Selector | 'unparsable'>();
 
-/** Undefined for none, and for one that can't be parsed (SS-839). */
+/** Returns the parsed selector, or undefined if it is absent or invalid (SS-839). */
 export function parsedSelector(source: LabelSelector | undefined): Selector | undefined {
   return parseOnce(source, selectorFromObject);
 }

@@ -7,7 +7,7 @@ export function forbiddingTaint(pod: Pod, node: Node): Taint | undefined {
   return untolerated(pod, node, ['NoSchedule', 'NoExecute'])[0];
 }
 
-/** How many taints ask to prefer other nodes. */
+/** Counts the PreferNoSchedule taints that the pod does not tolerate. */
 export function avoidedTaints(pod: Pod, node: Node): number {
   return untolerated(pod, node, ['PreferNoSchedule']).length;
 }

@@ -5,9 +5,15 @@ import { isTerminating, uidOf } from '../../api/meta/object.ts';
 import { parseTime } from '../../base/pure/time.ts';
 import { isRunningReady, readySinceMs } from './pod-state.ts';
 
-/** Servers that reject their files do so within seconds. This also spans three default probes. */
+/**
+ * How long pods must stay ready to count as working. A server that rejects its data files fails
+ * within seconds, and this period also covers three probes at the default interval.
+ */
 export const MIN_READY_MS = 30_000;
-/** With the kubelet's back-off, this many restarts take about half a minute. */
+/**
+ * After this many restarts, a pod counts as crashing. With the kubelet's back-off, they take about
+ * half a minute.
+ */
 const RESTARTS_MAX = 3;
 
 export const isUp = (pod: Pod) => isRunningReady(pod) && !isTerminating(pod);
@@ -34,14 +40,20 @@ export function worksFromMs(pod: Pod, minReadyMs = MIN_READY_MS): number {
 
 /** The state that a command accumulates while it polls the pods, timed by its own clock. */
 export interface Probation {
-  /** `ready` becomes `works` after the period. With `crashing`, waiting longer is of no use. */
+  /**
+   * `ready` becomes `works` once the pods have stayed ready for long enough. `crashing` means that
+   * further waiting is pointless.
+   */
   readonly state: 'starting' | 'crashing' | 'ready' | 'works';
   readonly sinceMs: number;
-  /** It changes if a pod was replaced, restarted or unready, even between two observations. */
+  /**
+   * A fingerprint of the pods. It changes if a pod was replaced, restarted or unready, even between
+   * two observations.
+   */
   readonly mark: string;
   /**
-   * Restart counts by pod UID, from the last time any pod was starting. They are excused, because a
-   * client may crash until its server is ready.
+   * The restart counts by pod UID from the last time that any pod was still starting. These
+   * restarts do not count as crashes, because a client may crash until its server is ready.
    */
   readonly excusedRestarts: ReadonlyMap<string, number>;
 }

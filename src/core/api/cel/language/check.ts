@@ -20,7 +20,7 @@ import type { Mapping } from './unify.ts';
 /** The functions, variables and structs that an expression may use. */
 export interface Declarations {
   readonly functions: FunctionTable;
-  /** By name; names may have dots. */
+  /** The types of the variables by name. A name may contain dots. */
   readonly variables: ReadonlyMap<string, CelType>;
   /** True if the struct has fields that can be selected. */
   hasFields(struct: string): boolean;
@@ -273,7 +273,7 @@ class Checker {
 
   #join(before: CelType | undefined, type: CelType): CelType {
     if (!before) return type;
-    // check-literals.ts reports mixed types where they are not allowed.
+    // Mixed types become `dyn` here. Where they are not allowed, check-literals.ts reports them.
     return this.#isAssignable(before, type) ? mostGeneral(before, type) : t.DYN;
   }
 

@@ -9,14 +9,14 @@ export interface Overload {
   /** Upstream's name, by which costs are looked up. */
   readonly id: string;
   readonly isMember: boolean;
-  /** The receiver first. */
+  /** The parameter types. For a method, the receiver comes first. */
   readonly parameters: readonly CelType[];
   readonly result: CelType;
   readonly typeParameters: readonly string[];
   readonly handler: CelHandler;
 }
 
-/** By the name of the function. */
+/** The overloads of each function, by function name. */
 export type FunctionTable = ReadonlyMap<string, readonly Overload[]>;
 
 /** `[name, id, signature, handler]`. */

@@ -268,7 +268,7 @@ function isScalar({ kind, name, parameters: [inner] }: CelType): boolean {
   return ['bool', 'double', 'duration', 'int', 'timestamp', 'uint'].includes(kind);
 }
 
-/** A fold that only gives a value a name. */
+/** True for a fold that only binds a value to a name and does not iterate. */
 function isBinding({ range, condition, accumulator }: FoldNode): boolean {
   const isNever = condition.kind === 'literal' && condition.value === false;
   const isEmpty = range.kind === 'list' && range.items.length === 0;

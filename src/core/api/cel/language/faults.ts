@@ -8,7 +8,7 @@ export interface CelFault {
 
 /** The most errors to show. The rest are only counted. */
 const SHOWN_MAX = 100;
-/** Longer lines are not repeated. */
+/** The longest source line that an error message quotes. */
 const LINE_MAX = 16_384;
 
 /** All faults, in the order of the text. */

@@ -236,7 +236,9 @@ function quantifier(make: (make: Build, loop: Loop, test: CelNode) => CelNode): 
   };
 }
 
-/** By name and number of arguments; all but `has` are called on a value. */
+/**
+ * The macros that are called on a value (all except `has`), keyed by name and number of arguments.
+ */
 const MEMBER_MACROS: ReadonlyMap<string, Expand> = new Map<string, Expand>([
   ...[2, 3].flatMap((count) => [
     [`all:${count}`, quantifier(all)] as const,

@@ -1,4 +1,5 @@
-// The syntax tree of an expression. Macros are expanded already: what is left of them are folds.
+// The syntax tree of an expression. Macros have already been expanded, so their loops appear as
+// fold nodes.
 import type { Overload } from './declarations.ts';
 import type { CelType } from './types.ts';
 
@@ -26,7 +27,7 @@ export interface SelectNode extends NodeBase {
   readonly field: string;
   /** True for the presence test `has()`. */
   readonly isTest: boolean;
-  /** A variable whose name has dots. */
+  /** Set if this selection is really the name of a variable that contains dots. */
   variable?: string;
 }
 
@@ -37,7 +38,9 @@ export interface CallNode extends NodeBase {
   readonly args: readonly CelNode[];
   /** The overloads whose parameters match. */
   overloads?: readonly Overload[];
-  /** `strings.quote`: the target is the first part of the function's name. */
+  /**
+   * Set if the call's target is really the first part of the function name, as in `strings.quote`.
+   */
   fullName?: string;
 }
 
@@ -71,7 +74,10 @@ export interface FoldNode extends NodeBase {
   readonly kind: 'fold';
   readonly range: CelNode;
   readonly variable: string;
-  /** The value, when `variable` is the index or key. */
+  /**
+   * The second loop variable, if there is one. It holds the value, and `variable` holds the index
+   * or key.
+   */
   readonly second?: string | undefined;
   readonly accumulator: string;
   readonly init: CelNode;
@@ -90,7 +96,7 @@ export type CelNode =
   | StructNode
   | FoldNode;
 
-/** The nodes right below one. */
+/** The direct children of a node. */
 export function childrenOf(node: CelNode): readonly CelNode[] {
   switch (node.kind) {
     case 'literal':

@@ -417,7 +417,10 @@ function literalValue(
   }
 }
 
-/** A chain of one operator as a tree of little depth. */
+/**
+ * Builds a balanced tree for a chain of one operator, such as `a && b && c`, to keep the depth
+ * small.
+ */
 function balanced(name: string, terms: readonly CelNode[], offsets: readonly number[]): CelNode {
   const termAt = (index: number): CelNode => terms[index] ?? nothing(0);
   const between = (low: number, high: number): CelNode => {

@@ -21,7 +21,7 @@ export function times(one: Range, other: Range): Range {
   return { min: capped(one.min * other.min), max: capped(one.max * other.max) };
 }
 
-/** Rounded up. */
+/** Multiplies a range by a factor, and rounds up. */
 export function scaled({ min, max }: Range, factor: number): Range {
   return { min: capped(Math.ceil(min * factor)), max: capped(Math.ceil(max * factor)) };
 }

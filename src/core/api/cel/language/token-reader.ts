@@ -108,7 +108,10 @@ export class TokenReader {
     throw new Mismatch();
   }
 
-  /** Leaves out one token when the next starts an operand. */
+  /**
+   * Reports and skips the current token if the next token starts an operand. Returns true if it
+   * did.
+   */
   skipOne(expected: string): boolean {
     if (!startsOperand(this.peek(1)) || this.token.type === 'end') return false;
     this.report(`extraneous input '${this.token.text}' expecting ${expected}`);

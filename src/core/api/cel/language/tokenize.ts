@@ -9,7 +9,7 @@ export type TokenType =
   | 'double'
   | 'string'
   | 'bytes'
-  /** Operators, brackets, `in`, `true`, `false` and `null`: the text says which. */
+  /** Operators, brackets, `in`, `true`, `false` and `null`. The token's text distinguishes them. */
   | 'symbol'
   | 'end';
 

@@ -76,7 +76,7 @@ export const opaqueOf = (name: string): CelType => simple('opaque', name);
 /** A type parameter, which is inferred from its use. */
 export const paramOf = (name: string): CelType => simple('param', name);
 
-/** The type in an optional, and whether it was one. */
+/** Returns the type inside an optional, or else the type itself, and whether it was an optional. */
 export function unwrapOptional(type: CelType): readonly [type: CelType, isOptional: boolean] {
   const [inner] = type.parameters;
   return type.kind === 'opaque' && type.name === OPTIONAL && inner ? [inner, true] : [type, false];

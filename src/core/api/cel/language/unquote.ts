@@ -12,7 +12,9 @@ const NAMED: Readonly<Record<string, string>> = {
 const ESCAPE =
   /\\(?:([abfnrtv"'\\?`])|[xX]([0-9a-fA-F]{2})|u([0-9a-fA-F]{4})|U([0-9a-fA-F]{8})|([0-3][0-7]{2}))/gu;
 
-/** Without quotes and prefixes; `isRaw` when escapes stand for themselves. */
+/**
+ * Strips the quotes and the prefix from a literal. `isRaw` is true if backslashes are not escapes.
+ */
 function bodyOf(literal: string): { readonly body: string; readonly isRaw: boolean } {
   const isRaw = /^[rR]/.test(literal);
   const quoted = isRaw ? literal.slice(1) : literal;

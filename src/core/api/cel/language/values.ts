@@ -1,5 +1,6 @@
-// Values of CEL: whole numbers are bigint, lists are arrays, bytes are Uint8Array; null, booleans,
-// strings and doubles are themselves; what JavaScript lacks is here.
+// The runtime values of CEL. Integers are bigint, lists are arrays and bytes are Uint8Array. Null,
+// booleans, strings and doubles are plain JavaScript values. This file defines classes for the
+// other types.
 import {
   BOOL,
   BYTES,
@@ -59,7 +60,7 @@ export class CelDuration extends CelObject {
 
 export class CelTimestamp extends CelObject {
   readonly celType = TIMESTAMP;
-  /** Since 1970. */
+  /** Nanoseconds since the Unix epoch. */
   readonly nanoseconds: bigint;
   /** The UTC offset that it was parsed with; used only for formatting. */
   readonly zoneMinutes: number;
@@ -78,7 +79,7 @@ export class CelTimestamp extends CelObject {
 export class CelOptional extends CelObject {
   static readonly NONE = new CelOptional(undefined);
   readonly celType = optionalOf(DYN);
-  /** Undefined when there is none. */
+  /** The contained value. Undefined for an empty optional. */
   readonly value: unknown;
 
   constructor(value: unknown) {
@@ -111,7 +112,7 @@ export class CelTypeValue extends CelObject {
 /** Maps, and objects with declared members. */
 export abstract class CelMap extends CelObject {
   abstract readonly size: number;
-  /** Undefined when there is none. */
+  /** Returns the value of a key, or undefined if the key is absent. */
   abstract get(key: unknown): unknown;
   abstract keys(): Iterable<unknown>;
 
@@ -187,7 +188,9 @@ export class EntryMap extends CelMap {
     for (const [key] of this.#entries.values()) yield key;
   }
 
-  /** The map with one more entry. Throws CelRunError for a key it has. */
+  /**
+   * Returns a copy of the map with one more entry. Throws CelRunError if the key already exists.
+   */
   with(key: unknown, value: unknown): EntryMap {
     return new EntryMap([...this.#entries.values(), [key, value]]);
   }

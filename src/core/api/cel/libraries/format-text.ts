@@ -71,7 +71,7 @@ function fixedText(value: number, precision: number): string {
 
 const RAISED = '⁰¹²³⁴⁵⁶⁷⁸⁹';
 
-/** `3.14×10⁰⁰`. */
+/** Formats a number in scientific notation, such as `3.14×10⁰⁰`. */
 function scientificText(value: number, precision: number): string {
   const [digits = '', power = ''] = value.toExponential(Math.min(precision, 100)).split('e');
   const raised = Array.from(

@@ -121,7 +121,7 @@ export function compareValues(left: unknown, right: unknown): number {
   throw new CelRunError('no such overload');
 }
 
-/** By code points, as bytes of UTF-8 are ordered. */
+/** Compares strings by their UTF-8 bytes, which is the order of their code points. */
 function compareTexts(left: string, right: string): number {
   if (left === right) return 0;
   return Buffer.compare(Buffer.from(left), Buffer.from(right));

@@ -48,7 +48,7 @@ function fractionText(nanoseconds: bigint): string {
   return digits === '' ? '' : `.${digits}`;
 }
 
-/** `5400s`. */
+/** Formats a duration in seconds, such as `5400s`. */
 export function durationText({ nanoseconds }: CelDuration): string {
   const size = nanoseconds < 0n ? -nanoseconds : nanoseconds;
   const sign = nanoseconds < 0n ? '-' : '';
@@ -60,7 +60,7 @@ function floorDivide(value: bigint, by: bigint): bigint {
   return value % by < 0n ? quotient - 1n : quotient;
 }
 
-/** As RFC 3339 writes it. */
+/** Formats a timestamp as RFC 3339. */
 export function timestampText({ nanoseconds, zoneMinutes }: CelTimestamp): string {
   const seconds = floorDivide(nanoseconds, SECOND);
   const local = Number(seconds) * 1000 + zoneMinutes * 60_000;
@@ -77,7 +77,7 @@ function zoneOf(minutes: number): string {
   return `${minutes < 0 ? '-' : '+'}${hours ?? ''}:${rest ?? ''}`;
 }
 
-/** The clock of a time zone: a date whose UTC parts are the local ones. */
+/** Returns a Date whose UTC fields hold the local time in `zone`. */
 function localDate({ nanoseconds }: CelTimestamp, zone = 'UTC'): Date {
   const milliseconds = Number(floorDivide(nanoseconds, MILLISECOND));
   const [, sign = '', hours = '', minutes = ''] = /^([+-]?)(\d{2}):(\d{2})$/.exec(zone) ?? [];

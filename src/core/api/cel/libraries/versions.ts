@@ -27,7 +27,7 @@ function versionOf(text: string, normalize = false): CelVersion | undefined {
   return match ? new CelVersion(match.slice(1, 4).map(BigInt), match[4] ?? '') : undefined;
 }
 
-/** `v1.2` → `1.2.0`, and no leading zeros. */
+/** Normalizes a version, such as `v1.2` to `1.2.0`, and removes leading zeros. */
 function normalized(text: string): string {
   const [major = '', minor, ...rest] = text.replace(/^v/, '').split('.');
   const patch = rest.length > 0 ? rest.join('.') : undefined;

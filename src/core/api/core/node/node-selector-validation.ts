@@ -12,7 +12,7 @@ import { validateLabelValue } from '../../meta/names.ts';
 import type { Causes } from '../field-rules.ts';
 import { dnsSubdomain, qualifiedName } from '../field-rules.ts';
 
-/** At least one term, each well formed. */
+/** Validates a node selector, which needs at least one term. */
 export function validateNodeSelector(selector: NodeSelector, path: FieldPath): Causes {
   const terms = selector.nodeSelectorTerms ?? [];
   const termsPath = path.child('nodeSelectorTerms');
@@ -24,7 +24,10 @@ export function validateNodeSelector(selector: NodeSelector, path: FieldPath): C
   return causes;
 }
 
-/** A term; label values of a preference are not checked. */
+/**
+ * Validates a node selector term. For a preferred term, pass `values: false` to skip the check of
+ * label values.
+ */
 export function validateNodeTerm(
   term: NodeSelectorTerm,
   path: FieldPath,
@@ -95,7 +98,7 @@ function validateFieldRequirement(
   return causes;
 }
 
-/** Messages show upstream's internal form of a term. */
+/** Converts a term to upstream's internal Go form, which error messages print. */
 export function internalTerm(term: NodeSelectorTerm): object {
   const list = (requirements: NodeSelectorTerm['matchExpressions']) =>
     requirements?.map(({ key, operator, values }) => ({

@@ -33,7 +33,7 @@ const loopbackNetworks = (first: number, last: number) =>
   Array.from({ length: last - first + 1 }, (_, index) => `127.${first + index}.0.0/16`);
 
 /**
- * A cluster whose pods are plain processes takes one of these. The addresses between the two ranges
- * are those of LoadBalancers and Gateways.
+ * The pod networks from which a cluster picks one if its pods are plain processes. The gap between
+ * the two ranges holds the addresses of LoadBalancers and Gateways.
  */
 export const LOOPBACK_NETWORKS = [...loopbackNetworks(16, 95), ...loopbackNetworks(192, 239)];

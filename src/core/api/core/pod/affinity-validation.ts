@@ -114,7 +114,10 @@ export function validateLabelKeys(term: LabelKeys, path: FieldPath): Causes {
   return causes;
 }
 
-/** The server adds one expression for each key; a second one for it came from the client. */
+/**
+ * Rejects a key that is in both `matchLabelKeys` and the selector. The server has already added one
+ * expression for each key, so a second occurrence must come from the client.
+ */
 function validateMergedKeys(
   keys: readonly string[],
   selector: LabelSelector | undefined,

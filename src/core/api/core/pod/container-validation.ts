@@ -31,7 +31,7 @@ import { validateSecurityContext } from './security-context-validation.ts';
 const PROTOCOLS = ['SCTP', 'TCP', 'UDP'];
 const PULL_POLICIES = ['Always', 'IfNotPresent', 'Never'];
 
-/** The pod around a container. */
+/** The pod to which a container belongs. */
 interface Surroundings {
   readonly spec: PodSpec;
   readonly volumes: VolumesByName;
@@ -74,7 +74,7 @@ function validateContainers(pod: Surroundings, path: FieldPath): Causes {
   return causes;
 }
 
-/** Hooks and probes, for containers that keep running. */
+/** Validates the lifecycle hooks and probes of a long-running container. */
 function validateRunning(container: Container, path: FieldPath, { spec }: Surroundings): Causes {
   const grace = spec.terminationGracePeriodSeconds;
   const causes: StatusCause[] = [];
@@ -269,7 +269,10 @@ export function validateImageSpace(container: Pick<Container, 'image'>, path: Fi
   return causes;
 }
 
-/** With the host's network, a port of the container is that port of the host. */
+/**
+ * With `hostNetwork`, each `hostPort` must equal its `containerPort`. A template may leave
+ * `hostPort` unset.
+ */
 export function validateHostNetworkPorts(spec: PodSpec, path: FieldPath, isPod: boolean): Causes {
   if (spec.hostNetwork !== true) return [];
   const causes: StatusCause[] = [];

@@ -1,5 +1,5 @@
-// Fields of pods and templates behind gates that are off: dropped on writing, as upstream does,
-// unless the stored object has such a field already.
+// Drops the fields of pods and templates whose feature gates are off. As upstream, a field is kept
+// if the stored object already uses it.
 import type { PodSpec, PodTemplateSpec, VolumeProjection } from '../../generated/types.ts';
 import type { RuleContext } from '../../kind-rules.ts';
 import { gateEnabled } from '../../feature-gates.ts';

@@ -13,7 +13,7 @@ const NAME_MAX = 255;
 /** The implicit prefix of an image name without a path. */
 const LIBRARY = 'library/';
 
-/** Longer names are refused, as bad references; the host doesn't count. */
+/** True if the image name, not counting its registry host, is too long for a valid reference. */
 function isTooLong(image: string): boolean {
   if (LIBRARY.length + image.length <= NAME_MAX) return false;
   const bare = image.replace(/@.*$/, '').replace(/:[^/:]*$/, '');

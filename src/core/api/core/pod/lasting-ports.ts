@@ -1,7 +1,7 @@
 // The ports of a pod's long-running containers, including sidecars.
 import type { ContainerPort, Pod } from '../../generated/types.ts';
 
-/** Those of ordinary containers come first. */
+/** Returns the ports of the regular containers, followed by those of the sidecars. */
 export function lastingPorts({ spec }: Pod): ContainerPort[] {
   const sidecars = (spec?.initContainers ?? []).filter(
     ({ restartPolicy }) => restartPolicy === 'Always',

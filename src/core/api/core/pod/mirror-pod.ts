@@ -1,7 +1,7 @@
 // Mirror pods represent a kubelet's static pods in the API.
 import type { Pod } from '../../generated/types.ts';
 
-/** The annotation that marks them. */
+/** The annotation that marks a mirror pod. */
 export const MIRROR = 'kubernetes.io/config.mirror';
 
 export function isMirrorPod({ metadata }: Pick<Pod, 'metadata'>): boolean {

@@ -71,7 +71,7 @@ function validateMounts(
       const message = 'must not already exist as a path in volumeDevices';
       causes.push(invalidValue(mountPathPath, mountPath, message));
     }
-    // Upstream reports the rest at the list, without the position.
+    // Upstream reports the following errors at the path of the list, without the mount's index.
     addAll(causes, validateSubPaths(mount, path, i));
     addAll(causes, validatePropagation(mount, path, privileged));
     addAll(causes, validateRecursiveReadOnly(mount, path.child('recursiveReadOnly')));

@@ -27,7 +27,7 @@ export const podRules = defineKind<Pod>({
     'spec.hostNetwork': ({ spec }) => String(spec?.hostNetwork ?? false),
     'status.phase': ({ status }) => status?.phase ?? '',
     'status.podIP': ({ status }) => status?.podIPs?.[0]?.ip ?? '',
-    // Accepted, but no pod has a value there, as upstream.
+    // As upstream, this field selector is accepted, but its value is empty for every pod.
     'status.podIPs': () => '',
     'status.nominatedNodeName': ({ status }) => status?.nominatedNodeName ?? '',
     'spec.host': ({ spec }) => spec?.nodeName ?? '',
@@ -70,13 +70,16 @@ function addGatedCondition({ spec, status }: Pod, now: string): void {
       reason: 'SchedulingGated',
       message: 'Scheduling is blocked due to non-empty scheduling gates',
       lastTransitionTime: now,
-      // Always present in conditions of pods (go-shape.ts).
+      // Pod conditions always serialize this field, even when it is null (see go-shape.ts).
       lastProbeTime: null as never,
     },
   ];
 }
 
-/** The values of matchLabelKeys and mismatchLabelKeys are taken from the labels of a new pod. */
+/**
+ * Merges `matchLabelKeys` and `mismatchLabelKeys` into the label selectors of a new pod, with the
+ * values of the pod's own labels.
+ */
 function mergeLabelKeys({ metadata, spec }: Pod): void {
   const labels = metadata.labels ?? {};
   for (const { matchLabelKeys, labelSelector } of spec?.topologySpreadConstraints ?? []) {

@@ -215,7 +215,7 @@ function validateHostnameOverride(spec: PodSpec, path: FieldPath): Causes {
   return causes;
 }
 
-/** Names of other objects, and the names the pod will have. */
+/** Validates serviceAccountName, nodeName, activeDeadlineSeconds, hostname and subdomain. */
 function validateNames(spec: PodSpec, path: FieldPath): Causes {
   const causes: StatusCause[] = [];
   for (const field of ['serviceAccountName', 'nodeName'] as const) {
@@ -280,7 +280,10 @@ function validateOs(spec: PodSpec, path: FieldPath): Causes {
   return causes;
 }
 
-/** Variables read from a file name an emptyDir volume of the pod. */
+/**
+ * Checks that the `fileKeyRef` of each environment variable refers to an emptyDir volume of the
+ * pod.
+ */
 function validateFileKeyVolumes(spec: PodSpec, path: FieldPath): Causes {
   const causes: StatusCause[] = [];
   for (const { container, containerPath } of locatedContainers(spec, path)) {

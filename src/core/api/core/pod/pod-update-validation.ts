@@ -148,7 +148,10 @@ function withImagesOf(
   return containers?.map((container, i) => ({ ...container, image: old?.[i]?.image }));
 }
 
-/** A gated pod may still be narrowed to fewer nodes; what is allowed is masked out. */
+/**
+ * Checks that a pod with scheduling gates only narrows its nodeSelector and node affinity. Resets
+ * both to their old values in `masked`, so that the immutability check ignores them.
+ */
 function maskScheduling(masked: PodSpec, old: PodSpec): Causes {
   const causes: StatusCause[] = [];
   if (!semanticEqual(masked.nodeSelector, old.nodeSelector)) {

@@ -33,7 +33,7 @@ const OLD_ANNOTATIONS = [
   ['security.alpha.kubernetes.io/unsafe-sysctls', OLD_SYSCTLS],
 ] as const;
 
-/** The name of the object becomes part of hostnames. */
+/** Warns if the object's name is not a DNS label, because the name becomes part of hostnames. */
 export function hostnameWarnings(
   { name = '' }: { name?: string | undefined },
   use = 'Pod names and hostnames',
@@ -102,7 +102,7 @@ function specWarnings(subject: Subject, paths: Paths, isTemplate = false): Warni
   return warnings;
 }
 
-/** Annotations that nothing reads any more. */
+/** Warns about the legacy seccomp annotations, which no longer have any effect. */
 function seccompWarnings({ annotations, spec }: Subject, paths: Paths): Warnings {
   const old = (key: string) => `${paths.annotations.key(key).toString()}: ${OLD_SECCOMP}`;
   const warnings: string[] = [];

@@ -34,7 +34,7 @@ interface Handler {
 
 const HANDLERS = ['exec', 'httpGet', 'tcpSocket', 'grpc', 'sleep'] as const;
 
-/** Exactly one handler, and that one well formed. */
+/** Checks that exactly one handler is set, and validates it. */
 function validateHandler(handler: Handler, path: FieldPath, grace: number | undefined): Causes {
   let found = false;
   const causes: StatusCause[] = [];
@@ -124,7 +124,7 @@ function validateProbe(probe: Probe, path: FieldPath, grace: number | undefined)
   return causes;
 }
 
-/** Probes are for containers that keep running: not for ordinary init containers. */
+/** Rejects probes and lifecycle hooks on an init container that is not a sidecar. */
 export function forbidProbesAndLifecycle(
   container: Probes & { lifecycle?: Lifecycle | undefined },
   path: FieldPath,
@@ -138,7 +138,7 @@ export function forbidProbesAndLifecycle(
   return causes;
 }
 
-/** Hooks and the stop signal. */
+/** Validates the lifecycle hooks and the stop signal. */
 export function validateLifecycle(
   lifecycle: Lifecycle,
   path: FieldPath,

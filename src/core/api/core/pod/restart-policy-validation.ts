@@ -11,7 +11,10 @@ const MAX_RULES = 20;
 const MAX_EXIT_CODES = 255;
 const NEEDED = 'must specify restartPolicy when restart rules are used';
 
-/** Validates an init container's restart policy. Rules without a policy are rejected unread. */
+/**
+ * Validates an init container's restart policy. If it has rules but no policy, the missing policy
+ * is reported and the rules are not validated.
+ */
 export function validateInitRestartPolicy(container: Container, path: FieldPath): Causes {
   const { restartPolicy: policy, restartPolicyRules: rules = [] } = container;
   if (policy !== undefined) return validateRestartPolicy(container, path);

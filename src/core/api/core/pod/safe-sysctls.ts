@@ -16,7 +16,10 @@ export const safeSysctls: ReadonlyMap<string, number> = new Map([
   ['net.ipv4.tcp_wmem', 32],
 ]);
 
-/** With dots: `kernel/shm_rmid_forced` is the same setting. */
+/**
+ * Normalizes a sysctl name to dots, because `kernel/shm_rmid_forced` and `kernel.shm_rmid_forced`
+ * are the same setting.
+ */
 export function sysctlName(name: string): string {
   return name.replaceAll('/', '.');
 }

@@ -68,7 +68,10 @@ export function labelSelectorWarnings(
   return warnings;
 }
 
-/** Warnings about a term at `path`; values of a preference are only warned about. */
+/**
+ * Warnings about the node selector term at `path`. With `values`, invalid label values get a
+ * warning too, because validation accepts them in preferred terms.
+ */
 export function nodeTermWarnings(
   term: NodeSelectorTerm | undefined,
   path: FieldPath,

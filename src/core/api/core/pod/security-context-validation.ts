@@ -68,7 +68,7 @@ export function validatePodSecurityContext(spec: PodSpec, path: FieldPath): Caus
   const groupPolicies = ['Merge', 'Strict'];
   const groupPath = path.child('supplementalGroupsPolicy');
   addAll(causes, oneOf(context.supplementalGroupsPolicy, groupPath, groupPolicies));
-  // The policy MountOption is behind an upstream feature gate.
+  // The policy MountOption is not accepted, because it is behind an upstream feature gate.
   const labelPolicies = ['Recursive'];
   addAll(
     causes,
@@ -192,7 +192,10 @@ function noEscalation(context: SecurityContext, path: FieldPath): Causes {
   return causes;
 }
 
-/** Messages show upstream's internal form: every field, by its Go name. */
+/**
+ * Converts a security context to upstream's internal Go form, which error messages print with all
+ * fields.
+ */
 function internalContext(context: SecurityContext): Record<string, unknown> {
   const { capabilities, seLinuxOptions, seccompProfile, appArmorProfile } = context;
   return {

@@ -49,7 +49,8 @@ function validateToleration(toleration: Toleration, path: FieldPath): Causes {
     const message = "value must be empty when `operator` is 'Exists'";
     if (value !== '') causes.push(invalidValue(operatorPath, value, message));
   } else {
-    // Lt and Gt are behind a gate that is off; the message names them all the same.
+    // Lt and Gt are rejected because their feature gate is off, but upstream's message for them
+    // still lists them as supported.
     const comparison = operator === 'Lt' || operator === 'Gt' ? ['Lt', 'Gt'] : [];
     causes.push(notSupported(operatorPath, operator, ['Equal', 'Exists', ...comparison]));
   }
@@ -58,7 +59,10 @@ function validateToleration(toleration: Toleration, path: FieldPath): Causes {
   return causes;
 }
 
-/** Tolerations of a pod may be added; of the old ones only the seconds may change (API-925). */
+/**
+ * An update may add tolerations to a pod. In an existing toleration, only `tolerationSeconds` may
+ * change (API-925).
+ */
 export function validateOnlyAddedTolerations(
   tolerations: readonly Toleration[],
   old: readonly Toleration[],

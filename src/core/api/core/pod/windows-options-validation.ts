@@ -45,7 +45,7 @@ function hasControls(text: string): boolean {
   return Array.from(text).some((character) => character < ' ' || character === DELETE);
 }
 
-/** `user` or `domain\user`. */
+/** Validates a Windows user name of the form `user` or `domain\user`. */
 function userFaults(text: string): readonly string[] {
   const [first = '', second, ...more] = text.split('\\');
   const found: string[] = [];

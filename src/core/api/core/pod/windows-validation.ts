@@ -56,7 +56,10 @@ export function forbidLinuxOptions(
   return causes;
 }
 
-/** Upstream cannot tell false from unset in fields that are not pointers. */
+/**
+ * Treats `false` as unset for hostPID and hostIPC. They are not pointers in Go, so upstream cannot
+ * tell the difference.
+ */
 function withoutFalse({ hostUsers, hostPID, hostIPC }: PodSpec) {
   return { hostUsers, hostPID: hostPID || undefined, hostIPC: hostIPC || undefined };
 }

@@ -57,7 +57,7 @@ export function isHeadless(spec: ServiceSpec): boolean {
   return spec.clusterIPs?.length === 1 && spec.clusterIPs[0] === 'None';
 }
 
-/** The families of a new service on a cluster that has only IPv4. */
+/** Defaults `ipFamilyPolicy` and `ipFamilies` of a Service for an IPv4-only cluster. */
 export function defaultIpFamilies(spec: ServiceSpec): void {
   if (spec.type === 'ExternalName') return;
   // Headless Services without a selector point to external addresses, which may be of both
@@ -72,7 +72,10 @@ export function defaultIpFamilies(spec: ServiceSpec): void {
   spec.ipFamilies = families[0] === 'IPv6' ? ['IPv6', 'IPv4'] : ['IPv4', 'IPv6'];
 }
 
-/** `clusterIP` is the first of `clusterIPs`: completes what an older client leaves out. */
+/**
+ * Keeps `clusterIP` and the first of `clusterIPs` in sync, because older clients send only
+ * `clusterIP`.
+ */
 export function normalizeClusterIps(spec: ServiceSpec, old?: ServiceSpec): void {
   const first = spec.clusterIP ?? '';
   if (old === undefined) {
@@ -165,7 +168,10 @@ function sameAddresses(spec: ServiceSpec, old: ServiceSpec): boolean {
   return spec.clusterIP === old.clusterIP && semanticEqual(spec.clusterIPs, old.clusterIPs);
 }
 
-/** True when every node port sent is one the service had, so it was only sent back. */
+/**
+ * True if the update has no new node ports, so the client only sent back those that the Service
+ * already had.
+ */
 function sameNodePorts(spec: ServiceSpec, old: ServiceSpec): boolean {
   const had = new Set(old.ports?.map((port) => port.nodePort ?? 0));
   return (spec.ports ?? []).every(

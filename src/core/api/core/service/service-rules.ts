@@ -1,4 +1,5 @@
-// The API server's rules for services, which allocates addresses and node ports itself.
+// The API server's rules for Services. Cluster IPs and node ports are allocated by the server, not
+// by these rules.
 import type { Service, ServiceSpec } from '../../generated/types.ts';
 import { defineKind } from '../../define-kind.ts';
 import { labelName } from '../object-meta-validation.ts';
@@ -17,7 +18,8 @@ import { loadBalancerWarnings } from './ip-warnings.ts';
 import { serviceWarnings } from './service-warnings.ts';
 
 /**
- * An ExternalName Service has no internal traffic policy. An invalid one is kept, to be rejected.
+ * Drops the internal traffic policy of an ExternalName Service. An invalid value is kept so that
+ * validation rejects it.
  */
 function dropInternalPolicy(spec: ServiceSpec): void {
   const { type, internalTrafficPolicy: policy = '' } = spec;
@@ -47,7 +49,8 @@ export const serviceRules = defineKind<Service>({
   prepareForUpdate(service, old) {
     const { spec } = service;
     if (spec === undefined) return;
-    // The order is upstream's: what was left out is filled before the fields are compared.
+    // As upstream, omitted fields are carried over first, before `normalizeClusterIps` compares
+    // them with the old spec.
     carryOverServiceFields(spec, old.spec ?? {});
     normalizeClusterIps(spec, old.spec);
     defaultIpFamilies(spec);

@@ -210,7 +210,7 @@ function validatePortNumbers(spec: ServiceSpec): Causes {
   return causes;
 }
 
-/** Messages show upstream's internal form of a port. */
+/** Builds upstream's internal Go form of a port, which error messages print. */
 function internalPort(protocol: string, port: number): object {
   const TargetPort = 0;
   return { Name: '', Protocol: protocol, AppProtocol: null, Port: port, TargetPort, NodePort: 0 };

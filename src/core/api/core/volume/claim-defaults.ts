@@ -36,7 +36,10 @@ export function normalizeDataSources(
   }
 }
 
-/** Cross-namespace data sources are behind a feature gate that is off. */
+/**
+ * Drops a cross-namespace `dataSourceRef`, whose feature gate is off, unless the stored PVC already
+ * has a `dataSourceRef`.
+ */
 function dropForeignNamespace(
   spec: PersistentVolumeClaimSpec,
   old?: PersistentVolumeClaimSpec,

@@ -150,7 +150,8 @@ function validateDataSources(
     }
   }
   if (!dataSource || !dataSourceRef) return causes;
-  // Upstream shows the path object, which is empty as JSON.
+  // These errors show `{}` as the invalid value, because upstream prints its path object, which is
+  // empty as JSON.
   if (!isBlank(dataSourceRef.namespace)) {
     causes.push(
       invalidValue(path, {}, 'may not be specified when dataSourceRef.namespace is specified'),
@@ -185,7 +186,10 @@ function validateDataSource(
   return causes;
 }
 
-/** After creation only a bound claim may grow, and volumeName and class be set once (API-925). */
+/**
+ * Validates a PVC update (API-925). Only a bound PVC may be expanded, and volumeName and the
+ * storage class may each be set only once.
+ */
 export function validateClaimUpdate(
   claim: PersistentVolumeClaim,
   old: PersistentVolumeClaim,
@@ -318,7 +322,7 @@ function validateClaimResource(name: string, path: FieldPath): Causes {
   return found;
 }
 
-/** Amounts of a list: none is negative. */
+/** Rejects negative quantities in a resource list. */
 function validateAmounts(list: Record<string, string> | undefined, path: FieldPath): Causes {
   const causes: StatusCause[] = [];
   for (const [name, amount] of sortedEntries(list)) {

@@ -20,7 +20,7 @@ export function foreignClaimFault(pod: Pod, claim: PersistentVolumeClaim): strin
   return `PVC ${keyOf(claim)} was not created for pod ${keyOf(pod)} (pod is not owner)`;
 }
 
-/** `namespace/name` of each. */
+/** Returns `namespace/name` for each PVC of the pod. */
 export function claimKeys(pod: Pod): string[] {
   return claimNames(pod).map((name) => `${namespaceOf(pod)}/${name}`);
 }

@@ -14,7 +14,7 @@ interface Placed {
 
 interface Folder {
   readonly folders: Map<string, Folder>;
-  /** Files of just this path, and those below it. */
+  /** `own` has the files at exactly this path, and `below` has the files under it. */
   readonly own: Placed[];
   readonly below: Placed[];
 }

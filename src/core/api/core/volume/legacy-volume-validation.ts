@@ -86,7 +86,7 @@ function validateGlusterfs(source: Source, path: FieldPath, { persistent }: Sour
   return dnsLabel(namespace, namespacePath);
 }
 
-/** A reference to a secret names it, and its namespace where that is not the pod's. */
+/** A `secretRef` needs a name. In a PersistentVolume, it also needs a namespace. */
 function validateSecretRef(source: Source, path: FieldPath, { persistent }: SourceOwner): Causes {
   const reference = source['secretRef'];
   if (typeof reference !== 'object' || reference === null) return [];

@@ -162,7 +162,7 @@ function renamedLike(old: VolumeNodeAffinity, affinity: VolumeNodeAffinity | und
   return { required: old.required && { nodeSelectorTerms: terms } };
 }
 
-/** Messages show upstream's internal form. */
+/** Converts a node affinity to upstream's internal Go form, which error messages print. */
 function internalAffinity(affinity: VolumeNodeAffinity | undefined): object | null {
   if (affinity === undefined) return null;
   const terms = affinity.required?.nodeSelectorTerms?.map(internalTerm) ?? null;

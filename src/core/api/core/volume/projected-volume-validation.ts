@@ -139,7 +139,7 @@ function validateToken(
     const message = 'may not specify a duration larger than 2^32 seconds';
     causes.push(invalidValue(secondsPath, seconds, message));
   }
-  // Upstream reports the path at the volume.
+  // Upstream reports errors in the token's `path` at the volume, not at the projected source.
   const filePath = volumePath.child('path');
   if (isBlank(token.path)) causes.push(required(filePath));
   else addAll(causes, validateNonReservedPath(token.path, filePath));

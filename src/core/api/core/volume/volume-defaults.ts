@@ -36,7 +36,9 @@ function defaultDownwardFiles(files: readonly DownwardAPIVolumeFile[] | undefine
   }
 }
 
-/** Sources of storage systems that pods can name directly (and volumes, for most of them). */
+/**
+ * Fills the defaults of iSCSI, RBD, Azure Disk and ScaleIO sources, in a pod or a PersistentVolume.
+ */
 export function defaultLegacyVolume({
   iscsi,
   rbd,

@@ -6,7 +6,7 @@ import type { Causes } from '../field-rules.ts';
 /** A source with its members by name. */
 export type Source = Readonly<Record<string, unknown>>;
 
-/** The volume around a source. */
+/** The volume to which a source belongs. */
 export interface SourceOwner {
   /** The name of the volume. */
   readonly name: string;

@@ -97,7 +97,10 @@ const SOURCES: readonly (readonly [string, SourceCheck])[] = [
   ['image', image],
 ];
 
-/** Checks all volumes; `valid` collects those without fault, which mounts may name. */
+/**
+ * Validates all volumes. `valid` collects the volumes without errors, which are the only ones that
+ * mounts may refer to.
+ */
 export function validateVolumes(
   volumes: readonly Volume[],
   path: FieldPath,
@@ -219,7 +222,7 @@ function claim({ persistentVolumeClaim: source }: Volume, path: FieldPath): Caus
 function downwardApi({ downwardAPI: source }: Volume, path: FieldPath): Causes {
   const causes: StatusCause[] = [];
   addAll(causes, validateVolumeMode(source?.defaultMode, path.child('defaultMode')));
-  // Upstream reports every file at the volume.
+  // Upstream reports the errors of every file at the volume's path, without the file's index.
   for (const file of source?.items ?? []) addAll(causes, validateDownwardFile(file, path));
   return causes;
 }

@@ -22,7 +22,7 @@ const DEPRECATED: Readonly<Record<string, readonly [field: string, message: stri
   rbd: ['rbd', 'deprecated in v1.28, non-functional in v1.31+'],
 };
 
-/** Warnings about deprecated sources of a volume, of a pod's or a persistent one, at `path`. */
+/** Warns about a deprecated source of the pod volume or PersistentVolume at `path`. */
 export function deprecatedSourceWarnings(
   volume: object,
   path: FieldPath,
@@ -61,7 +61,7 @@ export function claimSpecWarnings(spec: PersistentVolumeClaimSpec, path: FieldPa
   return warnings;
 }
 
-/** An amount of bytes that is not whole. */
+/** Warns about a fractional number of bytes. */
 export function fractionWarnings(amount: string | undefined, path: FieldPath): Warnings {
   if (amount === undefined || isWholeQuantity(parseQuantity(amount))) return [];
   const value = `fractional byte value ${goQuote(amount)}`;

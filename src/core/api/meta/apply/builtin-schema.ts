@@ -117,7 +117,10 @@ function withKeyDefaults(
   return { map: { ...map, field: (name) => fields.get(name) ?? map.field(name) } };
 }
 
-/** Go's zero value, for a required list key that is missing and has no default. */
+/**
+ * Returns Go's zero value for a required list key. It is used when an item omits the key and there
+ * is no default.
+ */
 function zeroOf(typeName: string, key: string): Json | undefined {
   const field = builtinTypes.type(typeName)?.fields.get(key);
   if (field?.type.form !== 'scalar') return undefined;
@@ -128,8 +131,8 @@ function zeroOf(typeName: string, key: string): Json | undefined {
 const emptyObjects = new Map<string, JsonObject>();
 
 /**
- * The zero value of a type, with the fields that are always serialized. A create owns the
- * difference from it.
+ * The zero value of a type, with the fields that are always serialized. The manager that creates an
+ * object owns every field that differs from this value.
  */
 export function emptyObject(typeName: string): JsonObject {
   const known = emptyObjects.get(typeName);

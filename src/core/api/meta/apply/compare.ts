@@ -10,7 +10,10 @@ import { fieldElement } from './path-element.ts';
 import { formOf } from './type-schema.ts';
 import type { Form, ListSchema, MapSchema, TypeSchema } from './type-schema.ts';
 
-/** An item that was there twice and now is once is both removed and added. */
+/**
+ * The fields that differ between two objects. A list item that had a duplicate and is now unique
+ * counts as both removed and added.
+ */
 export interface Comparison {
   readonly removed: FieldSet;
   readonly modified: FieldSet;

@@ -62,8 +62,8 @@ export interface UpdateRequest {
 }
 
 /**
- * The managedFields after a create, update or patch (API-645). When the object can't be compared,
- * the stored ones.
+ * Computes the managedFields after a create, update or patch (API-645). If the old and new objects
+ * cannot be compared, returns the stored managedFields.
  */
 export function managedByUpdate(
   management: FieldManagement,
@@ -129,7 +129,7 @@ interface Claim {
   readonly manager: string;
 }
 
-/** Makes `manager` the owner of all that differs. */
+/** Makes `manager` the owner of all fields that differ between `live` and `object`. */
 function claimChanges(
   management: FieldManagement,
   managers: Map<string, Manager>,
@@ -157,7 +157,7 @@ export interface ApplyRequest {
 }
 
 export interface ApplyOutcome {
-  /** Not yet decoded, without managedFields. */
+  /** The merged object. It is not yet decoded and has no managedFields. */
   readonly object: JsonObject;
   readonly managedFields: Entries;
 }

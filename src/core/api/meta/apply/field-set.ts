@@ -98,7 +98,10 @@ function combineBranches(left: FieldSet, right: FieldSet, keep: Keep): FieldSet 
   return reused(result, left);
 }
 
-/** `original` when it has the very same branches. */
+/**
+ * Returns `original` if `set` has the identical branches, so that unchanged sets are shared.
+ * Otherwise returns `set`.
+ */
 function reused(set: FieldSet, original: FieldSet): FieldSet {
   let count = 0;
   for (const element in set) {
@@ -198,19 +201,22 @@ export function fieldPaths(set: FieldSet): string[][] {
   return [...own, ...deeper];
 }
 
-/** In the order of FieldsV1: fields, then keys, then values, each in their own order. */
+/**
+ * The set's top-level elements in FieldsV1 order: fields, then keys, then values, each group
+ * sorted.
+ */
 function elementsOf(set: FieldSet): string[] {
   return Object.keys(set)
     .filter((element) => element !== SELF)
     .sort();
 }
 
-/** `.spec.containers[name="c"].image`. */
+/** Formats a field path, such as `.spec.containers[name="c"].image`. */
 export function fieldPathText(path: readonly string[]): string {
   return path.map(elementText).join('');
 }
 
-/** The same set with its elements in the order of FieldsV1; all leaves are one object. */
+/** Returns the set with its elements in FieldsV1 order. All leaves share a single empty object. */
 export function sortedSet(set: FieldSet): FieldSet {
   return isSorted(set) ? set : sortedCopy(set);
 }

@@ -60,7 +60,7 @@ export function groupItems(schema: ListSchema, list: readonly Json[]): Map<strin
   return groups;
 }
 
-/** As itemElement, with the item's place in the message. */
+/** Like `itemElement`, but the error message includes the item's index. */
 export function elementAt(schema: ListSchema, item: Json, index: number): string {
   try {
     return itemElement(schema, item);

@@ -1,5 +1,5 @@
-// metadata.managedFields as server-side apply works on it: who owns which fields (API-641). Entries
-// that an operation leaves alone stay the very objects that are stored.
+// Decodes and encodes metadata.managedFields, which records who owns which fields (API-641).
+// Entries that an operation does not change keep their object identity.
 import { compareText } from '../../../base/pure/text.ts';
 import type { ManagedFieldsEntry } from '../../generated/types.ts';
 import type { Json } from '../object.ts';
@@ -26,7 +26,10 @@ export interface Manager extends Identity {
 /** Managers by identity. */
 export type Managers = ReadonlyMap<string, Manager>;
 
-/** Update entries of one object; more are merged into `ancient-changes` (API-645). */
+/**
+ * The maximum number of Update entries in an object. Beyond it, the oldest are merged into
+ * `ancient-changes` (API-645).
+ */
 const UPDATE_MANAGERS_MAX = 10;
 const ANCIENT = 'ancient-changes';
 
@@ -71,7 +74,10 @@ export function storedManagers(
   return managers;
 }
 
-/** Owners that a client sent; undefined when an entry is not valid: upstream takes all or none. */
+/**
+ * Decodes the managedFields that a client sent. Returns undefined if any entry is invalid, because
+ * upstream accepts either all entries or none.
+ */
 export function decodeManagers(
   entries: readonly ManagedFieldsEntry[],
 ): Map<string, Manager> | undefined {

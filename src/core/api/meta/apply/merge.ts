@@ -24,7 +24,7 @@ export function mergeTyped(schema: TypeSchema, live: Value, applied: Value): Val
 function mergeMaps(schema: MapSchema, live: Value, applied: Json): Json {
   const before = isJsonObject(live) ? live : {};
   const wanted = isJsonObject(applied) ? applied : {};
-  // Empty and null are told apart.
+  // Return `applied` itself, to preserve the difference between an empty map and null.
   if (Object.keys(before).length === 0 && Object.keys(wanted).length === 0) return applied;
   const result: JsonObject = { ...before };
   for (const [name, value] of Object.entries(wanted)) {
@@ -56,7 +56,10 @@ class ListMerge {
   readonly #inApplied: ReadonlySet<string>;
   readonly #merged = new Set<string>();
   readonly #result: Json[] = [];
-  /** Elements of both lists that are still to come, in the applied order. */
+  /**
+   * The path elements of the items that are in both lists and are not yet merged, in the applied
+   * order.
+   */
   readonly #shared: string[];
 
   constructor(schema: ListSchema, live: readonly Json[], applied: readonly Json[]) {
@@ -103,7 +106,8 @@ class ListMerge {
     const element = this.#appliedElements[index] ?? '';
     const items = this.#liveItems.get(element) ?? [];
     this.#merged.add(element);
-    // Duplicates are replaced, not merged with.
+    // If the live list has duplicates of this item, the applied item replaces them instead of being
+    // merged.
     const old = items.length === 1 ? items[0] : undefined;
     const merged = mergeTyped(this.#schema.element, old, this.#applied[index]);
     if (merged !== undefined) this.#result.push(merged);

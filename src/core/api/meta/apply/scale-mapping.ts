@@ -39,7 +39,8 @@ export function ownersOfParent(
   { apiVersion, replicasPath = REPLICAS_PATH }: ScaledType,
 ): Entries {
   const owned = fieldSetOf(replicasPath);
-  // Any manager of the Scale keeps the replicas, but only a manager of its replicas gains them.
+  // A manager that owns the workload's replicas keeps them if it owns any field of the Scale.
+  // Another manager gains them only if it owns the Scale's replicas.
   const keepers = new Set<string>();
   const fresh = new Map<string, Manager>();
   for (const owner of storedManagers(scale).values()) {

@@ -17,7 +17,7 @@ export interface MapSchema {
   readonly atomic: boolean;
   /** A declared member. */
   field(name: string): FieldSchema | undefined;
-  /** The type of members that are not declared; undefined: there may be none. */
+  /** The type of undeclared members. Undefined if they are not allowed. */
   readonly element: TypeSchema | undefined;
 }
 

@@ -47,7 +47,7 @@ function addItems(walk: Walk, schema: ListSchema, list: readonly Json[]): void {
   for (const [element, items] of groupItems(schema, list)) {
     const [item = null] = items;
     walk.path.push(element);
-    // Duplicates are owned as one.
+    // Duplicate items are owned as one unit, so their individual fields are not tracked.
     if (items.length === 1) addFields(walk, schema.element, item);
     addField(walk.set, walk.path);
     walk.path.pop();

@@ -7,7 +7,7 @@ import { elementText, fieldElement } from './path-element.ts';
 import { formOf } from './type-schema.ts';
 import type { ListSchema, MapSchema, ScalarSchema, TypeSchema } from './type-schema.ts';
 
-/** Throws TypedValueError with all complaints. */
+/** Validates a value against its schema. Throws one TypedValueError that lists all errors. */
 export function validateTyped(schema: TypeSchema, value: Json): void {
   const errors = errorsOf(schema, value);
   if (errors.length === 0) return;
@@ -16,7 +16,10 @@ export function validateTyped(schema: TypeSchema, value: Json): void {
   throw new TypedValueError(text);
 }
 
-/** Complaints, each `path: message` or, about the value itself, `: message`. */
+/**
+ * Returns the errors in a value. Each has the form `path: message`, or `: message` if it is about
+ * the value itself.
+ */
 function errorsOf(schema: TypeSchema, value: Json): string[] {
   if (value === null) return [];
   const form = formOf(schema, value);

@@ -9,7 +9,10 @@ import { fieldElement } from './path-element.ts';
 import { formOf } from './type-schema.ts';
 import type { ListSchema, MapSchema, TypeSchema } from './type-schema.ts';
 
-/** A field, with those below it. Throws TypedValueError for items without identity. */
+/**
+ * Returns the set of a field and all fields nested in it. Throws TypedValueError for a list item
+ * that cannot be identified.
+ */
 export function wholeField(schema: TypeSchema, value: Json): FieldSet {
   const form = formOf(schema, value);
   const { map, list } = schema;
@@ -40,7 +43,7 @@ function withItems(schema: ListSchema, list: readonly Json[]): FieldSet {
   const fields: Record<string, FieldSet> = { '.': EMPTY_SET };
   for (const element of sortTexts([...groups.keys()])) {
     const [item = null, second] = groups.get(element) ?? [];
-    // Duplicates are owned as one.
+    // Duplicate items are owned as one unit, so their individual fields are not tracked.
     fields[element] = second === undefined ? wholeField(schema.element, item) : EMPTY_SET;
   }
   return fields;

@@ -14,7 +14,10 @@ export const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 
 interface Schema {
   readonly model: TypeModel;
-  /** Absent: the model does not know it, and lists are replaced. */
+  /**
+   * The type of the value. Undefined if the model does not know the type, in which case lists are
+   * replaced whole.
+   */
   readonly type: TypeRef | undefined;
 }
 

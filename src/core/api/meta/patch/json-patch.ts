@@ -6,7 +6,7 @@ import { copyJson, isJsonObject, type Json } from '../object.ts';
 import { StatusError, statusError } from '../status-error.ts';
 import { inapplicablePatch, jsonKind, malformedPatch } from './patch-error.ts';
 
-/** More operations are refused with 413 (API-112). */
+/** The maximum number of operations in a patch. A longer patch is rejected with 413 (API-112). */
 const OPERATIONS_MAX = 10_000;
 
 /**
@@ -15,7 +15,10 @@ const OPERATIONS_MAX = 10_000;
 const COPIED_MAX = 3 * 1024 * 1024;
 /** The total number of list items that a patch may shift. One insertion can shift a whole list. */
 const SHIFTED_MAX = 500_000_000;
-/** Move operations can nest a document deeper than the parsers allow. */
+/**
+ * The maximum depth of the patched document. Move operations could otherwise nest it deeper than
+ * the parsers allow.
+ */
 const DEPTH_MAX = 1000;
 
 const OPERATIONS: ReadonlySet<unknown> = new Set([
@@ -87,7 +90,10 @@ function member(container: Json[] | { [key: string]: Json }, key: string): Json 
   return Object.hasOwn(container, key) ? (container as { [key: string]: Json })[key] : undefined;
 }
 
-/** The index a pointer's part means in a list; `room` is 1 where it may be one past the end. */
+/**
+ * Resolves a segment of a JSON pointer to a list index. `room` is 1 if the index may be one past
+ * the end.
+ */
 function resolveIndex(part: string, length: number, room: 0 | 1): string {
   if (room === 1 && part === '-') return String(length);
   if (!/^[+-]?[0-9]+$/.test(part)) throw inapplicablePatch();
@@ -103,7 +109,10 @@ interface Place {
   readonly present: boolean;
 }
 
-/** Finds where a pointer leads; its parent must exist. `inserting`: past a list's end is fine. */
+/**
+ * Resolves a JSON pointer, whose parent must exist. With `inserting`, it may point one past the end
+ * of a list.
+ */
 function locate(document: Json, pointer: string, inserting: boolean): Place {
   if (pointer !== '' && !pointer.includes('/')) throw inapplicablePatch();
   const parts = pointer.split('/').slice(1);
@@ -179,7 +188,7 @@ class Patcher {
 
   #carry(step: Step): void {
     const source = locate(this.#document, step.from ?? '', false);
-    // A copy of an absent member is a null.
+    // Copying an absent member yields null, but moving one is an error.
     if (step.from === '' || (!source.present && step.op === 'move')) throw inapplicablePatch();
     const found = source.present
       ? (jsonPatch.getValueByPointer(this.#document, source.pointer) as Json)

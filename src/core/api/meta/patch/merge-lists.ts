@@ -1,5 +1,5 @@
-// The order of a merged list, in upstream's way: the patch's order wins over the live one, and
-// items only the server has keep their place beside their neighbours.
+// Orders a merged list as upstream does. The patch's order wins over the live order, and items that
+// exist only in the live list keep their place next to their neighbours.
 import { isJsonObject, type Json, type JsonObject } from '../object.ts';
 import { failedPatch, goText, goType, inapplicableList } from './patch-error.ts';
 
@@ -25,7 +25,10 @@ export function objectItem(item: Json): JsonObject {
   throw failedPatch(`expected a map[string]interface {}, but received a ${goType(item)}`);
 }
 
-/** The value that identifies an item: its merge key's, or a scalar itself. */
+/**
+ * Returns the value that identifies a list item: the value of its merge key, or the item itself if
+ * it is a scalar.
+ */
 export function identity(item: Json, mergeKey: string): Json {
   if (mergeKey === '') return item;
   const object = objectItem(item);

@@ -10,7 +10,7 @@ export function applyMergePatch(target: Json | undefined, patch: Json): Json {
   if (!isJsonObject(patch)) return patch;
   const result: JsonObject = isJsonObject(target) ? { ...target } : {};
   for (const [key, value] of Object.entries(patch)) {
-    // A patch from within the process may have members that JSON would have left out.
+    // An in-process patch may have undefined properties, which JSON would have omitted.
     if (value === undefined) continue;
     if (value === null) delete result[key];
     else setMember(result, key, applyMergePatch(memberOf(result, key), value));
@@ -39,7 +39,10 @@ export function createMergePatch(from: object, to: object): JsonObject {
   return patch;
 }
 
-/** A whole value inside a patch: nulls in it would be read as removals. */
+/**
+ * Strips the null properties from a value that goes into a patch whole, where they would be read as
+ * removals.
+ */
 function withoutNulls(value: Json): Json {
   return isJsonObject(value) ? applyMergePatch({}, value) : value;
 }

@@ -2,18 +2,23 @@
 import type { Json } from '../object.ts';
 import { statusError, type StatusError } from '../status-error.ts';
 
-/** 400 with the given text. */
+/** Returns a 400 error with the given message. */
 export function malformedPatch(message: string): StatusError {
   return statusError('BadRequest', message);
 }
 
-/** 422 as upstream answers a patch that cannot be applied: a generic text without details. */
+/**
+ * Returns upstream's generic 422 error, which has no details, for a patch that cannot be applied.
+ */
 export function inapplicablePatch(): StatusError {
   const message = 'the server rejected our request due to an error in our request';
   return statusError('Invalid', message, { details: {} });
 }
 
-/** 500 without a reason, as upstream answers mistakes in strategic directives. */
+/**
+ * Returns a 500 error without a reason, which is upstream's response to an invalid strategic merge
+ * directive.
+ */
 export function failedPatch(message: string): StatusError {
   return statusError('', message);
 }

@@ -118,7 +118,10 @@ interface ListMerge extends FieldSchema {
   readonly patch: readonly Json[];
 }
 
-/** One `$setElementOrder/<field>` with the list it orders, if the patch has that too (API-622). */
+/**
+ * Applies one `$setElementOrder/<field>` directive, together with the patch's list for that field,
+ * if it has one (API-622).
+ */
 function applyElementOrder(
   target: JsonObject,
   patch: JsonObject,

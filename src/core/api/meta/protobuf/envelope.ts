@@ -5,7 +5,7 @@ import { ProtobufError, expectBytes, wireFields } from './wire-reader.ts';
 const PREFIX = Buffer.from('k8s\0');
 
 export interface Envelope {
-  /** Empty strings when the body doesn't say. */
+  /** `apiVersion` and `kind` are empty strings if the body omits them. */
   readonly apiVersion: string;
   readonly kind: string;
   /** The object's own message. */

@@ -76,7 +76,7 @@ function readField(type: TypeRef, value: WireValue, { place, before }: Context):
   return map;
 }
 
-/** One item; or several, where numbers are packed into one field. */
+/** Reads one list item, or several if the field holds packed numbers. */
 function readItems(type: TypeRef, value: WireValue, place: Place): Json[] {
   const isNumber = type.form === 'scalar' && ['int32', 'int64', 'boolean'].includes(type.scalar);
   if (!isNumber || value.wire !== 'bytes') {

@@ -5,7 +5,10 @@ export class ProtobufError extends Error {
   override name = 'ProtobufError';
 }
 
-/** The halves of a 64-bit integer, unsigned. No bigint: optimising those has crashed Node 20. */
+/**
+ * A 64-bit integer as two unsigned 32-bit halves. It is not a bigint, because optimizing bigint
+ * code has crashed Node 20.
+ */
 export interface Int64 {
   readonly low: number;
   readonly high: number;

@@ -44,7 +44,7 @@ export class Composer {
   #size = 0;
   #aliased = 0;
   #depth = 0;
-  /** The greatest depth since this was last set. */
+  /** The greatest nesting depth reached since this field was last reset. */
   #deepest = 0;
 
   constructor(text: string) {
@@ -116,7 +116,7 @@ export class Composer {
     }
   }
 
-  /** The full name of a tag, `!!` for those of the standard. */
+  /** Expands a tag to its full name. The standard YAML tags keep the short prefix `!!`. */
   #tagOf(token: Token): string {
     const { text } = token;
     const [, verbatim] = /^!<(.*)>$/.exec(text) ?? [];

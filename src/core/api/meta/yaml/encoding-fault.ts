@@ -1,6 +1,9 @@
 // Describes invalid UTF-8 or UTF-16 with upstream's messages (API-103).
 
-/** For bytes in neither UTF-8 nor, with a byte order mark, UTF-16. */
+/**
+ * Returns the error message for bytes that are neither valid UTF-8 nor valid UTF-16 with a byte
+ * order mark.
+ */
 export function encodingFault(bytes: Uint8Array): string {
   if ((bytes[0] ?? 0) >= 0xfe) return utf16Fault(Buffer.from(bytes));
   for (let at = 0; at < bytes.length;) {

@@ -168,7 +168,10 @@ export function readBlock(cursor: Cursor, parentIndent: number): string {
   return lines.text + lines.lastBreak + (chomping === '+' ? lines.breaks : '');
 }
 
-/** Lines without content; with `indent` 0 also tells how far the deepest is indented. */
+/**
+ * Consumes empty lines. If `indent` is 0 (not yet known), `deepest` is the largest indentation that
+ * was seen.
+ */
 function takeEmptyLines(cursor: Cursor, indent: number): { breaks: string; deepest: number } {
   const breaks: string[] = [];
   let deepest = 0;

@@ -122,7 +122,7 @@ export class Tokenizer {
     this.#queue.splice(token - this.#base, 0, { kind, line, text: '', level });
   }
 
-  /** Reads a token, and those that its indentation means. */
+  /** Reads the next token, plus the block start and end tokens that its indentation implies. */
   #read(): void {
     this.#skipToToken();
     const cursor = this.#cursor;

@@ -49,7 +49,7 @@ const checks: readonly PodCheck[] = [
   { id: 'windowsHostProcess', find: findHostProcess },
 ];
 
-/** Sorted by ID. */
+/** The baseline checks, sorted by ID. */
 export const baselineChecks = checks.toSorted((left, right) => (left.id < right.id ? -1 : 1));
 
 function findCapabilities(pod: CheckedPod): Finding | undefined {

@@ -20,12 +20,12 @@ function checksOf(level: PodPolicy['level'], minor: number): PodCheck[] {
   return [...baseline.filter(({ id }) => !overridden.includes(id)), ...restricted];
 }
 
-/** `host namespaces (hostPID=true), privileged (…)`. */
+/** Formats findings with their details: `host namespaces (hostPID=true), privileged (…)`. */
 export function findingsDetail(findings: readonly Finding[]): string {
   return findings.map(({ reason, detail }) => `${reason} (${detail})`).join(', ');
 }
 
-/** `host namespaces, privileged`. */
+/** Formats only the reasons of findings: `host namespaces, privileged`. */
 export function findingsReason(findings: readonly Finding[]): string {
   return findings.map(({ reason }) => reason).join(', ');
 }

@@ -9,20 +9,22 @@ export interface CheckedPod {
 
 /** What is wrong with a pod. */
 export interface Finding {
-  /** `host namespaces`. */
+  /** A short name for the violation, such as `host namespaces`. */
   readonly reason: string;
-  /** `hostNetwork=true`. */
+  /** The offending settings, such as `hostNetwork=true`. */
   readonly detail: string;
 }
 
 export interface PodCheck {
   /** Checks are made, and findings listed, in the order of the ids. */
   readonly id: string;
-  /** The first minor version of Kubernetes 1 that has it; default 0. */
+  /** The first Kubernetes minor version that has this check. Default: 0. */
   readonly since?: number;
   /** The id of a baseline check that this one replaces in the level restricted. */
   readonly overrides?: string;
-  /** Undefined when there is nothing wrong. `minor` is the version to check by. */
+  /**
+   * Returns the pod's violation, if any, under the policy of the Kubernetes minor version `minor`.
+   */
   find(pod: CheckedPod, minor: number): Finding | undefined;
 }
 
@@ -39,17 +41,17 @@ export function quoted(items: readonly string[]): string {
   return items.map((item) => `"${item}"`).join(', ');
 }
 
-/** Sorted, each once. */
+/** Returns the items sorted and without duplicates. */
 export function distinct(items: readonly string[]): string[] {
   return [...new Set(items)].sort();
 }
 
-/** `plural` unless there is one item. */
+/** Returns the singular `one` for exactly one item, and the plural `several` otherwise. */
 export function plural(items: readonly string[], one: string, several = `${one}s`): string {
   return items.length === 1 ? one : several;
 }
 
-/** `container "a"`, `containers "a", "b"`. */
+/** Names containers in a message: `container "a"` or `containers "a", "b"`. */
 export function namesOf(containers: readonly { name: string }[]): string {
   const names = containers.map(({ name }) => name);
   return `${plural(names, 'container')} ${quoted(names)}`;
@@ -63,7 +65,10 @@ export function containersWhere(
   return containersOf(pod).filter((own) => isWrong(own.securityContext ?? {}, own));
 }
 
-/** `pod and containers "a", "b"`; undefined when neither is to blame. */
+/**
+ * Names where a forbidden value is set: `pod and containers "a", "b"`. Undefined if neither the pod
+ * nor a container sets it.
+ */
 export function settersText(pod: boolean, containers: readonly Container[]): string | undefined {
   const setters = [
     ...(pod ? ['pod'] : []),

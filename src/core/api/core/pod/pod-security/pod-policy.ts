@@ -28,12 +28,15 @@ const NOTHING: PodPolicies = {
   causes: [],
 };
 
-/** Negative, zero or positive as the left level is less, as or more strict. */
+/**
+ * Returns a negative number if `left` is less strict than `right`, 0 if they are equal, and a
+ * positive number otherwise.
+ */
 export function compareLevels(left: SecurityLevel, right: SecurityLevel): number {
   return LEVELS.indexOf(left) - LEVELS.indexOf(right);
 }
 
-/** `baseline:latest`, `restricted:v1.30`. */
+/** Formats a policy, such as `baseline:latest` or `restricted:v1.30`. */
 export function policyText({ level, minor }: PodPolicy): string {
   return `${level}:${minor === Infinity ? 'latest' : `v1.${minor}`}`;
 }

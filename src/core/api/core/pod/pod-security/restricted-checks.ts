@@ -30,7 +30,7 @@ const NET_BIND = 'NET_BIND_SERVICE';
 /** The minor version since which pods in a user namespace may run as root. */
 const KNOWS_OWN_USERS = 35;
 
-/** Sorted by ID. */
+/** The restricted checks, sorted by ID. */
 export const restrictedChecks: readonly PodCheck[] = [
   {
     id: 'allowPrivilegeEscalation',
