@@ -29,7 +29,10 @@ import type { LostPods } from './fencing/lost-pods.ts';
 import type { SetEvents } from './status/set-events.ts';
 import { joinErrors, slowStart } from '../../core/workload/slow-start.ts';
 
-/** SS-809: 4 tries, 10 ms x 5 apart. */
+/**
+ * SS-809: a write that conflicts is tried 4 times. The delay starts at 10 ms and grows by a factor
+ * of 5.
+ */
 const CONFLICT_TRIES_MAX = 4;
 const CONFLICT_DELAY_MS = 10;
 const CONFLICT_DELAY_FACTOR = 5;
@@ -51,11 +54,14 @@ export interface ApplyContext {
 export interface ApplyResult {
   /** Pods deleted by the update step, for SS-546. */
   readonly updateDeletions: number;
-  /** What ended the work early, if anything did. */
+  /** The error that stopped the plan early, if any. */
   readonly error: unknown;
 }
 
-/** OS-207: scaling down may free the quota for a pod that was refused. */
+/**
+ * OS-207: the scale-down steps, which still run after a pod creation was rejected, because they may
+ * free the quota that the pod needs.
+ */
 const AFTER_REFUSED_PODS: readonly Stage['step'][] = ['condemned-claims', 'condemned'];
 
 /** Runs the stages in order up to the first one with an error (SS-302). Never throws. */
@@ -133,7 +139,7 @@ async function createPod(pod: Pod, claims: ClaimChanges, context: ApplyContext):
   if (failure !== undefined) throw failure;
 }
 
-/** SS-212, SS-656: a Pending pod gets the claims that it lacks, and stays. */
+/** SS-212, SS-656: creates the missing PVCs of a Pending pod, without recreating the pod. */
 async function repairClaims(claims: ClaimChanges, context: ApplyContext): Promise<void> {
   await createClaims(claims, context);
   await updateClaimsOrReport(claims, context);
@@ -148,7 +154,10 @@ async function updateClaimsOrReport(claims: ClaimChanges, context: ApplyContext)
   }
 }
 
-/** SS-313, SS-658: one event, however many tries it takes. */
+/**
+ * SS-313, SS-658: updates a pod and its PVCs, and emits one event regardless of the number of
+ * retries.
+ */
 async function updatePod(pod: Pod, claims: ClaimChanges, context: ApplyContext): Promise<void> {
   const { events } = context;
   try {
@@ -162,7 +171,10 @@ async function updatePod(pod: Pod, claims: ClaimChanges, context: ApplyContext):
   events.pod('Update', nameOf(pod));
 }
 
-/** SS-809: after a conflict the same repair is made on the pod that the cache has by then. */
+/**
+ * SS-809: repairs the pod's identity. After a conflict, the repair is retried on the latest cached
+ * pod.
+ */
 async function writeIdentity(pod: Pod, context: ApplyContext): Promise<void> {
   const { client, set, clock, cachedPod } = context;
   let next = pod;
@@ -221,7 +233,10 @@ async function growClaims({ update }: ClaimChanges, context: ApplyContext): Prom
   }
 }
 
-/** OS-412, OS-413: refused if the PVC has changed, so one that was bound meanwhile stays. */
+/**
+ * OS-412, OS-413: deletes a PVC only if it is unchanged, so a PVC that was bound in the meantime is
+ * kept.
+ */
 async function removeClaim(claim: PersistentVolumeClaim, context: ApplyContext): Promise<void> {
   const reason = neverBound(claim) ?? { is: 'asked', by: REPLACE };
   const deleted = await deleteClaim(context.client, claim, { reason, ifUnchanged: true });
@@ -243,9 +258,10 @@ async function updateClaim(claim: PersistentVolumeClaim, context: ApplyContext):
 }
 
 /**
- * SS-338, SS-654; the uid keeps a decision on an old pod from hitting its successor (SS-807).
- * Unlike upstream, the next sync waits until the cache knows of the deletion: a rollout that is
- * reversed in between would take down one pod too many (test/exhaustive).
+ * SS-338, SS-654: deletes or evicts a pod. The UID precondition protects a replacement pod with the
+ * same name (SS-807). Unlike upstream, the next sync waits until the cache shows the deletion.
+ * Otherwise, a rollout that is reverted in between would take down one pod too many
+ * (test/exhaustive).
  */
 async function deletePod(action: DeletePod, context: ApplyContext): Promise<void> {
   const { name, uid, evicts, successor } = action;
@@ -258,7 +274,7 @@ async function deletePod(action: DeletePod, context: ApplyContext): Promise<void
     const deleted = evicts ? await evict(api, pod, options) : await api.delete(pod, options);
     if ('spec' in deleted) record(context, 'pods', deleted);
   } catch (error) {
-    // Another member was disrupted meanwhile.
+    // The PDB refused the eviction, because another member was disrupted in the meantime.
     if (evicts && isTooManyRequests(error)) {
       throw new TransientError(errorMessage(error), { cause: error });
     }

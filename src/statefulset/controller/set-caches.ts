@@ -112,7 +112,10 @@ export function createSetCaches(factory: InformerFactory, kind: SetKind): SetCac
   };
 }
 
-/** `shop/data-web` for the claim `data-web-2`. */
+/**
+ * The index key of a PVC that Argo CD might prune, such as `shop/data-web` for `data-web-2` in the
+ * namespace `shop`.
+ */
 function unmarkedKeys(claim: PersistentVolumeClaim): string[] {
   if (isProtectedFromPruning(claim)) return [];
   return [`${namespaceOf(claim)}/${parsePodName(nameOf(claim)).parent}`];

@@ -96,7 +96,10 @@ function sameMarks({ metadata: previous }: KubernetesObject, { metadata }: Kuber
   );
 }
 
-/** Before a pod is ready, and once it is terminating, only its end can change the plan. */
+/**
+ * True for a pod that is terminating or not ready yet. Its updates cannot change the plan until it
+ * becomes ready, terminates or disappears.
+ */
 const decidesNothing = (pod: Pod) =>
   isTerminating(pod) || (!isRunningReady(pod) && !isTerminal(pod));
 
@@ -106,7 +109,8 @@ function budgetEvents(controller: Controller, { informers, sets }: SetCaches) {
     const owner = controllerOf(budget);
     const isOfSet = owner?.kind === informers.sets.resource.kind;
     if (isOfSet) controller.enqueue(`${namespaceOf(budget)}/${owner.name}`);
-    // A set has no budget of its own on pods that another one selects (OS-329, OS-333).
+    // Also queue the sets whose pods this PDB selects or used to select, because a set keeps no PDB
+    // of its own while another one selects its pods (OS-329, OS-333).
     for (const set of sets.list(namespaceOf(budget)).filter(hasBudgets)) {
       const hasGivenWay = findCondition(set.status?.conditions, OTHER_BUDGET) !== undefined;
       const isSelected = selects(budget, set.spec?.template.metadata?.labels);
@@ -192,11 +196,12 @@ function claimEvents(
     },
     update(previous: PersistentVolumeClaim, claim: PersistentVolumeClaim) {
       wake(claim);
-      // OS-410, also when somebody has changed the claim itself.
+      // OS-410: queue the set when a PVC starts waiting for a pod restart, even if a user expanded
+      // the PVC directly.
       if (isGrowthHeld(claim) && !isGrowthHeld(previous)) wakeUsers(claim);
       if (isToBeReplaced(claim) || isToBeReplaced(previous)) wakeUsers(claim);
-      // A previous set has released the PVC, which its successor treated as settled until now
-      // (SS-264).
+      // If an earlier set of the same name has released this PVC, queue the new set, which has
+      // treated the PVC as settled until now (SS-264).
       const before = controllerOf(previous);
       if (before?.kind !== caches.informers.sets.resource.kind || controllerOf(claim)) return;
       const set = caches.sets.get({ namespace: namespaceOf(claim), name: before.name });
@@ -206,14 +211,14 @@ function claimEvents(
     },
     delete(claim: PersistentVolumeClaim) {
       wake(claim);
-      // A pending pod that was created while the cache still had the PVC may need it recreated
-      // (SS-212).
+      // A Pending pod may have been created while the cache still had this PVC. Its set must then
+      // recreate the PVC (SS-212).
       wakeUsers(claim);
     },
   };
 }
 
-/** The sets that have a template which gives this name to a claim (SS-201, SS-219). */
+/** The sets that have a claim template from which this PVC's name is derived (SS-201, SS-219). */
 function setsThatNamed(claim: PersistentVolumeClaim, { sets }: SetCaches): AnySet[] {
   const parts = parsePodName(nameOf(claim)).parent.split('-');
   const found: AnySet[] = [];

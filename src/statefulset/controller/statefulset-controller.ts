@@ -33,21 +33,34 @@ export interface StatefulSetControllerOptions extends EngineOptions {
   /** Sets synced at once; default 20 (SS-806). */
   readonly workers?: number;
   /**
-   * Milliseconds between writes of a status in which only counts have changed, while pods of the
-   * set come and go (SS-549); default 100, and more while many sets do. 0: all are written.
+   * The minimum milliseconds between status writes that change only counts, while a set's pods are
+   * being created or deleted (SS-549). The default is 100, and the interval grows when many sets
+   * are busy. With 0, every change is written.
    */
   readonly statusPeriodMs?: number;
   /** Called for every decision before it is carried out: for audits of the controller. */
   readonly onPlan?: (snapshot: Snapshot, plan: Plan) => void;
-  /** Called with the first set over several clusters; absent: such sets are refused. */
+  /**
+   * Loads the support for multi-cluster sets when the first one appears. If this is absent, such
+   * sets are rejected.
+   */
   readonly loadDivided?: LoadDivided | undefined;
 }
 
-/** More than upstream's 5: a sync waits for the API most of the time, and writes are batched. */
+/**
+ * The default number of workers. It is more than upstream's 5, because a sync mostly waits for the
+ * API and writes are batched.
+ */
 const SYNCS_AT_ONCE = 20;
-/** Shorter than a container takes to start, longer than one write. */
+/**
+ * The default for `statusPeriodMs`. It is longer than one write takes, but shorter than a container
+ * takes to start.
+ */
 const STATUS_PERIOD_MS = 100;
-/** OS-105: no event tells the controller that a quota or a policy has stopped refusing a pod. */
+/**
+ * OS-105: the longest retry back-off. It is short because no event tells the controller that a
+ * quota or a policy has stopped rejecting a pod.
+ */
 const RETRY_MS_MAX = 30_000;
 
 export interface StatefulSetController extends Runnable {

@@ -164,7 +164,8 @@ async function syncSelected(
     throw error;
   }
   const { snapshot, history, podsVersion } = observed;
-  // A hook that has ended since the pods were read has marked its pod.
+  // Check again, with the cache version at which the pods were read. A hook may have finished and
+  // annotated its pod since then, which makes this snapshot stale.
   requireOwnWrites(keyOf(set), { ...caches.versions(), pods: podsVersion }, context);
   const { pods, budget } = snapshot;
   const decided = withAwaitedPod(snapshot, plan(snapshot));
@@ -269,7 +270,7 @@ export async function settleRevisions(
   return { revisions, sorted, live: [current, update.revision], wanted: update.revision };
 }
 
-/** True when all that failed was refused because the namespace is being deleted. */
+/** True if every error is a rejection because the namespace is being deleted. */
 function namespaceIsGoing(error: unknown): boolean {
   if (error instanceof AggregateError) return error.errors.every(namespaceIsGoing);
   const { cause } = error as { cause?: unknown };
@@ -356,7 +357,10 @@ async function carryOut(
   }
 }
 
-/** Finds out whether the API still has this set, or another one of its name. Never throws. */
+/**
+ * Asks the API server whether the set was deleted or recreated, and if so records it as gone. Never
+ * throws.
+ */
 async function noteIfGone(set: AnySet, { client, writes, caches }: SyncContext): Promise<void> {
   const [key, uid] = [keyOf(set), uidOf(set)];
   try {

@@ -35,7 +35,10 @@ export interface RolloutTarget {
   readonly warn: (message: string) => void;
 }
 
-/** What a command does to a set, and how it reports that. No patch: nothing is to be done. */
+/**
+ * The patch that a command sends to a set, and the text that it reports. Without a patch, there is
+ * nothing to do.
+ */
 interface Change {
   readonly patch?: SetPatch;
   readonly report: string;
@@ -43,7 +46,10 @@ interface Change {
 }
 
 const POLL_MS = 250;
-/** A set's status changes often during a rollout, and each change makes a write conflict. */
+/**
+ * How often a conflicting write is retried. It is high since a set's status changes often during a
+ * rollout, and each change causes a conflict.
+ */
 const CONFLICTS_MAX = 20;
 
 export const labelOf = ({ resource, name }: RolloutTarget) => `${resource.singular}/${name}`;
@@ -92,7 +98,10 @@ export async function followRollout(target: RolloutTarget, report: (state: strin
   }
 }
 
-/** A rollout may outlast a restart of the API server. */
+/**
+ * Reads the set again after a pause. It retries temporary errors, because a rollout may outlast a
+ * restart of the API server.
+ */
 async function readAgain(target: RolloutTarget, report: (state: string) => void): Promise<AnySet> {
   for (;;) {
     await sleep(target.clock, POLL_MS, target.signal);
@@ -227,7 +236,10 @@ function assertNotPaused(target: RolloutTarget, set: AnySet): void {
   throw refusal(target, 'its rollout is paused', `run \`${resumption}\` first`);
 }
 
-/** The controller reverts changes to the copies of a set that spans several clusters. */
+/**
+ * Throws if the set is a copy of a multi-cluster set, because the controller would revert any
+ * change to it.
+ */
 function assertAtHome(target: RolloutTarget, { status }: AnySet): void {
   const home = status?.division?.home;
   if (home === undefined || home === status?.cluster) return;

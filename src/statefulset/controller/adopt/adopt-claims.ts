@@ -1,6 +1,6 @@
-// Gives the PVCs that a converted set owned to its successor, so that `whenDeleted: Delete` holds.
-// The controllers cannot be relied on for this: they only look at PVCs that have a pod, and
-// Kubernetes' controller does not notice when the garbage collector releases one.
+// Transfers the PVCs that a converted set owned to the new set, so that `whenDeleted: Delete` still
+// applies. The controllers cannot be relied on for this: they only look at PVCs that have a pod,
+// and Kubernetes' controller does not notice when the garbage collector releases a PVC.
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import {
   controllerOf,
@@ -28,7 +28,10 @@ export async function claimsOwnedBy(
   return list?.items.filter((claim) => controllerOf(claim)?.uid === uidOf(set));
 }
 
-/** Resolves with a warning if the user lacks a permission, so that PVCs may have no owner. */
+/**
+ * Makes `owner` the owner of the PVCs. Resolves with a warning if a missing permission may have
+ * left some PVCs without an owner.
+ */
 export async function giveClaims(
   claims: readonly PersistentVolumeClaim[] | undefined,
   owner: AnySet,

@@ -1,5 +1,6 @@
-// Turns a StatefulSet into an OrdinalSet, or back, while its pods keep running (OS-501 … OS-503).
-// At any moment there is a set for them: the new one is there before the old one is deleted.
+// Converts a StatefulSet into an OrdinalSet, or back, while its pods keep running (OS-501 …
+// OS-503). The new set is created before the old one is deleted, so the pods are never without a
+// set.
 import type { DeleteOptions } from '../../../core/api/generated/types.ts';
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { keptByHelm } from '../../../core/api/meta/helm-release.ts';
@@ -26,7 +27,10 @@ const ADOPTS = 'apps.ordinal.dev/adopts';
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 const POLL_MS = 200;
 const GONE_MS_MAX = 60_000;
-/** Longer than the election of another controller replica takes. */
+/**
+ * How long to wait for a controller to accept the new set. It is long enough for another controller
+ * replica to be elected.
+ */
 const CONTROLLER_MS_MAX = 20_000;
 
 export interface AdoptOptions {
@@ -47,7 +51,8 @@ export async function adoptSet(options: AdoptOptions): Promise<AnySet> {
   const set = await client.resource(old).get({ namespace, name });
   refuseOwned(set);
   if (wanted === statefulSets) refuseWhatIsLost(set);
-  // The garbage collector patches the revisions. Without the permission the controller does this.
+  // Rewrite the revisions first, because the garbage collector will patch them. If the user lacks
+  // the permission, the controller rewrites them instead.
   await rewriteRevisions(set, client).catch(ignoring(isForbidden));
   const adopter = await keepOwners(set, await createAdopter(set, wanted, client), {
     resource: wanted,
@@ -171,7 +176,7 @@ function appliedAs(type: object, applied = ''): Record<string, string> {
 
 /** OS-503: refuses to convert a set that uses fields which a StatefulSet lacks. */
 function refuseWhatIsLost(set: AnySet): void {
-  // The members of a set that has just lost `clusters` may still run elsewhere.
+  // Even after `spec.clusters` was removed, members may still be running in other clusters.
   const divided = isDivided(set) ? ['spec.clusters'] : [];
   const fields = [...new Set([...ownFieldsInUse(set.spec), ...divided])];
   if (fields.length === 0) return;

@@ -40,7 +40,10 @@ export async function setFinalizer(
   return true;
 }
 
-/** Always sets `clusters`. Without it, a copy that has no status yet would run all members. */
+/**
+ * The spec for the set's copies. It always has `clusters`, because otherwise a copy that has no
+ * status yet would run all members.
+ */
 export function specOfCopies({ spec }: AnySet, { home }: Division): AnySet['spec'] {
   const clusters = spec?.clusters ?? [{ context: home, ordinals: '0-999999999' }];
   return spec && { ...spec, clusters };
@@ -60,7 +63,7 @@ export async function keepCopies(
     try {
       const isDone =
         isReleased(observation, division, share) && membersIn(observation, context).length === 0;
-      // Orphaning keeps the objects that the members left in that cluster.
+      // Delete the copy with orphaning, to keep the objects that its members left in that cluster.
       if (isDone) await deleteCopy(sync, context, 'Orphan');
       else await writeCopy(sync, context, division);
     } catch (error) {
@@ -132,8 +135,9 @@ export async function deleteCopies(sync: MultiClusterSync, division: Division): 
 }
 
 /**
- * The garbage collector removes the `orphan` finalizer when it is done. After that, the set's
- * revision shows whether it was orphaned.
+ * True if the set is being deleted with `--cascade=orphan`. The garbage collector removes the
+ * `orphan` finalizer when it is done, so after that, the sign is that the set's revision has no
+ * controller.
  */
 async function leavesOrphans({ observation: { set }, engine }: MultiClusterSync): Promise<boolean> {
   if (set.metadata.finalizers?.includes('orphan')) return true;

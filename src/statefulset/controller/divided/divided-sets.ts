@@ -38,7 +38,8 @@ export function createDividedSets(base: Engine, reach: Reach): DividedSets {
     try {
       return await syncKey(key, engine, memories);
     } catch (error) {
-      // No back-off: the loss of a cluster is to be seen in time, whatever else fails.
+      // Retry without back-off, so that the loss of a cluster is detected in time even while syncs
+      // keep failing.
       const isRace = isConflict(error) || isAlreadyExists(error);
       logger[isRace ? 'debug' : 'warn']('sync failed', { set: key, error: errorMessage(error) });
       return { requeueAfterMs: memories.get(key)?.pace.pauseMs || PAUSE_MAX_MS };
@@ -78,7 +79,10 @@ async function syncKey(key: string, engine: DividedEngine, memories: Map<string,
   return { requeueAfterMs: memory.pace.pauseMs };
 }
 
-/** OS-105. A sync that has written the status makes this write fail; the next one shows it. */
+/**
+ * OS-105: runs a sync, and reports a persistent failure in the status. If the failed sync has
+ * already written the status, this write conflicts, and the next sync reports the failure instead.
+ */
 async function syncAndReport(sync: MultiClusterSync): Promise<void> {
   const { observation, memory } = sync;
   try {
@@ -95,7 +99,10 @@ async function syncAndReport(sync: MultiClusterSync): Promise<void> {
   }
 }
 
-/** Returns undefined if a cache is stale. Its next event queues the set again. */
+/**
+ * Reads the set from all of its clusters. Returns undefined if a cache is stale; that cache's next
+ * event requeues the set.
+ */
 async function look(
   key: string,
   cached: AnySet,

@@ -42,7 +42,7 @@ export class Peers {
     this.#options = options;
   }
 
-  /** Throws with each request while there is no link. */
+  /** Returns a client for a cluster. Its requests throw while there is no link to that cluster. */
   client(context: string): Client {
     const transport = (): Transport => {
       const linked = this.#options.links.get(context);

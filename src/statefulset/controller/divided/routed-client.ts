@@ -36,8 +36,8 @@ export function routedClient(routeOf: (ordinal: number) => Route): Client {
 }
 
 /**
- * Adds the observed version as a precondition: a pod that looked broken may be ready by now, and
- * counted by a PDB.
+ * Adds the observed resourceVersion as a precondition of a delete. A pod that looked broken may be
+ * ready by now, and a PDB may already count it as healthy.
  */
 function asSeen(options: DeleteOptions, pods: readonly Pod[]): DeleteOptions {
   const seen = pods.find((pod) => uidOf(pod) === options.preconditions?.uid);

@@ -26,7 +26,7 @@ import { removeStrays } from './copies.ts';
 import { supply } from './supply.ts';
 import { reportStatus, type MultiClusterSync } from './multi-cluster-sync.ts';
 
-/** `troubles` has the errors so far, by cluster. */
+/** Plans and applies the changes to the members. `troubles` has the errors so far, by cluster. */
 export async function runMembers(
   sync: MultiClusterSync,
   division: Division,
@@ -53,7 +53,8 @@ export async function runMembers(
     options,
   });
   engine.onPlan(decided.snapshot, decided.plan);
-  // OS-326: this write starts the next sync, which then acts.
+  // OS-326: store the record first. The status write triggers the next sync, which carries out the
+  // plan.
   const record = recordAhead(set, decided.plan);
   if (record) return await reportStatus(sync, record, troubles);
   const prepare = async (context: string) => {
@@ -114,7 +115,10 @@ async function prepareCluster(
   await supply(sync, { context, copy, revisions: decided.snapshot.revisions });
 }
 
-/** Unless all clusters are prepared (`isReady`), pods are created but none is taken down. */
+/**
+ * Applies the plan. If some cluster is not prepared (`isReady` is false), pods are only created and
+ * none is taken down.
+ */
 async function carryOut(
   { observation, engine, memory }: MultiClusterSync,
   decided: MembersPlan,
@@ -137,7 +141,8 @@ async function carryOut(
       hooks,
       clock: engine.clock,
       events: createSetEvents(engine.recorder, set),
-      // Every sync reads from the API, and no member has a lease.
+      // These are stubs. Every sync reads directly from the API, so no cache needs tracking, and
+      // members of a multi-cluster set have no fencing leases.
       writes: new WriteLog(),
       cachedPod: () => undefined,
       lostPods: { release: () => Promise.resolve() },

@@ -1,5 +1,5 @@
-// What a controller remembers about one multi-cluster set between syncs, and the work that it does
-// for it in the background. All of it may be lost.
+// What a controller remembers about one multi-cluster set between syncs, and the background work
+// that it runs for that set. None of this state needs to survive a restart.
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { isTerminating, keyOf, nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { AnySet, Division, SetHook } from '../../../core/api/ordinal/any-set.ts';
@@ -49,7 +49,7 @@ export class SetMemory {
   readonly supplied = new Map<string, { readonly state: string; readonly atMs: number }>();
   /** The last division that all clusters were seen to have. */
   agreed: Division | undefined;
-  /** The error of the syncs before, if they keep failing. */
+  /** The error of the previous syncs, if they keep failing. */
   failure: string | undefined;
   readonly failures: SyncFailures;
   claims: readonly PersistentVolumeClaim[] = [];
@@ -94,8 +94,8 @@ export class SetMemory {
   }
 
   /**
-   * Runs `fence` hooks in the background. Skips clusters that have never answered this controller,
-   * because they may have fenced it.
+   * Runs the `fence` hook in the background for each lost cluster. Skips clusters that have never
+   * answered this controller, because they may have fenced the local cluster.
    */
   fenceLost(observation: ClusterObservation, division: Division): void {
     const hook = observation.set.spec?.hooks?.fence;

@@ -39,7 +39,8 @@ export async function supply(
   const { set, self } = observation;
   const { current, update } = target.revisions;
   const revisions = nameOf(current) === nameOf(update) ? [update] : [current, update];
-  // The pod count is part of the state, because a missing pod may lack a dependency.
+  // The pod count is part of the state, so that dependencies are copied again when it changes. A
+  // pod may be missing because one of its dependencies is.
   const podCount = observation.seen.get(context)?.pods.length;
   const state = [uidOf(copy), set.metadata.generation, podCount, ...revisions.map(nameOf)].join();
   const [last, atMs] = [memory.supplied.get(context), steadyMs(engine.clock)];

@@ -53,8 +53,9 @@ async function decide(sync: MultiClusterSync, division: Division): Promise<void>
     ({ set: copy }) => copy?.status?.division?.home === self && entryOf(copy, self)?.fenced,
   );
   if (isFencedByPeer) {
-    // The `fenced` flag is propagated to the copies unless it was set on one. A copy then takes
-    // over.
+    // Another cluster's copy marks this cluster as fenced. If the mark was set here, propagate it
+    // to the copies. If it was set directly on a copy, leave the copies alone. Either way, a copy
+    // then takes over.
     const isFencedLocally = entryOf(set, self)?.fenced === true;
     const troubles = isFencedLocally ? await keepCopies(sync, division) : new Map<string, string>();
     troubles.set(
@@ -76,7 +77,10 @@ async function decide(sync: MultiClusterSync, division: Division): Promise<void>
   await runMembers(sync, division, troubles);
 }
 
-/** From now on, a member whose PVC is missing gets a new one, as in any set. */
+/**
+ * Removes the AWAITS_RESTORE annotation. From then on, a member whose PVC is missing gets a new
+ * PVC, as in any other set.
+ */
 async function endRestore({ observation, engine }: MultiClusterSync): Promise<void> {
   const set = storedSet(observation);
   const { [AWAITS_RESTORE]: _done, ...annotations } = set.metadata.annotations ?? {};
@@ -84,7 +88,10 @@ async function endRestore({ observation, engine }: MultiClusterSync): Promise<vo
   await engine.client.resource(ordinalSets).update({ ...set, metadata });
 }
 
-/** A member that starts in another cluster has other volumes: it joins as a new member. */
+/**
+ * Stores a new division in the status. A member that moves to another cluster gets new volumes
+ * there, so it is dropped from `status.members` and joins as a new member.
+ */
 async function divide(sync: MultiClusterSync, division: Division): Promise<void> {
   const { observation, engine } = sync;
   const { set } = observation;
@@ -111,7 +118,8 @@ async function divide(sync: MultiClusterSync, division: Division): Promise<void>
 
 /** Turns the set back into a single-cluster set once all members are local. */
 async function unite({ observation, engine }: MultiClusterSync): Promise<void> {
-  // Afterwards nothing would remove the scheduling gate of a pod that was just created.
+  // Remove the scheduling gates of new pods now, because the single-cluster sync would never remove
+  // them.
   for (const pod of membersIn(observation, observation.self).filter(isGated)) {
     await engine.client.resource(pods).update(withoutGate(pod));
   }

@@ -23,7 +23,7 @@ export async function withFittingGuard(client: Client, pod: Pod): Promise<Pod> {
   const guard = guardIn(pod);
   if (!guard || !pod.spec) return pod;
   const { limitRanges, quotas } = await readLimits(client, namespaceOf(pod));
-  // The member's own containers are not counted yet.
+  // The quotas' usage does not include this pod yet, so account for its own containers.
   const others = { containers: pod.spec.containers };
   const own = usageOf({
     requests: {
@@ -44,7 +44,8 @@ export async function checkSuccessor(client: Client, successor: Pod, old: Pod): 
   const refusal = await refusalOf(client, pod, { namespace, name: nameOf(pod) });
   const refuse = (reason: string) =>
     new Error(`it keeps running, because its fenced successor could not run: ${reason}`);
-  // Quotas are checked last, and the old pod's share will be free.
+  // Ignore a quota error here. Admission checks quotas last, so all other checks have passed, and
+  // deleting the old pod will free its share.
   if (refusal && !refusal.message.includes('exceeded quota')) {
     const advice =
       guard?.securityContext?.runAsUser === 0
@@ -101,7 +102,10 @@ const exceeds = ({ spec, status }: ResourceQuota, names: readonly string[]) =>
     return compareQuantities(parseQuantity(used), parseQuantity(hard)) > 0;
   });
 
-/** Also true if the controller may not create the access review. */
+/**
+ * True if the ServiceAccount may manage the pod's Lease. Also true if the controller lacks the
+ * permission to check that.
+ */
 async function mayHoldLease(
   client: Client,
   { namespace, name, account }: { namespace: string; name: string; account: string },

@@ -1,6 +1,6 @@
-// Removes fenced pods whose node does not answer any more, when their lease has run out: until then
-// they may still write (OS-603). Time is measured by our own clock, from when we first saw the
-// lease as it is; the times written in it are those of another machine.
+// Removes fenced pods whose node no longer responds. It waits for a pod's Lease to expire, because
+// the pod may still write until then (OS-603). The wait is measured on our own clock from the last
+// change that we saw in the Lease, because the Lease's timestamps come from another machine.
 import type { Lease, Pod } from '../../../core/api/generated/types.ts';
 import { keyOf, namespacedName, uidOf } from '../../../core/api/meta/object.ts';
 import {
@@ -33,7 +33,7 @@ const LOOK_SHARE = 0.3;
 
 interface Seen {
   readonly uid: string;
-  /** Undefined: there is no lease. */
+  /** The Lease's resourceVersion. Undefined if there is no Lease. */
   readonly version: string | undefined;
   readonly sinceMs: number;
 }
@@ -59,7 +59,8 @@ export class LostPods {
     let lease = await client.resource(leases).get(name).catch(ignoring(isNotFound));
     const before = this.#seen.get(keyOf(pod));
     const hasChanged = before?.uid === uid && before.version !== versionOf(lease);
-    // The pod's kubelet is dead, but its network is not: the guard would renew the lease for ever.
+    // The Lease is still being renewed, so the pod's kubelet is dead but its network works. Revoke
+    // the Lease, or the guard would renew it forever.
     if (hasChanged && holderOf(lease) === uid) {
       lease = await this.#reassign(lease, { holder: revokedFrom(uid), leaseSeconds });
     }
@@ -80,15 +81,17 @@ export class LostPods {
   }
 
   /**
-   * Throws Conflict if the lease has changed since it was read. Without the permission the lease
-   * stays as it is, and the successor waits it out itself.
+   * Changes the holder of the Lease. Throws Conflict if the Lease has changed since it was read. If
+   * the controller may not update Leases, nothing changes, and the replacement pod waits for the
+   * Lease to expire.
    */
   async #reassign(
     lease: Lease | undefined,
     { holder, leaseSeconds }: { holder: string; leaseSeconds: number },
   ): Promise<Lease | undefined> {
     if (!lease) return undefined;
-    // The old guard would take the lease back after this long, and must be gone by then.
+    // Double the duration, because the old guard would reclaim the Lease once it expires, and must
+    // have stopped by then.
     const spec = { ...lease.spec, holderIdentity: holder, leaseDurationSeconds: leaseSeconds * 2 };
     const api = this.#options.client.resource(leases);
     return (await api.update({ ...lease, spec }).catch(ignoring(isForbidden))) ?? lease;

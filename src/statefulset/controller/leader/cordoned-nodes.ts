@@ -1,5 +1,6 @@
-// Which nodes are being drained, for the sets whose leader hands over (OS-329). Nodes are watched
-// only from the first such set on. Without the permission to read them, all else still works.
+// Tracks which nodes are being drained, for sets whose leader hands over before an eviction
+// (OS-329). The watch on nodes starts with the first such set. If the controller may not read
+// nodes, everything else still works.
 import type { Node } from '../../../core/api/generated/types.ts';
 import { keyOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
@@ -10,7 +11,10 @@ import type { Informer, InformerFactory, Lister } from '../../../core/client/inf
 import { isCordoned } from '../plan/leader/drain.ts';
 import type { Snapshot } from '../plan/snapshot.ts';
 
-/** A sync without nodes would drop the budget of the leader, so the first ones wait this long. */
+/**
+ * How long the first syncs wait for the initial list of nodes. A sync without that list would
+ * delete the leader's PDB.
+ */
 const FIRST_LIST_MS = 2000;
 
 export const handsOver = ({ spec }: AnySet) => Boolean(spec?.leader && spec.hooks?.handOver);

@@ -16,7 +16,10 @@ interface Known {
 }
 
 export class LastLeaders {
-  /** By key of a set. Newer than the status while a write of that fails. */
+  /**
+   * The last known leader by set key. It is more recent than the status while status writes are
+   * failing.
+   */
   readonly #known = new Map<string, Known>();
 
   look(set: AnySet, pods: readonly Pod[], clock: Clock): Pick<Snapshot, 'leader' | 'lostLeader'> {

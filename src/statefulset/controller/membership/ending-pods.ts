@@ -7,7 +7,10 @@ export class EndingPods {
   /** By set key and pod UID: when each pod was first seen terminating. */
   readonly #since = new Map<string, ReadonlyMap<string, number>>();
 
-  /** Milliseconds by uid, as of `nowMs` of the steady clock; 0 for newly seen pods. */
+  /**
+   * Returns how long each pod has been terminating, in milliseconds by UID. `nowMs` is monotonic
+   * time, and a newly seen pod has 0.
+   */
   look(key: string, pods: readonly Pod[], nowMs: number): ReadonlyMap<string, number> {
     const known = this.#since.get(key);
     const ending = pods.filter(isTerminating).map(uidOf);

@@ -27,18 +27,21 @@ export interface HookRunnerOptions {
   readonly clock: Clock;
   readonly recorder: EventRecorder;
   readonly runInPod: RunInPod | undefined;
-  /** Called for each pod that was marked, as it is stored now. */
+  /** Called with the updated pod after each write of its annotations. */
   readonly onMarked: (set: AnySet, pod: Pod) => void;
   readonly enqueueAfter: (key: string, delayMs: number) => void;
 }
 
 const RETRY_MS = 10_000;
-/** A changed failure of `leave` is recorded only so often, because each write queues the set. */
+/**
+ * The minimum interval between recording new failures of the `leave` hook, because each write
+ * requeues the set.
+ */
 const FAILURE_EVERY_MS = 60_000;
 
 export class HookRunner {
   readonly #options: HookRunnerOptions;
-  /** By uid of the pod. */
+  /** The running hooks, by pod UID. */
   readonly #running = new Set<string>();
   readonly #abort = new AbortController();
 
@@ -48,10 +51,12 @@ export class HookRunner {
 
   /** Does not wait for the hook; one that is already running continues. */
   async run(set: AnySet, pod: Pod, call: HookCall): Promise<void> {
-    // A check that hangs must not hold up the hooks before the pod is replaced.
+    // `verify` has a key of its own, so that a hanging check does not block the hooks that must run
+    // before the pod is replaced.
     const key = call.mark === 'verify' ? `${uidOf(pod)} verify` : uidOf(pod);
     if (this.#running.has(key) || this.#abort.signal.aborted) return;
-    // Within the sync, so that the next one knows that the member is leaving (OS-308).
+    // Annotate the pod during this sync, so that the next sync knows that the member is leaving
+    // (OS-308).
     if (call.mark === 'leave' && call.refusal === undefined && !isLeaving(set, pod)) {
       await this.#mark(set, pod, { [LEAVING]: 'true', [LEAVE_FAILED]: null, [CANCEL_LEAVE]: null });
     }
@@ -89,14 +94,16 @@ export class HookRunner {
       const { exitCode, output } = await runInPod(pod, hook, this.#abort.signal);
       if (exitCode !== 0) {
         const message = hookFailure({ exitCode, output });
-        // Only once: each write queues the set, which would call the hook again without a pause.
+        // Record only the first failure. Each write requeues the set, which would rerun the hook
+        // without a pause.
         if (failure && !pod.metadata.annotations?.[failure.key]?.startsWith(failure.prefix)) {
           await this.#mark(set, pod, { [failure.key]: `${failure.prefix}${message}` });
         }
         throw new Error(message);
       }
       const doneAt = formatTime(this.#options.clock.now());
-      // A member that has left is marked so, even if somebody has removed the mark meanwhile.
+      // After a successful `leave`, set the LEAVING annotation again, in case somebody removed it
+      // while the hook ran.
       const left = mark === 'leave' && { [LEAVING]: 'true', [LEAVE_FAILED]: null };
       await this.#mark(set, pod, done ?? { [HOOK_DONE]: mark, [HOOK_DONE_AT]: doneAt, ...left });
       say('Normal', 'HookSucceeded', 'done');
@@ -104,7 +111,8 @@ export class HookRunner {
     } catch (error) {
       if (this.#abort.signal.aborted) return false;
       say('Warning', 'HookFailed', errorMessage(error));
-      // The event has the failure too, and the next attempt records it again.
+      // A failure to record the error is ignored, because the event also reports the error and the
+      // next attempt records it again.
       if (mark === 'leave') await this.#noteFailure(set, pod, errorMessage(error)).catch(() => {});
       return false;
     }

@@ -53,8 +53,9 @@ export const hasBudgets = (set: AnySet) => set.spec?.minAvailable !== undefined 
 export const leaderBudgetName = (set: AnySet) => `${nameOf(set)}-ordinal-leader`;
 
 /**
- * Like `keepBudget`, with a separate budget for a protected leader (OS-329). The set's budget then
- * counts the others. The order of the writes leaves no member without a budget at any moment.
+ * Like `keepBudget`, but gives a protected leader a PDB of its own (OS-329). The set's PDB then
+ * selects only the other members. The writes are ordered so that every member is covered by a PDB
+ * at all times.
  */
 export async function keepBudgets(
   set: AnySet,
@@ -72,7 +73,8 @@ export async function keepBudgets(
   const selector = { matchLabels: { [POD_NAME_LABEL]: protectedLeader } };
   const refused = await ofLeader({ minAvailable: 1, selector });
   if (refused instanceof TransientError) return refused;
-  // A quota may refuse one more budget. The quorum is kept without it, and an event says so.
+  // A quota may reject the leader's PDB. In that case, an event reports it, and the set's PDB still
+  // protects the quorum.
   if (refused !== undefined || minAvailable === undefined) {
     return await keepBudget(set, minAvailable, context);
   }
@@ -141,7 +143,10 @@ async function writeBudget(
   onWritten(await api.update({ ...cached, metadata: { ...cached.metadata, ...marks }, spec }));
 }
 
-/** While a new selector does not match all members yet, they are named one by one (OS-103). */
+/**
+ * The selector for the set's PDB. While a changed `spec.selector` does not match all members yet,
+ * the PDB selects them by pod name (OS-103).
+ */
 function membersOf(set: AnySet, pods: readonly Pod[]): LabelSelector | undefined {
   if (choosesAll(set, pods)) return set.spec?.selector;
   const { count, ordinalAt } = desiredOrdinals(set);

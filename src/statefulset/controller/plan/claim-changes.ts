@@ -47,7 +47,7 @@ export function claimsMatchPolicy({ set, claim }: Snapshot, ordinal: number, pod
 
 /**
  * The PVC changes for one pod. `pod` is undefined if it is about to be created. With `isNeeded`,
- * the PVCs outlive the pod.
+ * the PVCs are kept when the pod is deleted.
  */
 export function claimChanges(
   snapshot: Snapshot,

@@ -89,8 +89,8 @@ export function storageMatches(set: AnySet, pod: Pod, ordinal: number): boolean 
 }
 
 /**
- * OS-402, OS-403: pods of an OrdinalSet get other volumes by being replaced. True when this one has
- * a volume for each template, and none of a template that is gone.
+ * OS-402, OS-403: true if the pod has a volume for each claim template, and none for a template
+ * that was removed. Otherwise an OrdinalSet replaces the pod to change its volumes.
  */
 export function hasItsVolumes(set: AnySet, pod: Pod, ordinal: number): boolean {
   if (!storageMatches(set, pod, ordinal)) return false;
@@ -113,7 +113,10 @@ export function mountedClaim(pod: Pod, template: string): string | undefined {
   return undefined;
 }
 
-/** On a claim of a new class: the name of the old volume, until the member works (OS-406). */
+/**
+ * The annotation on a PVC that was migrated to a new StorageClass. It names the old volume, and is
+ * removed once the member works (OS-406).
+ */
 export const OLD_VOLUME = 'apps.ordinal.dev/old-volume';
 
 type ClaimShape = Pick<PersistentVolumeClaim, 'spec'>;
@@ -141,7 +144,8 @@ export const isToMigrate = (snapshot: Snapshot, ordinal: number) =>
   hasClaimThat(needsClass, snapshot, ordinal);
 
 /**
- * Like `isToMigrate`, but also true while an earlier migration's old volume makes the member wait.
+ * Like `isToMigrate`, but also true if the migration has to wait because the old volume of an
+ * earlier migration is still kept.
  */
 export const lacksItsClass = (snapshot: Snapshot, ordinal: number) =>
   hasClaimThat(hasOtherClass, snapshot, ordinal);

@@ -42,13 +42,16 @@ import {
 } from './waits/waits.ts';
 
 export interface Creation extends Step {
-  /** In monotonic mode, what keeps the later steps from running. */
+  /** In monotonic mode (OrderedReady), what blocks the later steps. */
   readonly blocker: Blocker | undefined;
   /** The member that blocks the later steps, if the only cause is that its pod is unhealthy. */
   readonly unhealthy?: Member | undefined;
 }
 
-/** Each pod that a plan creates is built in memory. The next sync plans the rest (OS-107). */
+/**
+ * The maximum number of pods that one plan creates, because each is built in memory. The next sync
+ * plans the rest (OS-107).
+ */
 const CREATIONS_MAX = 5000;
 
 export function createMissing(snapshot: Snapshot, found: FoundMembers): Creation {
@@ -93,7 +96,10 @@ export function createMissing(snapshot: Snapshot, found: FoundMembers): Creation
 
 const NOTHING: MemberDecision = { actions: [], stop: false, wait: undefined };
 
-/** Decides one member. Burst mode ignores `stop`. */
+/**
+ * Plans the actions for one member. In burst mode (Parallel), the caller ignores the result's
+ * `stop`.
+ */
 function planMember(
   snapshot: Snapshot,
   member: Member,
@@ -101,7 +107,8 @@ function planMember(
 ): MemberDecision {
   const { pod } = member;
   const isRepaired = spread?.repaired.has(member.ordinal) === true;
-  // A call of hooks.leave may take hours, during which the member need not be ready.
+  // A rollout may replace a leaving pod only after its `leave` hook has failed, because the hook
+  // may run for hours while the member is unready.
   const mayInterrupt = pod && isRepaired && leaveFailure(pod) !== undefined;
   const leaving =
     pod && isLeaving(snapshot.set, pod) && !mayInterrupt && planLeaving(snapshot, pod, members);
@@ -131,7 +138,10 @@ function planMember(
   return { actions, stop: false, wait };
 }
 
-/** SS-306: the replacement comes in a later sync, after the object is gone. */
+/**
+ * SS-306: deletes a terminal pod. A later sync creates the replacement, after the pod object is
+ * gone.
+ */
 function planTerminal(pod: Pod): Omit<MemberDecision, 'wait'> {
   if (isTerminating(pod)) return { actions: [], stop: true };
   return deletion(pod, 'terminal');
@@ -200,7 +210,10 @@ export function repairPod(set: AnySet, pod: Pod): Pod {
   return repaired;
 }
 
-/** OS-335: what an OrdinalSet does during a rollout for the members after the one that blocks. */
+/**
+ * OS-335: the tasks that an OrdinalSet still runs during a rollout for the unavailable members
+ * whose ordinals are above `blocker`.
+ */
 function tasksBehind(snapshot: Snapshot, found: FoundMembers, blocker: Member): Task[] {
   const { spread, unavailable } = found;
   if (!spread) return [];
@@ -217,7 +230,7 @@ function tasksBehind(snapshot: Snapshot, found: FoundMembers, blocker: Member): 
     .filter(({ actions }) => actions.length > 0);
 }
 
-/** What the members after the one that stops the sync wait for. */
+/** Builds the waits of the members whose ordinals are above the member that blocks the sync. */
 function waitsBehind(
   snapshot: Snapshot,
   { members }: FoundMembers,

@@ -15,7 +15,10 @@ import type { Snapshot } from './snapshot.ts';
 
 export interface FoundMembers extends Pick<PodIndex, 'revisions' | 'counts'> {
   readonly idle: IdleMembers;
-  /** Which members that are down get the update revision, in the rollout of an OrdinalSet. */
+  /**
+   * During the rollout of an OrdinalSet, says which of the members that are down get the update
+   * revision.
+   */
   readonly spread: Spread | undefined;
   /** Ascending ordinals; one entry for each desired replica. */
   readonly members: readonly Member[];

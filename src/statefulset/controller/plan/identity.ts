@@ -88,7 +88,10 @@ export function isNamed(set: AnySet, pod: Pod, ordinal: number): boolean {
   return ordinalOf(pod) === ordinal && isMemberOf(set, pod) && !hasZeros;
 }
 
-/** SS-117: pod-index label, hostname and subdomain are not looked at. */
+/**
+ * SS-117: true if the pod's identity matches its ordinal. The pod-index label, hostname and
+ * subdomain are not compared.
+ */
 export function identityMatches(set: AnySet, pod: Pod): boolean {
   const ordinal = ordinalOf(pod);
   return (
@@ -99,7 +102,7 @@ export function identityMatches(set: AnySet, pod: Pod): boolean {
   );
 }
 
-/** SS-103, SS-104: by name and by ordinal. */
+/** SS-103, SS-104: the labels that identify a pod by its name and by its ordinal. */
 export function identityLabels(podName: string, ordinal: number): Record<string, string> {
   return { [POD_NAME_LABEL]: podName, [POD_INDEX_LABEL]: String(ordinal) };
 }

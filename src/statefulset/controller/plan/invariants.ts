@@ -1,5 +1,5 @@
-// Checks each plan against the rules on which data depends. A plan that breaks one is our bug, and
-// none of it is carried out.
+// Checks each plan against the invariants that protect data. A violation is a bug in the planner,
+// and no part of that plan is carried out.
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import { assert } from '../../../core/base/pure/assert.ts';

@@ -59,10 +59,13 @@ export function revisionIn(snapshot: Snapshot, facts: PodFacts, specKey: string)
 
 export interface MemberDecision {
   readonly actions: readonly Action[];
-  /** In monotonic mode nothing after this member happens in this sync. */
+  /** In monotonic mode, true ends this sync's plan after this member. */
   readonly stop: boolean;
   /** What the pod of the member waits for; burst mode continues anyway (SS-315). */
   readonly wait: Wait | undefined;
-  /** In monotonic mode the other members are handled, but no pod is removed or updated. */
+  /**
+   * In monotonic mode, true lets the sync handle the other members, but blocks the scale-down and
+   * update steps.
+   */
   readonly holdsLaterSteps?: boolean;
 }

@@ -18,7 +18,7 @@ export interface DesiredOrdinals {
   readonly count: number;
   /** The first ordinal, if the others follow it without a hole. */
   readonly start?: number;
-  /** Ascending. */
+  /** Returns the ordinal at a position. The ordinals are in ascending order. */
   readonly ordinalAt: (index: number) => number;
   /** Returns -1 if the set should have no pod with this ordinal. */
   readonly indexOf: (ordinal: number) => number;
@@ -31,7 +31,10 @@ export function ordinalStart(set: AnySet): number {
   return set.spec?.ordinals?.start ?? 0;
 }
 
-/** An oversized set is refused (OS-107), but callers still ask how large it is. */
+/**
+ * Ignores the holes of an oversized set. Such a set is rejected (OS-107), but callers still ask for
+ * its size.
+ */
 const withHoles = memoized((set: AnySet) => (isOversized(set) ? range(set) : someOf(set)));
 
 export function desiredOrdinals(set: AnySet): DesiredOrdinals {
@@ -39,7 +42,10 @@ export function desiredOrdinals(set: AnySet): DesiredOrdinals {
   return removed.length === 0 && offline.length === 0 ? range(set) : withHoles(set);
 }
 
-/** The extra members of an update (OS-320) may double a set of the largest size. */
+/**
+ * True if the set is too large to plan. The limit is twice MEMBERS_MAX, because the extra members
+ * of an update (OS-320) may double a set's size.
+ */
 function isOversized({ spec }: AnySet): boolean {
   const { removed = [], offline = [] } = spec?.ordinals ?? {};
   const ranges = Math.max(removed.length, offline.length);
@@ -99,6 +105,6 @@ export const ordinalsWithOffline = memoized(({ spec, ...set }: AnySet) =>
   }),
 );
 
-/** True beyond `replicas`, even if `ordinals.offline` still lists the ordinal. */
+/** True for an ordinal that is beyond `replicas`, even if `ordinals.offline` still lists it. */
 export const isRemoved = (set: AnySet, ordinal: number) =>
   !ordinalsWithOffline(set).isMember(ordinal);

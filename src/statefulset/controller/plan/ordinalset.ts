@@ -35,7 +35,10 @@ import { nextProofMs } from './volumes/proven.ts';
 import { replacementDueMs } from './volumes/replacement.ts';
 import { hookWaits } from './waits/waits.ts';
 
-/** The snapshot of a set that also runs the members that it needs for now (OS-320, OS-321). */
+/**
+ * Returns the snapshot with the set enlarged by the members that it needs temporarily, for a surge
+ * or to regain a leader (OS-320, OS-321).
+ */
 export function withExtraMembers(observed: Snapshot): Snapshot {
   const larger = withOrdinals(withSurge(observed), recalledOrdinals(observed));
   return larger === observed ? observed : { ...larger, asked: observed.set };
@@ -48,7 +51,10 @@ interface Steps {
   readonly status: AnySetStatus;
 }
 
-/** Holds back what would break the quorum, and adds hooks, volume growth and the progress. */
+/**
+ * Removes the actions that would break the quorum, and adds hooks, volume expansion and the
+ * progress report.
+ */
 export function withOrdinalSetSteps(snapshot: Snapshot, found: FoundMembers, steps: Steps): Plan {
   const { members, condemned } = found;
   const wanted = claimOwnersFirst(snapshot, found, steps) ?? inSequence(steps);
@@ -66,7 +72,8 @@ export function withOrdinalSetSteps(snapshot: Snapshot, found: FoundMembers, ste
   const restarts = planRestartsToLeave(snapshot, members, allowed.stages);
   const work = [...allowed.stages, planLeftCopies(snapshot), grow, ...restarts.stages];
   const writes = [...work, forgetHandOvers(snapshot, work)];
-  // Hooks only start here, and must not wait for a pod that cannot be created.
+  // Put the hooks first. They are only started here and run in the background, and a pod that
+  // cannot be created must not block them.
   const stages = [...hooks, ...writes, planMarks(snapshot, writes)];
 
   const progress = progressOf(snapshot, found, {
@@ -115,7 +122,10 @@ function inSequence({ creation, removal, update }: Steps): Step {
   };
 }
 
-/** OS-321, OS-324: a change of which PVCs will be deleted takes the place of all other steps. */
+/**
+ * OS-321, OS-324: if PVC owners must change, so that PVCs are kept or released for deletion, that
+ * is the only step of this sync.
+ */
 function claimOwnersFirst(
   snapshot: Snapshot,
   found: FoundMembers,
@@ -124,7 +134,8 @@ function claimOwnersFirst(
   const tasks = [...planKeptClaims(snapshot, found), ...planReleasedClaims(snapshot)];
   if (tasks.length === 0) return undefined;
   const stage: Stage = { step: 'condemned-claims', order: orderOf(snapshot.set), tasks };
-  // The other steps need another sync, and a write to a PVC queues none.
+  // Request the next sync right away for the other steps, because a write to a PVC does not trigger
+  // one.
   return { stages: [stage], waits: creation.waits, dueAtMs: snapshot.nowMs };
 }
 

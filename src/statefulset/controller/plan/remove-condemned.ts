@@ -106,12 +106,15 @@ function scaleDownWait(
 ): Wait | undefined {
   const own = podWait(snapshot, pod);
   if (!own || isTerminating(pod)) return own;
-  // OS-318: only the quorum holds it back.
+  // OS-318: with `minAvailable`, only the quorum check can delay this pod's deletion.
   if (snapshot.set.spec?.minAvailable !== undefined) return undefined;
   return nameOf(pod) === firstUnavailable ? undefined : { ...own, gate: 'NotFirstUnavailable' };
 }
 
-/** The given condemned pods, descending, behind one gate: one wait for each run of ordinals. */
+/**
+ * Builds the waits of condemned pods that the same gate blocks, one for each run of consecutive
+ * ordinals. `condemned` is in descending order.
+ */
 function condemnedWaits(
   condemned: readonly Pod[],
   gate: GateName,

@@ -73,7 +73,10 @@ export type RevisionDecision =
 /** Whether applying the newest revision to the set reproduces this revision data (SS-522). */
 export type RebuildTest = (set: AnySet, newest: ControllerRevision, text: string) => boolean;
 
-/** SS-517, SS-520 … SS-524. `sorted` as from sortRevisions. */
+/**
+ * Decides how to obtain the update revision (SS-517, SS-520 … SS-524). `sorted` must be in the
+ * order of `sortRevisions`.
+ */
 export const decideUpdateRevision = revisionDecider(rebuildsTheSame);
 
 /** Builds the decision function with a given test for SS-522, such as a cached one. */
@@ -95,7 +98,10 @@ export function revisionDecider(rebuilds: RebuildTest) {
   };
 }
 
-/** SS-522: the newest revision, applied and defaulted, gives the same template. */
+/**
+ * SS-522: true if applying the newest revision to the set, and then the defaults, yields the
+ * revision data `text`.
+ */
 export function rebuildsTheSame(set: AnySet, newest: ControllerRevision, text: string): boolean {
   const rebuilt = structuredClone(setAtRevision(set, newest));
   if (rebuilt.spec) templateDefaults(rebuilt.spec.template);

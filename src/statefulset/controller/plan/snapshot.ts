@@ -12,13 +12,13 @@ import type { GateName } from './waits/gates.ts';
 
 /** Feature gates and version that change decisions. */
 export interface EngineOptions {
-  /** MaxUnavailableStatefulSet. */
+  /** The feature gate MaxUnavailableStatefulSet. */
   readonly maxUnavailable: boolean;
-  /** StatefulSetRecreateStrategy; absent is off. */
+  /** The feature gate StatefulSetRecreateStrategy. Default: off. */
   readonly recreate?: boolean;
-  /** StaleControllerConsistencyStatefulSet (SS-801); absent is on. */
+  /** The feature gate StaleControllerConsistencyStatefulSet (SS-801). Default: on. */
   readonly waitsForOwnWrites?: boolean;
-  /** StatefulSetSemanticRevisionComparison (SS-522); absent is on. */
+  /** The feature gate StatefulSetSemanticRevisionComparison (SS-522). Default: on. */
   readonly comparesRebuilt?: boolean;
   readonly emulatedVersion: EmulatedVersion;
   /** The sidecar of fenced members. */
@@ -30,7 +30,7 @@ export interface EngineOptions {
 /** How `ordinal guard` is run in a pod. */
 export interface GuardProgram {
   readonly image: string;
-  /** Absent: the entry point of the image. */
+  /** The command to run. Default: the image's entry point. */
   readonly command?: readonly string[];
 }
 
@@ -55,17 +55,23 @@ export interface Snapshot {
   readonly copies?: readonly PersistentVolumeClaim[];
   /** PVCs of the namespace whose file systems grow when their pods are recreated (OS-410). */
   readonly heldGrowth?: readonly PersistentVolumeClaim[];
-  /** PVCs of its templates, of any ordinal, that Argo CD might prune (OS-411). */
+  /** The PVCs from the set's templates, of any ordinal, that Argo CD might prune (OS-411). */
   readonly unmarkedClaims?: readonly PersistentVolumeClaim[];
-  /** Absent: nodes cannot be read, or the set has no use for them (OS-329). */
+  /**
+   * Whether a node is cordoned (OS-329). Absent if nodes cannot be read, or if the set does not
+   * need to know.
+   */
   readonly isCordoned?: ((nodeName: string) => boolean) | undefined;
-  /** All PodDisruptionBudgets of the namespace; absent: the set has no use for them. */
+  /** All PodDisruptionBudgets of the namespace. Absent if the set does not need them. */
   readonly budgets?: readonly PodDisruptionBudget[] | undefined;
   /** The other sets of its rollout group (OS-319). */
   readonly group?: readonly AnySet[];
   /** The set's own PDB (OS-310). */
   readonly budget?: PodDisruptionBudget | undefined;
-  /** Changes with every claim; absent: the claims of all pods are read in every plan. */
+  /**
+   * A version that changes whenever any PVC changes. If it is absent, every plan reads the PVCs of
+   * all pods.
+   */
   readonly claimsVersion?: string;
   /**
    * How long each pod has been terminating, by UID. A missing entry means that it has just begun.
@@ -79,7 +85,7 @@ export interface Snapshot {
   readonly lostLeader?:
     | (NonNullable<AnySetStatus['leader']> & { readonly forMs: number })
     | undefined;
-  /** The one instant of this sync (SS-305). */
+  /** The current time, which is read once for the whole sync (SS-305). */
   readonly nowMs: number;
   readonly options: EngineOptions;
 }
@@ -97,13 +103,15 @@ export interface ClaimChanges {
   readonly conflicting: readonly string[];
 }
 
-/** A claim on its way to another storage class (volumes/migration.ts). */
+/** The next step in a PVC's migration to another StorageClass (volumes/migration.ts). */
 export interface ClaimMigration {
   readonly step: 'reserve' | 'check' | 'copy' | 'hand-over' | 'finish' | 'abandon';
   /** The desired PVC after the migration. */
   readonly claim: PersistentVolumeClaim;
   readonly member: Member;
-  /** The member's other PVCs. The new volume has to be reachable from where they are. */
+  /**
+   * The member's other PVCs. The new volume must be reachable from the same nodes as their volumes.
+   */
   readonly otherClaims: readonly string[];
   /** The image of the helper pod. */
   readonly image: string;
@@ -113,7 +121,10 @@ export interface HookCall {
   readonly hook: SetHook;
   /** Identifies this call in the pod's annotation. */
   readonly mark: string;
-  /** The annotations that record its success, if the mark does not. Null removes one. */
+  /**
+   * The annotations that record the call's success, instead of `mark`. A null value removes an
+   * annotation.
+   */
   readonly done?: Readonly<Record<string, string | null>>;
   /** The annotation that records its first failure. */
   readonly failure?: { readonly key: string; readonly prefix: string };
@@ -128,21 +139,27 @@ export type Action =
   | { readonly type: 'run-hook'; readonly pod: Pod; readonly call: HookCall }
   /** Create claims, then the pod, then set claim references. */
   | { readonly type: 'create-pod'; readonly pod: Pod; readonly claims: ClaimChanges }
-  /** Missing claims and references of a pending pod (SS-212). */
+  /** Create the missing PVCs of a Pending pod, and fix their owner references (SS-212). */
   | { readonly type: 'repair-claims'; readonly claims: ClaimChanges }
-  /** Identity, storage or claim references of a running pod (SS-313); its marks (OS-309). */
+  /**
+   * Fix a running pod's identity, storage or PVC owner references (SS-313), or update its
+   * annotations (OS-309).
+   */
   | { readonly type: 'update-pod'; readonly pod: Pod; readonly claims: ClaimChanges }
   /** Resize a running pod to the resources in `pod`, which come from `revision` (OS-315). */
   | { readonly type: 'resize-pod'; readonly pod: Pod; readonly revision: string }
   /** Label a resized pod with its new revision. */
   | { readonly type: 'finish-resize'; readonly pod: Pod; readonly revision: string }
-  /** References of a condemned pod's claims (SS-256). */
+  /** Update the owner references of a condemned pod's PVCs (SS-256). */
   | { readonly type: 'update-claims'; readonly claims: ClaimChanges }
   /** Raise the storage requests of PVCs (OS-401). */
   | { readonly type: 'grow-claims'; readonly claims: ClaimChanges }
-  /** A PVC that is unbound and outdated, or that of a replaced member (OS-412, OS-413). */
+  /**
+   * Delete a PVC that is unbound and outdated, or that belongs to a member being replaced (OS-412,
+   * OS-413).
+   */
   | { readonly type: 'delete-claim'; readonly claim: PersistentVolumeClaim }
-  /** One step to another storage class (OS-404). */
+  /** Run one step of a PVC's migration to another StorageClass (OS-404). */
   | { readonly type: 'migrate-claim'; readonly migration: ClaimMigration }
   | {
       readonly type: 'delete-pod';
@@ -150,9 +167,15 @@ export type Action =
       /** Absent for a pod that was created in this very plan. */
       readonly uid: string | undefined;
       readonly why: 'terminal' | 'condemned' | 'update';
-      /** The server is asked whether the disruption budgets allow it (OS-311). */
+      /**
+       * If true, the pod is evicted, so that the API server checks its PodDisruptionBudgets
+       * (OS-311).
+       */
       readonly evicts?: boolean;
-      /** The pod stays unless its fenced successor would be admitted (OS-607). */
+      /**
+       * The fenced replacement pod. The old pod is deleted only if this one would be admitted
+       * (OS-607).
+       */
       readonly successor?: Pod;
     };
 
@@ -185,28 +208,37 @@ export interface Stage {
 
 /** The object and field that must change for a gate to open, and the value it must have. */
 export interface WaitTarget {
-  /** `Pod/web-2`, `PersistentVolumeClaim/data-web-2`, `StatefulSet/web`. */
+  /** The object, such as `Pod/web-2`, `PersistentVolumeClaim/data-web-2` or `StatefulSet/web`. */
   readonly object: string;
   readonly field: string;
-  /** `absent`: the field, or the object that it identifies, is gone. */
+  /**
+   * The required value. `absent` means that the field, or the object that it identifies, must be
+   * gone.
+   */
   readonly wanted: string;
 }
 
 /**
- * What something waits for and why, as data: `plan` and `explain` are built on it. A settled set
- * has none; pods behind one gate share one wait.
+ * Describes what an object is waiting for, and why. The commands `plan` and `explain` are built on
+ * these. A settled set has no waits, and pods that the same gate blocks share one.
  */
 export interface Wait {
-  /** `Pod/web-2`, `PersistentVolumeClaim/data-web-2`, `StatefulSet/web`; of several the lowest. */
+  /**
+   * The waiting object, such as `Pod/web-2`, `PersistentVolumeClaim/data-web-2` or
+   * `StatefulSet/web`. If several pods share the wait, this is the one with the lowest ordinal.
+   */
   readonly object: string;
   /** For pods: the range of ordinals that share this wait. */
   readonly ordinals?: { readonly first: number; readonly last: number };
   /** The key in GATES, which has the gate's rule and meaning. */
   readonly gate: GateName;
   readonly waitsFor: WaitTarget;
-  /** Since when the gate is closed, ms since the epoch, as far as the objects tell. */
+  /** When the wait began, in milliseconds since the epoch, if the objects show it. */
   readonly sinceMs: number | undefined;
-  /** When it opens by itself, ms since the epoch; absent: only through a change. */
+  /**
+   * When the wait ends by itself, in milliseconds since the epoch. Absent if only a change can end
+   * it.
+   */
   readonly opensAtMs?: number;
 }
 
@@ -216,9 +248,15 @@ export interface Plan {
    * The status before rollout completion is applied and update deletions are subtracted (SS-546).
    */
   readonly status: AnySetStatus;
-  /** The step that holds the sync first; then by step and ordinal. */
+  /**
+   * The waits of the step that blocks the sync come first. The rest are ordered by step and
+   * ordinal.
+   */
   readonly waits: readonly Wait[];
-  /** With the gate MaxUnavailableStatefulSet: the numbers of SS-451 and SS-452. */
+  /**
+   * The update's `maxUnavailable` (SS-451) and the number of unavailable members (SS-452). Set only
+   * with the feature gate MaxUnavailableStatefulSet.
+   */
   readonly budget?: { readonly maxUnavailable: number; readonly unavailable: number };
   /** Members beyond the replicas that the set is to have for now (OS-320). */
   readonly extra?: number;
@@ -226,7 +264,10 @@ export interface Plan {
   readonly minAvailable?: number;
   /** The leader, while its eviction is to be refused (OS-329). */
   readonly protectedLeader?: string;
-  /** Why this set cannot be handled at all: the sync's error, after the status (SS-500). */
+  /**
+   * Why this set cannot be handled at all. The sync writes the status, and then fails with this
+   * error (SS-500).
+   */
   readonly refusal?: string;
   /** When the set must be looked at again though nothing changes. */
   readonly dueAtMs?: number | undefined;

@@ -83,8 +83,8 @@ const WRITTEN_FIELDS = [
 ] as const;
 
 /**
- * SS-549; conditions of our own (SS-499, SS-500) are written too, and third-party ones are never
- * read.
+ * SS-549: true if the status has to be written. A change in our own conditions counts too (SS-499,
+ * SS-500). Third-party conditions are never read.
  */
 export function statusDiffers(set: AnySet, status: AnySetStatus): boolean {
   const stored = set.status;
@@ -108,8 +108,8 @@ const RECORDS = [
 ] as const;
 
 /**
- * The stored status with what must be recorded before the plan is carried out, because a controller
- * that starts afterwards could not find it out. Undefined: it is recorded already.
+ * Returns the stored status plus the records that must be written before the plan is carried out,
+ * because a restarted controller could not reconstruct them. Undefined if they are already stored.
  */
 export function recordAhead({ status: stored }: AnySet, plan: Plan): AnySetStatus | undefined {
   if (plan.stages.length === 0) return undefined;
@@ -119,13 +119,19 @@ export function recordAhead({ status: stored }: AnySet, plan: Plan): AnySetStatu
   return { replicas: 0, ...stored, ...records };
 }
 
-/** In an update without a partition the counts say which revision a new pod has (SS-422). */
+/**
+ * True during an update without a `rollingUpdate` block, when the status counts determine which
+ * revision a new pod gets (SS-422).
+ */
 export function countsDecide({ spec }: AnySet, status: AnySetStatus | undefined): boolean {
   const isUpdating = status?.currentRevision !== status?.updateRevision;
   return isUpdating && spec?.updateStrategy?.rollingUpdate === undefined;
 }
 
-/** True when only counts that decide nothing differ, or the pod that an update waits for. */
+/**
+ * True if the status differs only in counts on which no decision depends, or in the message that
+ * names the awaited pod.
+ */
 export function onlyCountsDiffer(set: AnySet, status: AnySetStatus): boolean {
   if (countsDecide(set, status)) return false;
   const stored = Object.fromEntries(COUNTS.map((field) => [field, set.status?.[field] ?? 0]));

@@ -33,7 +33,7 @@ import {
 interface UpdateDecision {
   /** Members whose pods are deleted now, in this order. */
   readonly deletions: readonly Member[];
-  /** The member that the others of the rollout wait for, if any do. */
+  /** The member that the remaining outdated members wait for, if any. */
   readonly hold: Member | undefined;
   readonly gate: GateName;
 }
@@ -75,8 +75,9 @@ export function planUpdate(
   const deletions = pause
     ? decided.deletions.filter((member) => isBeingResized(snapshot, member))
     : decided.deletions;
-  // Missing pods are created first, at the old revision, unless a stale PVC blocks them. Upstream
-  // deletes those to no effect, and we might delete a pod that another client has just created.
+  // A member without a pod normally gets one earlier in this plan, at the old revision, which is
+  // then deleted here. If a stale PVC blocks that creation, skip the deletion. Upstream sends it
+  // anyway, to no effect, but it could hit a pod that another client has just created.
   const there = deletions.filter((member) => member.pod || !staleClaim(snapshot, member));
   const tasks = there.map((member) => updateTask(snapshot, member));
   const resizing = new Map(
@@ -155,7 +156,8 @@ function oldTargets(snapshot: Snapshot, found: FoundMembers, count = Infinity): 
   const old: Member[] = [];
   for (const member of targets(snapshot, found)) {
     if (old.length >= count) break;
-    // OS-302: an OrdinalSet has decided on the members that are down already.
+    // OS-302: skip an OrdinalSet's members that are already down, because `spreadOf` decides which
+    // of them get the update revision.
     if (found.spread && !(member.pod && isRunningReady(member.pod))) continue;
     if (member.revisionName !== update && !member.isDeleting) old.push(member);
   }
@@ -229,8 +231,9 @@ function twoPhases(snapshot: Snapshot, found: FoundMembers): UpdateDecision {
 }
 
 /**
- * Without a `rollingUpdate` block, SS-422 recreates a pod at the current revision while enough
- * others have it. To delete such a pod before it is ready would loop forever, so it is left alone.
+ * Filters out the broken pods that would come back at the same revision. Without a `rollingUpdate`
+ * block, SS-422 recreates a pod at the current revision while enough other pods have it, so
+ * deleting such a pod before it is ready would loop forever.
  */
 function worthDeleting(
   snapshot: Snapshot,

@@ -26,7 +26,10 @@ import { dataText } from '../../../core/workload/plan/revision-data.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import { belongsTo } from '../plan/revisions.ts';
 
-/** A hash has no vowels, so no other revision of a set has a name that ends like this. */
+/**
+ * The name suffix of the temporary copy. It cannot collide with a real revision, because revision
+ * hashes contain no vowels.
+ */
 const COPY_SUFFIX = '-rewrite';
 
 type Revisions = ResourceClient<ControllerRevision>;
@@ -39,7 +42,10 @@ const mayBeRefused = ({ data }: ControllerRevision) => jsonText(data ?? null) !=
 /** Cached objects that need no repair. They are checked again when they change. */
 const checked = new WeakSet<ControllerRevision>();
 
-/** The revisions of the set, of which `cached` is the cache's view. Most calls send no request. */
+/**
+ * Returns the set's revisions, after repairing any that cannot be patched. `cached` has the
+ * revisions from the cache. Most calls send no request.
+ */
 export async function patchableRevisions(
   set: AnySet,
   cached: readonly ControllerRevision[],
@@ -81,7 +87,10 @@ export async function rewriteRevisions(set: AnySet, client: Client) {
   return { revisions: (await list()).filter((one) => !isCopy(one)), skipped };
 }
 
-/** Asks by a dry run of the garbage collector's kind of patch. Undefined: the object is gone. */
+/**
+ * True if the API server refuses to patch the revision, according to a dry run of a strategic merge
+ * patch like the garbage collector's. Undefined if the revision is gone.
+ */
 async function isRefused(api: Revisions, revision: ControllerRevision) {
   if (!mayBeRefused(revision)) return false;
   const patch = { type: 'strategic', body: {} } as const;
@@ -91,13 +100,17 @@ async function isRefused(api: Revisions, revision: ControllerRevision) {
   } catch (error) {
     if (isInvalid(error)) return true;
     if (isNotFound(error)) return undefined;
-    // The controller's next write reports the refusal, if there is a reason to write.
+    // Without the permission to patch, assume that the revision is fine. If the controller ever has
+    // to write to it, that write reports the error.
     if (isForbidden(error)) return false;
     throw error;
   }
 }
 
-/** False when the revision stays: a finalizer would hold its name, or a quota refuses the copy. */
+/**
+ * Creates the temporary copy and deletes the revision. Returns false and keeps the revision if a
+ * finalizer would block its name, or if a quota rejects the copy.
+ */
 async function replaceByCopy(api: Revisions, set: AnySet, revision: ControllerRevision) {
   if (revision.metadata.finalizers?.length) return false;
   try {
@@ -125,8 +138,9 @@ async function remove(api: Revisions, revision: ControllerRevision): Promise<voi
 
 function renamed(set: AnySet, source: ControllerRevision, name: string): ControllerRevision {
   const { labels, annotations, ownerReferences = [] } = source.metadata;
-  // A set that orphans its dependents is gone as soon as the last one is. The garbage collector
-  // would then delete a revision that still names it as its owner.
+  // Drop the owner reference if the set is being deleted with `--cascade=orphan`. The set
+  // disappears as soon as it has no dependents, and the garbage collector would then delete a
+  // revision that still refers to it.
   const isOrphaned = isTerminating(set) && set.metadata.finalizers?.includes('orphan') === true;
   const owners = ownerReferences.filter((owner) => !isOrphaned || owner !== controllerOf(source));
   return {

@@ -15,7 +15,7 @@ import { type decideUpdateRevision, revisionName } from '../plan/revisions.ts';
 export interface UpdateRevision {
   readonly revision: ControllerRevision;
   readonly collisionCount: number;
-  /** The list with what was created or raised in this sync. */
+  /** The sorted revisions, including any that this sync created or renumbered. */
   readonly sorted: readonly ControllerRevision[];
 }
 

@@ -1,5 +1,5 @@
-// Reports in status and events why nothing is done for a set: its spec is invalid (OS-101), or its
-// sync keeps failing before there is a plan (OS-105). Its pods stay.
+// Reports in the status and in events why a set is not reconciled: its spec is invalid (OS-101), or
+// its sync keeps failing before there is a plan (OS-105). The set's pods are left untouched.
 import { setCondition } from '../../../core/api/meta/conditions.ts';
 import { keyOf, splitKey } from '../../../core/api/meta/object.ts';
 import type { AnySet, AnySetCondition, AnySetStatus } from '../../../core/api/ordinal/any-set.ts';
@@ -31,7 +31,10 @@ export async function refuseSet(
   await report(set, withReadiness(set, { ...refused, observedGeneration }, { nowMs }), context);
 }
 
-/** `observedGeneration` stays as it is: the counts are those of an earlier sync. */
+/**
+ * Reports a failing sync in the status. `observedGeneration` is not advanced, because the counts
+ * are from an earlier sync.
+ */
 export async function reportFailedSync(
   set: AnySet,
   failure: string,

@@ -11,16 +11,19 @@ export interface SetEvents {
   claim(podName: string, claim: PersistentVolumeClaim, error?: unknown): void;
   conflictingController(claimName: string): void;
   growthFailed(claimName: string, error: unknown): void;
-  /** OS-412. */
+  /** OS-412: an unbound PVC was deleted so that it is recreated from the corrected template. */
   claimReplaced(claimName: string): void;
-  /** OS-317: the pod is then replaced as in any update. */
+  /** OS-317: an in-place resize was refused, so the pod is replaced as in any update. */
   resizeRefused(podName: string, error: unknown): void;
   budgetFailed(name: string, error: unknown): void;
   /** OS-404: reports completion or an error. */
   migration(claimName: string, error?: unknown): void;
-  /** OS-404: the helper pod was not allowed to run as root. */
+  /**
+   * OS-404: the copied files have a different owner, because the helper pod was not allowed to run
+   * as root.
+   */
   ownersChanged(claimName: string, files: string): void;
-  /** OS-413. */
+  /** OS-413: a PVC was deleted so that its member gets an empty volume. */
   memberReplaced(claimName: string): void;
   /** SS-660: only the start of a Recreate is reported. The deletions have their own events. */
   recreateStarted(): void;

@@ -41,7 +41,10 @@ const RESOURCES = {
 export interface SetMetrics {
   /** A sync was skipped for this cache (SS-801). */
   skipped(cache: TrackedCache): void;
-  /** With the gate MaxUnavailableStatefulSet only. */
+  /**
+   * Records the metrics of a plan, which exist only with the feature gate
+   * MaxUnavailableStatefulSet.
+   */
   planned(set: AnySet, plan: Plan): void;
   /** The set of `namespace/name` is gone. */
   gone(key: string): void;

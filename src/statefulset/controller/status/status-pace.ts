@@ -27,7 +27,8 @@ export class StatusPace {
   /** Milliseconds until the status may be written again; 0: now. */
   waitMs(key: string, nowMs: number): number {
     for (const [other, writtenMs] of this.#busy) {
-      // Twice the longest period: a set that waits for its turn is still busy.
+      // A set counts as busy for twice the longest period, so that it is not dropped while it waits
+      // for its next write.
       if (nowMs - writtenMs < 2 * PERIODS_MAX * this.#periodMs) break;
       this.#busy.delete(other);
     }

@@ -8,10 +8,13 @@ import { errorMessage } from '../../../core/base/errors.ts';
 import { TransientError } from '../../../core/client/controller-context.ts';
 import { SYNC_FAILED } from '../plan/rollout/conditions.ts';
 
-/** A cache catches up in less time, and retries that back off come a few times within it. */
+/**
+ * A failure is reported once it has lasted this long and this many tries. A stale cache catches up
+ * sooner, and the back-off allows a few retries within this time.
+ */
 const LASTING_MS = 2000;
 const LASTING_TRIES = 3;
-/** The errors of many pods may be joined in one. */
+/** The length limit of the message, which may combine the errors of many pods. */
 const MESSAGE_CHARS_MAX = 1000;
 
 export class SyncFailures {
@@ -34,7 +37,8 @@ export class SyncFailures {
     this.#streaks.set(key, streak);
     const isLasting = ++streak.tries >= LASTING_TRIES && nowMs - streak.sinceMs >= LASTING_MS;
     if (!isLasting) return shown;
-    // Each new message is a write, which queues the set again without the back-off.
+    // Restart the streak to limit how often the message changes. Each new message is a status
+    // write, which requeues the set without back-off.
     this.#streaks.set(key, { sinceMs: nowMs, tries: 0 });
     return errorMessage(error).slice(0, MESSAGE_CHARS_MAX);
   }

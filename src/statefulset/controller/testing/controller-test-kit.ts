@@ -40,7 +40,7 @@ export class TestController {
   readonly #options: EngineOptions;
   readonly #kind: SetKind;
   #parts: Parts | undefined;
-  /** Requests that `writes` has returned. */
+  /** The number of requests that `writes` has already reported. */
   #told = 0;
 
   constructor(options: EngineOptions, kind: SetKind) {
@@ -192,7 +192,10 @@ export class TestController {
       .filter((text) => !/ events|^PUT pods\/[^/]+\/status$/.test(text));
   }
 
-  /** Requests whose text (as of `writes`) matches are answered with `error`; undefined: no more. */
+  /**
+   * Makes the requests whose text (in the format of `writes`) matches fail with `error`. Pass
+   * undefined to stop that.
+   */
   refuse(pattern: RegExp, error: (() => Error) | undefined): void {
     this.api.beforeRequest = (request) => {
       if (error && pattern.test(requestText(request))) throw error();

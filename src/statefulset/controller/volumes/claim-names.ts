@@ -15,7 +15,8 @@ export interface ClaimNamesOptions {
 export class ClaimNames {
   readonly #options: ClaimNamesOptions;
   /**
-   * The set versions that had no collision. They need no recheck, because the newer set is refused.
+   * The version of each set that was found to have no collision. It needs no recheck, because in a
+   * later collision it is the newer set that is rejected.
    */
   readonly #alone = new Map<string, string>();
 

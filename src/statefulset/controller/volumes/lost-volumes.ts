@@ -1,5 +1,5 @@
-// For how long the volumes of pending members have been lost (OS-414). The time begins again with
-// a new controller, and whenever a volume cannot be looked at.
+// Tracks how long the volumes of pending members have been lost (OS-414). The timer restarts with a
+// new controller, and whenever a volume cannot be read.
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { keyOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';

@@ -68,7 +68,10 @@ export interface MigrationContext {
   readonly events: Pick<SetEvents, 'migration' | 'ownersChanged'>;
 }
 
-/** On the old claim: the set's generation, the volume that was not empty, and some of its files. */
+/**
+ * The annotation on the old PVC after a migration was refused because the new volume was not empty.
+ * It holds the set's generation, that volume's name and some of its files.
+ */
 const REFUSAL = 'apps.ordinal.dev/migration-refused';
 
 type Step = (migration: ClaimMigration, context: MigrationContext) => Promise<void>;
@@ -104,7 +107,8 @@ async function reserve(migration: ClaimMigration, context: MigrationContext): Pr
   const [generation, volumeName = '', ...found] =
     old.metadata.annotations?.[REFUSAL]?.split(' ') ?? [];
   await returnVolume(client, volumeName, next);
-  // Another attempt would get the same volume, and might stop the member each time.
+  // Do not retry at the same generation. Another attempt would get the same non-empty volume, and
+  // might stop the member each time.
   if (generation === `${set.metadata.generation}`) {
     const message = notEmptyText({ ...next, spec: { volumeName } }, { found: found.join(' ') });
     const action = `choose another class, or reserve an empty volume with \`${reserveCommand(next)}\` and run \`kubectl annotate pvc ${nameOf(old)} -n ${namespaceOf(old)} ${REFUSAL}-\``;
@@ -124,7 +128,7 @@ async function check(migration: ClaimMigration, context: MigrationContext): Prom
   const trial = trialOf(migration, await claims.get(namespacedName(migration.claim)));
   if ((await outputOf(trial, { migration, next }, context)) === undefined) return;
   const annotations = { ...asChecked(next).metadata.annotations };
-  // Earlier versions have created the claim without this mark.
+  // Add the UNEXAMINED annotation, which is missing if an earlier version created the PVC.
   if (neverBound(next)) annotations[UNEXAMINED] = 'migration';
   const { uid, gid = '' } = userOf(migration.member);
   if (uid !== undefined) annotations[RUNS_AS] = `${uid}:${gid}`;
@@ -132,7 +136,10 @@ async function check(migration: ClaimMigration, context: MigrationContext): Prom
   await removeHelper(client, migration);
 }
 
-/** OS-421: takes the volume of the new claim if it is empty, and otherwise gives it back. */
+/**
+ * OS-421: checks the volume of the new PVC. It is accepted if it is empty, and otherwise released
+ * again.
+ */
 async function examine(
   request: Admission,
   { migration, next }: { migration: ClaimMigration; next: PersistentVolumeClaim },
@@ -165,8 +172,8 @@ async function copy(migration: ClaimMigration, context: MigrationContext): Promi
   const { claim } = migration;
   const claims = context.client.resource(persistentVolumeClaims);
   const next = await claims.get(nextPlaceOf(claim));
-  // The plan may be older than the end of the copy, and a second copier would erase the first's
-  // work.
+  // The copy may have finished after this plan was made. Do not start a second helper pod, which
+  // would erase the copied data.
   if (copiedVolumes(next)) return;
   if (isUnexamined(next))
     return await examine(copierOf(migration, next), { migration, next }, context);
@@ -176,14 +183,16 @@ async function copy(migration: ClaimMigration, context: MigrationContext): Promi
   const old = await claims.get(namespacedName(claim));
   const [from = '', to = ''] = [old.spec?.volumeName, next.spec?.volumeName];
   const annotations = { [COPIED]: `${from} ${to}`, ...originMark(old, to) };
-  // From here on it may be the only claim of this data: it is not deleted with the set.
+  // Remove the owner reference, so that the new PVC is not deleted with the set. From now on, it
+  // may be the only PVC that has this data.
   const { ownerReferences: _owner, ...metadata } = next.metadata;
   const marked = { ...metadata, annotations: { ...metadata.annotations, ...annotations } };
   record(context, await claims.update({ ...next, metadata: marked }));
 }
 
 /**
- * The helper's termination message once it has succeeded. Until then, events report its problems.
+ * Runs the helper pod, and returns its termination message once it has succeeded. Until then, it
+ * returns undefined and reports the pod's problems as events.
  */
 async function outputOf(
   request: Admission,
@@ -198,7 +207,10 @@ async function outputOf(
   return undefined;
 }
 
-/** The old claim is deleted, its volume stays, and a new claim of its name gets the new volume. */
+/**
+ * Deletes the old PVC but retains its volume, and then creates a PVC of the same name that is bound
+ * to the new volume.
+ */
 async function handOver(migration: ClaimMigration, context: MigrationContext): Promise<void> {
   const { client } = context;
   const { claim } = migration;
@@ -240,7 +252,10 @@ async function finish({ claim }: ClaimMigration, context: MigrationContext): Pro
   events.migration(nameOf(claim));
 }
 
-/** OS-407: the class was changed back, or the copy is older than the data. */
+/**
+ * OS-407: cancels a migration, because the class was changed back or the old volume has newer data
+ * than the copy.
+ */
 async function abandon(
   migration: ClaimMigration,
   { client, events }: MigrationContext,

@@ -23,11 +23,20 @@ import { writable, isUnexamined } from '../../../core/volume-guard/plan/reason.t
 import { nextName } from '../plan/volumes/migration.ts';
 import type { ClaimMigration } from '../plan/snapshot.ts';
 
-/** On the new claim: `uid:gid` of the member, which cannot be seen any more once it is down. */
+/**
+ * The annotation on the new PVC that holds the member's `uid:gid`, which can no longer be looked up
+ * once the member is down.
+ */
 export const RUNS_AS = 'apps.ordinal.dev/runs-as';
-/** The new claim, from when its volume was seen to be empty until the hand-over. */
+/**
+ * The reason why the new PVC may be deleted: it holds only the migration's own copy. This applies
+ * from when its volume was verified to be empty until the hand-over.
+ */
 export const OWN_COPY = { is: 'own-copy', of: 'the migration' } as const;
-/** On the helper pod: a hash of what it was built from. Admission may change its fields. */
+/**
+ * The annotation on the helper pod that holds a hash of its inputs. The pod's fields cannot be
+ * compared instead, because admission may change them.
+ */
 const BUILT_FROM = 'apps.ordinal.dev/built-from';
 
 /** The pod that checks whether the new volume is empty or, after that check, copies the data. */

@@ -29,7 +29,7 @@ const isBoundTo = (volume: PersistentVolume, claim: PersistentVolumeClaim) =>
 const notBound = (name: string, claim: PersistentVolumeClaim) =>
   new Error(`PersistentVolume ${name} is not bound to PVC ${keyOf(claim)}`);
 
-/** Keeps the volume of a PVC when that is deleted. */
+/** Sets a PVC's volume to be retained when the PVC is deleted. */
 export async function retainVolume(client: Client, claim: PersistentVolumeClaim): Promise<void> {
   const name = claim.spec?.volumeName ?? '';
   const volume = await read(client, name);
@@ -52,7 +52,10 @@ export async function restorePolicy(
   await patchVolume(client, volume, { annotations: { [FORMER_POLICY]: null }, spec });
 }
 
-/** Throws unless the volume is that of `next`, or was already passed on from there to `claim`. */
+/**
+ * Returns the named volume. Throws unless it is bound to `next`, or has already been reserved for
+ * `claim`.
+ */
 export async function checkNewVolume(
   client: Client,
   name: string,
@@ -74,7 +77,7 @@ export async function reserveVolume(
   await patchVolume(client, volume, { spec: { claimRef } });
 }
 
-/** Makes the volume Available again that a PVC with the name of `next` has given back. */
+/** Makes a volume Available again after a PVC with the name of `next` has released it. */
 export async function returnVolume(
   client: Client,
   name: string,

@@ -99,7 +99,8 @@ export class VolumeWatcher {
           await this.#keepRoom(set, { namespace: namespaceOf(set), name }, level);
         } catch (error) {
           if (this.#abort.signal.aborted || isConflict(error) || !isRunningReady(pod)) continue;
-          // A restart ends the command too, so it has to fail twice in the same container.
+          // Report a failed measurement only if it fails twice in the same container, because a
+          // container restart also kills the command.
           const restarts = pod.status?.containerStatuses?.map(({ restartCount }) => restartCount);
           const attempt = `${name} ${uidOf(pod)} ${restarts?.join()}`;
           failed.add(attempt);
@@ -118,7 +119,7 @@ export class VolumeWatcher {
     const level = fillLevel(output);
     if (exitCode !== 0 || !level)
       throw new Error(output.trim() || `df exited with code ${exitCode} and printed nothing`);
-    // Not every df has this option, and not every file system counts inodes.
+    // Ignore errors, because not every `df` supports `-i`, and not every file system counts inodes.
     const inodes = await df('-Pi').catch(() => undefined);
     const capacityBytes = 1024 * (level.used + level.free);
     return fullerOf(

@@ -20,13 +20,18 @@ const PAUSED_PARTITION = 'apps.ordinal.dev/partition-before-pause';
 
 const merge = (body: object): SetPatch => ({ type: 'merge', body });
 
-/** With the annotation of `kubectl rollout restart`. */
+/**
+ * Builds the patch that restarts the pods, with the same annotation as `kubectl rollout restart`.
+ */
 export function restartPatch(time: string): SetPatch {
   const annotations = { 'kubectl.kubernetes.io/restartedAt': time };
   return merge({ spec: { template: { metadata: { annotations } } } });
 }
 
-/** It changes only the fields that differ, so that the others keep their field managers. */
+/**
+ * Builds the patch that rolls the template back to a revision. It changes only the fields that
+ * differ, so that the others keep their field managers.
+ */
 export function undoPatch(set: AnySet, revision: ControllerRevision): SetPatch {
   const wanted = templateAtRevision(set, revision);
   const written = set.spec?.template;
@@ -35,7 +40,8 @@ export function undoPatch(set: AnySet, revision: ControllerRevision): SetPatch {
     written as Json,
     withDefaults(written) as Json,
   ) as PodTemplateSpec | undefined;
-  // A default may depend on a field that changes, as imagePullPolicy does on the image.
+  // Fall back to the full template if the minimal one is not equivalent. A default may depend on a
+  // field that changes, as imagePullPolicy depends on the image.
   const value = normalText(minimal) === normalText(wanted) ? minimal : wanted;
   return { type: 'json', body: [{ op: 'replace', path: '/spec/template', value }] };
 }
@@ -79,7 +85,8 @@ function withDefaults(template: PodTemplateSpec = {}): PodTemplateSpec {
 
 export function isPaused({ kind, metadata, spec }: AnySet): boolean {
   if (kind === 'OrdinalSet') return spec?.paused === true;
-  // Applying a manifest may have reset the partition since.
+  // Check the partition as well as the annotation, because applying a manifest may have reset the
+  // partition since the pause.
   const before = metadata.annotations?.[PAUSED_PARTITION];
   return before !== undefined && partitionOf(spec) > 0;
 }
@@ -89,8 +96,9 @@ export function partitionOf(spec: AnySet['spec']): number {
 }
 
 /**
- * A StatefulSet has no field for this, so its partition is raised. Pods that are already updated
- * stay above the partition; below it they would be recreated with the old template.
+ * Builds the patch that pauses a rollout. A StatefulSet has no `paused` field, so its partition is
+ * raised instead. Pods that are already updated stay above the partition, because below it they
+ * would be recreated with the old template.
  */
 export function pausePatch({ kind, metadata, spec, status }: AnySet): SetPatch {
   if (kind === 'OrdinalSet') return merge({ spec: { paused: true } });
@@ -142,7 +150,10 @@ function asWritten(wanted: Value, written: Value, filled: Value): Value {
   return Object.fromEntries([...dropped, ...members]);
 }
 
-/** The index of the same item, of the item with the same name, or else the same index. */
+/**
+ * Finds the index in `list` that corresponds to `item`: that of an equal item, or else of the item
+ * with the same name. An item without a name keeps its own index.
+ */
 function counterpartOf(item: Json, index: number, list: readonly Json[]): number {
   const same = list.findIndex((other) => jsonEqual(other, item));
   if (same >= 0) return same;

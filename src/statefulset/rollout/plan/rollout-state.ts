@@ -33,7 +33,7 @@ export function rolloutState(set: AnySet): RolloutState {
 function failureOf({ conditions }: AnySetStatus) {
   const stalled = findCondition(conditions, 'Stalled');
   if (stalled) return stalled.status === 'True' ? stalled : undefined;
-  // Earlier versions of the controller write only this condition.
+  // Fall back to `Progressing`, because earlier versions of the controller do not write `Stalled`.
   const progress = findCondition(conditions, 'Progressing');
   return progress?.status === 'False' ? progress : undefined;
 }

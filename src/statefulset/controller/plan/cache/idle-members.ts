@@ -1,5 +1,5 @@
-// Remembers which members needed nothing, so that the next plan skips them until their pod, the set
-// or a PVC changes. A plan is the same with and without this cache.
+// Remembers which members needed no action, so that the next plan skips them until their pod, the
+// set or a PVC changes. This cache never changes the resulting plan.
 import { uidOf } from '../../../../core/api/meta/object.ts';
 import { sharedText } from '../../../../core/base/pure/shared-text.ts';
 import type { Snapshot } from '../snapshot.ts';
@@ -26,7 +26,7 @@ export function idleMembers(snapshot: Snapshot, { idleWith }: PodIndex): IdleMem
   };
 }
 
-/** Changes with everything that decides what the PVCs of a settled member need. */
+/** A cache key that changes whenever the PVCs of a settled member might need an action. */
 function claimsState({ set, claimsVersion }: Snapshot): string | undefined {
   if (claimsVersion === undefined) return undefined;
   const claims = set.spec?.volumeClaimTemplates?.length ? claimsVersion : '';

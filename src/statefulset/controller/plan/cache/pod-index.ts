@@ -22,14 +22,17 @@ export interface Counts {
   readonly ofRevision: Map<string, number>;
 }
 
-/** The arrays have one position for each desired ordinal. Only idle-members.ts writes to it. */
+/**
+ * The pods of a set by ordinal. The arrays have one position for each desired ordinal. Only
+ * idle-members.ts modifies an existing index.
+ */
 export interface PodIndex {
   readonly counts: Counts;
   /** Undefined where the pod is missing. */
   readonly members: (Member | undefined)[];
   /** The revision of each pod that is not terminating. */
   readonly revisions: (string | undefined)[];
-  /** The state of the PVCs in which a member was last found to need nothing. */
+  /** For each member, the `claimsState` at which it was last found to need no action. */
   readonly idleWith: (string | undefined)[];
   readonly condemned: Set<PodFacts>;
   readonly awaitingMinReady: Set<PodFacts>;
@@ -59,7 +62,10 @@ export function podIndexOf(snapshot: Snapshot): PodIndex {
   return index;
 }
 
-/** The generation is not enough, because the planner also derives sets with extra members. */
+/**
+ * The cache key of a set's index. The generation is not enough, because the planner also derives
+ * sets with extra members from the same generation.
+ */
 function keyOf(set: AnySet): string {
   const { replicas, ordinals, minReadySeconds } = set.spec ?? {};
   return `${specKeyOf(set)} ${replicas} ${minReadySeconds} ${ordinals ? JSON.stringify(ordinals) : ''}`;

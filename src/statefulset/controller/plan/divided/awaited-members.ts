@@ -1,5 +1,5 @@
-// A set that was restored in its home waits for the restores in its other clusters. Otherwise the
-// members there would start on empty volumes.
+// After a multi-cluster set is restored in its home cluster, its members in other clusters wait
+// until their data is restored too. Otherwise they would start on empty volumes.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { AWAITS_RESTORE, type Division } from '../../../../core/api/ordinal/any-set.ts';

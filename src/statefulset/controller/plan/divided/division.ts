@@ -89,7 +89,10 @@ function fenceOf({ set, fencedByHook }: ClusterObservation, { context, fencedBy 
   return fencedBy ?? (fencedByHook.has(context) ? 'Hook' : undefined);
 }
 
-/** Also adds new clusters. A fence stays until its cluster is seen to have no member. */
+/**
+ * Updates which clusters are fenced, and adds new clusters to the division. A fence is lifted only
+ * after the cluster is seen to have no members.
+ */
 function withFencesLifted(observation: ClusterObservation, division: Division): Division {
   const { set, seen } = observation;
   const clusters = contextsOf(set, division).map((context) => {
@@ -136,7 +139,7 @@ function placed(observation: ClusterObservation, division: Division): ClusterSha
     .filter((share) => !isForgotten(observation, division, share));
 }
 
-/** True for a cluster that the set has nothing more to do with. */
+/** True for a cluster that the set no longer uses. */
 export function isReleased(
   { set }: ClusterObservation,
   { home }: Division,
@@ -145,7 +148,10 @@ export function isReleased(
   return share.context !== home && share.ordinals === '' && !entryOf(set, share.context);
 }
 
-/** A link that is down for this long is not just being renewed. */
+/**
+ * How long a released cluster's link must be missing before the cluster is forgotten. A shorter gap
+ * may only mean that the link is being renewed.
+ */
 const UNLINKED_MS = 60_000;
 
 function isForgotten(
@@ -159,7 +165,10 @@ function isForgotten(
   return seen ? !seen.set : silence?.cause === 'NotLinked' && silence.forMs >= UNLINKED_MS;
 }
 
-/** Ordinals that have gone to another cluster, without their data. */
+/**
+ * The ordinals that `after` assigns to a different cluster than `before`. Their data does not move
+ * with them.
+ */
 export function movedOrdinals(before: Division, after: Division) {
   return [...holdersOf(after)].flatMap(([ordinal, to]) => {
     const from = holdersOf(before).get(ordinal);

@@ -2,8 +2,8 @@
 // independently, so each allowed disruption is given to only one cluster.
 
 /**
- * With fewer allowed disruptions than clusters, the clusters take turns. A drain retries for longer
- * than this.
+ * The length of a cluster's turn. Clusters take turns when there are fewer allowed disruptions than
+ * clusters. A drain keeps retrying for longer than one turn.
  */
 const TURN_MS = 20_000;
 
@@ -20,8 +20,8 @@ export interface Spares {
 /** The `minAvailable` of each cluster's PDB. */
 export function floorsOf({ minAvailable, ready, first, nowMs }: Spares): Map<string, number> {
   let spare = [...ready.values()].reduce((sum, count) => sum + count, 0) - minAvailable;
-  // Every PDB includes the shortfall, so that the next member to become ready is not evicted at
-  // once.
+  // No disruption is allowed. Add the shortfall to every PDB, so that the next member to become
+  // ready cannot be evicted at once.
   if (spare <= 0) return new Map([...ready].map(([context, count]) => [context, count - spare]));
   const floors = new Map(ready);
   const turns = [...ready].flatMap(([context, count]) => (count > 0 ? [context] : [])).toSorted();

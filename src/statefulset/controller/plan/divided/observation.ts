@@ -77,7 +77,10 @@ export function otherBudgetsIn(
   return set ? otherBudgets({ set, pods: membersIn(observation, context), budgets }) : [];
 }
 
-/** A budget counts the pods of one cluster, so it never protects a quorum over several. */
+/**
+ * Reports the third-party PDBs that select members in any cluster. A PDB counts only the pods of
+ * its own cluster, so it cannot protect a quorum that spans several.
+ */
 export function reportOnAllBudgets(observation: ClusterObservation): BudgetReport | undefined {
   if (observation.set.spec?.minAvailable === undefined) return undefined;
   const names = [...observation.seen.keys()]
@@ -94,8 +97,8 @@ export const withOrdinal = (pods: readonly Pod[], ordinal: number) =>
   pods.filter((pod) => ordinalOf(pod) === ordinal);
 
 /**
- * A scheduling gate that holds a new pod until a later sync finds it in the right cluster. A create
- * request may arrive long after it timed out.
+ * A scheduling gate that holds a new pod until a later sync confirms that it is in the right
+ * cluster. It is needed because a create request that timed out may still take effect much later.
  */
 export const PLACED_GATE = 'apps.ordinal.dev/placed';
 

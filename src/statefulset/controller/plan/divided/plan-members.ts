@@ -26,8 +26,8 @@ export interface Placement {
   readonly observation: ClusterObservation;
   readonly division: Division;
   /**
-   * The last division that all clusters were seen to have; absent: none since the controller
-   * started.
+   * The last division that all clusters were seen to have. Undefined if they have not agreed since
+   * the controller started.
    */
   readonly agreed: Division | undefined;
 }
@@ -201,7 +201,8 @@ const takesDown = (action: Action) =>
   (action.type === 'run-hook' && !['join', 'verify', 'stay'].includes(action.call.mark));
 
 /**
- * A PDB is lowered, and a member taken down, only once the other clusters' PDBs are high enough.
+ * Computes the PDBs to write. If any PDB has to be raised, only the raises are written and `isSafe`
+ * is false, so no PDB is lowered and no member is taken down until then.
  */
 function budgetsOf(placement: Placement, snapshot: Snapshot, { minAvailable, stages }: Plan) {
   const { observation, division } = placement;

@@ -44,7 +44,10 @@ export function readyMembers(observation: ClusterObservation): number {
     .length;
 }
 
-/** `troubles` has the errors by cluster. */
+/**
+ * Adds the state of each cluster and its summary condition to the status. `troubles` has the errors
+ * by cluster.
+ */
 export function withReport(
   status: AnySetStatus,
   observation: ClusterObservation,
@@ -57,7 +60,7 @@ export function withReport(
   const before = findCondition(set.status?.conditions, CLUSTERS_READY);
   const condition = { type: CLUSTERS_READY, ...verdictOf(clusters, status, troubles) };
   const told = setCondition<AnySetCondition>(before && [before], condition, formatTime(nowMs));
-  // This condition is appended, because users wait on the first condition.
+  // Put this condition last, because users' scripts wait on the first condition in the list.
   const others = (status.conditions ?? []).filter(({ type }) => type !== CLUSTERS_READY);
   return { ...status, ...(self && { cluster: self }), clusters, conditions: [...others, ...told] };
 }

@@ -39,7 +39,10 @@ export function roleOf(observation: ClusterObservation): Role {
   return taken ? { type: 'begin', division: taken } : { type: 'copy', division: own };
 }
 
-/** The first home is the first listed cluster to which the manifest was applied. */
+/**
+ * The role of this cluster before any division exists. The first home is the first cluster in
+ * `spec.clusters` to which the manifest was applied.
+ */
 function firstRole(observation: ClusterObservation): Role {
   const { self, set, seen, nowMs } = observation;
   const division = { home: self, epoch: 1, since: formatTime(nowMs), serial: 0, clusters: [] };

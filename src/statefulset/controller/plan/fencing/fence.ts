@@ -1,6 +1,7 @@
-// Fenced members: at any time one pod at most writes for an ordinal (OS-601 … OS-604). Beside its
-// containers runs `ordinal guard`: it holds a Lease of the pod's name and ends them when it can't
-// renew it. So a pod on a lost node may be replaced when its lease has run out.
+// Fencing ensures that at most one pod writes for an ordinal at any time (OS-601 … OS-604). The
+// sidecar `ordinal guard` holds a Lease named after the pod, and kills the other containers when it
+// cannot renew the Lease. A pod on a lost node may therefore be replaced once its Lease has
+// expired.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, uidOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
@@ -11,7 +12,10 @@ import { ordinalOf } from '../identity.ts';
 import { buildPod } from '../new-pod.ts';
 import type { Action, EngineOptions, Plan, Snapshot, Stage } from '../snapshot.ts';
 
-/** Longer than a restart of the server. A lost member is also unavailable for this long. */
+/**
+ * The default Lease duration. It is longer than a restart of the API server takes, but it is also
+ * how long a lost member stays unavailable.
+ */
 const LEASE_SECONDS = 30;
 
 const isFenced = ({ spec }: AnySet) => spec?.fencing !== undefined;
@@ -24,8 +28,8 @@ export function withGuard({ set, options }: Snapshot, pod: Pod): Pod {
 }
 
 /**
- * OS-607: attaches the successor pod, for an admission check, to each update that deletes a healthy
- * member.
+ * OS-607: adds the replacement pod to each update action that deletes a healthy member, so that its
+ * admission can be checked before the deletion.
  */
 export function withSuccessors(snapshot: Snapshot, decided: Plan): Plan {
   const { set, pods, revisions } = snapshot;
@@ -51,8 +55,8 @@ export function guardFaults(set: AnySet, { guard }: EngineOptions): string[] {
 }
 
 /**
- * Adds the removal of pods that are past their grace period, whose kubelet may be unable to confirm
- * their end.
+ * Adds tasks that release the fenced pods which are past their grace period, because their kubelet
+ * may be unable to confirm that they have stopped.
  */
 export function releaseOverdue({ set, pods, nowMs }: Snapshot, decided: Plan): Plan {
   if (!isFenced(set)) return decided;

@@ -11,11 +11,17 @@ const GUARD = 'ordinal-guard';
 const GUARD_PORT = 10_977;
 /** The guard's mount of the volume through which it allows containers to start. */
 export const FENCE_FOLDER = '/run/ordinal-fence';
-/** A subPath of that volume. No container can start while its parent is not a directory. */
+/**
+ * A subPath of the fence volume that the other containers mount. While its parent is not a
+ * directory, the mount fails and they cannot start.
+ */
 export const GATE = 'gate/open';
 const FENCE_VOLUME = 'ordinal-fence';
 
-/** Hardened pods switch the automatic token off, so the guard brings its own. */
+/**
+ * The guard's own ServiceAccount token volume, because hardened pods turn off the automatic token
+ * mount.
+ */
 const TOKEN_VOLUME: Volume = {
   name: 'ordinal-guard-token',
   projected: {
@@ -53,8 +59,8 @@ const userOf = (spec: PodSpec, { securityContext }: Container) =>
   securityContext?.runAsUser ?? spec.securityContext?.runAsUser;
 
 /**
- * A process may kill only those of its own user, unless it is root with CAP_KILL. Returns 0 if the
- * containers have different users, or leave the choice to their images.
+ * The UID that all containers share, or 0 if their users differ or are left to their images. The
+ * guard runs as this user, because only root with CAP_KILL may kill another user's processes.
  */
 function commonUser(spec: PodSpec, containers: readonly Container[]): number {
   const [user = 0, ...others] = new Set(containers.map((container) => userOf(spec, container)));
@@ -103,8 +109,8 @@ function guardOf(
 export const guardIn = ({ spec }: Pod) => spec?.initContainers?.find(({ name }) => name === GUARD);
 
 /**
- * The lease duration that the pod's own guard works with. Undefined if the pod does not stop by
- * itself: it is from before `fencing` was set, or its guard cannot kill one of its containers.
+ * The Lease duration that the pod's guard uses. Undefined if the pod would not stop by itself,
+ * because it was created before `fencing` was set or its guard cannot kill one of its containers.
  */
 export function fencedSecondsOf(pod: Pod): number | undefined {
   const { spec } = pod;

@@ -1,5 +1,6 @@
-// The leader hands over before a drain may evict it (OS-329). A drain evicts milliseconds after it
-// has cordoned the node, so the leader is protected beforehand, and released after the hand-over.
+// Makes the leader hand over before a drain may evict it (OS-329). A drain starts evicting
+// milliseconds after it cordons the node, so the leader is protected by a PDB in advance, and
+// released after the hand-over.
 import type { Node, Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { HANDED_OVER } from '../../../../core/api/ordinal/any-set.ts';
@@ -15,7 +16,10 @@ import { isReached } from '../rollout/reach.ts';
 import type { Snapshot, Stage } from '../snapshot.ts';
 import { leads } from './leader-record.ts';
 
-/** The hook chooses the new leader. Two members on cordoned nodes must not take turns forever. */
+/**
+ * The minimum time between two hand-overs by the same pod. The hook chooses the new leader, so two
+ * members on cordoned nodes could otherwise pass the leadership back and forth forever.
+ */
 const ONCE_IN_MS = 300_000;
 
 /** Node autoscalers taint a node instead of cordoning it. */
@@ -32,13 +36,16 @@ export const isCordoned = (node: Node | undefined) =>
 export interface Drain {
   readonly stage: Stage;
   readonly protectedLeader?: string;
-  /** When a leader that has handed over before is asked again. */
+  /** When a leader that has recently handed over may be asked to do so again. */
   readonly dueAtMs?: number;
 }
 
 const NOTHING: Drain = { stage: { step: 'hand-over', order: 'serial', tasks: [] } };
 
-/** `stages` is the rest of the plan. */
+/**
+ * Plans the leader's protection from eviction, and its hand-over if its node is cordoned. `stages`
+ * is the rest of the plan.
+ */
 export function planDrain(
   snapshot: Snapshot,
   found: FoundMembers,
@@ -77,10 +84,11 @@ function mayProtect(
 ): boolean {
   const { set, revisions } = snapshot;
   if (set.spec?.leader?.evictionPolicy === 'Allow') return false;
-  // The API server answers with an error when a pod that two budgets select is evicted.
+  // Do not add a second PDB, because the API server refuses to evict a pod that two PDBs select.
   if (budgetsOn(leader, otherBudgets(snapshot)).length > 0) return false;
   if (set.spec?.minAvailable === undefined) return true;
-  // The set's own evictions need one budget over all members (OS-311).
+  // While the set is taking members down itself, its evictions need a single PDB that covers all
+  // members (OS-311), so the leader gets no separate one.
   const update = sharedNameOf(revisions.update);
   const isTakenDown = ({ pod, ordinal, revisionName }: Member) =>
     pod !== undefined &&

@@ -1,6 +1,7 @@
-// Members that a set with a leader is removing. Any of them can be elected at the last moment, and
-// then it alone may have the latest writes. So `status.leader.departing` remembers each one beyond
-// the end of its pod, until another member leads (OS-320, OS-321, OS-326).
+// Tracks the members that are being removed from a set with a leader. Any of them could be elected
+// at the last moment, and then be the only member with the latest writes. `status.leader.departing`
+// therefore remembers each of them even after its pod is gone, until another member leads (OS-320,
+// OS-321, OS-326).
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
@@ -34,7 +35,10 @@ function vanished(snapshot: Snapshot): RemovedMember[] {
   return members.filter(({ name }) => !present.has(name));
 }
 
-/** True when the members that stay have all writes, or when the user wants no member to stay. */
+/**
+ * True if the removed members' data is not needed: a working leader has all writes, or the user has
+ * scaled the set to zero.
+ */
 const isDataElsewhere = (snapshot: Snapshot) =>
   snapshot.set.spec?.replicas === 0 || hasWorkingLeader(snapshot);
 
@@ -48,8 +52,9 @@ function hasItsData(snapshot: Snapshot, member: RemovedMember): boolean {
 }
 
 /**
- * The ordinals that run although the set does not ask for them, because no member leads: those
- * whose pods were lost, once the election is over, and extra members that are still there.
+ * The ordinals outside the spec that must run because the set has no leader. These are surge
+ * members that still have a pod, and removed members whose pod is gone, once the time for an
+ * election has passed.
  */
 export function recalledOrdinals(snapshot: Snapshot): number[] {
   const { lostLeader, pods, set } = snapshot;
@@ -102,8 +107,8 @@ export function withRemovedMembers(asked: Snapshot, decided: Plan): Plan {
 }
 
 /**
- * The record that is stored before `stages` are carried out. `asked` has the set as the user wrote
- * it, and `surged` is that set with the extra members of an update.
+ * Computes `status.leader.departing`, which is stored before `stages` are carried out. `asked` has
+ * the set as the user wrote it, and `surged` is that set with the extra members of an update.
  */
 function removedMembers(
   asked: Snapshot,
@@ -117,12 +122,13 @@ function removedMembers(
   const before = new Map(recorded(asked).map((member) => [member.uid, member]));
 
   const memberOf = (pod: Pod): RemovedMember => {
-    // A member that is deleted while a leader works can still be its synchronous replica until it
-    // ends.
+    // A member counts as given up only if it was deleted while no leader was working. If a leader
+    // was working, the member may remain its synchronous replica until the pod stops.
     const isGivenUp = isTerminating(pod)
       ? before.get(uidOf(pod))?.dismissed === true
       : deleted.has(nameOf(pod)) && !hasWorkingLeader(asked);
-    // The user did not ask for the end of an extra member, and would not think of bringing it back.
+    // An extra member is not dismissed for being given up, because the user did not ask for its
+    // removal and would not think of bringing it back.
     const dismissed = !needsTakeOver(set, pod) || (isGivenUp && !isExtra(pod));
     const isRemoved = !desiredOrdinals(surged).isMember(ordinalOf(pod)) && !hasYetToLeave(set, pod);
     return {
@@ -140,7 +146,8 @@ function removedMembers(
     // A member that is wanted again keeps its PVCs, but may be scaled away before it has a pod.
     return [isWanted(ordinalIn(member)) ? { name: member.name } : member];
   };
-  // An extra member can be elected and lost while no controller is running.
+  // Record extra members before their pods are created, because one could be elected and then lost
+  // while no controller is running.
   const created = actions.flatMap((action) =>
     action.type === 'create-pod' && !isWanted(ordinalOf(action.pod)) ? nameOf(action.pod) : [],
   );

@@ -1,5 +1,6 @@
 // A leader is removed only when another member can take over, and no member is removed while the
-// leader is unhealthy (OS-321). Either could be the only member that has all writes.
+// leader is unhealthy (OS-321). In both cases, the removed member could be the only one that has
+// all writes.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
@@ -22,9 +23,10 @@ export const electionLeftMs = ({ lostLeader }: Snapshot) =>
   lostLeader ? ELECTION_MS - lostLeader.forMs : 0;
 
 /**
- * The leadership wait that blocks a pod's removal. A leader waits until a remaining member can take
- * over. While the leader is unhealthy it cannot hand over, so removals wait for a new leader: the
- * old one may alone have all data, and any other member may be its successor.
+ * Returns the wait, if any, by which leadership blocks a pod's removal. A leader waits until a
+ * remaining member can take over. An unhealthy leader cannot hand over, so removals then wait for a
+ * new leader: the old leader may be the only member with all data, and any other member may become
+ * its successor.
  */
 export function takeOverWait(
   snapshot: Snapshot,
@@ -51,8 +53,9 @@ export function takeOverWait(
 }
 
 /**
- * True while the PVCs of a member that is removed may have the only copy of some writes. Where the
- * status records the leader, that holds for as long as the pod exists: see removed-members.ts.
+ * True while a removed member's PVCs may hold the only copy of some writes. If the status records a
+ * leader, this stays true for as long as the pod exists, and removed-members.ts releases the PVCs
+ * afterwards.
  */
 export function needsItsClaims(snapshot: Snapshot, members: readonly Member[], pod: Pod): boolean {
   if (snapshot.leader || hasYetToLeave(snapshot.set, pod)) return true;
@@ -63,8 +66,9 @@ export const hasWorkingLeader = ({ set, pods }: Snapshot) =>
   pods.some((pod) => leads(set, pod) && isUp(pod));
 
 /**
- * Whether another member can take over. For a leader that will return, a member that is about to go
- * offline counts too, because it waits for that return (OS-308).
+ * Whether another member can take over from the leader `pod`. If the leader's pod will be
+ * recreated, a member that is about to go offline also counts, because that member stays up until
+ * the leader is back (OS-308).
  */
 function hasCandidate({ set, pods }: Snapshot, members: readonly Member[], pod: Pod): boolean {
   if (members.some((member) => member.pod !== pod && canTakeOver(member))) return true;
@@ -83,7 +87,7 @@ export function heldLeader(
   if (!set.spec?.leader) return undefined;
   const leaving = members.flatMap(({ pod }) => (pod && isLeaving(set, pod) ? pod : []));
   for (const pod of [...condemned, ...leaving]) {
-    // An election ends by itself.
+    // Ignore a lost leader here, because the wait for an election ends without the user's help.
     const wait = takeOverWait({ ...snapshot, lostLeader: undefined }, members, pod);
     if (wait) return `the removal of ${nameOf(pod)} is blocked: ${GATES[wait.gate].why}`;
   }
@@ -92,7 +96,8 @@ export function heldLeader(
 
 /**
  * Whether a remaining member must take over before this pod is removed. For a permanent removal,
- * offline members count as remaining, because their data is older than the last running member's.
+ * that is so even if all remaining members are offline, because their data is older than that of
+ * the last running member.
  */
 export function needsTakeOver(set: AnySet, pod: Pod): boolean {
   const { leader, replicas = 1 } = set.spec ?? {};

@@ -11,9 +11,9 @@ import type { Snapshot } from '../snapshot.ts';
 type Source = Pick<Snapshot, 'set'> & Partial<Pick<Snapshot, 'revisions'>>;
 
 /**
- * False for a pod that the set has only adopted. A user who may write a set chooses its name,
- * selector and revisions, but can change neither the `generateName` nor the revision label of
- * another pod.
+ * True if the set created this pod, and false if it only adopted it. This cannot be forged through
+ * the set: a user who may write a set chooses its name, selector and revisions, but cannot change
+ * another pod's `generateName` or revision label.
  */
 export function isBuiltBySet({ set, revisions }: Source, pod: Pod): boolean {
   const revision = revisionOf(pod);
@@ -23,8 +23,8 @@ export function isBuiltBySet({ set, revisions }: Source, pod: Pod): boolean {
 }
 
 /**
- * The hook with its container named. The pod's own order does not count, because admission may have
- * injected a sidecar as the first container, and so may an override.
+ * Fills in the hook's default container, which is the first one in the template. The order in the
+ * pod is ignored, because admission or an override may have put a sidecar first.
  */
 export function withContainer({ set, revisions }: Source, pod: Pod, hook: SetHook): SetHook {
   if (hook.container !== undefined) return hook;

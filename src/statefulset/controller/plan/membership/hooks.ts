@@ -12,13 +12,16 @@ import type { Action, HookCall, Snapshot, Stage } from '../snapshot.ts';
 import { isBuiltBySet, withContainer } from './hook-target.ts';
 import { skipsLeave } from './skip-leave.ts';
 
-/** On a member whose `leave` hook has begun. It is repeated until it succeeds or is cancelled. */
+/**
+ * The annotation on a pod whose `leave` hook has started. The hook is retried until it succeeds or
+ * is cancelled.
+ */
 export const LEAVING = 'apps.ordinal.dev/leaving';
 /** On a leaving pod: when the hook failed, and what it reported. */
 export const LEAVE_FAILED = 'apps.ordinal.dev/leave-failed';
 /** Set by the user on a leaving pod, to keep the member and its data (OS-308). */
 export const CANCEL_LEAVE = 'apps.ordinal.dev/cancel-leave';
-/** On a pod: the call that has succeeded last. */
+/** The annotation on a pod that identifies its last successful hook call. */
 export const HOOK_DONE = 'apps.ordinal.dev/hook-done';
 /** On a pod: the time of the last successful call. */
 export const HOOK_DONE_AT = 'apps.ordinal.dev/hook-done-at';
@@ -28,14 +31,17 @@ export function isLeaving(set: AnySet, { metadata }: Pod): boolean {
   return set.kind === 'OrdinalSet' && metadata.annotations?.[LEAVING] !== undefined;
 }
 
-/** Its `leave` hook has succeeded: only its pod and its PVCs are left. */
+/** True if the member's `leave` hook has succeeded, so that only its pod and PVCs remain. */
 export const hasLeft = ({ metadata }: Pod) => metadata.annotations?.[HOOK_DONE] === 'leave';
 
 /** True while the data of a member that is removed may exist nowhere else. */
 export const hasYetToLeave = ({ spec }: AnySet, pod: Pod) =>
   spec?.hooks?.leave !== undefined && !hasLeft(pod);
 
-/** A cancellation counts while the spec asks for the member and the hook has not succeeded. */
+/**
+ * True if the user has cancelled the leave. A cancellation counts only while the spec includes the
+ * member and the hook has not succeeded.
+ */
 export function asksToStay(set: AnySet, pod: Pod): boolean {
   const isAsked = pod.metadata.annotations?.[CANCEL_LEAVE] === 'true';
   return (
@@ -44,8 +50,9 @@ export function asksToStay(set: AnySet, pod: Pod): boolean {
 }
 
 /**
- * Ends the leaving. It is a call even without `hooks.join`, because the calls of a pod run one at a
- * time: a `leave` that is still running may yet succeed.
+ * Builds the call that cancels a leave and runs `hooks.join`. It is a hook call even without that
+ * hook, because a pod's calls run one at a time, so it waits for a running `leave` that may still
+ * succeed.
  */
 function stayCall({ spec }: AnySet): HookCall {
   const join = spec?.hooks?.join;
@@ -66,7 +73,7 @@ export function endPod(snapshot: Snapshot, pod: Pod, why: Why): Action {
     return runHook(snapshot, pod, stayCall(snapshot.set));
   }
   const calls = callsBefore(snapshot, pod, why);
-  // For a leader, a successful `leave` expires with the preceding hand-over.
+  // For a leader, a successful `leave` stays valid only as long as the hand-over before it.
   const expires = calls.some(({ mark }) => mark.startsWith(HAND_OVER));
   const done = calls.findLastIndex(({ mark }) => isDone(snapshot, pod, { mark, expires }));
   const call = calls[done + 1];
@@ -103,11 +110,11 @@ function callsBefore({ set }: Snapshot, pod: Pod, why: Why): HookCall[] {
   const others = why === 'update' ? count - 1 : count;
   const isHeard = others > 0 && leads(set, pod) && isRunningReady(pod);
   const calls: HookCall[] = [];
-  // This includes a member that was elected while it was leaving.
+  // A member that was elected while it was already leaving must hand over too.
   if (handOver && isHeard) {
     calls.push({ hook: handOver, mark: `${HAND_OVER}${set.metadata.generation}` });
   }
-  // A member that leaves may well stop being ready.
+  // Require only a running pod, because a leaving member may well become unready.
   if (leave && isForGood && pod.status?.phase === 'Running' && !skipsLeave(set, ordinalOf(pod))) {
     calls.push({ hook: leave, mark: 'leave' });
   }

@@ -31,7 +31,8 @@ export function joinCall(snapshot: Snapshot, pod: Pod): HookCall | undefined {
   const { set } = snapshot;
   const join = set.kind === 'OrdinalSet' ? set.spec?.hooks?.join : undefined;
   if (!join || pod.status?.phase !== 'Running' || isTerminating(pod)) return undefined;
-  // The update replaces a pod that the set has only adopted, and its successor joins.
+  // Hooks do not run in a pod that the set has only adopted. The update replaces that pod, and the
+  // new pod joins.
   return hasJoined(set, pod) || isLeaving(set, pod) || !isBuiltBySet(snapshot, pod)
     ? undefined
     : { hook: join, mark: 'join' };

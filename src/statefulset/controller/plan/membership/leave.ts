@@ -1,6 +1,6 @@
-// Members in which `hooks.leave` has begun and has not succeeded (OS-308). Such a member may be
-// half out of its application's cluster, so `status.leavingMembers` remembers it beyond the end
-// of its pod, and its next pod continues to leave instead of joining.
+// Tracks the members in which `hooks.leave` has started but not succeeded (OS-308). Such a member
+// may be partly removed from its application's cluster. `status.leavingMembers` therefore remembers
+// it even after its pod is gone, and its next pod continues to leave instead of joining.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
@@ -85,7 +85,9 @@ export function leaveObstacle(set: AnySet, pod: Pod): string {
     : `hooks.leave has failed (${failure})`;
 }
 
-/** For the condition `Progressing`, if the spec asks for a member that is leaving. */
+/**
+ * The message for the condition `Progressing` if the spec includes a member that is still leaving.
+ */
 export function wantedLeaverMessage(snapshot: Snapshot): string | undefined {
   const { set } = snapshot;
   const pod = leavingPods(snapshot).find((one) => desiredOrdinals(set).isMember(ordinalOf(one)));

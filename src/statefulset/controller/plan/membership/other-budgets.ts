@@ -13,7 +13,10 @@ import type { Snapshot } from '../snapshot.ts';
 /** On a PDB: the name of its set, which identifies it even after `--cascade=orphan`. */
 export const MADE_FOR = 'apps.ordinal.dev/made-for';
 
-/** The condition of a set with `minAvailable` that has given way to another budget. */
+/**
+ * The condition on a set that has `minAvailable` but no PDB of its own, because a third-party PDB
+ * selects its pods.
+ */
 export const OTHER_BUDGET = 'OtherDisruptionBudget';
 
 /** True for a budget that the set controls, or that an earlier set of its name has left behind. */
@@ -23,7 +26,11 @@ export function isBudgetOf(set: AnySet, budget: PodDisruptionBudget): boolean {
   return budget.metadata.annotations?.[MADE_FOR] === nameOf(set);
 }
 
-/** Of two sets with one selector the first by name keeps its budget, or both would give way. */
+/**
+ * True if this PDB will be deleted in favour of ours, because it belongs to another set with the
+ * same selector. The set whose name sorts first keeps its PDB; otherwise both sets would delete
+ * theirs.
+ */
 function givesWay(set: AnySet, budget: PodDisruptionBudget): boolean {
   const other = budget.metadata.annotations?.[MADE_FOR] ?? '';
   return other > nameOf(set) && semanticEqual(budget.spec?.selector, set.spec?.selector);
@@ -51,8 +58,8 @@ const isCounted = ({ metadata, status }: PodDisruptionBudget) =>
   findCondition(status.conditions, 'DisruptionAllowed')?.reason !== 'SyncFailed';
 
 /**
- * How many of the `ready` members can be counted on. A budget knows of an eviction that it has
- * granted before the pod shows it.
+ * How many of the `ready` members are not being evicted. It uses the PDBs' status, which records a
+ * granted eviction before the pod shows it.
  */
 export function undisrupted(ready: readonly Pod[], others: readonly PodDisruptionBudget[]): number {
   const counts = others.filter(isCounted).map((budget) => {
@@ -65,8 +72,9 @@ export function undisrupted(ready: readonly Pod[], others: readonly PodDisruptio
 }
 
 /**
- * An eviction uses up the disruption that a drain could take at the same moment. Where it would be
- * refused, so is the drain's, and the pod is deleted as a StatefulSet does it.
+ * True if a third-party PDB would allow the pod's eviction. The set then evicts the pod, to use up
+ * the disruption that a concurrent drain could take. Otherwise a drain would be refused too, and
+ * the set deletes the pod directly, as a StatefulSet does.
  */
 export function allowsEviction(pod: Pod, others: readonly PodDisruptionBudget[]): boolean {
   const [budget, second] = budgetsOn(pod, others);

@@ -1,6 +1,7 @@
 // Enforces an OrdinalSet's `minAvailable` (OS-310 … OS-312). Ready members are taken down by
-// eviction, as in a drain, so the API server checks each against the set's PDB. If another PDB
-// selects the pods, the set has none and counts by itself (OS-333).
+// eviction, as in a drain, so the API server checks each eviction against the set's PDB. If another
+// PDB selects the pods, the set has no PDB of its own, and the controller counts the ready members
+// itself (OS-333).
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { quorumSize } from '../../../../core/api/meta/share.ts';
@@ -20,8 +21,8 @@ import { removalWait } from './removal-order.ts';
 import { owedLeaves } from './restart-to-leave.ts';
 
 /**
- * OS-323: the reason why no member can ever be taken down, if the quorum needs every running
- * member. Offline members count, and cannot be ready.
+ * OS-323: if the quorum needs every running member, returns a message that no member can ever be
+ * taken down. Offline members count towards the quorum's size, but can never be ready.
  */
 export function neededByAll(set: AnySet): string | undefined {
   const { minAvailable, replicas = 1 } = set.spec ?? {};
@@ -55,7 +56,8 @@ function quorumOf(snapshot: Snapshot, outgoing: readonly Pod[]): Quorum {
   const staying = ready.filter(({ pod }) => !isLeaving(set, pod));
   // A leaving member may still be ready, but does not count towards the quorum.
   const leaving = ready.length - staying.length;
-  // A removed member that has not left is still a voter, with or without a pod.
+  // A member that was removed from the spec is still a voter until its `leave` hook succeeds, even
+  // if it has no pod.
   const replicas =
     (set.spec?.replicas ?? 1) + owedLeaves(snapshot).filter(({ pod }) => !pod).length;
   const of = (going: number) =>
@@ -68,7 +70,9 @@ function quorumOf(snapshot: Snapshot, outgoing: readonly Pod[]): Quorum {
     ready,
     staying: new Map(staying.map(({ pod }) => [nameOf(pod), pod])),
     required: of(going),
-    // If members were already excluded above, lowering it further would break the real quorum.
+    // Shrink the quorum for the next removal only if all outgoing members were counted above.
+    // Otherwise it is already reduced, and lowering it further would break the application's real
+    // quorum.
     withoutNext: of(going === outgoing.length ? going - 1 : going),
   };
 }
@@ -104,7 +108,7 @@ export function keepQuorum(
   // The `leave` hook is not an eviction, so the PDB is raised by one before it runs.
   const leaves = first.actions[0]?.type === 'run-hook' && first.actions[0].call.mark === 'leave';
   const minAvailable = leaves ? left + 1 : left;
-  // The PDB's status may lag behind the pods.
+  // Check the ready pods as well as the PDB's status, which may lag behind them.
   const isFree =
     others.length === 0
       ? ready.length > left && hasSpare(snapshot, minAvailable, leaves ? 0 : 1)

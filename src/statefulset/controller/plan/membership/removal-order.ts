@@ -73,8 +73,9 @@ export function removalDueMs(snapshot: Snapshot, condemned: readonly Pod[]): num
 }
 
 /**
- * OS-318: a member that is removed does not wait for a lower one to be healthy, and one that is
- * taken offline waits for none.
+ * OS-318: true if the scale-down may proceed although a member is unhealthy. In a set with
+ * `minAvailable`, removing a member does not wait for lower ordinals to be healthy, and taking one
+ * offline does not wait for any member.
  */
 export function mayPassUnhealthy(
   { set }: Snapshot,
@@ -87,7 +88,10 @@ export function mayPassUnhealthy(
   );
 }
 
-/** What a condemned pod of an OrdinalSet waits for when its turn has come. */
+/**
+ * What still blocks the deletion of an OrdinalSet's condemned pod once it is next in the removal
+ * order.
+ */
 export function removalWait(
   snapshot: Snapshot,
   members: readonly Member[],

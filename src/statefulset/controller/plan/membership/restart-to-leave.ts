@@ -1,5 +1,6 @@
-// A removed member that has not left is started again, because `hooks.leave` needs a running pod.
-// If that is impossible, the set says so until the user gives the leave up (OS-307, OS-336).
+// Restarts a removed member whose `leave` hook has not succeeded, because the hook needs a running
+// pod. If that is impossible, the set's status reports it until the user skips the hook (OS-307,
+// OS-336).
 import type { ControllerRevision, Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
@@ -42,7 +43,10 @@ export const owedLeaves = memoized((snapshot: Snapshot): readonly OwedLeave[] =>
     });
 });
 
-/** On empty volumes, the pod would be another member than the one that has to leave. */
+/**
+ * Why no pod can be created to run the member's `leave` hook. If its PVC was deleted, a new pod
+ * would start on empty volumes and so would not be the member that has to leave.
+ */
 function obstacleOf(snapshot: Snapshot, ordinal: number): string | undefined {
   const { set } = snapshot;
   if (desiredOrdinals(set).isMember(ordinal)) return 'ordinals.offline still lists it';
@@ -53,13 +57,13 @@ function obstacleOf(snapshot: Snapshot, ordinal: number): string | undefined {
   return isLost ? 'its PVC was deleted' : undefined;
 }
 
-/** True for a condemned pod that has to start before it may be deleted. */
+/** True for a condemned pod that has to start and run its `leave` hook before it may be deleted. */
 export function startsToLeave(snapshot: Snapshot, pod: Pod): boolean {
   const { set, nowMs } = snapshot;
   const ordinal = ordinalOf(pod);
   if (!set.spec?.hooks?.leave || pod.status?.phase === 'Running' || isTerminal(pod)) return false;
   if (desiredOrdinals(set).isMember(ordinal) || skipsLeave(set, ordinal)) return false;
-  // Its kubelet may have started it already, and not reported that yet.
+  // The kubelet may have started a scheduled pod without having reported that yet.
   const mayHaveStarted = Boolean(pod.spec?.nodeName) && !isBroken(pod, nowMs);
   return mayHaveStarted || owedLeaves(snapshot).some((owed) => owed.pod === pod);
 }
@@ -69,7 +73,10 @@ export const leaveWait = (set: AnySet, ordinal: number): Wait => ({
   ordinals: { first: ordinal, last: ordinal },
 });
 
-/** This does not wait for other members, whose quorum may depend on the ones that have not left. */
+/**
+ * Creates or restarts the pods of removed members that still have to run `leave`. It does not wait
+ * for the other members to be ready, because their quorum may depend on these members.
+ */
 export function planRestartsToLeave(
   snapshot: Snapshot,
   members: readonly Member[],
@@ -118,7 +125,10 @@ function creationOf(snapshot: Snapshot, ordinal: number, working: ControllerRevi
   };
 }
 
-/** A pod that has ended is replaced, and so is one that its template keeps from leaving. */
+/**
+ * Deletes the pod so that it is recreated, if it has terminated, or if it is broken and was not
+ * built from the `working` revision.
+ */
 function restartOf(
   { set, nowMs }: Snapshot,
   pod: Pod,
@@ -146,8 +156,8 @@ export const owedMessage = (set: AnySet, owed: OwedLeave) =>
   `${podNameOf(set, owed.ordinal)} has yet to run hooks.leave: ${troubleOf(owed)}`;
 
 /**
- * A removed member that is down is still a voter until it has left, so an update waits for it. A
- * set with `minAvailable` counts it in its quorum instead.
+ * The wait that blocks an update while a removed member is down, because that member is still a
+ * voter until it has left. A set with `minAvailable` counts the member in its quorum instead.
  */
 export function missingVoterWait(snapshot: Snapshot): Wait | undefined {
   if (snapshot.set.spec?.minAvailable !== undefined) return undefined;

@@ -1,4 +1,4 @@
-// How the user gives up a `hooks.leave` that cannot succeed (OS-336).
+// Lets the user skip a `hooks.leave` that cannot succeed (OS-336).
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import {
   formatOrdinals,
@@ -7,10 +7,16 @@ import {
 } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { isRemoved } from '../ordinals.ts';
 
-/** On a set, by the user: `3-4@7` removes these members without the hook, at generation 7 only. */
+/**
+ * An annotation that the user puts on a set. The value `3-4@7` removes members 3 and 4 without the
+ * `leave` hook, but only at generation 7.
+ */
 const SKIP_LEAVE = 'apps.ordinal.dev/skip-leave';
 
-/** The annotation that gives up the leave. A forgotten one does not apply to a later scale-down. */
+/**
+ * Formats the skip-leave annotation. It includes the generation, so that a forgotten annotation
+ * does not affect a later scale-down.
+ */
 export const skipLeaveAnnotation = ({ metadata }: AnySet, ordinals: readonly number[]) =>
   `${SKIP_LEAVE}=${formatOrdinals(ordinals)}@${metadata.generation}`;
 

@@ -14,7 +14,10 @@ import type { Snapshot } from '../snapshot.ts';
 import { hasLeft, isLeaving } from './hooks.ts';
 import { skipsLeave } from './skip-leave.ts';
 
-/** Earlier versions recorded only the members that had joined. */
+/**
+ * The members that the status records as started. It falls back to `status.members`, because
+ * earlier versions recorded only the members that had joined.
+ */
 export const startedMembersOf = memoized(({ spec, status }: AnySet): ReadonlySet<number> =>
   listedOrdinals(spec?.hooks?.leave && (status?.startedMembers ?? status?.members)),
 );
@@ -34,7 +37,10 @@ export function startedNow({ set, pods }: Snapshot): number[] {
   return [...started].filter((ordinal) => !skipsLeave(set, ordinal) && !isMoved(ordinal));
 }
 
-/** The members that have left, until they have new PVCs or work again with their old ones. */
+/**
+ * The members that have left but still have their PVCs. A member stays in this list until those
+ * PVCs are gone, or until it works again with them.
+ */
 export function leftWithData({ set, pods, claim, nowMs }: Snapshot): number[] {
   if (!set.spec?.hooks?.leave) return [];
   const left = listedOrdinals(set.status?.leftMembers);

@@ -10,9 +10,10 @@ import { ownWait, podObject, podWait } from '../waits/waits.ts';
 import { asksToStay, endPod, hasLeft } from './hooks.ts';
 
 /**
- * OS-308: a member that has begun to leave continues until the user cancels that. When it has left,
- * it comes back as a new member, but keeps its PVCs if no other member can take over. Undefined: no
- * hook can run in the pod, which is then handled like any other.
+ * OS-308: plans a member that has begun to leave although the spec includes it again. It continues
+ * to leave until the user cancels that. Once it has left, it returns as a new member, but keeps its
+ * PVCs if no other member can take over. Returns undefined if no hook can run in the pod, which is
+ * then handled like any other.
  */
 export function planLeaving(
   snapshot: Snapshot,
@@ -30,7 +31,8 @@ export function planLeaving(
   const changes = claimChanges(snapshot, ordinalOf(pod), pod, { isNeeded });
   const claims = { ...changes, create: [], terminating: [] };
   const actions: Action[] = claims.update.length > 0 ? [{ type: 'update-claims', claims }] : [];
-  // While the set has no leader, this may be the only member that can become one.
+  // Do not continue the leave while the set has no leader, because this may be the only member that
+  // can be elected.
   const mayLeave = set.spec?.hooks?.leave !== undefined && !lostLeader;
   if (!takeOver && !isTerminating(pod) && (isOver || stays || mayLeave)) {
     actions.push(endPod(snapshot, pod, 'condemned'));

@@ -9,7 +9,10 @@ import type { GateName } from '../waits/gates.ts';
 import { podWait } from '../waits/waits.ts';
 import { problemOf } from './pod-health.ts';
 
-/** A new message gets a status write of its own only after this long without progress. */
+/**
+ * A change of only the message is written to the status once the rollout has made no progress for
+ * this long.
+ */
 const QUIET_MS = 10_000;
 
 /**
@@ -25,7 +28,10 @@ export function withAwaitedPod(snapshot: Snapshot, plan: Plan): Plan {
   return { ...plan, status: withMessage(plan.status, message) };
 }
 
-/** The status with the message that is stored, if both describe a running update. */
+/**
+ * Returns `status` with the stored `Progressing` message in place of its own, if both have the
+ * reason `Updating`.
+ */
 export function withStoredMessage(set: AnySet, status: AnySetStatus): AnySetStatus {
   const stored = findCondition(set.status?.conditions, 'Progressing');
   const next = findCondition(status.conditions, 'Progressing');
@@ -36,7 +42,8 @@ export function withStoredMessage(set: AnySet, status: AnySetStatus): AnySetStat
 }
 
 /**
- * How long a status in which only the message has changed waits for another reason to be written.
+ * How long to delay a status write in which only the message has changed, so that it can be
+ * combined with another change.
  */
 export function messageDelayMs(status: AnySetStatus, nowMs: number): number {
   const sinceMs = parseTime(findCondition(status.conditions, 'Progressing')?.lastUpdateTime);
@@ -52,7 +59,10 @@ function withMessage(status: AnySetStatus, message: string | undefined): AnySetS
   return { ...status, conditions };
 }
 
-/** Gates that name a cause of their own. The others only pass on the wait for another pod. */
+/**
+ * The message for each gate that is a root cause. The other gates only mean that a pod waits for
+ * another pod.
+ */
 const CAUSES: Partial<Record<GateName, (object: string, target: string) => string>> = {
   MemberJoins: (pod) => `hooks.join to succeed in ${pod}`,
   MemberLeaves: (pod) => `hooks.leave to succeed in ${pod}`,
@@ -70,7 +80,7 @@ const CAUSES: Partial<Record<GateName, (object: string, target: string) => strin
   QuorumNeeded: (pod) => `the PodDisruptionBudget (minAvailable) to allow the eviction of ${pod}`,
 };
 
-/** `Pod/web-0` as `pod web-0`. */
+/** Converts an object reference such as `Pod/web-0` to `pod web-0`. */
 const inWords = (object: string) =>
   object.replace('Pod/', 'pod ').replace('PersistentVolumeClaim/', 'PVC ');
 

@@ -45,7 +45,10 @@ interface Circumstances {
   readonly budgets?: { readonly report: BudgetReport | undefined } | undefined;
 }
 
-/** The status with its summary. It comes last, because scripts read `Progressing` by its index. */
+/**
+ * Adds the summary conditions to the status. They are appended last, because scripts read
+ * `Progressing` by its index.
+ */
 export function withReadiness(
   set: AnySet,
   status: AnySetStatus,
@@ -88,7 +91,10 @@ const SEE_WHY = '`ordinal why` names the pod that the set is waiting for';
 
 const READY = { status: 'True', reason: 'Ready', message: 'all members are available' };
 
-/** Why the set is not ready. Messages have no counts: each change would be written at once. */
+/**
+ * Why the set is not ready. The messages contain no counts, because every change of a message
+ * causes an immediate status write.
+ */
 function obstacleOf(set: AnySet, status: AnySetStatus, failure: string | undefined) {
   const { reason = '', message } = findCondition(status.conditions, 'Progressing') ?? {};
   if (isTerminating(set)) return { reason: 'Terminating', message: 'the set is being deleted' };

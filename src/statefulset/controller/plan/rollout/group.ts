@@ -1,5 +1,5 @@
-// Sets that are updated one after the other, as one rollout (OS-319): the zones or the tiers of one
-// application. Their status is all that they know of each other.
+// Rollout groups: sets that are updated one after the other, such as the zones or tiers of one
+// application (OS-319). The sets coordinate only through each other's status.
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
@@ -14,7 +14,10 @@ export function groupKeyOf(set: AnySet): string | undefined {
   return group && `${namespaceOf(set)}/${group.name}`;
 }
 
-/** Another set of the group that this one's update waits for, and what for. */
+/**
+ * The other set in the group that this set's update waits for, and the status field that must
+ * change.
+ */
 export function setAhead({ set, group = [] }: Snapshot): Wait['waitsFor'] | undefined {
   for (const other of group) {
     if (isTerminating(other)) continue;
@@ -24,7 +27,7 @@ export function setAhead({ set, group = [] }: Snapshot): Wait['waitsFor'] | unde
   return undefined;
 }
 
-/** By their `order`, then by name. */
+/** True if `other` is updated before `set`. Sets are sorted by their `order`, and then by name. */
 function comesBefore(other: AnySet, set: AnySet): boolean {
   const [first = 0, second = 0] = [groupOf(other)?.order, groupOf(set)?.order];
   return first === second ? nameOf(other) < nameOf(set) : first < second;
@@ -45,7 +48,8 @@ function whatIsMissing(other: AnySet, isEarlier: boolean): Omit<Wait['waitsFor']
   }
   const reason = findCondition(status?.conditions, 'Progressing')?.reason;
   if (!isEarlier) {
-    // The later set started first, and yields once it sees this set's update.
+    // A set that is later in the order may have started its update first. Wait until it sees this
+    // set's update and pauses.
     const isBusy = reason !== undefined && BUSY.includes(reason);
     return isBusy ? { field: PROGRESS, wanted: 'Waiting' } : undefined;
   }

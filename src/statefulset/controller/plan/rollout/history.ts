@@ -42,7 +42,8 @@ export function lastRevisionOf(
   const { set, revisions } = snapshot;
   const name = historyOf(snapshot).revisions.get(ordinal);
   if (name !== undefined) return revisionNamed(snapshot, name) ?? revisions.current;
-  // The first sync of a rollout knows only how many pods there were before.
+  // In the first sync of a rollout there is no record yet, so infer from the previous replica count
+  // whether the member had a pod.
   const hadPod =
     !set.status?.rollout && desiredOrdinals(set).indexOf(ordinal) < (set.status?.replicas ?? 0);
   return hadPod ? revisions.current : undefined;

@@ -13,8 +13,9 @@ const BROKEN_MS = 30_000;
 const STEADY_MS = 10_000;
 
 /**
- * A problem that a healthy start never has. Its words stay the same while the kubelet alternates
- * between an error and its back-off, because each change of a message costs a status write.
+ * Describes a problem that never occurs during a healthy start, such as a failed image pull. The
+ * text stays the same while the kubelet alternates between an error and its back-off, because each
+ * new message costs a status write.
  */
 export function problemOf(pod: Pod): string | undefined {
   if (findCondition(pod.status?.conditions, 'PodScheduled')?.reason === 'Unschedulable') {
@@ -46,7 +47,10 @@ export function steadyFromMs({ status }: Pod): number {
 const hasRestarted = ({ status }: Pod) =>
   status?.containerStatuses?.some(({ restartCount }) => restartCount > 0) === true;
 
-/** Without a readiness probe, a container that keeps crashing is ready for a moment each time. */
+/**
+ * True if the pod has restarted and has not run steadily since. Without a readiness probe, a
+ * crash-looping container is briefly ready after each restart.
+ */
 export const isFlapping = (pod: Pod, nowMs: number) =>
   hasRestarted(pod) && steadyFromMs(pod) > nowMs;
 

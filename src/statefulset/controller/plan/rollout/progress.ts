@@ -89,7 +89,8 @@ export function reportProgress(
     counted.currentRevision === counted.updateRevision &&
     members.every(({ revisionName }) => revisionName === update);
   const isOver = isUpdated && members.every(isDone) && !isGrowing;
-  // A member that is lost or replaced later is not an update, and has no deadline.
+  // Once the update is complete, losing or replacing a member does not count as an update, so no
+  // progress deadline applies.
   const before = isUpdated ? reasonForThisSpec(set) : undefined;
   if (isOver || before === 'Complete' || before === 'Replacing') {
     const work = pending ?? (!isOver && before === 'Replacing' ? REPLACING : undefined);
@@ -114,7 +115,10 @@ export function reportProgress(
   return followDeadline(snapshot, { told, members }, withCondition);
 }
 
-/** What an update may be waiting for without being at fault, so that no deadline runs. */
+/**
+ * Returns a reason for waiting that is not the update's fault, such as a leaving member. No
+ * progress deadline runs during such a wait.
+ */
 function obstacleOf(snapshot: Snapshot, members: readonly Member[], held: string | undefined) {
   const leaving = wantedLeaverMessage(snapshot);
   if (held !== undefined)
@@ -178,7 +182,10 @@ function followDeadline(
   return { status: withUndo(set, withCondition(failed)) };
 }
 
-/** An updated member that was ready by the deadline gets its minReadySeconds. */
+/**
+ * Extends the deadline `endMs`, so that an updated member that became ready in time can complete
+ * its minReadySeconds.
+ */
 function lastChanceMs(snapshot: Snapshot, members: readonly Member[], endMs: number): number {
   const update = sharedNameOf(snapshot.revisions.update);
   return members.reduce((latestMs, { pod, revisionName, unavailable }) => {
@@ -207,7 +214,10 @@ export function failedRevision(
   return isUndone && status?.failedRevision === updateRevision ? updateRevision : undefined;
 }
 
-/** The conditions that are the first to report a problem: each gets an event. */
+/**
+ * The conditions that report a problem which the stored status does not have yet. Each of them gets
+ * an event.
+ */
 export function newFailures(set: AnySet, status: AnySetStatus): AnySetCondition[] {
   const before = (type: string) => findCondition(set.status?.conditions, type);
   return (status.conditions ?? []).filter(({ type, status: state, reason, message }) => {

@@ -12,7 +12,9 @@ import { historyOf, lastRevisionOf } from './history.ts';
 import { isBroken, isFlapping } from './pod-health.ts';
 import { isUpdated } from './spread.ts';
 
-/** The record after `stages`, which is stored before they are carried out. */
+/**
+ * Computes `status.rollout` as it will be after `stages`. It is stored before they are carried out.
+ */
 export function rolloutRecord(
   snapshot: Snapshot,
   { members, condemned, spread }: FoundMembers,

@@ -12,7 +12,7 @@ import type { Action, Snapshot } from '../snapshot.ts';
 import { awaitsRestart } from '../volumes/held-growth.ts';
 import { differInComputeOnly, withCompute } from './resized-pod.ts';
 
-/** The mark of a member that can't get the resources of a revision while it runs. */
+/** The annotation value for a member that cannot be resized in place to this revision. */
 export const refusalMark = (revision: string): string => `refused ${revision}`;
 
 /** The actions that are due, possibly none. Returns undefined if the pod has to be replaced. */
@@ -30,13 +30,14 @@ export function resizeMember(
   if (pending?.reason === 'Infeasible') return undefined;
   const isSeen = pod.status?.observedGeneration === pod.metadata.generation;
   const inProgress = findCondition(conditions, 'PodResizeInProgress');
-  // The kubelet has accepted it and cannot apply it, such as a limit below the memory in use.
+  // The kubelet accepted the resize but cannot apply it, for example because the new limit is below
+  // the memory in use.
   if (isSeen && inProgress?.reason === 'Error') return undefined;
   const isDone = isSeen && !pending && !inProgress;
   return isDone ? [{ type: 'finish-resize', pod, revision }] : [];
 }
 
-/** True for a member that the update reaches without a restart. */
+/** True if the member can be updated by an in-place resize, without a restart. */
 export function isResizable(snapshot: Snapshot, pod: Pod, ordinal: number): boolean {
   return resizedPod(snapshot, pod, ordinal) !== undefined;
 }

@@ -20,7 +20,7 @@ export function differInComputeOnly(before: PodTemplateSpec, wanted: PodTemplate
   );
 }
 
-/** A request that is not given is as large as the limit. */
+/** A missing request defaults to the limit. */
 const completed = ({ limits, requests }: Resources = {}) => ({
   limits: { ...limits },
   requests: { ...limits, ...requests },

@@ -25,7 +25,10 @@ export function failurePatch(revision: ControllerRevision, status: AnySetStatus)
   return hasFailed ? patch(message) : undefined;
 }
 
-/** A set that cannot scale up also passes its deadline, but its template is not to blame. */
+/**
+ * True if the revision has run successfully. A set that cannot scale up also misses its progress
+ * deadline, but then its template is not to blame.
+ */
 function hasWorked({ currentRevision, updateRevision, updatedAvailableReplicas }: AnySetStatus) {
   return currentRevision === updateRevision && (updatedAvailableReplicas ?? 0) > 0;
 }

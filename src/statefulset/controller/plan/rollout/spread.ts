@@ -1,5 +1,6 @@
-// Decides which of the members that are down get the update revision (OS-302, OS-334). A correction
-// has to reach them although they are not ready, and a revision that fails must not.
+// Decides which of the members that are down get the update revision (OS-302, OS-334). A revision
+// that fixes them has to reach them although they are not ready, but a faulty revision must not
+// spread to them.
 import type { ControllerRevision } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { quorumSize } from '../../../../core/api/meta/share.ts';
@@ -25,7 +26,10 @@ import { failureIn, verificationOf } from './verify.ts';
 export interface Spread {
   /** The outdated members that are down, and get the update revision now. */
   readonly repaired: ReadonlySet<number>;
-  /** The revisions of the members that are down and do not get it, by ordinal. */
+  /**
+   * For the members that are down and do not get the update revision: the revision that each keeps,
+   * by ordinal.
+   */
   readonly kept: ReadonlyMap<number, ControllerRevision>;
   /** The updated members that have yet to show that the revision works. */
   readonly unproven: readonly Member[];
@@ -76,7 +80,9 @@ function isRolling(snapshot: Snapshot, members: readonly Member[]): boolean {
 }
 
 /**
- * After a rollback, the members that have had the revision all along say nothing about the others.
+ * True if this rollout has given the member the update revision. After a rollback, members that had
+ * that revision all along do not count, because their health does not show that it works for the
+ * others.
  */
 export function isUpdated(snapshot: Snapshot, member: Member): boolean {
   const { current, update } = snapshot.revisions;
@@ -85,7 +91,10 @@ export function isUpdated(snapshot: Snapshot, member: Member): boolean {
   return isRecorded && (!member.pod || member.isDeleting);
 }
 
-/** A pending migration does not count, because data is copied only when its member works again. */
+/**
+ * True if the member's pod has the update revision. A pending storage migration is ignored here,
+ * because data is copied only once the member works again.
+ */
 function hasUpdatedPod(snapshot: Snapshot, { pod, ordinal, revisionName }: Member): boolean {
   if (!pod) return false;
   const revision = isToMigrate(snapshot, ordinal) ? revisionOf(pod) : revisionName;
@@ -111,7 +120,10 @@ function firstToTry({ revisions, nowMs }: Snapshot, down: readonly Member[]): Me
     .slice(0, 1);
 }
 
-/** A database that has only just lost its quorum may need this member, as it is, to regain it. */
+/**
+ * True if the member should keep its revision for now, because a database that has only just lost
+ * its quorum may need this member unchanged to regain it.
+ */
 function mayRecover(snapshot: Snapshot, member: Member, members: readonly Member[]): boolean {
   const { pod, ordinal } = member;
   const { minAvailable = 1, replicas = 1 } = snapshot.set.spec ?? {};
@@ -123,8 +135,9 @@ function mayRecover(snapshot: Snapshot, member: Member, members: readonly Member
 }
 
 /**
- * Updated members that run and are not ready may only lack a quorum. The revision is then also
- * given to the broken members that it might fix: those that have not worked since it was applied.
+ * Chooses further members to update when the updated members run but are not ready, because they
+ * may only lack a quorum. It picks the broken members that the revision might fix, which are those
+ * that have not worked since the rollout began.
  */
 function neededForQuorum(
   snapshot: Snapshot,
@@ -134,7 +147,8 @@ function neededForQuorum(
   const { nowMs } = snapshot;
   const mayLackQuorum = ({ pod, isDeleting }: Member) =>
     pod && !isDeleting && !isRunningReady(pod) && steadyFromMs(pod) <= nowMs;
-  // One member without a working node proves nothing, so another one may try the revision.
+  // An updated member that has no working node shows nothing about the revision, so one other
+  // member may try it.
   const stranded = unproven.find(({ pod }) => pod && strandedFromMs(pod, nowMs) <= nowMs);
   const others = unproven.filter((member) => member !== stranded);
   if (!others.every(mayLackQuorum)) return [];
@@ -158,8 +172,9 @@ export function crashingMember(
 }
 
 /**
- * OS-335: true if an ordered set handles `member` although the lower `blocker` is not ready. The
- * blocker may need that member for its quorum, and the rollout has taken one of the two down.
+ * OS-335: true if an ordered set may handle `member` although `blocker`, which has a lower ordinal,
+ * is not ready. The rollout has taken one of the two down, and the blocker may need `member` for
+ * its quorum.
  */
 export function mayPass(
   snapshot: Snapshot,

@@ -28,7 +28,10 @@ export function withSurge(snapshot: Snapshot): Snapshot {
   return extra === 0 ? snapshot : { ...snapshot, set: withExtra(set, extra) };
 }
 
-/** The result keeps its identity, so that what is cached about it is found again. */
+/**
+ * Returns the set with `extra` more replicas. It is memoized, so that caches keyed by the resulting
+ * object keep working.
+ */
 const withExtra = memoizedPair((set: AnySet, extra: number): AnySet => ({
   ...set,
   spec: specWithExtra(set, extra),
@@ -74,9 +77,9 @@ export function markExtra(asked: AnySet, stages: readonly Stage[]): Stage[] {
 }
 
 /**
- * One extra member per outdated member, up to `most`. None is added while the update waits or a
- * scale-down is unfinished, because a broken condemned pod would be mistaken for the first extra
- * member.
+ * The number of surge members: one for each outdated member, up to `most`. None is added while the
+ * update waits or a scale-down is unfinished, because a broken condemned pod would be mistaken for
+ * the first surge member.
  */
 function extraMembers(snapshot: Snapshot, most: number): number {
   const { set, revisions, pods, nowMs } = snapshot;
@@ -107,7 +110,10 @@ function extraMembers(snapshot: Snapshot, most: number): number {
   return wanted > 0 && neededByAll(withExtra(set, wanted)) !== undefined ? 0 : wanted;
 }
 
-/** The snapshot of a set that also has pods for these ordinals, wherever they are. */
+/**
+ * Returns the snapshot with these ordinals added to the set, even if they are not adjacent to its
+ * current ordinals.
+ */
 export function withOrdinals(snapshot: Snapshot, ordinals: readonly number[]): Snapshot {
   const { set } = snapshot;
   const added = ordinals.filter((ordinal) => desiredOrdinals(set).indexOf(ordinal) < 0);
@@ -125,7 +131,7 @@ export function withOrdinals(snapshot: Snapshot, ordinals: readonly number[]): S
     .reduce(withoutOrdinal, parseRanges(spec.ordinals?.offline))
     .map(({ first, last }) => `${first}-${last}`);
   const { updateStrategy, ...larger } = specWithExtra(set, sorted.length - members.length);
-  // A partition counts from the first ordinal.
+  // Adjust the partition, because it is relative to the first ordinal, which may have changed.
   const partition = (updateStrategy?.rollingUpdate?.partition ?? 0) + ordinalStart(set) - start;
   const rollingUpdate = { ...updateStrategy?.rollingUpdate, partition: Math.max(partition, 0) };
   const changed: AnySetSpec = {

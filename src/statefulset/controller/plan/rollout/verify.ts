@@ -16,7 +16,10 @@ import { runHook } from '../membership/hooks.ts';
 import { joinCall } from '../membership/join.ts';
 import type { Snapshot, Stage } from '../snapshot.ts';
 
-/** On a pod: the revision with which the hook has succeeded. Resizing gives a pod another one. */
+/**
+ * The annotation on a pod that names the revision for which the hook succeeded. It names the
+ * revision because an in-place resize changes the revision of an existing pod.
+ */
 const VERIFIED = 'apps.ordinal.dev/verified';
 /** On a pod: the revision and the first failure. */
 const VERIFY_FAILED = 'apps.ordinal.dev/verify-failed';
@@ -32,7 +35,10 @@ export interface Verification {
 
 const NONE: Verification = { pending: new Set(), due: [], failure: undefined };
 
-/** An update that is undone returns to a revision that has worked. */
+/**
+ * The `verify` hook, unless the update is being rolled back, because that returns to a revision
+ * that has already worked.
+ */
 const hookOf = ({ set, revisions }: Snapshot) =>
   revisions.failed === undefined ? set.spec?.hooks?.verify : undefined;
 

@@ -1,4 +1,5 @@
-// Shortcuts for the tests of this folder that prove rules: sets with claims, decisions and parts.
+// Helpers for the rule tests of this folder. They build sets with PVCs, run the planner, and
+// extract parts of its plan.
 import type {
   OwnerReference,
   PersistentVolumeClaim,
@@ -21,7 +22,7 @@ import type { Action, EngineOptions, Plan, Snapshot } from '../snapshot.ts';
 
 export const parallel = { podManagementPolicy: 'Parallel' };
 
-/** What 1.37 decides, with its gates. */
+/** The options that emulate Kubernetes 1.37 with its feature gates. */
 export const OPTIONS_137: EngineOptions = {
   ...DEFAULT_OPTIONS,
   maxUnavailable: true,
@@ -46,7 +47,7 @@ export function texts(
   return actionTexts(decide(set, pods, parts));
 }
 
-/** Pods from the start ordinal up, one a state. */
+/** Builds one pod for each state, starting at the set's first ordinal. */
 export function members(
   set: StatefulSet,
   states: readonly PodCondition[],

@@ -52,7 +52,10 @@ export type PodCondition =
   | 'terminating'
   | { readySeconds: number };
 
-/** A pod of the set; `terminating` is still ready, `{readySeconds}` ready since so long. */
+/**
+ * Builds a pod of the set. In the state `terminating` it is still ready, and with `{readySeconds}`
+ * it has been ready for that long.
+ */
 export function buildMember(
   set: StatefulSet,
   ordinal: number,

@@ -4,8 +4,9 @@ import { canonicalJson } from '../../../../core/api/meta/canonical-json.ts';
 import { fnv32 } from '../../../../core/api/meta/fnv.ts';
 
 /**
- * Argo CD takes PVCs without an owner for children of a StatefulSet, and of no other kind. Others
- * that have the label of an application are pruned by a sync, and deleted with the application.
+ * Annotations that keep Argo CD from deleting a PVC. Argo CD recognizes ownerless PVCs as the
+ * children of a StatefulSet, but not of any other kind. It prunes all other PVCs that have an
+ * application's label during a sync, and deletes them with the application.
  */
 const SYNC_OPTIONS = 'argocd.argoproj.io/sync-options';
 const COMPARE_OPTIONS = 'argocd.argoproj.io/compare-options';
@@ -15,7 +16,7 @@ export const BUILT_FROM = 'apps.ordinal.dev/claim-template';
 
 type Claim = Pick<PersistentVolumeClaim, 'metadata' | 'spec'>;
 
-/** Also true if the user has set any `Prune=` option. */
+/** True if Argo CD will not prune the PVC. Any `Prune=` option that the user has set counts too. */
 export function isProtectedFromPruning({ metadata }: Claim): boolean {
   return metadata.annotations?.[SYNC_OPTIONS]?.includes('Prune=') === true;
 }
@@ -35,7 +36,10 @@ export function pruningProtection(claim: Claim): Record<string, string> {
 
 const hashOf = (value: unknown) => fnv32(canonicalJson(value)).toString(16);
 
-/** Where the first data of a PVC comes from. The API server fills one field from the other. */
+/**
+ * The data source of a PVC, from `dataSourceRef` or `dataSource`. The API server fills each of them
+ * from the other.
+ */
 export function sourcesOf({ spec }: Claim) {
   const { kind, name } = spec?.dataSourceRef ?? spec?.dataSource ?? {};
   return { kind, name, selector: spec?.selector };
@@ -46,8 +50,8 @@ export function templateMark(template: Claim): string {
 }
 
 /**
- * The mark of a PVC, unless it came with a copy of the manifest: a restore keeps the annotations,
- * and gives the PVC a snapshot as its source.
+ * The PVC's template annotation, or undefined if it was only copied from another PVC. A restore
+ * copies the annotations but sets a snapshot as the data source, so the hash no longer matches.
  */
 export function ownTemplateMark(claim: Claim): string | undefined {
   const mark = claim.metadata.annotations?.[BUILT_FROM];

@@ -1,5 +1,5 @@
-// With `volumeGrowth`, a new PVC is as large as those of the other members have grown (OS-415),
-// because a new member copies their data faster than its volume would grow.
+// With `volumeGrowth`, a new PVC starts at the size to which the other members' PVCs have grown
+// (OS-415), because a new member copies their data faster than its volume could be expanded.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { memberClaims } from '../../../../core/api/ordinal/overrides.ts';
@@ -10,7 +10,10 @@ import { ordinalsWithOffline } from '../ordinals.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { isLess, ofSize, sizeOf } from './claim-size.ts';
 
-/** By the name of the claim template. A size that an override asks for is not growth. */
+/**
+ * The largest size to which a PVC has grown, by claim template name. A size that an override
+ * requests does not count as growth.
+ */
 const grownSizes = memoized(({ set, pods, claim }: Snapshot) => {
   const { count, ordinalAt } = ordinalsWithOffline(set);
   const ordinals = new Set([

@@ -49,7 +49,8 @@ export function planGrowth(
     if (pod) dueAtMs = Math.min(dueAtMs, nextRestartMs(snapshot, pod, ordinal) ?? Infinity);
     const isBusy = small.length > 0 || growing.some(({ found }) => !isGrowthHeld(found));
     isHeldUp ||= monotonic && isBusy;
-    // A member that awaits its restart counts as one to update.
+    // A member that needs a restart to finish its expansion is counted as part of the update
+    // instead.
     const isHeld = pod !== undefined && awaitsRestart(snapshot, pod, ordinal);
     isUnderWay ||= isBusy || (growing.length > 0 && !isHeld);
   }
@@ -76,7 +77,10 @@ function growthWait(claim: PersistentVolumeClaim): Wait {
   return { object, gate: 'VolumeGrows', waitsFor, sinceMs: undefined };
 }
 
-/** OS-410: a member that is down, perhaps because its volume is full, restarts at once to grow. */
+/**
+ * OS-410: true if the member is restarted immediately to finish an expansion, because it is already
+ * down, perhaps with a full volume.
+ */
 export function restartsToGrow(snapshot: Snapshot, { pod, ordinal, isDeleting }: Member): boolean {
   if (!pod || isDeleting || !awaitsRestart(snapshot, pod, ordinal)) return false;
   return !isRunningReady(pod) && isReached(snapshot.set, ordinal);

@@ -1,5 +1,5 @@
-// Volumes that have grown, while their file systems can grow only when a pod is recreated: such a
-// member is replaced as in an update (OS-410).
+// Finds expanded volumes whose file system can only grow when the pod is recreated. Such a member's
+// pod is replaced as in an update (OS-410).
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
@@ -10,8 +10,8 @@ import type { Snapshot } from '../snapshot.ts';
 
 const PROVISIONER = 'volume.kubernetes.io/storage-provisioner';
 /**
- * Third-party kubelets also report `FileSystemResizePending` before an online expansion, which
- * takes a while.
+ * How long to wait before restarting a pod whose volume is not from our provisioner. Third-party
+ * kubelets also report `FileSystemResizePending` before an online expansion, which takes a while.
  */
 const OTHERS_MS = 120_000;
 
@@ -29,7 +29,8 @@ function restartMs(claim: PersistentVolumeClaim, pod: Pod, nowMs: number): numbe
   const heldMs = parseTime(held?.lastTransitionTime);
   const startMs = parseTime(pod.metadata.creationTimestamp);
   if (heldMs === undefined || startMs === undefined) return undefined;
-  // A timestamp in the future predates a backward clock jump, so it is older than any that is not.
+  // A timestamp that lies in the future was written before the clock was set back, so it is older
+  // than any timestamp in the past.
   const [isHeldOld, isPodOld] = [liesAhead(heldMs, nowMs), liesAhead(startMs, nowMs)];
   if (isHeldOld === isPodOld ? startMs > heldMs : isHeldOld) return undefined;
   if (isHeldOld) return nowMs;

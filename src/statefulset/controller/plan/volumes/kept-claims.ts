@@ -1,4 +1,4 @@
-// Takes back the pending deletion of PVCs that are needed again (OS-324).
+// Cancels the pending deletion of PVCs that are needed again (OS-324).
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { uidOf } from '../../../../core/api/meta/object.ts';
 import { claimChanges, claimsOf } from '../claim-changes.ts';

@@ -54,7 +54,8 @@ export function nextClaim(set: AnySet, wanted: PersistentVolumeClaim): Persisten
     namespace: namespaceOf(wanted),
     name: nextName(nameOf(wanted)),
     annotations: { [NEXT_OF]: nameOf(set), [UNCHECKED]: 'true', [UNEXAMINED]: 'migration' },
-    // Its volume is retained until it was seen to be empty (OS-421).
+    // Deleting this PVC with the set is safe, because its volume is retained until it has been
+    // verified to be empty (OS-421).
     ownerReferences: [deletedWith(owner, { is: 'own-copy', of: 'the migration' })],
   };
   return { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec: wanted.spec };
@@ -66,7 +67,10 @@ function nextOf({ set, claim }: Snapshot, name: string): PersistentVolumeClaim |
   return next && isNextOf(set, next) ? next : undefined;
 }
 
-/** What a migration needs next, if there is one; `undefined` also while it waits for the member. */
+/**
+ * The next step of a PVC's migration. Undefined if there is no migration, or while it waits for the
+ * member.
+ */
 function stepOf(
   snapshot: Snapshot,
   wanted: PersistentVolumeClaim,
@@ -147,7 +151,10 @@ export interface Reservations {
   readonly updates: Task[];
 }
 
-/** OS-405: a member is taken down only when its new claims exist and their helper pod was tried. */
+/**
+ * OS-405: a member is taken down only after its new PVCs exist and a trial run of the helper pod
+ * has succeeded.
+ */
 export function planReservations(snapshot: Snapshot, updates: Task[]): Reservations {
   const { set, claim } = snapshot;
   if (!set.spec?.volumeMigration) return { tasks: [], waits: [], updates };

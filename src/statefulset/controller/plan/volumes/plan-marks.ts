@@ -1,5 +1,5 @@
-// Brings the annotations of PVCs and pods up to date that the set has adopted, or that an earlier
-// version created (OS-205, OS-411, OS-412). Nothing restarts for it.
+// Updates the annotations of PVCs and pods that the set has adopted, or that an earlier version
+// created (OS-205, OS-411, OS-412). This restarts no pod.
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { earlierOverrideMark, overrideMark } from '../../../../core/api/ordinal/overrides.ts';
@@ -9,7 +9,10 @@ import { ordinalOf, OVERRIDE, parsePodName, podNameOf } from '../identity.ts';
 import type { ClaimChanges, Snapshot, Stage, Task } from '../snapshot.ts';
 import { looksBuiltFrom } from './unbound-claims.ts';
 
-/** `stages` is the rest of the plan. Members that it writes to are annotated in a later sync. */
+/**
+ * Plans the annotation updates. `stages` is the rest of the plan, and members that it writes to are
+ * annotated in a later sync.
+ */
 export function planMarks(snapshot: Snapshot, stages: readonly Stage[]): Stage {
   const { set, pods, unmarkedClaims = [] } = snapshot;
   const tasks = [
@@ -21,7 +24,10 @@ export function planMarks(snapshot: Snapshot, stages: readonly Stage[]): Stage {
   return { step: 'marks', order: 'serial', tasks: tasks.filter((task) => !isBusy(task)) };
 }
 
-/** A hook may run for hours. */
+/**
+ * True if the task does more than run a hook. Annotations do not wait for hooks, which may run for
+ * hours.
+ */
 const writes = ({ actions }: Task) => actions.some(({ type }) => type !== 'run-hook');
 
 function noClaimChanges(podName: string): ClaimChanges {

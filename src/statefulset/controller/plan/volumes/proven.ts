@@ -1,5 +1,5 @@
-// When a member has worked for long enough that other data may be deleted on that ground (OS-406,
-// OS-413).
+// Decides whether a member has worked for long enough that other copies of data may safely be
+// deleted (OS-406, OS-413).
 import { MIN_READY_MS, worksFromMs } from '../../../../core/workload/plan/working-pods.ts';
 import type { Member } from '../member.ts';
 import type { Snapshot } from '../snapshot.ts';
@@ -12,7 +12,10 @@ function provenFromMs({ set }: Snapshot, { pod, isDeleting }: Partial<Member>): 
 export const isProven = (snapshot: Snapshot, member: Partial<Member>) =>
   provenFromMs(snapshot, member) <= snapshot.nowMs;
 
-/** No event announces that a member has stayed ready. */
+/**
+ * When the next member will have worked for long enough. The set needs a timer for that, because no
+ * event reports it.
+ */
 export function nextProofMs(snapshot: Snapshot, members: readonly Member[]): number | undefined {
   const nextMs = members
     .map((member) => provenFromMs(snapshot, member))

@@ -12,7 +12,9 @@ import { endPod } from '../membership/hooks.ts';
 import type { Action, Snapshot } from '../snapshot.ts';
 import { isProven } from './proven.ts';
 
-/** Nothing tells the set that a node was deleted. */
+/**
+ * The polling interval for lost volumes, because the deletion of a node does not trigger a sync.
+ */
 const POLL_MS = 10_000;
 
 export const isToBeReplaced = ({ metadata }: PersistentVolumeClaim) =>
@@ -48,13 +50,17 @@ function isDue(snapshot: Snapshot, member: Member): boolean {
 
 function hasBegun(snapshot: Snapshot, member: Member): boolean {
   const claims = claimsIn(snapshot, member);
-  // A member that works lacks only the PVC of a template that was added.
+  // A missing PVC shows that the replacement has begun only if the member is down. A working member
+  // can lack a PVC only because a claim template was added.
   const isShort = !works(member) && claims.length < claimNames(snapshot.set, member.ordinal).length;
   const isMarked = claims.length > 0 && claims.every(isToBeReplaced);
   return isMarked && (isShort || claims.some(isTerminating));
 }
 
-/** A member that was replaced before is in the way until it has stayed ready. */
+/**
+ * True if the member's replacement may begin. Enough other members must have the data, and a member
+ * that was replaced earlier blocks the next one until it has stayed ready.
+ */
 function mayBegin(snapshot: Snapshot, member: Member, members: readonly Member[]): boolean {
   const { set, revisions } = snapshot;
   const replicas = set.spec?.replicas ?? 1;
@@ -118,7 +124,10 @@ function annotated(
   return { ...claim, metadata: { ...claim.metadata, annotations } };
 }
 
-/** The user has removed the annotation before anything was deleted, so the set removes its own. */
+/**
+ * Returns the PVC without the replacement annotations that the set added. This is used when the
+ * user withdraws the request before anything was deleted.
+ */
 function withdrawn(claim: PersistentVolumeClaim): PersistentVolumeClaim {
   const { [REPLACE]: _, [REPLACED_WITH]: __, ...annotations } = claim.metadata.annotations ?? {};
   return { ...claim, metadata: { ...claim.metadata, annotations } };

@@ -1,5 +1,6 @@
-// Two sets can give their claims the same names: template `a` of the set `b-c` and template `a-b`
-// of the set `c`. Both would write to one volume, so only the older one may have them (OS-409).
+// Detects PVC name collisions, such as between template `a` of the set `b-c` and template `a-b` of
+// the set `c`. Both sets would write to the same volume, so only the older set may use the names
+// (OS-409).
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 

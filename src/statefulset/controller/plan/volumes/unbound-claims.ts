@@ -1,5 +1,5 @@
-// PVCs that never got a volume follow a corrected claim template (OS-412). They hold no data, and
-// their spec is immutable, so they are deleted and created again.
+// Recreates PVCs that were never bound, after their claim template has been corrected (OS-412).
+// They hold no data, and their spec is immutable, so they are deleted and created again.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
@@ -24,7 +24,8 @@ function isOutdated(found: PersistentVolumeClaim, wanted: PersistentVolumeClaim)
   if (!wasNeverBound(found)) return false;
   const mark = ownTemplateMark(found);
   if (mark !== undefined) return mark !== wanted.metadata.annotations?.[BUILT_FROM];
-  // Somebody may have created it to give one member another class or other data.
+  // A user may have created a PVC without our annotation on purpose, to give one member another
+  // class or other data. Replace it only if it has no class, data source or selector.
   const { name: source } = sourcesOf(found);
   const hasNoClass = found.spec?.storageClassName === undefined && classOf(found) === '';
   return hasNoClass && source === undefined && !found.spec?.selector && classOf(wanted) !== '';
@@ -37,7 +38,8 @@ export function replaceUnbound({ set, claim }: Snapshot, { pod, ordinal }: Membe
     const found = claim(nameOf(wanted));
     return found && isOutdated(found, wanted) ? [found] : [];
   });
-  // A pod without a node waits for the new PVC. One with a node would hold the old one.
+  // Delete a scheduled pod first, because it would keep the old PVC from being deleted. An
+  // unscheduled pod simply waits for the new PVC.
   if (outdated.length > 0 && pod?.spec?.nodeName && !isTerminating(pod)) {
     return [{ type: 'delete-pod', name: nameOf(pod), uid: uidOf(pod), why: 'update' }];
   }

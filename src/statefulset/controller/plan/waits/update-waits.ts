@@ -13,8 +13,8 @@ import { setObject, targetOf, waitsOfRuns, type Blocker, type Row } from './wait
 type RowWithRevisions = Row & Pick<FoundMembers, 'revisions' | 'spread'>;
 
 /**
- * The waits of outdated pods: for the strategy, for the partition, or for `hold` if the rollout
- * includes them.
+ * Builds the waits of outdated pods. They wait because of the OnDelete strategy, the partition or a
+ * pause, or for `hold` if the rollout includes them.
  */
 export function heldUpdates(
   snapshot: Snapshot,
@@ -32,7 +32,8 @@ export function heldUpdates(
     return waitsOfRuns(row, oldPods(row, update), behind('OnDelete'));
   }
   const first = indexFrom(members, firstToUpdate(set, ordinalStart(set)));
-  // OS-302: the members of an OrdinalSet that are down have waits of their own.
+  // OS-302: leave out an OrdinalSet's members that are down, because their waits are built in
+  // spread.ts.
   const { spread } = row;
   const old = hold ? oldPods(row, update, { from: first }) : [];
   const free = spread ? old.filter((index) => !isDecided(spread, members[index] as Member)) : old;

@@ -27,7 +27,7 @@ export function targetOf(gate: GateName, object: string, wanted?: string): WaitT
   return { object, field, wanted: wanted ?? usual };
 }
 
-/** `object` waits for a change of its own. */
+/** Builds a wait in which `object` waits for its own state to change. */
 export function ownWait(gate: GateName, object: string, sinceMs?: number): Wait {
   return { object, gate, waitsFor: targetOf(gate, object), sinceMs };
 }
@@ -90,7 +90,7 @@ function deletedMs({ metadata }: Pod): number | undefined {
   return endMs && endMs - secondsToMs(metadata.deletionGracePeriodSeconds ?? 0);
 }
 
-/** What keeps others waiting as long as the pod of this member is not settled. */
+/** The blocker that other members report while this member's pod is not settled. */
 export function memberBlocker(member: Member, own: Wait | undefined): Blocker {
   if (own && member.pod) return own;
   const waitsFor = targetOf('EarlierSlot', podObject(member.podName));
@@ -105,7 +105,10 @@ export interface Row {
   readonly without?: ReadonlySet<number>;
 }
 
-/** One wait for every unbroken run of held members; `held`: their indexes, which ascend. */
+/**
+ * Builds one wait for each run of consecutive blocked members. `held` has their indexes in
+ * ascending order.
+ */
 export function waitsOfRuns(
   row: Row,
   held: readonly number[],
