@@ -91,7 +91,7 @@ export interface ApiHandlerOptions {
   readonly emulatedVersion?: RuleContext['emulatedVersion'];
   /** Without one, `serviceaccounts/token` answers 503. */
   readonly tokenIssuer?: TokenIssuer;
-  /** Default: one over the roles in the store. */
+  /** Default: an authorizer that uses the RBAC objects in the store. */
   readonly authorizer?: Authorizer;
   /** For TokenReviews; default: no token is known. */
   readonly reviewToken?: TokenReviewer;
@@ -127,8 +127,8 @@ const verbHandlers: Readonly<Record<Verb, Handler>> = {
 };
 
 /**
- * Handles requests on resource paths (`isResourcePath`), for authenticated users; it starts no
- * timers of its own and needs no stopping. Other paths are the caller's.
+ * Creates the handler for authenticated requests on resource paths (`isResourcePath`). The caller
+ * must serve all other paths. The handler starts no timers and does not need to be stopped.
  */
 export function createApiHandler(options: ApiHandlerOptions): ApiHandler {
   const { store, clock, random, logger, dialNode, tokenIssuer, aggregation } = options;
@@ -233,7 +233,10 @@ async function handle(
   return response;
 }
 
-/** Accepts a webhook line, the only non-resource path that reaches this handler. */
+/**
+ * Accepts a webhook line, which is a reverse tunnel to the webhooks of an operator in development.
+ * This is the only non-resource path that reaches this handler.
+ */
 function acceptLine(
   { authorizer }: HandlerContext,
   { path, user }: ApiRequest,
@@ -281,7 +284,10 @@ const ENDS: readonly Verb[] = ['delete', 'deletecollection', 'update', 'patch'];
 /** Writes to CRDs and APIServices trigger a reconciliation of the CRDs. */
 const SETTLED: readonly ResourceDefinition[] = [customResourceDefinitions, apiServices];
 
-/** Establishes a CRD before the reply. Deleting the last object of a terminating CRD removes it. */
+/**
+ * Reconciles CRDs after a write, so that a new CRD is established before the reply, and a
+ * terminating CRD is removed once its last object is deleted.
+ */
 async function afterWrite({ resource, info }: ResourceRequest, { settle }: Serving): Promise<void> {
   if (SETTLED.includes(resource) && !READS.includes(info.verb)) await settle();
   if (resource.custom?.isEnding && ENDS.includes(info.verb)) void settle();
@@ -334,7 +340,10 @@ type Table = Pick<ResourceTable, 'find'>;
 
 const ACROSS_NAMESPACES: readonly Verb[] = ['list', 'watch'];
 
-/** Also false for the wrong scope. Across all namespaces, a resource can only be listed. */
+/**
+ * True if the resource exists and the request fits its scope. Across all namespaces, a namespaced
+ * resource can only be listed.
+ */
 function isServed(info: RequestInfo, table: Table): boolean {
   const resource = table.find(info);
   if (!resource) return false;

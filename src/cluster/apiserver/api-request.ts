@@ -20,9 +20,9 @@ export interface UserInfo {
 export const MASTERS_GROUP = 'system:masters';
 
 /**
- * The server itself, when it puts the cluster in order at a start. Webhooks and admission policies
- * do not see these writes: no pod runs yet, and the user needs the server to delete a broken
- * webhook. Only this very object counts, so no client can claim to be it.
+ * The user for the server's own writes at startup. These writes bypass webhooks and admission
+ * policies, because no pod runs yet and the server must start so that a broken webhook can be
+ * deleted. The user is compared by object identity, so no client can claim to be it.
  */
 export const STARTING_SERVER: UserInfo = {
   name: 'system:apiserver',
@@ -50,7 +50,7 @@ export interface ApiRequest {
   readonly annotate?: (key: string, value: string) => void;
 }
 
-/** An object of the store with its bytes: encode once, send to all. */
+/** A stored object with its JSON bytes, so that it is encoded only once for all clients. */
 export interface StoredObject<T extends KubernetesObject = KubernetesObject> {
   /** Decoded lazily, deeply frozen. */
   readonly object: T;
@@ -61,9 +61,9 @@ export interface StoredObject<T extends KubernetesObject = KubernetesObject> {
 export interface ObjectResponse {
   readonly kind: 'object';
   readonly code: number;
-  /** Absent for Status and other objects that no table shows. */
+  /** Undefined for a Status and for other objects that cannot be shown as a Table. */
   readonly resource: ResourceDefinition | undefined;
-  /** Set for /scale and the like: tables differ. */
+  /** The subresource, such as `scale`, which determines the columns of a Table. */
   readonly subresource: string;
   readonly stored: StoredObject;
   readonly warnings: readonly string[];
@@ -105,11 +105,14 @@ export interface OpenWatch {
 export interface WatchResponse {
   readonly kind: 'watch';
   readonly resource: ResourceDefinition;
-  /** Starts delivery, possibly at once and synchronously. The result stops it. */
+  /**
+   * Starts delivering events, possibly before this call returns. The returned handle stops the
+   * watch.
+   */
   open(sink: ApiWatchSink): OpenWatch;
 }
 
-/** Logs, and what pods answer. */
+/** A streamed response, such as a container log or a response that is proxied from a pod. */
 export interface StreamResponse {
   readonly kind: 'stream';
   readonly code: number;
@@ -132,7 +135,9 @@ export interface PortForwardResponse {
   dial(port: number): Promise<Duplex>;
 }
 
-/** An operator waits for a call of its webhooks. */
+/**
+ * Accepts a reverse tunnel, over which the server calls the webhooks of an operator in development.
+ */
 export interface WebhookLineResponse {
   readonly kind: 'line';
   offer(line: Duplex): void;

@@ -36,7 +36,10 @@ export interface BootstrapOptions {
   readonly apiServerIp: string;
   /** Port of the API server behind the Service. */
   readonly targetPort: number;
-  /** Where pods reach the API server itself; absent if only by loopback, which is no endpoint. */
+  /**
+   * The address at which pods reach the API server. Absent if the server listens only on loopback,
+   * which is not a valid endpoint address.
+   */
   readonly endpoint?: { readonly host: string; readonly port: number } | undefined;
   /** The CAs (PEM) that verify client certificates. If absent, they are not published. */
   readonly authorities?: { readonly clientCa: string; readonly frontProxyCa: string };
@@ -103,10 +106,13 @@ function publishAuthorities(
   return publish(handler, { resource: configMaps, object: map, facts: { data: map.data } });
 }
 
-/** Name of the Service and of both kinds of endpoints. */
+/** The name of the API server's Service, Endpoints and EndpointSlice. */
 export const ADVERTISED = { namespace: 'default', name: 'kubernetes' };
 
-/** Publishes the API server's address in the Endpoints and EndpointSlice of that Service. */
+/**
+ * Publishes the API server's address in the Endpoints and EndpointSlice of the Service
+ * `kubernetes`.
+ */
 function advertise(
   handler: ApiHandler,
   { host, port }: NonNullable<BootstrapOptions['endpoint']>,

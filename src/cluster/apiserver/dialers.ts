@@ -7,7 +7,7 @@ import type { NodeConnection } from '../../core/base/node-connection.ts';
 export type NodeDialer = (nodeName: string) => NodeConnection;
 
 /**
- * How to connect to a host and port that are not the cluster's, for a server that lives in the
- * network of the pods; undefined: directly.
+ * Returns a function that connects to a host outside the cluster, or undefined for a direct
+ * connection. A server that runs in the pod network needs this dialer.
  */
 export type OutsideDialer = (host: string, port: number) => (() => Promise<Duplex>) | undefined;

@@ -34,9 +34,9 @@ export interface DispatcherOptions extends SystemPathsOptions {
   readonly resources: readonly ResourceDefinition[];
   readonly logger: Logger;
   readonly clock: Clock;
-  /** Absent: nothing is logged. */
+  /** If absent, no audit events are written. */
   readonly audit?: AuditLog | undefined;
-  /** Absent: there are no other servers behind this one. */
+  /** If absent, no requests are proxied to extension API servers. */
   readonly aggregation?: Aggregation | undefined;
 }
 
@@ -50,7 +50,10 @@ export interface LongRunning {
 export interface Dispatcher {
   /** Answers a request. Never throws. `track` is called for long-running responses. */
   handle(exchange: Exchange, track: (running: LongRunning) => void): Promise<void>;
-  /** Authenticates and asks the core, for upgrades. Throws StatusError. */
+  /**
+   * Authenticates an upgrade request, and returns the handler's response without sending it. Throws
+   * StatusError.
+   */
   ask(exchange: Exchange): Promise<ApiResponse>;
   /** True if this server itself switches to another protocol. Never throws. */
   isUpgrade(exchange: Exchange): boolean;
@@ -85,12 +88,12 @@ async function apiRequest(
   { audited, info }: { audited: AuditedRequest; info?: RequestInfo },
 ): Promise<ApiRequest> {
   const { method, path, query, headers } = exchange;
-  // What follows an upgrade isn't a body.
+  // The bytes after an upgrade request belong to the new protocol, so they are not a body.
   const body =
     exchange.hasBody && !headers.upgrade
       ? await readBody(exchange.body, headers['content-length'])
       : undefined;
-  // No spread, because properties after one are slow in V8, and every request passes here.
+  // Avoid object spread on this hot path, because V8 is slow to add properties after a spread.
   const request: ApiRequest = {
     method,
     path,
@@ -112,7 +115,10 @@ async function apiRequest(
 
 const SUBRESOURCES = new Set(builtinResources.flatMap(({ subresources }) => subresources));
 
-/** Metrics name only resources that exist, so that bad paths can't make new counters. */
+/**
+ * The metric labels of a request. Unknown resources get empty labels, so that invalid paths cannot
+ * create new series.
+ */
 function labelsOf(info: RequestInfo | undefined, known: ReadonlySet<string>): RequestLabels {
   if (!info || !known.has(`${info.group}/${info.version}/${info.resource}`)) {
     return { verb: '', group: '', version: '', resource: '', subresource: '' };
@@ -130,7 +136,7 @@ function toStatusError(
   if (error instanceof StatusError) return error;
   const { method, path } = exchange;
   if (error instanceof OrdinalError) {
-    // A fault of the machine, which every write reports until it is fixed.
+    // A problem of the host, such as a full disk. Every write fails with it until it is fixed.
     logger.warn('request refused', { method, path, error: error.message });
     return internalError(error.message);
   }
@@ -139,7 +145,7 @@ function toStatusError(
   return internalError(errorMessage(error));
 }
 
-/** The Status in YAML for callers who want that. */
+/** Encodes the Status as YAML if the client asks for YAML, and otherwise returns undefined. */
 async function yamlOf({ headers }: Exchange, { status }: StatusError) {
   if (errorFormat(headers.accept) !== 'yaml') return undefined;
   const { encodeYaml } = await import('../../core/archive/yaml-writer.ts');
@@ -155,10 +161,10 @@ interface ResourceCall {
   readonly track: (running: LongRunning) => void;
 }
 
-/** The groups of reviews: nothing in them is stored. */
+/** The API groups of reviews, whose objects are never stored. */
 const REVIEW_GROUPS = new Set(['authentication.k8s.io', 'authorization.k8s.io']);
 
-/** Custom resources are served beside the routes of the built-in ones. */
+/** Classifies a request for content negotiation. All custom resources share the class `custom`. */
 function routeOf(info: RequestInfo): Route {
   if (!builtinTable.hasGroupVersion(info)) return 'custom';
   const isAnswer = info.subresource !== '' || REVIEW_GROUPS.has(info.group);

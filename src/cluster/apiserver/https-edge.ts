@@ -16,7 +16,7 @@ import { createLongHeaders } from './wire/long-headers.ts';
 import type { Reply } from './wire/reply.ts';
 import { answerUnreadable } from './wire/unreadable-requests.ts';
 
-/** PEM; each `ca` signs client certificates. */
+/** The server's key and certificate, and the CAs that verify client certificates, all in PEM. */
 export interface Tls {
   readonly key: string;
   readonly cert: string;
@@ -25,7 +25,7 @@ export interface Tls {
 
 export interface HttpsEdgeOptions {
   readonly tls: Tls;
-  /** Called once, when it is needed. */
+  /** Creates the dispatcher. Called once, on first use. */
   readonly dispatcher: () => Dispatcher;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -38,9 +38,15 @@ export interface HttpsEdge {
   stop(): Promise<void>;
 }
 
-/** Streams a client may have open on one HTTP/2 connection; clients open another beyond. */
+/**
+ * The most streams that a client may have open on one HTTP/2 connection. Clients open another
+ * connection when they need more.
+ */
 const STREAMS_MAX = 250;
-/** Memory of one HTTP/2 connection in MB: replies that are queued count, and lists are large. */
+/**
+ * The memory limit of one HTTP/2 connection, in MB. It is high because queued replies count towards
+ * it, and lists can be large.
+ */
 const SESSION_MEMORY_MB = 256;
 /** How long open requests may take to end when the server stops, in milliseconds. */
 const STOP_MS_MAX = 2_000;
@@ -185,7 +191,8 @@ export function createHttpsEdge({ tls, dispatcher, clock, logger }: HttpsEdgeOpt
     return http;
   };
   let http: Http2SecureServer | undefined;
-  // Done late, because Node.js first reads its hundred bundled CAs when it is given ours.
+  // Create the server on first use, because Node.js reads its hundred bundled CAs as soon as it is
+  // given our CA, which is slow.
   const wired = () => (http ??= wire());
   return {
     accept(socket) {

@@ -1,5 +1,5 @@
-// Brings the Service `kubernetes` and its endpoints back when somebody has deleted or changed them:
-// `kubectl delete services --all` is a habit, and every pod finds the API server by them.
+// Restores the Service `kubernetes` and its endpoints when they are deleted or changed. Users often
+// run `kubectl delete services --all`, and every pod needs this Service to find the API server.
 import { endpoints, endpointSlices, services } from '../../core/api/resources.ts';
 import type { Clock, Timer } from '../../core/base/clock.ts';
 import { errorMessage } from '../../core/base/errors.ts';
@@ -9,7 +9,10 @@ import type { Store, Watch } from '../storage/store.ts';
 import { ADVERTISED, publishServer, type BootstrapOptions } from './bootstrap.ts';
 import { objectKey } from './registry/object-keys.ts';
 
-/** Upstream checks every 10 s. A delay lets the client that deleted them observe the deletion. */
+/**
+ * The delay before a repair, which lets the client that deleted an object observe the deletion.
+ * Upstream checks every 10 s.
+ */
 const DELAY_MS = 1_000;
 const RETRY_MS = 5_000;
 
@@ -19,7 +22,7 @@ export interface KeepOptions extends BootstrapOptions {
   readonly logger: Logger;
 }
 
-/** Starts after `bootstrapObjects`, with the same options. */
+/** Creates the repair task. Start it after `bootstrapObjects`, and pass the same options. */
 export function keepPublished(options: KeepOptions): Runnable {
   const { store, clock, logger } = options;
   const watches = new Map<string, Watch>();

@@ -11,7 +11,7 @@ export interface RequestLabels {
 export interface Metrics {
   /** Counts a finished request. `seconds`: from its arrival to the end of the reply. */
   observe(labels: RequestLabels, result: { code: number; seconds: number }): void;
-  /** Counts a watch, log or exec as running until the result is called. */
+  /** Counts a watch, log or exec as running until the returned function is called. */
   longRunning(): () => void;
   /** The exposition text. */
   render(): string;

@@ -17,7 +17,10 @@ export function partialMetadata(object: KubernetesObject, version: string): obje
   };
 }
 
-/** Upstream stores this annotation as an internal field, so partial metadata lacks it. */
+/**
+ * Removes the template generation annotation. Upstream stores it as an internal field, so its
+ * partial metadata lacks the annotation.
+ */
 function withoutTemplateGeneration(metadata: ObjectMeta): ObjectMeta {
   if (metadata.annotations?.[TEMPLATE_GENERATION] === undefined) return metadata;
   const { annotations, ...rest } = metadata;

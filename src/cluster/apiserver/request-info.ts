@@ -57,7 +57,7 @@ export function parseRequestInfo({ method, path, query }: RequestLine): RequestI
   const { resource, namespace, name, subresource } = splitTarget(
     oldWatch ? root.rest.slice(1) : root.rest,
   );
-  // A proxy also accepts these methods.
+  // The proxy subresource also accepts HEAD and OPTIONS, which count as GET.
   const isQuestion = subresource === 'proxy' && ['HEAD', 'OPTIONS'].includes(method);
   const isWatch = oldWatch || isTrue(query.get('watch'));
   const asked = verbOf(isQuestion ? 'GET' : method, name, isWatch);

@@ -12,7 +12,10 @@ import type { EdgeOptions, Edges } from './edges.ts';
 /** An address to bind, or the descriptor of a socket that somebody else has bound. */
 type OwnAddress = { readonly host: string; readonly port: number } | { readonly fd: number };
 
-/** `external`: the caller listens there, and passes each connection to `accept`. */
+/**
+ * Where the server listens. With `external`, the caller owns the listener and passes each
+ * connection to `accept`.
+ */
 export type ListenAddress = OwnAddress | { readonly external: AddressInfo };
 
 export type ServerOptions = EdgeOptions & {

@@ -32,7 +32,7 @@ export interface ServiceEndpoint {
   readonly dial?: () => Promise<Duplex>;
 }
 
-/** A Service and the port of it that is meant. */
+/** A Service and one of its ports. */
 export interface ServiceTarget {
   readonly namespace: string;
   readonly name: string;
@@ -52,8 +52,8 @@ export function outsideEndpoint(
 }
 
 /**
- * Finds the first endpoint; those after it are tried when it can't be connected to. Throws Error
- * with upstream's message when there is none.
+ * Returns the Service's first endpoint, whose `dial` falls back to the other endpoints if the
+ * connection fails. Throws Error with upstream's message if the Service has no endpoint.
  */
 export function findServiceEndpoint(
   { namespace, name, port = HTTPS_PORT }: ServiceTarget,
@@ -64,7 +64,7 @@ export function findServiceEndpoint(
   if (!found) throw new Error(`service ${JSON.stringify(name)} not found`);
   const { type, externalName = '', ports = [] } = found.spec ?? {};
   if (type === 'ExternalName') return outsideEndpoint({ host: externalName, port }, network);
-  // A UDP port may have the same number.
+  // Check the protocol too, because a UDP port may have the same number.
   const wanted = ports.find((own) => own.port === port && (own.protocol ?? 'TCP') === 'TCP');
   if (!wanted) throw new Error(`no service port ${port} found for service ${JSON.stringify(name)}`);
   const slices = slicesOf(network.store, { namespace, name });
@@ -85,7 +85,10 @@ export function slicesOf(
   return slices.filter(({ metadata }) => metadata.labels?.[SERVICE_NAME_LABEL] === name);
 }
 
-/** Tries one after the other. Throws what the first one failed with. */
+/**
+ * Tries each dial function in order, and returns the first connection. If all fail, throws the
+ * first error.
+ */
 async function dialFirst(ways: readonly (() => Promise<Duplex>)[]): Promise<Duplex> {
   const failures: unknown[] = [];
   for (const dial of ways) {

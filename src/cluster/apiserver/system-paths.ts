@@ -127,7 +127,7 @@ async function serve(exchange: Exchange, options: SystemPathsOptions): Promise<b
     case 'apis': {
       const document = options.discovery.document(path, { accept: headers.accept, host });
       if (!document) return false;
-      // As upstream: the documents about groups answer any method.
+      // As upstream, `/apis` and `/apis/<group>` accept any method.
       if (root === 'api' || third !== '') requireGet(exchange);
       await sendDocument(exchange, document);
       return true;

@@ -5,7 +5,7 @@ import type { Logger } from '../../core/base/logger.ts';
 import type { Runnable } from '../../core/base/runnable.ts';
 
 export interface UpkeepTask {
-  /** For the log. */
+  /** The task's name in log messages. */
   readonly name: string;
   /** The pause between runs, and before the first one. */
   readonly everyMs: number;

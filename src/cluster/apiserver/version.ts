@@ -7,7 +7,7 @@ export interface VersionInfo {
   readonly minor: string;
   readonly emulationMajor: string;
   readonly emulationMinor: string;
-  /** The oldest version whose objects and clients are fine. */
+  /** The oldest Kubernetes version whose objects and clients are supported. */
   readonly minCompatibilityMajor: string;
   readonly minCompatibilityMinor: string;
   readonly gitVersion: string;
@@ -21,7 +21,10 @@ export interface VersionInfo {
 
 const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '386' };
 
-/** `emulatedVersion`: the Kubernetes minor that is followed, `1.36`. */
+/**
+ * Builds the version document. `emulatedVersion` is the Kubernetes minor version that we follow,
+ * such as `1.36`.
+ */
 export function versionInfo(emulatedVersion: EmulatedVersion): VersionInfo {
   const [major = '1', minor = '0'] = emulatedVersion.split('.');
   return {

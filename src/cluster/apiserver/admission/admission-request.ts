@@ -20,11 +20,14 @@ export interface AdmissionRequest<T extends KubernetesObject = KubernetesObject>
   readonly kind?: ResourceDefinition | undefined;
   /** The view that webhooks and policies receive instead of the stored object. */
   readonly face?: ObjectFace | undefined;
-  /** A private copy that mutating steps may change; what is deleted, for a delete. */
+  /**
+   * A private copy of the object, which mutating steps may change. In a delete request, this is the
+   * object that is being deleted.
+   */
   readonly object: T;
   /** Set only for an update. */
   readonly old: T | undefined;
-  /** Nothing will be stored; steps must not leave anything behind. */
+  /** True if nothing will be stored. Steps must then have no side effects. */
   readonly dryRun: boolean;
   /** Steps append the warnings for the client here. */
   readonly warnings: string[];
@@ -50,7 +53,8 @@ export function admissionRequest(
 }
 
 /**
- * Looks at a request and returns, changes the object, or throws 403 (404 for a missing namespace).
+ * An admission step allows the request by returning, and may change its object. It rejects the
+ * request by throwing 403, or 404 for a missing namespace.
  */
 export type AdmissionStep = (request: AdmissionRequest) => void;
 

@@ -1,12 +1,12 @@
 // The configurable admission plugins, under upstream's names.
 
-/** Off unless they are enabled. */
+/** The plugins that are disabled by default. */
 export const OPTIONAL_PLUGINS = [
   'AlwaysPullImages',
   'OwnerReferencesPermissionEnforcement',
 ] as const;
 
-/** On unless they are disabled. */
+/** The plugins that are enabled by default, and that users may disable. */
 export const USUAL_PLUGINS = [
   'DefaultIngressClass',
   'DefaultStorageClass',
@@ -18,8 +18,8 @@ export const USUAL_PLUGINS = [
 ] as const;
 
 /**
- * On unless they are disabled. Nodes and controllers rely on them, so a cluster's configuration
- * file cannot disable them; the API server flags of a test can.
+ * The plugins that nodes and controllers rely on, which are enabled by default. A cluster's
+ * configuration file cannot disable them, but the API server flags of a test can.
  */
 const CORE_PLUGINS = [
   'CertificateApproval',

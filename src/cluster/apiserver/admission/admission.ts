@@ -35,7 +35,10 @@ import { storageProtection } from './storage-protection.ts';
 
 const isOn = (name: Plugin, { context }: AdmissionRequest) => isEnabled(name, context.admission);
 
-/** For the plugins that users configure. */
+/**
+ * Whether a plugin that runs user-defined webhooks or policies applies to the request. The server's
+ * own writes at startup bypass these plugins.
+ */
 const isConsulted = (name: Plugin, request: AdmissionRequest) =>
   request.target.request.user !== STARTING_SERVER && isOn(name, request);
 

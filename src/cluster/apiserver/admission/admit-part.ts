@@ -9,7 +9,7 @@ import { whenDone } from './when-done.ts';
 export interface AdmittedPart {
   readonly operation: 'create' | 'connect';
   readonly kind: ResourceDefinition;
-  /** Webhooks may change it. */
+  /** The request body or the connect options. Mutating webhooks may change this object. */
   readonly object: KubernetesObject;
   readonly dryRun: boolean;
 }

@@ -4,7 +4,10 @@ import type { ResourceDefinition } from '../../../core/api/resource-definition.t
 import type { Store } from '../../storage/store.ts';
 import { listObjects } from '../registry/object-store.ts';
 
-/** The name of the newest class with one of the marks; of equally old ones the first by name. */
+/**
+ * Returns the name of the newest class that has one of the annotations in `marks` set to `true`.
+ * Among classes of the same age, the first by name wins.
+ */
 export function defaultClass<T extends KubernetesObject>(
   store: Store,
   classes: ResourceDefinition<T>,

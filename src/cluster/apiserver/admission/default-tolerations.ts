@@ -1,5 +1,4 @@
-// SS-942: pods stay five minutes on a node that is not ready or unreachable, unless they say
-// otherwise.
+// SS-942: by default, pods tolerate a node that is not ready or unreachable for five minutes.
 import type { Pod, Toleration } from '../../../core/api/generated/types.ts';
 import { requestOn } from './admission-request.ts';
 import type { AdmissionRequest } from './admission-request.ts';

@@ -1,5 +1,5 @@
-// Authorizes admin access to devices, and writes to the status of ResourceClaims. Upstream checks
-// this during validation, so refusals are 422 errors.
+// Authorizes two things: admin access to devices, and writes to the status of ResourceClaims.
+// Upstream checks both during validation, so refusals are 422 errors.
 import type {
   AllocatedDeviceStatus,
   AllocationResult,
@@ -103,7 +103,9 @@ function statusRights(request: AdmissionRequest<ResourceClaim>): StatusCause[] {
   return causes;
 }
 
-/** Returns the reason if none of the verbs is allowed. */
+/**
+ * Returns undefined if the user is allowed one of the verbs, or else the message of the refusal.
+ */
 function refusalOf(
   { context, target }: AdmissionRequest,
   asked: { subresource: string; verbs: readonly string[]; name: string },
@@ -138,7 +140,10 @@ function changedDrivers(
   return [...new Set(changed.map(({ driver }) => driver))].sort();
 }
 
-/** A driver's account on the node of the claim has verbs of its own. */
+/**
+ * The verbs that authorize a driver to write the status of its devices. `associated-node:<verb>`
+ * counts only for a service account whose token is bound to the node of the allocation.
+ */
 function driverVerbs({ target }: AdmissionRequest, allocation: AllocationResult): string[] {
   const { verb } = target.info;
   const { name, extra } = target.request.user;
@@ -151,7 +156,7 @@ function driverVerbs({ target }: AdmissionRequest, allocation: AllocationResult)
   return [...(isThere ? [`associated-node:${verb}`] : []), `arbitrary-node:${verb}`];
 }
 
-/** The node of an allocation that selects a single one by its name. */
+/** Returns the node's name if the allocation selects exactly one node by name. */
 function onlyNode({ nodeSelector }: AllocationResult): string | undefined {
   const [term, ...terms] = nodeSelector?.nodeSelectorTerms ?? [];
   const [field, ...fields] = term?.matchFields ?? [];

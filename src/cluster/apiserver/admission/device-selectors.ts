@@ -24,7 +24,9 @@ interface Placed {
   readonly text: string;
 }
 
-/** Throws 422 for selectors that can't be compiled. A promise only when CEL has to be loaded. */
+/**
+ * Throws 422 for selectors that can't be compiled. Returns a promise only if CEL has to be loaded.
+ */
 export function checkSelectors(request: AdmissionRequest): void | Promise<void> {
   const { object, target } = request;
   if (target.resource.group !== 'resource.k8s.io') return undefined;

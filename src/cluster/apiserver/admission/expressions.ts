@@ -67,7 +67,7 @@ const COMPILED_MAX = 1000;
 const compiled = new Map<string, Compilation>();
 let isLoaded = false;
 
-/** Continues when expressions can be compiled, which is usually at once. */
+/** Returns a promise while the CEL engine is loading, and undefined once it is loaded. */
 export function whenExpressionsLoad(): undefined | Promise<void> {
   if (isLoaded) return undefined;
   return loadEngines().then(() => void (isLoaded = true));
@@ -118,7 +118,10 @@ export function scopeOf(request: AdmissionRequest, matched: Converted): Expressi
   return { values, budget: { left: POLICY_COST_MAX } };
 }
 
-/** The scope with parameters, and variables that are expressions themselves. */
+/**
+ * Adds a policy's `params` and `variables` to the scope. Each variable is an expression that is
+ * evaluated on first use.
+ */
 export function withVariables(
   scope: ExpressionScope,
   params: KubernetesObject | undefined,

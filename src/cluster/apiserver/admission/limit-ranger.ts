@@ -1,4 +1,5 @@
-// Limit ranges of the namespace: defaults for new pods, then their bounds for pods and claims.
+// Applies the LimitRanges of a namespace: sets default resources on new pods, and checks that pods
+// and PVCs are within the bounds.
 import type { LimitRange, PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import {
   applyLimitDefaults,
@@ -10,7 +11,7 @@ import { listObjects } from '../registry/object-store.ts';
 import { refuse, requestOn, requestOnPart } from './admission-request.ts';
 import type { AdmissionRequest } from './admission-request.ts';
 
-/** Fills the resources of containers that ask for nothing. */
+/** Sets the default requests and limits of the LimitRanges on containers that lack them. */
 export function limitDefaults(request: AdmissionRequest): void {
   const pod = podOf(request);
   if (!pod) return;
@@ -35,7 +36,7 @@ export function limitBounds(request: AdmissionRequest): void {
   }
 }
 
-/** Resources of a pod can only change by a resize. */
+/** Returns the pod of a create or resize request. No other request can change a pod's resources. */
 function podOf(request: AdmissionRequest): Pod | undefined {
   return (
     requestOn<Pod>(request, 'pods', 'create')?.object ??

@@ -28,7 +28,10 @@ export function meetsConditions(
   }
 }
 
-/** Evaluates the conditions in a scope. A false one wins over errors. Throws ExpressionError. */
+/**
+ * True if all conditions hold. A false condition takes precedence over errors in the others.
+ * Otherwise an error throws ExpressionError, unless the failure policy is Ignore.
+ */
 export function conditionsHold(
   scope: ExpressionScope,
   { matchConditions = [], failurePolicy }: Conditional,

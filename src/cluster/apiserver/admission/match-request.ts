@@ -15,14 +15,14 @@ import type { AdmissionRequest } from './admission-request.ts';
 import { equivalentForms, ownForm, type ObjectForm } from './object-forms.ts';
 import { whenDone } from './when-done.ts';
 
-/** A request as reviews and rules name it. */
+/** The attributes of a request that rules are matched against and that AdmissionReviews report. */
 export interface Subject {
   readonly operation: string;
   readonly group: string;
   readonly version: string;
   readonly resource: string;
   readonly subresource: string;
-  /** For a namespace, its own name. */
+  /** The object's namespace. For a Namespace object, this is the object's own name. */
   readonly namespace: string;
   readonly name: string;
 }
@@ -127,7 +127,8 @@ function includes(values: readonly string[], value: string): boolean {
   return values.includes('*') || values.includes(value);
 }
 
-// `pods`, `pods/status`, `pods/*`, `*`, `*/scale`, `*/*`.
+// Matches a rule's resource pattern, such as `pods`, `pods/status`, `pods/*`, `*`, `*/scale` or
+// `*/*`.
 function matchesResource(text: string, { resource, subresource }: Subject): boolean {
   const slash = text.indexOf('/');
   const name = slash < 0 ? text : text.slice(0, slash);

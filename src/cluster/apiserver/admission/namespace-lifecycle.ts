@@ -1,4 +1,4 @@
-// Objects are created only in namespaces that exist and stay (API-909, SS-612).
+// Allows creating objects only in namespaces that exist and are not terminating (API-909, SS-612).
 import { namespaces } from '../../../core/api/resources.ts';
 import type { Namespace } from '../../../core/api/generated/types.ts';
 import { notFound, StatusError } from '../../../core/api/meta/status-error.ts';

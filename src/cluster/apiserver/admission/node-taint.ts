@@ -1,4 +1,5 @@
-// Taints a new node as not ready, so that it gets no pods until it is (TaintNodesByCondition).
+// Taints a new node as not ready, so that it gets no pods until it becomes ready
+// (TaintNodesByCondition).
 import type { Node } from '../../../core/api/generated/types.ts';
 import { isSameTaint, TAINT } from '../../../core/api/core/node/taint.ts';
 import { requestOn } from './admission-request.ts';

@@ -92,8 +92,9 @@ function allVersionsOf(definition: CustomResourceDefinition): readonly CustomRes
 const conversions = new WeakMap<AdmissionRequest, Map<string, Promise<KubernetesObject>>>();
 
 /**
- * A custom object in the version of `resource`. Nothing is pruned, because a field that this
- * version lacks must survive the way back. Throws 500 if the conversion webhook fails.
+ * Converts a custom object to the version of `resource`. Nothing is pruned, because a field that
+ * this version lacks must still be there when the object is converted back. Throws 500 if the
+ * conversion webhook fails.
  */
 export function convertCustom(
   request: AdmissionRequest,

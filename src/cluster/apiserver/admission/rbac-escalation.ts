@@ -45,7 +45,10 @@ export const rbacEscalation: AdmissionStep = (request) => {
   if (BINDINGS.includes(target.resource)) checkBinding(request);
 };
 
-/** Owner references and finalizers are what the garbage collector writes. */
+/**
+ * True if an update changes only owner references and finalizers, the fields that the garbage
+ * collector writes.
+ */
 function onlyGarbageFields({ object, old }: AdmissionRequest): boolean {
   return (
     old !== undefined && semanticEqual(withoutGarbageFields(object), withoutGarbageFields(old))

@@ -39,7 +39,9 @@ function chargeOf(request: AdmissionRequest): QuotaCharge | undefined {
   return { evaluator, object, old, nowMs: context.clock.now() };
 }
 
-/** The newest states, also those that are not published yet. */
+/**
+ * The latest state of the namespace's ResourceQuotas, including writes that are not published yet.
+ */
 function entriesOf({ context, target }: AdmissionRequest): StoredEntry[] {
   const { store } = context;
   const { entries } = store.list(collectionPrefix(resourceQuotas, target.info.namespace));

@@ -1,5 +1,6 @@
 // Limits the Secrets of a pod, as upstream's ServiceAccount plugin does before and after mutation.
-// Mirror pods may use none, and an account can restrict its pods to its own.
+// Mirror pods may use no Secrets, and a ServiceAccount can restrict its pods to the Secrets that it
+// lists.
 import type { Container, Pod, PodSpec, ServiceAccount } from '../../../core/api/generated/types.ts';
 import { isMirrorPod } from '../../../core/api/core/pod/mirror-pod.ts';
 import { podReferences } from '../../../core/api/core/pod/pod-references.ts';
@@ -56,7 +57,7 @@ function namesIn(
   return new Set(references.map(({ name = '' }) => name));
 }
 
-/** Where a pod uses secrets that are not among its account's own. */
+/** Describes each place where the pod uses a Secret that its ServiceAccount does not list. */
 function foreignSecrets(spec: PodSpec, own: ReadonlySet<string>): string[] {
   const mounted = (spec.volumes ?? []).flatMap(({ secret }) => secret?.secretName ?? []);
   return [

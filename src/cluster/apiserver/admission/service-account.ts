@@ -19,10 +19,11 @@ const DEFAULT_NAME = 'default';
 const VOLUME_PREFIX = 'kube-api-access-';
 const MOUNT_PATH = '/var/run/secrets/kubernetes.io/serviceaccount';
 /**
- * About one hour; the kubelet renews at 80% of it. The odd value identifies these default tokens.
+ * The lifetime of the default token, about one hour. The kubelet renews it after 80% of that time.
+ * The unusual value identifies these default tokens.
  */
 const TOKEN_SECONDS = 3607;
-/** 0644. */
+/** The file mode 0644, in decimal. */
 const FILE_MODE = 420;
 
 /** Kubernetes looks for the account `default` ten times, 100 to 200 ms apart. */
@@ -90,7 +91,10 @@ function mountToken(spec: PodSpec, newName: string): void {
   if (mounted.length > 0 && !existing) spec.volumes = [...(spec.volumes ?? []), tokenVolume(name)];
 }
 
-/** True when a mount was added: the container has none of its own at the path. */
+/**
+ * Mounts the token volume, unless the container already has a mount at that path. Returns true if a
+ * mount was added.
+ */
 function addMount(container: Container, name: string): boolean {
   const own = container.volumeMounts ?? [];
   if (own.some((mount) => mount.mountPath === MOUNT_PATH)) return false;

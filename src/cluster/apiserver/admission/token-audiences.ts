@@ -12,7 +12,7 @@ import { persistentVolumeClaims, persistentVolumes } from '../../../core/api/res
 import type { Store } from '../../storage/store.ts';
 import { getObject } from '../registry/object-store.ts';
 
-/** The audiences; the empty one is the API server. */
+/** Returns the audiences for the pod. The empty string stands for the API server. */
 export function audiencesOf(store: Store, pod: Pod): string[] {
   const volumes = pod.spec?.volumes ?? [];
   const projected = volumes.flatMap((volume) => volume.projected?.sources ?? []);

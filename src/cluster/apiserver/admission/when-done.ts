@@ -9,7 +9,7 @@ export function whenDone<T, R>(
   return value instanceof Promise ? value.then(next) : next(value);
 }
 
-/** All values: at once, or later if any of them is a promise. */
+/** Like `Promise.all`, but returns the values synchronously if none of them is a promise. */
 export function allDone<T>(values: readonly (T | Promise<T>)[]): T[] | Promise<T[]> {
   return values.some((value) => value instanceof Promise) ? Promise.all(values) : (values as T[]);
 }

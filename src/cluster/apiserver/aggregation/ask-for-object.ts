@@ -25,7 +25,10 @@ interface Question {
   readonly clock: Clock;
 }
 
-/** Answers a request that has no connection of its own. Throws StatusError. */
+/**
+ * Sends an in-process request to an extension API server, and decodes the response. Throws
+ * StatusError.
+ */
 export async function askForObject(
   client: RemoteClient,
   api: RemoteApi,
@@ -70,12 +73,12 @@ function failureOf(code: number, answer: string): StatusError {
     const status = JSON.parse(answer) as Status;
     if (status.kind === 'Status') return new StatusError({ ...status, code });
   } catch {
-    // Plain text: what is at the other end may not even be an API server.
+    // The body is not JSON, for example because the remote end is not an API server.
   }
   return statusError('', answer.trim(), { code });
 }
 
-/** Watches start when they are opened; nothing is read before. */
+/** Wraps the stream as a watch response. The stream is not read until the watch is opened. */
 function watchOf(stream: Readable, info: RequestInfo): WatchResponse {
   return {
     kind: 'watch',
@@ -102,7 +105,7 @@ function watchOf(stream: Readable, info: RequestInfo): WatchResponse {
   };
 }
 
-/** Undefined when a line is no event. */
+/** Parses one watch event from each line. Returns undefined if any line is invalid. */
 function eventsOf(lines: readonly string[]): ApiWatchEvent[] | undefined {
   try {
     return lines.map((line) => {

@@ -70,7 +70,10 @@ function plainPath(path: string): string {
   return encodeURI(decodeURIComponent(path)).replace(/[?#]/g, encodeURIComponent);
 }
 
-/** Passes the response to the caller. The result stops whatever continues after the headers. */
+/**
+ * Forwards the response to the caller. The returned `stop` aborts the body or the upgraded
+ * connection.
+ */
 export function passBack(exchange: Exchange, answer: RemoteAnswer): { stop(): void } {
   const { message, upgraded } = answer;
   const stop = () => void (upgraded?.socket ?? message).destroy();
@@ -84,7 +87,7 @@ export function passBack(exchange: Exchange, answer: RemoteAnswer): { stop(): vo
     const { reply } = exchange;
     reply.writeHead(message.statusCode ?? BAD_GATEWAY, passedOn(message.headers));
     reply.flushHeaders();
-    // A broken source ends the reply early; the caller sees that its stream was cut.
+    // If the remote stream fails, the reply ends early, so the caller notices the error.
     pipeline(message, reply as unknown as Writable, () => {});
   }
   return { stop };
@@ -108,7 +111,7 @@ function join(
   caller.socket.write(`${lines.join('\r\n')}\r\n\r\n`, 'latin1');
   if (head.length > 0) caller.socket.write(head);
   if (caller.head.length > 0) socket.write(caller.head);
-  // A server that resets the connection has closed it.
+  // Treat a connection reset by the remote server as a normal close.
   socket.on('error', () => {});
   socket.pipe(caller.socket).pipe(socket);
   socket.once('close', () => caller.socket.end());

@@ -20,7 +20,7 @@ export interface RemoteApi {
 }
 
 export interface RemoteApis {
-  /** Undefined: this server answers itself. */
+  /** Returns undefined if the group version is served locally. */
   find(path: { group: string; version: string }): RemoteApi | undefined;
   /** Like `find`, for the paths of discovery and OpenAPI documents. */
   findByPath(path: string): RemoteApi | undefined;

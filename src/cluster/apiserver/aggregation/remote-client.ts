@@ -50,9 +50,9 @@ export interface RemoteClientOptions extends ServiceNetwork {
   readonly identity: KeyedCertificate;
 }
 
-/** Idle connections are kept as long as Go does. */
+/** How long idle connections are kept, as in Go's HTTP client. */
 const IDLE_MS = 90_000;
-/** As long as Go waits for a handshake. */
+/** The timeout of the TLS handshake, as in Go's HTTP client. */
 const HANDSHAKE_MS_MAX = 10_000;
 
 interface Target {
@@ -183,7 +183,7 @@ function framing({ body, headers }: RemoteCall): OutgoingHttpHeaders {
   return body && headers['content-length'] === undefined ? { 'transfer-encoding': 'chunked' } : {};
 }
 
-/** Bytes of UTF-8, as headers carry them. */
+/** Encodes a header value as UTF-8 bytes, because Node.js writes headers as Latin-1. */
 const headerText = (text: string) => Buffer.from(text).toString('latin1');
 
 /** Escapes the characters that are invalid in a header name, as upstream. */

@@ -96,7 +96,7 @@ export async function readRemote(
   }
 }
 
-/** Knows nothing before the first check. */
+/** Creates a cache of discovery documents, which is empty until the first `check`. */
 export function createRemoteDiscovery(options: {
   readonly apis: RemoteApis;
   readonly client: RemoteClient;

@@ -5,7 +5,10 @@ import type { RemoteApis } from './remote-apis.ts';
 import type { RemoteClient } from './remote-client.ts';
 import { readRemote } from './remote-discovery.ts';
 
-/** By `apis/<group>/<version>`; undefined for those that have no document now. */
+/**
+ * The document URLs, keyed by `apis/<group>/<version>`. A value is undefined if the group version
+ * currently has no document.
+ */
 export type RemoteDocuments = ReadonlyMap<string, { serverRelativeURL: string } | undefined>;
 
 /** Asks all servers at once. Never throws. */

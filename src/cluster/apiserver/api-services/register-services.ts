@@ -29,7 +29,7 @@ export function registerBuiltinServices(
   return registerServices(options, { managed: 'onstart', services: builtinServices(resources) });
 }
 
-/** Creates, corrects and deletes the API services with the label's value `managed`. */
+/** Creates, updates and deletes the APIServices whose `MANAGED_LABEL` has the value `managed`. */
 async function registerServices(
   options: EnsureOptions,
   { managed, services }: Wanted,

@@ -52,7 +52,7 @@ const NOT_LOGGED: AuditDecision = {
   omitManagedFields: false,
 };
 
-/** Everything at level Metadata, once, at its end: for logs without a policy. */
+/** The default policy, which logs each request once, on completion, at the level Metadata. */
 export const plainPolicy: AuditPolicy = () => METADATA;
 
 const METADATA: AuditDecision = {

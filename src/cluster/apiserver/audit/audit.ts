@@ -21,7 +21,7 @@ import { bodyValue } from '../handlers/body-text.ts';
 /** The sink for audit events. It must not throw or block. */
 export interface AuditLog {
   readonly random: Random;
-  /** Default: everything once, without bodies. */
+  /** Default: each request is logged once, without bodies. */
   readonly policy?: AuditPolicy | undefined;
   write(event: object): void;
 }
@@ -48,7 +48,7 @@ export interface AuditedRequest {
   decision?: AuditDecision;
 }
 
-/** Writes what the policy wants of a request. */
+/** Writes the audit events that the policy requires at each stage of a request. */
 export interface Auditor {
   /** Called when the user and the request attributes are known. */
   received(exchange: Exchange, request: AuditedRequest): void;

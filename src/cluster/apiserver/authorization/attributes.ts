@@ -25,8 +25,9 @@ export type Attributes = ResourceAttributes | PathAttributes;
 const SELECTING_VERBS: readonly string[] = ['list', 'watch'];
 
 /**
- * The authorization attributes of a resource request. A Namespace counts as inside itself, and a
- * list or watch of one name as that object, so that Roles and resourceNames apply.
+ * The authorization attributes of a resource request. A Namespace object counts as being in its own
+ * namespace, so that Roles apply. A list or watch that selects one name counts as a request for
+ * that object, so that resourceNames apply.
  */
 export function requestAttributes(info: RequestInfo, query: URLSearchParams): ResourceAttributes {
   const { verb, group, resource } = info;

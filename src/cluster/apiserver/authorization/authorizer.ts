@@ -26,7 +26,7 @@ export interface Decision {
 
 export interface HeldRules {
   readonly rules: readonly PolicyRule[];
-  /** About bindings whose role is missing. */
+  /** Error messages for bindings whose role is missing. */
   readonly errors: readonly string[];
 }
 
@@ -46,7 +46,10 @@ const NO_OPINION: Decision = { allowed: false, reason: '' };
 const ALLOWED: Decision = { allowed: true, reason: '' };
 const NO_NODE_RULES = 'node authorizer does not support user rule resolution';
 
-/** An authorizer over the roles and bindings of a store; the store must be started when asked. */
+/**
+ * Creates an authorizer that uses the roles and bindings in the store. The store must be started
+ * before the first request.
+ */
 export function createAuthorizer(
   store: Store,
   modes: readonly AuthorizationMode[] = ['Node', 'RBAC'],

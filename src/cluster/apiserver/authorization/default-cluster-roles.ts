@@ -1,6 +1,6 @@
-// The cluster roles and roles that every cluster has, besides those of controllers: the facts of
-// Kubernetes 1.36 in the form that default-policy.ts reads. `->` names the role that a role is
-// aggregated into, `<-` the label by which a role aggregates others.
+// The default ClusterRoles and Roles of Kubernetes 1.36, except for those of controllers, in a
+// compact format that default-policy.ts parses. `->` names the role that a role is aggregated into,
+// and `<-` names the label by which a role aggregates others.
 //
 //   name, with its namespace in front if it has one
 //     verbs groups: resources [resourceNames]

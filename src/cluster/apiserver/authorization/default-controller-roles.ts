@@ -1,7 +1,7 @@
 // The cluster roles of controllers, without their prefix `system:controller:`; each is bound to the
 // service account of that name in kube-system. The format is described in default-cluster-roles.ts.
 
-/** Facts of Kubernetes 1.36. */
+/** The rules as in Kubernetes 1.36. */
 export const CONTROLLER_ROLES = `
 attachdetach-controller
   list,watch core: persistentvolumeclaims,persistentvolumes

@@ -23,7 +23,7 @@ export interface DefaultPolicy {
   readonly roleBindings: readonly RoleBinding[];
 }
 
-/** Set to `false`, it stops the object from being reconciled at each start. */
+/** An object with this annotation set to `false` is not reconciled at startup. */
 export const AUTO_UPDATE = 'rbac.authorization.kubernetes.io/autoupdate';
 const AGGREGATE = 'rbac.authorization.k8s.io/aggregate-to-';
 const CONTROLLER_PREFIX = 'system:controller:';
@@ -87,7 +87,7 @@ const BINDINGS: Readonly<Record<string, readonly [role: string, subjects: string
   ],
 };
 
-/** Makes the objects; none of them has been stored. */
+/** Builds the default roles and bindings, without storing them. */
 export function defaultPolicy(): DefaultPolicy {
   const controllers = readRoles(CONTROLLER_ROLES).map((role) => ({
     ...role,

@@ -34,7 +34,7 @@ const OWN_VERBS: readonly string[] = ['get', 'create', 'update', 'patch', 'delet
 const READS: readonly string[] = ['get', 'list', 'watch'];
 const CHANGES: readonly string[] = ['update', 'patch'];
 
-/** Decides over a store; the store must be started when asked. */
+/** Creates the Node authorizer. The store must be started before the first request. */
 export function createNodeAuthorizer(store: Store): DecideForNode {
   const related = createRelations(store);
   let rules: readonly PolicyRule[] | undefined;

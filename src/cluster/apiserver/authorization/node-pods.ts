@@ -9,7 +9,7 @@ import { viewOf } from '../registry/stored-view.ts';
 /** The pods on a node, mirror pods too. */
 export type PodsOnNode = (node: string) => Iterable<Pod>;
 
-/** An index over a store; it reads the store when it is first asked. */
+/** Creates the index, which reads the store on first use. */
 export function createNodePods(store: Store): PodsOnNode {
   let index: Map<string, Map<string, Pod>> | undefined;
 

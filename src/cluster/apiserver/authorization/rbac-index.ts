@@ -27,7 +27,7 @@ export interface RbacIndex {
 /** Subject → key in the store → binding. */
 type BySubject = Map<string, Map<string, Binding>>;
 
-/** An index over a store; it reads the store when it is first asked. */
+/** Creates the index, which reads the store on first use. */
 export function createRbacIndex(store: Store): RbacIndex {
   let scopes: Map<string, BySubject> | undefined;
 

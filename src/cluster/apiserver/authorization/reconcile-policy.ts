@@ -13,7 +13,10 @@ import { jsonEqual, semanticEqual } from '../../../core/api/meta/json-equal.ts';
 import { uncoveredRules } from '../../../core/api/rbac/policy-rule.ts';
 import { AUTO_UPDATE } from './default-policy.ts';
 
-/** The stored role with what it lacks of the default one; undefined when it lacks nothing. */
+/**
+ * Returns the stored role with the missing parts of the default role added, or undefined if nothing
+ * is missing.
+ */
 export function reconciledRole<T extends Role | ClusterRole>(
   stored: T,
   expected: T,
@@ -35,8 +38,9 @@ export function reconciledRole<T extends Role | ClusterRole>(
 }
 
 /**
- * The stored binding with the subjects it lacks; undefined when it lacks nothing. A binding to
- * another role stays as it is: its owner has taken it over.
+ * Returns the stored binding with the missing default subjects added, or undefined if nothing is
+ * missing. A binding that now refers to another role is left unchanged, because an administrator
+ * has replaced it.
  */
 export function reconciledBinding<T extends RoleBinding | ClusterRoleBinding>(
   stored: T,
@@ -52,7 +56,10 @@ export function reconciledBinding<T extends RoleBinding | ClusterRoleBinding>(
   return unlessEqual(stored, result);
 }
 
-/** Has a fast path for unchanged rules, because it runs at every start. */
+/**
+ * The expected rules that the stored rules do not cover. Unchanged rules take a fast path, because
+ * this runs at every start.
+ */
 function lackingRules(stored: readonly PolicyRule[], expected: readonly PolicyRule[]) {
   return jsonEqual(stored, expected) ? [] : uncoveredRules(stored, expected);
 }
@@ -61,7 +68,7 @@ function sameSubject(a: RbacSubject, b: RbacSubject): boolean {
   return a.kind === b.kind && a.name === b.name && (a.namespace ?? '') === (b.namespace ?? '');
 }
 
-/** A copy whose labels and annotations are complete; values of the stored object win. */
+/** A copy of `stored` with the missing labels and annotations of `expected` added. */
 function withMetadata<T extends { metadata: ObjectMeta }>(stored: T, expected: T): T {
   const labels = { ...expected.metadata.labels, ...stored.metadata.labels };
   const annotations = { ...expected.metadata.annotations, ...stored.metadata.annotations };

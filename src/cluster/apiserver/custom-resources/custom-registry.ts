@@ -16,11 +16,14 @@ import { createConvertingStore } from '../registry/converting-store.ts';
 import { derivedFrom } from '../registry/derived-view.ts';
 
 export interface CustomResources {
-  /** All that are served, preferred versions first; the same list while nothing changes. */
+  /**
+   * All served custom resources, preferred versions first. Returns the same array until something
+   * changes.
+   */
   resources(): readonly CustomResource[];
   find(path: { group: string; version: string; resource: string }): CustomResource | undefined;
   hasGroupVersion(path: { group: string; version: string }): boolean;
-  /** The store as requests on the resource see it: objects in its own version. */
+  /** A view of the store that converts objects to the version of `resource`. */
   access(resource: CustomResource, converting: Converting): ResourceStore;
   /** Like `access`, but without webhooks: only the apiVersion of other versions is converted. */
   storeOf(resource: CustomResource): Store;
@@ -31,7 +34,7 @@ export type Converting = Pick<ConversionOptions, 'client' | 'random'>;
 
 export interface ResourceStore {
   readonly store: Store;
-  /** Set when reads may be stopped by NotConvertedError. */
+  /** Set if a conversion webhook is needed. Reads may then throw NotConvertedError. */
   readonly webhookStore: WebhookStore | undefined;
 }
 
@@ -41,7 +44,7 @@ interface Served {
   readonly groupVersions: ReadonlySet<string>;
 }
 
-/** The custom resources of a store; it reads the store when it is first asked. */
+/** Creates the registry of custom resources, which reads the store on first use. */
 export function createCustomResources(store: Store): CustomResources {
   // Cached for each stored CRD, so that changing one does not affect the others.
   const known = new WeakMap<CustomResourceDefinition, readonly CustomResource[]>();

@@ -41,13 +41,19 @@ export interface WebhookStoreOptions {
   readonly convert: ConvertObjects;
 }
 
-/** Entries in the version of the resource, converted once and kept as long as the stored ones. */
+/**
+ * A cache of entries in the version of the resource. Each stored entry is converted once, and the
+ * result is kept as long as the stored entry exists.
+ */
 interface Conversions {
   find(entry: StoredEntry): StoredEntry | undefined;
   /** Throws NotConvertedError. */
   outward(entry: StoredEntry): StoredEntry;
   convert(entries: readonly StoredEntry[]): Promise<void>;
-  /** The bytes to be stored, made before the write: only the revision is not known yet. */
+  /**
+   * Converts an object to the storage version before the write. The returned encoder only adds the
+   * revision, which is not known yet.
+   */
   inward(key: string, encode: Encode): Promise<Encode>;
 }
 
@@ -129,7 +135,7 @@ export function createWebhookStore(options: WebhookStoreOptions): WebhookStore {
   };
 }
 
-/** Passes events on, one group after the other, each when it is converted. */
+/** Converts each group of watch events and then forwards it, preserving the order of the groups. */
 class ConvertingSink implements WatchSink {
   readonly #conversions: Conversions;
   readonly #sink: WatchSink;
@@ -205,7 +211,10 @@ function eventOutward(
 /** Limits the retries of a handler whose objects keep changing during their conversion. */
 const RUNS_MAX = 20;
 
-/** Runs a handler again until all that it reads is converted. Throws what it throws. */
+/**
+ * Calls `run`. Whenever it throws NotConvertedError, converts the objects and calls it again. Other
+ * errors are rethrown.
+ */
 export async function untilConverted<T>(
   { convert }: Pick<WebhookStore, 'convert'>,
   run: () => Promise<T> | T,

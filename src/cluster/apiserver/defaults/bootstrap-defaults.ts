@@ -31,7 +31,10 @@ export async function bootstrapDefaults(
 
 type Flowing = FlowSchema | PriorityLevelConfiguration;
 
-/** The object with its default spec; undefined if it has that, or is not auto-updated. */
+/**
+ * Returns the object with its spec reset to the default. Returns undefined if the spec is already
+ * the default, or if the object is not auto-updated.
+ */
 function withSpec<T extends Flowing>(stored: T, expected: T): T | undefined {
   const { name = '', annotations = {}, generation = 1 } = stored.metadata;
   // Without the annotation, only an object that nobody has edited is auto-updated.

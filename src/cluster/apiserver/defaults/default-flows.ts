@@ -8,9 +8,9 @@ import type {
   ResourcePolicyRule,
 } from '../../../core/api/generated/types.ts';
 
-/** With `true`, the spec is reset to its default at each start. */
+/** If this annotation is `true`, the object's spec is reset to its default at each start. */
 export const AUTO_UPDATE = 'apf.kubernetes.io/autoupdate-spec';
-/** These are always reset, whatever their annotation says. */
+/** The objects with these names are always reset, regardless of the annotation. */
 export const MANDATORY: readonly string[] = ['exempt', 'catch-all'];
 
 const apiVersion = 'flowcontrol.apiserver.k8s.io/v1';
@@ -172,7 +172,7 @@ const FLOWS: Readonly<Record<string, Flow>> = {
   'catch-all': { level: 'catch-all', precedence: 10_000, by: 'ByUser', rule: allOf(...everyone) },
 };
 
-/** `now` is the transition time of their Dangling condition. */
+/** Builds the default FlowSchemas. `now` is the transition time of their Dangling condition. */
 export function defaultFlows(now: string): FlowSchema[] {
   return Object.entries(FLOWS).map(([name, flow]) => {
     const found = `references the PriorityLevelConfiguration object named "${flow.level}"`;

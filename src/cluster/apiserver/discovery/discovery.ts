@@ -21,7 +21,7 @@ export interface DiscoveryDocument {
   readonly body: Buffer;
   /** Quoted hash of the body (API-210). */
   readonly etag: string;
-  /** The caller would rather have this JSON as YAML. */
+  /** True if the client prefers YAML, to which the JSON body must then be converted. */
   readonly wantsYaml?: boolean;
 }
 

@@ -26,8 +26,8 @@ export interface ApplyPatch {
   readonly dryRun: boolean;
   readonly warnings: readonly string[];
   /**
-   * The object that is wanted, decoded but without defaults, with its managedFields. `live` is the
-   * stored object; undefined for a new one. Throws 400, 409 and 500.
+   * Returns the desired object with its managedFields, decoded but without defaults. `live` is the
+   * stored object, or undefined if the apply creates it. Throws 400, 409 and 500.
    */
   apply(management: FieldManagement, live: KubernetesObject | undefined): KubernetesObject;
 }
@@ -115,13 +115,13 @@ function headerOf(config: JsonObject): { apiVersion: string; kind: string } {
   return { apiVersion: stringField(config, 'apiVersion'), kind: stringField(config, 'kind') };
 }
 
-/** `/v1, Kind=ConfigMap`. */
+/** Formats the kind for error messages, such as `/v1, Kind=ConfigMap`. */
 function kindText(config: JsonObject): string {
   const { apiVersion, kind } = headerOf(config);
   return `${apiVersion.includes('/') ? '' : '/'}${apiVersion}, Kind=${kind}`;
 }
 
-/** `namespace/name; apps/v1, Kind=StatefulSet`. */
+/** Formats the object for error messages, such as `namespace/name; apps/v1, Kind=StatefulSet`. */
 function objectText(config: JsonObject): string {
   const { metadata } = config;
   return `${stringField(metadata, 'namespace')}/${stringField(metadata, 'name')}; ${kindText(config)}`;

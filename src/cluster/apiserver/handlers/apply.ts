@@ -1,4 +1,5 @@
-// Stores the result of an apply as an update, or as a create if it is missing (API-640, API-652).
+// Stores the result of an apply as an update, or as a create if the object does not exist (API-640,
+// API-652).
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { conflict, isAlreadyExists, isNotFound } from '../../../core/api/meta/status-error.ts';
 import type { ObjectResponse } from '../api-request.ts';
@@ -18,7 +19,10 @@ import { warned } from './warned.ts';
 /** The maximum attempts of an apply whose object is concurrently created or deleted. */
 const APPLY_TRIES_MAX = 5;
 
-/** An apply whose result is prepared and checked by the rules of the (sub)resource. */
+/**
+ * Handles a server-side apply. `strategy` prepares and validates the result for the resource or
+ * subresource.
+ */
 export async function applyWith(
   context: HandlerContext,
   target: ResourceRequest,

@@ -18,7 +18,7 @@ export class BodySyntaxError extends Error {
   }
 }
 
-/** The body names its kind, but what follows is no object of that kind. */
+/** The body names its kind, but its content is not a valid object of that kind. */
 export class BodyContentError extends Error {
   override name = 'BodyContentError';
   readonly header: KindName;

@@ -9,7 +9,9 @@ import { BodySyntaxError, type KindName } from './body-error.ts';
 
 export interface ParsedBody {
   readonly value: Json;
-  /** JSON text that `value` was read from; absent for everything else. */
+  /**
+   * The JSON text that `value` was parsed from. Undefined if the body was not sent as JSON text.
+   */
   readonly text: string | undefined;
   /** Messages about duplicate YAML keys. */
   readonly duplicates: readonly string[];
@@ -17,7 +19,7 @@ export interface ParsedBody {
 
 /** Content type of bodies in protobuf. */
 export const PROTOBUF = 'application/vnd.kubernetes.protobuf';
-/** Custom resources cannot use protobuf. */
+/** The content types accepted for custom resources, which cannot use protobuf. */
 const CUSTOM_TYPES = ['application/json', 'application/yaml'];
 
 /**

@@ -39,7 +39,10 @@ export interface DecodedBody extends DecodedObject {
 const SCHEME = 'k8s/pkg/api/legacyscheme/scheme.go:30';
 /** Bytes of a body that an error message shows. */
 const SUMMARY_MAX = 30;
-/** Errors are written to the audit log, and returned to users who may patch but not read. */
+/**
+ * The kinds whose content is hidden in error messages. Errors are written to the audit log, and
+ * returned to users who may patch an object but not read it.
+ */
 const HIDDEN_KINDS: readonly string[] = ['Secret', 'TokenReview'];
 const HIDDEN = '<hidden>';
 
@@ -98,7 +101,7 @@ export function notAnObject(value: Json): BodySyntaxError {
   return new BodySyntaxError(why);
 }
 
-/** The message about a value that is no object and so has no kind. */
+/** The error message for a value that is not an object and therefore has no kind. */
 export function notTyped(value: Json): string {
   const what = `cannot unmarshal ${jsonKind(value)} into Go value of type ${TYPE_META}`;
   return `couldn't get version/kind; json parse error: json: ${what}`;
@@ -172,7 +175,7 @@ export function decodeOwn(
   return { object, problems: decoded.problems };
 }
 
-/** Another kind than the resource's is left for validation to refuse. */
+/** Decodes a custom object with its schema. A wrong kind is rejected later, by validation. */
 function decodeCustomBody(
   value: Json,
   { custom }: CustomResource,
@@ -297,7 +300,10 @@ function summary(body: ApiRequest['body']): string {
   return start.toString(bytes[0] === '{'.charCodeAt(0) ? 'utf8' : 'hex') + more;
 }
 
-/** API-303: the namespace is the path's; a differing one in the body is 400. */
+/**
+ * API-303: sets the object's namespace from the path. Throws 400 if the body names a different
+ * namespace.
+ */
 export function matchNamespace({ metadata }: KubernetesObject, target: ResourceRequest): void {
   const { namespace } = target.info;
   const own = metadata.namespace ?? '';
@@ -309,7 +315,7 @@ export function matchNamespace({ metadata }: KubernetesObject, target: ResourceR
   } else metadata.namespace = namespace;
 }
 
-/** API-303: throws 400 unless the name is the path's. */
+/** API-303: throws 400 unless the name in the body matches the name in the path. */
 export function matchName({ metadata }: KubernetesObject, { info }: ResourceRequest): void {
   const name = metadata.name ?? '';
   if (name === info.name) return;

@@ -7,9 +7,9 @@ import { jsonKind } from '../../../core/api/meta/patch/patch-error.ts';
 import { badRequest, statusError, StatusError } from '../../../core/api/meta/status-error.ts';
 
 export interface ContinuePoint {
-  /** The revision of the first page; undefined: continue in the newest state. */
+  /** The revision of the first page. If undefined, the list continues at the latest revision. */
   readonly revision: number | undefined;
-  /** Last key given, without the prefix of the list. */
+  /** The last key of the previous page, without the list's key prefix. */
   readonly after: string;
 }
 
@@ -35,7 +35,7 @@ export function decodeContinue(text: string): ContinuePoint {
   return { revision: rv < 0 ? undefined : rv, after: path.slice(1) };
 }
 
-/** Base64 without padding, in the alphabet of URLs. */
+/** Decodes unpadded base64url. Throws 400 for invalid data. */
 function decodeBase64(text: string): Buffer {
   const good = /^[A-Za-z0-9_-]*/.exec(text)?.[0].length ?? 0;
   if (good < text.length) throw invalidToken(`illegal base64 data at input byte ${good}`);

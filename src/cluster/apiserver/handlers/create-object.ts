@@ -103,7 +103,8 @@ async function store(
   if (!follow || write.dryRun) return creation();
   const isThere = context.store.getLatest(objectKey(resource, target)) !== undefined;
   const created = creation();
-  // If the name exists, the create will probably fail, so wait before writing dependents.
+  // If the name is taken, the create will probably fail, so wait for its result before writing
+  // dependents.
   if (isThere) await created;
   await Promise.all([created, follow(context, { after: write.object })]);
   return created;

@@ -24,7 +24,7 @@ export type PropagationPolicy = 'Foreground' | 'Background' | 'Orphan';
 
 export interface DeleteOptions {
   readonly dryRun: boolean;
-  /** Negative ones count as 1 (API-903). */
+  /** A negative value in the request becomes 1 (API-903). */
   readonly gracePeriodSeconds: number | undefined;
   readonly preconditions: Preconditions;
   readonly propagationPolicy: PropagationPolicy | undefined;
@@ -40,7 +40,8 @@ const POLICIES: readonly string[] = ['Foreground', 'Background', 'Orphan'];
 const SCHEME = 'k8s.io/apimachinery/pkg/apis/meta/internalversion/scheme/register.go:27';
 
 /**
- * Reads the options of a DELETE: the body's, or those of the query without one. Throws 400 and 422.
+ * Reads the options of a DELETE from the body, or from the query if there is no body. Throws 400
+ * and 422.
  */
 export async function readDeleteOptions(request: ApiRequest): Promise<DeleteOptions> {
   const { body, query } = request;
@@ -97,7 +98,7 @@ export function parseDeleteOptions(raw: JsonObject): DeleteOptions {
 /** Kinds with their own precondition check, before they are marked as terminating. */
 const SELF_CHECKED: readonly ResourceDefinition[] = [namespaces, customResourceDefinitions];
 
-/** API-903: throws 409 when the object is not the one that was meant. */
+/** API-903: throws 409 if the object does not match the preconditions. */
 export function checkDeletePreconditions(
   preconditions: Preconditions,
   object: KubernetesObject,

@@ -33,7 +33,8 @@ export async function handleDelete(
   const reply = asObject ? stored : unstored(successStatus(resource, stored.object));
   return {
     kind: 'object',
-    // API-905: a client that used the old option not to orphan learns that deletion is pending.
+    // API-905: a client that set the deprecated `orphanDependents: false` gets 202 while the
+    // deletion is pending.
     code: !gone && options.orphanDependents === false ? 202 : 200,
     resource: asObject ? resource : undefined,
     subresource: '',
@@ -55,7 +56,10 @@ function successStatus(resource: ResourceDefinition, object: KubernetesObject): 
   return status;
 }
 
-/** Deletes what the list shows; the reply is that list. */
+/**
+ * Deletes the objects that a list request with the same parameters would return, and replies with
+ * that list.
+ */
 export async function handleDeleteCollection(
   context: HandlerContext,
   target: ResourceRequest,

@@ -14,7 +14,9 @@ export type DeletionStep =
   | { readonly next: 'remove' }
   /** The object is already terminating, and the request changes nothing. */
   | { readonly next: 'wait' }
-  /** Store this state; `thenRemove`: and then remove it. */
+  /**
+   * Store `object`, which is marked as terminating. If `thenRemove` is set, remove it afterwards.
+   */
   | { readonly next: 'mark'; readonly object: KubernetesObject; readonly thenRemove: boolean };
 
 export interface DeletionRequest {
@@ -66,7 +68,7 @@ interface Graceful {
   readonly seconds: number;
 }
 
-/** API-407, API-907: the deletion time, which later requests can only bring nearer. */
+/** API-407, API-907: computes the deletion time. Later requests can only move it earlier. */
 function planGrace(
   object: KubernetesObject,
   { options, nowMs, traits }: DeletionRequest,
@@ -75,8 +77,8 @@ function planGrace(
   const asked = options.gracePeriodSeconds;
   const current = metadata.deletionGracePeriodSeconds;
   if (metadata.deletionTimestamp !== undefined) {
-    // With 0, the server may have died between marking and removing the object, so retry the
-    // removal.
+    // If the grace period is 0, the server may have crashed between marking and removing the
+    // object, so retry the removal.
     if (current === undefined || current === 0) return undefined;
     if (asked === undefined || asked >= current) return 'wait';
     const endMs =
@@ -113,7 +115,10 @@ function dying(
   return { object: { ...object, metadata }, seconds };
 }
 
-/** API-908: held by finalizers only. */
+/**
+ * API-908: marks the object as terminating with no grace period, so that only its finalizers keep
+ * it.
+ */
 function markDeleting(object: KubernetesObject, nowMs: number): KubernetesObject {
   const { metadata } = object;
   const { deletionTimestamp, deletionGracePeriodSeconds } = metadata;
@@ -126,7 +131,7 @@ function markDeleting(object: KubernetesObject, nowMs: number): KubernetesObject
   return dying(object, { endMs, seconds: 0, generation }).object;
 }
 
-/** API-404: the first mark of deletion counts as a change of the spec. */
+/** API-404: marking an object as terminating increments its generation, as a spec change does. */
 function nextGeneration(generation: number | undefined): number | undefined {
   return generation === undefined || generation === 0 ? generation : generation + 1;
 }
@@ -140,8 +145,8 @@ function withFinalizers(object: KubernetesObject, finalizers: readonly string[])
 }
 
 /**
- * API-904, SS-605: an explicit policy overrides finalizers on the object, which override the
- * default.
+ * API-904, SS-605: returns the object's finalizers, adjusted for the propagation policy. A policy
+ * in the request overrides the object's existing finalizers, which override the default.
  */
 export function garbageFinalizers(
   object: KubernetesObject,

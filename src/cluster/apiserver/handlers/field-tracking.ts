@@ -114,7 +114,10 @@ export function setManagedFields(
   else metadata.managedFields = entries;
 }
 
-/** A list that is sent empty asks to forget all owners (API-647); decoding would drop it. */
+/**
+ * Preserves an empty managedFields list in the request, which decoding would drop. Clients send it
+ * to clear all field owners (API-647).
+ */
 export function keepEmptyOwners({ metadata }: KubernetesObject, sent: Json): void {
   const own = isJsonObject(sent) ? sent['metadata'] : undefined;
   const entries = isJsonObject(own) ? own['managedFields'] : undefined;

@@ -13,7 +13,10 @@ export function targetOf({ resource, info }: ResourceRequest): Target {
   return { resource, namespace: info.namespace, name: info.name };
 }
 
-/** API-310, API-503: 404 when it is not there, 504 for a version of the future. */
+/**
+ * API-310, API-503: throws 404 for a missing object, and 504 for a resourceVersion that the store
+ * has not reached.
+ */
 export function handleGet(context: HandlerContext, target: ResourceRequest): ObjectResponse {
   return objectResponse(target, getCurrent(context, target));
 }

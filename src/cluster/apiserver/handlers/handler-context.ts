@@ -40,7 +40,7 @@ export interface HandlerContext {
   readonly components: ReadonlySet<ComponentName>;
   /** The enforcer of NetworkPolicies, if any. `obstacle` reports why it cannot enforce them. */
   readonly policies?: { obstacle(): string | undefined } | undefined;
-  /** Absent: as upstream's defaults. */
+  /** If absent, upstream's defaults apply. */
   readonly admission?: AdmissionSettings | undefined;
   /** The pause between the two writes of a deletion without a grace period; absent: none. */
   readonly removalDelayMs?: number | undefined;
@@ -63,7 +63,7 @@ export type Handler = (
   request: ResourceRequest,
 ) => Promise<ApiResponse> | ApiResponse;
 
-/** The rule context with the time of now; `requestor` for a create. */
+/** Builds the rule context with the current time. Pass `requestor` for a create. */
 export function ruleContextAt(
   { clock, ruleSettings }: HandlerContext,
   requestor?: RuleContext['requestor'],

@@ -45,7 +45,9 @@ export interface KindBehaviour {
   readonly refusesDeletion?: (name: string) => string | undefined;
   /** The warning for a deletion without a propagation policy. */
   readonly deletionWarning?: string;
-  /** DELETE answers with the object (API-905 with its correction). */
+  /**
+   * If true, DELETE replies with the deleted object instead of a Status (API-905, as corrected).
+   */
   readonly returnsDeleted?: boolean;
 }
 

@@ -132,7 +132,7 @@ export function invalidVersion(text: string): string {
   return `resourceVersion: Invalid value: ${goQuote(text)}: ${notUnsigned(text)}`;
 }
 
-/** API-321: the client has seen a version that this store has not reached. */
+/** API-321: the error for a resourceVersion that the store has not reached. */
 export function tooLargeResourceVersion(asked: number, current: number): StatusError {
   const message = `Timeout: Too large resource version: ${asked}, current: ${current}`;
   const cause = { reason: 'ResourceVersionTooLarge', message: 'Too large resource version' };

@@ -41,7 +41,10 @@ interface PatchType {
   readonly syntaxPrefix: string;
 }
 
-/** Not supported for custom resources, which have no merge keys. */
+/**
+ * The strategic merge patch type. Custom resources do not support it, because they have no merge
+ * keys.
+ */
 const STRATEGIC = 'application/strategic-merge-patch+json';
 const DECODING = 'error decoding patch: ';
 const OPERATION_FIELDS: ReadonlySet<string> = new Set(['op', 'path', 'from', 'value']);
@@ -112,7 +115,9 @@ export function requirePatchType({ contentType }: ApiRequest, resource: Resource
   throw statusError('UnsupportedMediaType', message, { details: {} });
 }
 
-/** Reads a patch of a type that was checked. Throws 400 for a body that is no JSON. */
+/**
+ * Parses a patch whose content type has already been checked. Throws 400 if the body is not JSON.
+ */
 export function readPatch(
   request: ApiRequest,
   resource: ResourceDefinition,
@@ -203,7 +208,9 @@ function decodeUnversioned(json: JsonObject, own: KindName): DecodedOwn {
   return { object: { ...own, metadata: {} }, problems };
 }
 
-/** API-606: a result that doesn't fit its type is 422 at field `patch`. */
+/**
+ * API-606: the 422 error, at the field `patch`, for a patched object that does not match its type.
+ */
 function invalidPatch(
   json: Json,
   { resource, type }: Pick<PatchedAs, 'resource' | 'type'>,

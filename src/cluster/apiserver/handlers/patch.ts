@@ -22,7 +22,7 @@ export function handlePatch(
   return patchWith(context, target, kindStrategy(target));
 }
 
-/** A patch whose result is prepared and checked by the rules of a subresource. */
+/** Handles a PATCH with the given strategy, which prepares and validates the result. */
 export async function patchWith(
   context: HandlerContext,
   target: ResourceRequest,

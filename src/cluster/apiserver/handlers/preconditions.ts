@@ -5,7 +5,10 @@ import type { StatusError } from '../../../core/api/meta/status-error.ts';
 import { displayKey } from '../registry/object-keys.ts';
 import type { Target } from '../registry/object-store.ts';
 
-/** API-306: throws 409 when `uid` is set and not that of `current`; its own is empty if absent. */
+/**
+ * API-306: throws 409 if `uid` is set and differs from the UID of `current`. A missing object
+ * counts as having an empty UID.
+ */
 export function checkUid(
   target: Target,
   uid: string | undefined,

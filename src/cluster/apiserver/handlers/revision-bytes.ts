@@ -9,13 +9,19 @@ import type { ApiRequest } from '../api-request.ts';
 
 const ENCODING = 'ordinal.dev/data-encoding';
 
-/** `unsorted` differs from Go's only in the order of keys, `other` in escapes or white space. */
+/**
+ * How the sent JSON differs from Go's encoding: `unsorted` only in the order of keys, `other` in
+ * escapes or white space, and undefined not at all.
+ */
 type Encoding = 'unsorted' | 'other' | undefined;
 
 /** These patches leave the order of keys as it is; the others sort them. */
 const KEEP_ORDER = ['application/merge-patch+json', 'application/json-patch+json'];
 
-/** Sets the annotation, which clients cannot change, and returns why the write is refused. */
+/**
+ * Sets the annotation, which clients cannot change. Returns the causes if the write must be
+ * refused.
+ */
 export function checkRevisionBytes(
   object: KubernetesObject,
   old: KubernetesObject | undefined,

@@ -35,7 +35,7 @@ export function parseSelection(target: ResourceRequest, options: ListOptions): S
   const kind = isCustom(resource) ? '' : resource.kind;
   checkFieldSelector(fields, { extra, namespaced: resource.namespaced, kind });
   if (info.name !== '') requireName(fields, info.name);
-  // The old watch path may name one object (API-521).
+  // The deprecated `watch/` path may name a single object (API-521).
   const name = info.name || (requiredFieldValue(fields, 'metadata.name') ?? '');
   const narrowed = name !== '' && isOneNamespace(target);
   return {

@@ -32,8 +32,8 @@ import { checkUid } from './preconditions.ts';
 import { addedWarnings } from './unattended-kinds.ts';
 
 /**
- * How an update is prepared and checked: the main resource's rules, the status', or a subresource's
- * own.
+ * How an update is prepared and validated. The main resource, its status and other subresources
+ * each have their own strategy.
  */
 export interface UpdateStrategy {
   prepare(object: KubernetesObject, old: KubernetesObject, context: RuleContext): void;
@@ -46,11 +46,14 @@ export interface UpdateOptions {
   readonly dryRun: boolean;
   readonly strategy: UpdateStrategy;
   /**
-   * The wanted object, a private copy with its defaults, made from the newest state. Called again
-   * when another write came between.
+   * Builds the desired object from the current one, as a private copy with defaults applied. It is
+   * called again after a concurrent write.
    */
   readonly want: (current: KubernetesObject) => KubernetesObject;
-  /** True when `want` sets managedFields itself; else the request's manager gets what changes. */
+  /**
+   * True if `want` sets managedFields itself. Otherwise the request's field manager becomes the
+   * owner of the changed fields.
+   */
   readonly tracked?: boolean;
   /** What webhooks and policies are shown instead of the object. */
   readonly shownAs?: ObjectFace & { readonly kind: ResourceDefinition };
@@ -63,7 +66,7 @@ export interface UpdateResult {
   readonly warnings: readonly string[];
 }
 
-/** The rules of the kind for the main resource or, for `/status`, its status. */
+/** Selects the kind's update strategy for the requested resource or subresource. */
 export function kindStrategy({ rules, info }: ResourceRequest): UpdateStrategy {
   // Approving a certificate writes conditions: a part of the status (API-709).
   if (info.subresource === 'approval') return statusStrategy(signingApprovalRules);
@@ -129,7 +132,7 @@ export async function updateObject(
     const { follow } = behaviourOf(target.resource);
     if (!dryRun) await follow?.(context, { before, after: result.deleted ? undefined : wanted });
     if (!result.deleted || !wanted) return { stored: result.stored, warnings };
-    // The last state that was asked for, which was never stored.
+    // The update completed the deletion, so reply with the requested state, which was never stored.
     return { stored: storedAt(wanted, Number(wanted.metadata.resourceVersion)), warnings };
   } finally {
     settle();

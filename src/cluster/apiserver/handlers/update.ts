@@ -23,7 +23,7 @@ export function handleUpdate(
   return putWith(context, target, kindStrategy(target));
 }
 
-/** A PUT whose object is prepared and checked by the rules of a subresource. */
+/** Handles a PUT with the given strategy, which prepares and validates the object. */
 export async function putWith(
   context: HandlerContext,
   target: ResourceRequest,

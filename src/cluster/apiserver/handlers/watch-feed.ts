@@ -8,21 +8,24 @@ import type { Selection } from './selection.ts';
 
 /** How many bytes of objects are sent between checks for backpressure. */
 const SLICE_BYTES = 64 * 1024;
-/** Objects that are taken from a list at once. */
+/** How many objects are read from the store at a time. */
 const PAGE = 100;
 
 export interface FeedOptions {
   readonly store: Store;
   readonly selection: Selection;
   readonly sink: Pick<ApiWatchSink, 'events' | 'isFull'>;
-  /** Called when the store ends the watch, or with what went wrong. */
+  /** Called when the store ends the watch, or with the error if the feed fails. */
   readonly end: (error?: unknown) => void;
 }
 
 export class WatchFeed {
   readonly #options: FeedOptions;
   #revision = 0;
-  /** While existing objects are being sent: the last of their keys, and what follows them. */
+  /**
+   * Set while existing objects are being sent. `after` is the last key sent, and `last` builds the
+   * events that follow the objects.
+   */
   #existing: { after: string; readonly last: (revision: number) => ApiWatchEvent[] } | undefined;
   #watch: Watch | undefined;
   #isOver = false;
@@ -31,7 +34,7 @@ export class WatchFeed {
     this.#options = options;
   }
 
-  /** All changes up to here have been sent. */
+  /** The revision up to which all changes have been sent. */
   get revision(): number {
     return this.#revision;
   }
@@ -79,7 +82,7 @@ export class WatchFeed {
     return this.#isOver || this.#options.sink.isFull?.() === true;
   }
 
-  /** Returns false if backpressure has interrupted it. */
+  /** Sends the existing objects. Returns false if backpressure interrupted the sending. */
   #tellExisting(): boolean {
     const { store, selection, sink } = this.#options;
     const existing = this.#existing;
@@ -115,12 +118,13 @@ export class WatchFeed {
       this.#pause();
     };
     const watch = store.watch(selection.prefix, this.#revision, { events, end });
-    // Missed events are sent before there is a watch to stop.
+    // `store.watch` replays missed events before it returns, so the feed may already be paused or
+    // ended.
     if (isPaused || this.#isOver) watch.stop();
     else this.#watch = watch;
   }
 
-  /** Returns false on backpressure. */
+  /** Sends the events to the client. Returns false on backpressure. */
   #tell(events: readonly StoreEvent[]): boolean {
     const { store, selection, sink } = this.#options;
     for (let start = 0; start < events.length;) {

@@ -26,7 +26,7 @@ const BOOKMARK_INTERVAL_MS = 60_000;
 const LAST_BOOKMARK_MS = 2_000;
 /** How long a watch waits for a future resourceVersion before it fails. */
 const FRESH_WAIT_MS = 3_000;
-/** A watch without a timeout lasts between this and twice this (API-513). */
+/** The minimum duration of a watch without a timeout. The maximum is twice as long (API-513). */
 const LIFE_SECONDS_MIN = 1_800;
 
 export function handleWatch(context: HandlerContext, target: ResourceRequest): WatchResponse {
@@ -88,8 +88,8 @@ class WatchSession {
     const { options, from } = this.#plan;
     const { revision } = this.#context.store;
     if (this.#plan.from > revision) {
-      // A recreated store would never reach that revision, so the client has to list again. After
-      // the response headers are sent, every error is reported as an event.
+      // The store may have been recreated and never reach the requested revision, so the client has
+      // to list again. The response headers are already sent, so the error is reported as an event.
       this.#endWith(tooLargeResourceVersion(this.#plan.from, revision).status);
       return;
     }
@@ -114,7 +114,8 @@ class WatchSession {
       const leftMs = endMs - LAST_BOOKMARK_MS - steadyMs(clock);
       if (leftMs <= 0) return;
       this.#timers.bookmark = clock.schedule(Math.min(BOOKMARK_INTERVAL_MS, leftMs), () => {
-        // Published events were delivered in the turn that published them, so none is skipped.
+        // The store delivers events in the event loop turn that publishes them, so a bookmark at
+        // its revision skips no event.
         if (this.#feed.isCurrent) this.#deliver([this.#bookmark(this.#context.store.revision)]);
         if (!this.#ended) arm();
       });
@@ -122,7 +123,10 @@ class WatchSession {
     arm();
   }
 
-  /** API-509: holds kind and version only. */
+  /**
+   * API-509: builds a bookmark event, whose object has only a kind, a resourceVersion and optional
+   * annotations.
+   */
   #bookmark(revision: number, annotations?: Record<string, string>): ApiWatchEvent {
     const { resource } = this.#plan.target;
     const metadata = {

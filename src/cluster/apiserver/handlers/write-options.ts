@@ -81,7 +81,10 @@ function checkFieldManager(fieldManager: string): StatusCause[] {
   return causes;
 }
 
-/** As Go sees it: letters, marks, numbers, punctuation, symbols and the ASCII space. */
+/**
+ * True for the characters that Go considers printable: letters, marks, numbers, punctuation,
+ * symbols and the ASCII space.
+ */
 export function isPrintable(character: string): boolean {
   return character === ' ' || /^[\p{L}\p{M}\p{N}\p{P}\p{S}]$/u.test(character);
 }

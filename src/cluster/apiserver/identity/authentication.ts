@@ -53,7 +53,9 @@ export type TokenReviewResult =
   | { readonly user: UserInfo; readonly audiences: readonly string[] }
   | { readonly error: string };
 
-/** Judges a token that is meant for one of `audiences`; absent: for the API server. */
+/**
+ * Verifies that a token is valid for one of `audiences`, which default to those of the API server.
+ */
 export type TokenReviewer = (token: string, audiences?: readonly string[]) => TokenReviewResult;
 
 export interface TokenReviewerOptions {
@@ -61,7 +63,7 @@ export interface TokenReviewerOptions {
   readonly tokens: ReadonlyMap<string, UserInfo>;
   /** The audiences of static tokens, which are those of the API server. */
   readonly audiences: readonly string[];
-  /** Asked for tokens that aren't fixed: service accounts. */
+  /** Verifies the tokens that are not in `tokens`, such as ServiceAccount tokens. */
   readonly reviewToken?: TokenReviewer;
 }
 
@@ -114,8 +116,9 @@ export interface AuthenticatorOptions {
 }
 
 /**
- * An authenticator over certificates that our CA (or the proxies') signed and tokens. Requests
- * without credentials, or of schemes that aren't known, are anonymous.
+ * Creates an authenticator for bearer tokens, and for client certificates that are signed by the
+ * cluster CA or the front proxy CA. Requests without credentials, or with an unknown authorization
+ * scheme, are anonymous.
  */
 export function createAuthenticator(options: AuthenticatorOptions): Authenticator {
   const { reviewToken, clock, frontProxy, allowsAnonymous = true } = options;

@@ -1,4 +1,4 @@
-// Signs what certificate signing requests ask for with the cluster's own CA.
+// Issues the certificates for CertificateSigningRequests, signed by the cluster's CA.
 import { createPrivateKey } from 'node:crypto';
 import { parseCertificateRequest } from '../../../core/api/certificates/certificate-request.ts';
 import type { Clock } from '../../../core/base/clock.ts';
@@ -21,12 +21,12 @@ export interface SigningWish {
   readonly expirationSeconds: number | undefined;
 }
 
-/** Answers with the certificate as PEM. Throws Error for a request that can't be read. */
+/** Returns the signed certificate as PEM. Throws Error if the request cannot be parsed. */
 export type CertificateSigner = (wish: SigningWish) => string;
 
 const YEAR_SECONDS = 365 * 24 * 3600;
 const SECONDS_MIN = 600;
-/** Clocks of clients may be a little behind. */
+/** How far certificates are backdated, because the clocks of clients may be slightly behind. */
 const BACKDATE_MS = 300_000;
 /** Backdating does not shorten the lifetime of certificates that are shorter than this. */
 const SHORT_MS = 8 * 3_600_000;

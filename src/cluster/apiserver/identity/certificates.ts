@@ -12,7 +12,10 @@ import {
   type KeyedCertificate,
 } from '../../../core/pki/certificate-authority.ts';
 
-/** Where the files are kept; the composition root brings the disk. Names have no folders. */
+/**
+ * Storage for the certificate files, which the composition root provides. File names contain no
+ * directories.
+ */
 export interface CertificateFiles {
   /** The text of a file, undefined when there is none. */
   read(name: string): Promise<string | undefined>;
@@ -20,7 +23,7 @@ export interface CertificateFiles {
 }
 
 export interface Certificates {
-  /** All PEM. */
+  /** All certificates and keys are in PEM format. */
   readonly ca: string;
   readonly caKey: string;
   readonly serverCertificate: string;
@@ -88,12 +91,16 @@ interface Wanted {
   readonly nowMs: number;
 }
 
-/** True for a readable certificate of the CA that is valid now and long enough, with all names. */
+/**
+ * True if the certificate can be parsed, is signed by `issuer`, covers all `names`, is already
+ * valid and is not about to expire.
+ */
 function isUsable(pem: string, { issuer, names, nowMs }: Wanted): boolean {
   try {
     const certificate = new X509Certificate(pem);
     if (Date.parse(certificate.validTo) - nowMs < RENEW_BEFORE_MS) return false;
-    // Version 0.1.0 may have made it while the clock was ahead; or the clock is behind now.
+    // Replace a certificate that is not valid yet. Either Ordinal 0.1.0 issued it while the clock
+    // was ahead, or the clock is behind now.
     if (Date.parse(certificate.validFrom) > nowMs && nowMs >= EARLIEST_NOW_MS) return false;
     if (issuer !== undefined && !certificate.verify(new X509Certificate(issuer).publicKey)) {
       return false;
@@ -142,8 +149,8 @@ function newSigningKey(): string {
 }
 
 /**
- * Reads certificates, keys and tokens, making what is missing, nearly expired, signed by another CA
- * or lacks a name.
+ * Reads the certificates, keys and tokens, and creates the missing ones. A certificate is replaced
+ * if it is nearly expired, is signed by another CA or lacks a name.
  */
 export async function ensureCertificates({
   files,

@@ -1,6 +1,6 @@
 // Impersonation by Impersonate-* headers (API-1107). The constrained modes are tried first, and
-// need permissions for both the identity and the action. The legacy mode needs one for each
-// attribute of the user.
+// need permissions for both the identity and the action. The legacy mode needs a permission for
+// each attribute of the user.
 import type { IncomingHttpHeaders } from 'node:http';
 import { goQuote } from '../../../core/api/meta/go-quote.ts';
 import { validateDns1123Subdomain } from '../../../core/api/meta/names.ts';
@@ -67,8 +67,9 @@ const MODES: readonly Mode[] = [
 ];
 
 /**
- * The user to act as: `requestor`, or the one that the headers ask for. Throws 400 when they ask
- * for no name, and the 403 of the first mode that might have served.
+ * The user to act as: the one in the impersonation headers, or else `requestor`. Throws 400 if the
+ * headers lack a user name. If no mode allows the impersonation, throws the 403 of the first
+ * applicable mode.
  */
 export function impersonated(
   requestor: UserInfo,

@@ -2,9 +2,9 @@
 import { base64 } from '../../../core/base/pure/text.ts';
 
 export interface KubeconfigOptions {
-  /** `https://127.0.0.1:6443`. */
+  /** The URL of the API server, such as `https://127.0.0.1:6443`. */
   readonly server: string;
-  /** PEM. */
+  /** The CA certificate, client certificate and client key, in PEM format. */
   readonly ca: string;
   readonly certificate: string;
   readonly key: string;

@@ -39,7 +39,7 @@ export interface ServiceAccountClaims {
   readonly node: BoundObject | undefined;
   /** The unique ID of the token; absent in legacy tokens. */
   readonly tokenId: string | undefined;
-  /** The Secret that holds the token, for tokens of the kind that never expires. */
+  /** For a legacy token, which never expires, the name of the Secret that holds it. */
   readonly holder?: string;
 }
 
@@ -190,7 +190,9 @@ function lastingClaimsOf(payload: LastingPayload): ServiceAccountClaims | undefi
   return { namespace, serviceAccount: { name, uid }, ...bound, holder };
 }
 
-/** Tokens without audiences are for the API server. */
+/**
+ * Verifies a legacy token. It names no audiences, so it is valid only for those of the API server.
+ */
 function verifyLasting(
   payload: LastingPayload,
   { own, audiences }: { own: readonly string[]; audiences: readonly string[] },

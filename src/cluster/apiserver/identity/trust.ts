@@ -6,7 +6,7 @@ import { tls } from '../../../core/base/late-builtins.ts';
 /** Returns the PEM of CAs in addition to those of Node.js. Called when they are needed. */
 export type MoreAuthorities = () => string;
 
-/** Options of a connection to a server whose configuration has this bundle (PEM, or empty). */
+/** Returns the TLS options for connecting to a server with the given CA bundle (PEM, or empty). */
 export type Trust = (bundle: string) => ConnectionOptions;
 
 /** `identity` is the client certificate. */

@@ -5,7 +5,7 @@ import type { ResourceAttributes } from '../authorization/attributes.ts';
 import type { RequestLine } from '../request-info.ts';
 
 export interface KubeletRequest {
-  /** One of them must be allowed; a refusal names the last. */
+  /** Alternative permissions, of which the user needs one. A refusal names the last alternative. */
   readonly attributes: readonly ResourceAttributes[];
   readonly path: string;
   readonly query: URLSearchParams;
@@ -31,7 +31,7 @@ const SUBRESOURCES: ReadonlyMap<string, readonly string[]> = new Map([
   ['configz', ['configz', 'proxy']],
 ]);
 
-/** Kubelets have names of their own for the streams. */
+/** Maps the kubelet's query parameters for streams to those of the API server. */
 const STREAMS = { input: 'stdin', output: 'stdout', error: 'stderr' };
 
 const NAME = '([a-z0-9][a-z0-9.-]*)';

@@ -35,8 +35,8 @@ export interface KubeletServerOptions {
 const AGENT = { name: 'system:kubelet', uid: '', groups: [MASTERS_GROUP] };
 
 /**
- * Its certificate is signed by the cluster's CA, which every pod has, so no client has to skip
- * verification.
+ * Creates the HTTPS server of a kubelet. Its certificate is signed by the cluster's CA, which every
+ * pod has, so no client has to skip verification.
  */
 export function createKubeletServer(options: KubeletServerOptions): HttpsEdge {
   const { node, certificates, clock, logger } = options;

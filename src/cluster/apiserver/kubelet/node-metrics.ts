@@ -13,7 +13,10 @@ import type {
 } from '../../../core/base/node-connection.ts';
 
 const NANOS_PER_SECOND = 1e9;
-/** Per-process I/O counters name no device, but dashboards select one below /dev. */
+/**
+ * A placeholder `device` label. Per-process I/O counters name no device, but dashboards filter for
+ * devices below /dev.
+ */
 const DEVICE = '/dev/root';
 
 interface Series<T> {
@@ -54,7 +57,7 @@ const RESOURCES: Families<Usage> = {
 
 const namesOf = ({ namespace, name }: PodUsage) => ({ namespace, pod: name });
 
-/** `/metrics/resource`, which metrics-server reads. */
+/** Renders `/metrics/resource`, which metrics-server reads. */
 export function resourceMetrics({ node, pods }: NodeUsage): string {
   const containers = pods.flatMap((pod) =>
     pod.containers.map((of) => ({
@@ -136,7 +139,7 @@ export function cadvisorMetrics(
   ].join('');
 }
 
-/** The cgroup that a kubelet would have for it. */
+/** The cgroup path that upstream's kubelet would use for the pod. */
 function groupOf(pod: Pod): string {
   const quality = pod.status?.qosClass ?? 'BestEffort';
   return `/kubepods${quality === 'Guaranteed' ? '' : `/${quality.toLowerCase()}`}/pod${uidOf(pod)}`;
@@ -177,7 +180,7 @@ export function agentMetrics({ pods }: NodeUsage, node: string): string {
   ].join('');
 }
 
-/** `/metrics/probes`. */
+/** Renders `/metrics/probes`. */
 export function probeMetrics(counts: readonly ProbeCount[]): string {
   const all = counts.map(({ container, namespace, pod, podUid, type, result, count }) => ({
     labels: { container, namespace, pod, pod_uid: podUid, probe_type: type, result },

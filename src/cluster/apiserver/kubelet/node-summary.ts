@@ -60,7 +60,10 @@ function fileSystem(time: string, disk: StorageUsage['disk']) {
   return { time, ...disk, usedBytes, inodesUsed: inodes - inodesFree };
 }
 
-/** `own` is missing if the pod started or ended between the two measurements. */
+/**
+ * The summary metrics of one pod. `own` is its disk usage, which is missing if the pod started or
+ * ended between the usage and disk measurements.
+ */
 function podFigures(
   { containers, volumes = [], namespace }: PodUsage,
   own: PodStorage | undefined,

@@ -10,7 +10,7 @@ import type { TypeDocs } from '../type-docs.ts';
 import { metaProperties } from './list-schema.ts';
 import type { Schema } from './named-schemas.ts';
 
-/** `com.example.stable.v1.CronTab`. */
+/** The schema name of a custom resource, such as `com.example.stable.v1.CronTab`. */
 export function customSchemaName({ group, version, kind }: CustomResource): string {
   return `${group.split('.').reverse().join('.')}.${version}.${kind}`;
 }

@@ -5,7 +5,7 @@ import type { FieldModel, Scalar } from '../../../core/api/meta/type-model.ts';
 
 /** Required fields for which upstream publishes no default. */
 const without: ReadonlySet<string> = new Set(table.withoutDefault);
-/** Declared beside the field in upstream's types. */
+/** The defaults that upstream's Go types declare explicitly on a field. */
 const declared: ReadonlyMap<string, unknown> = new Map(Object.entries(table.defaults));
 
 const ZEROS: Readonly<Partial<Record<Scalar, string | number | boolean>>> = {

@@ -25,7 +25,7 @@ export async function kindSchema(resource: ResourceDefinition): Promise<Schema |
 
 interface Resolving {
   readonly schemas: Schemas;
-  /** Names of the schemas that this one is part of. */
+  /** The names of the enclosing schemas, which are used to detect recursion. */
   readonly above: ReadonlySet<string>;
 }
 
@@ -39,7 +39,10 @@ function resolved(schema: Schema, resolving: Resolving): Schema {
   return withMembers(target, { schemas, above: new Set([...above, name]) });
 }
 
-/** References with a description are wrapped. */
+/**
+ * The name of the schema that this schema refers to. A reference with a description is wrapped in
+ * `allOf`.
+ */
 function nameOf({ $ref, allOf = [] }: Schema): string | undefined {
   const reference = $ref ?? allOf.find((one) => one.$ref !== undefined)?.$ref;
   return reference?.slice(reference.lastIndexOf('/') + 1);

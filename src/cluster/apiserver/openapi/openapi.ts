@@ -13,7 +13,7 @@ export type OpenApiReply =
   | { readonly kind: 'redirect'; readonly location: string };
 
 export interface OpenApiRequest {
-  /** The hash in the query. */
+  /** The value of the query parameter `hash`. */
   readonly hash: string | null;
   readonly accept?: string | undefined;
 }
@@ -34,7 +34,7 @@ const PROTOBUF = 'application/com.github.proto-openapi.spec.v2.v1.0+protobuf';
 const OLD_PROTOBUF = 'application/com.github.proto-openapi.spec.v2@v1.0+protobuf';
 const YEAR_SECONDS = 31_536_000;
 
-/** `api/v1`, `apis/apps/v1`. */
+/** The path of a group version's document, such as `api/v1` or `apis/apps/v1`. */
 function documentPath({ groupVersion }: ServedVersion): string {
   return groupVersion.includes('/') ? `apis/${groupVersion}` : `api/${groupVersion}`;
 }
@@ -102,7 +102,7 @@ interface OpenApiOptions {
   /** The version of the server. */
   readonly gitVersion: string;
   readonly kept?: KeptDocuments;
-  /** The documents of other servers, to be shown in the index of version 3. */
+  /** The documents of extension API servers, which the OpenAPI v3 index also lists. */
   readonly remotes?: () => Promise<RemoteDocuments>;
 }
 

@@ -22,7 +22,7 @@ export interface Subject {
   /** The kind of bodies and answers. */
   readonly kind: GroupVersionKind;
   readonly schema: Schema;
-  /** The path has no namespace although the objects do. */
+  /** True for the path that lists a namespaced resource across all namespaces. */
   readonly isForAllNamespaces?: boolean;
 }
 
@@ -55,12 +55,17 @@ const PATCH_TYPES = [
   'application/json-patch+json',
   'application/merge-patch+json',
 ];
-/** Listing this type makes clients send strategic patches, which need merge keys (API-234). */
+/**
+ * The strategic merge patch type. If an operation lists it, clients send such patches, which need
+ * merge keys (API-234).
+ */
 const STRATEGIC = 'application/strategic-merge-patch+json';
 
 const capital = (word: string) => word.charAt(0).toUpperCase() + word.slice(1);
 
-/** `Apps`, `RbacAuthorization`, `StableExampleCom`. */
+/**
+ * The group's part of an operation ID, such as `Apps`, `RbacAuthorization` or `StableExampleCom`.
+ */
 const groupName = (group: string) =>
   (group === '' ? 'core' : group.replace(/\.k8s\.io$/, '')).split(/[.-]/).map(capital).join('');
 
@@ -90,7 +95,7 @@ function description(action: Action, { resource, subresource }: Subject): string
   }
 }
 
-/** `NamespacedPodStatus`. */
+/** The resource's part of an operation ID, such as `NamespacedPodStatus`. */
 function subjectName({ resource, subresource = '', isForAllNamespaces }: Subject): string {
   const isNamespaced = resource.namespaced && !isForAllNamespaces;
   const name = `${isNamespaced ? 'Namespaced' : ''}${resource.kind}${capital(subresource)}`;

@@ -17,7 +17,7 @@ export const objectSchemaName = (resource: ResourceDefinition): string =>
 export const listKindOf = ({ kind, custom }: ResourceDefinition): string =>
   custom?.listKind ?? `${kind}List`;
 
-/** The name of the schema of lists of them. */
+/** The name of the schema of a resource's lists. */
 export function listSchemaName(resource: ResourceDefinition): string {
   const name = objectSchemaName(resource);
   return name.slice(0, name.length - resource.kind.length) + listKindOf(resource);
@@ -136,7 +136,7 @@ export function resourcePaths(resource: ResourceDefinition): Record<string, Sche
       get: listOperation(resource, true),
     };
   }
-  // Reviews and the like are answered and not kept.
+  // Resources that are never stored, such as reviews, have no path for a single object.
   if (!verbs.includes('get')) return paths;
   paths[`${collection}/{name}`] = objectPath(resource);
   for (const name of resource.subresources) {

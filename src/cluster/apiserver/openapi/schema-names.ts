@@ -1,5 +1,6 @@
-// What types are called in OpenAPI: `io.k8s.api.core.v1.PodSpec`. The type model has bare names, so
-// a type belongs to the first group that reaches it, the core group first.
+// The OpenAPI names of types, such as `io.k8s.api.core.v1.PodSpec`. The type model has only
+// unqualified names, so each type is assigned to the first group that refers to it, starting with
+// the core group.
 import { RENAMED } from '../../../core/api/meta/go-names.ts';
 import { builtinTypes, type ObjectType, type TypeRef } from '../../../core/api/meta/type-model.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
@@ -55,10 +56,10 @@ const SUBRESOURCE_BODIES: readonly Packaged[] = [
   { group: 'authentication.k8s.io', version: 'v1', model: 'TokenRequest' },
 ];
 
-/** Types of the core group that only other groups reach. */
+/** Types that belong to the core group, although only other groups refer to them. */
 const CORE_TYPES = ['TopologySelectorLabelRequirement', 'TopologySelectorTerm'];
 
-/** `io.k8s.api.apps.v1`. */
+/** The package name of a group version, such as `io.k8s.api.apps.v1`. */
 function packageOf({ group, version }: Packaged): string {
   if (group === 'apiextensions.k8s.io') {
     return `io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.${version}`;
@@ -103,7 +104,7 @@ function kindsByType(): ReadonlyMap<string, GroupVersionKind> {
 
 let kinds: ReadonlyMap<string, GroupVersionKind> | undefined;
 
-/** The kind that a type is, if it is one of its own. */
+/** The group, version and kind of a type; undefined if the type is not a top-level kind. */
 export function kindOfType(type: string): GroupVersionKind | undefined {
   kinds ??= kindsByType();
   return kinds.get(type);

@@ -74,7 +74,10 @@ function schemaV2(schema: Schema): Schema {
   };
 }
 
-/** A kind that preserves unknown fields lists no properties, or kubectl would reject all others. */
+/**
+ * The v2 schema of a kind that preserves unknown fields. It lists no properties, because kubectl
+ * would then reject every field that is not listed.
+ */
 function openKind(schema: Schema): Schema {
   const fields = schema[SELECTABLE];
   return {

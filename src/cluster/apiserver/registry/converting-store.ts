@@ -45,7 +45,10 @@ function translation(resource: ResourceDefinition, conversion: FormConversion): 
   };
 }
 
-/** The store as a request on `resource` sees it; keys of other resources are as they are. */
+/**
+ * Creates a view of the store that converts the objects of `resource`. Other resources pass through
+ * unchanged.
+ */
 export function createConvertingStore(
   store: Store,
   resource: ResourceDefinition,

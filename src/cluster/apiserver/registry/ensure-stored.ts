@@ -16,7 +16,10 @@ export interface EnsureOptions {
   readonly random: Random;
 }
 
-/** The stored object with what it lacks, or undefined when it lacks nothing. */
+/**
+ * Returns the stored object with the missing parts of `expected` added, or undefined if no update
+ * is needed.
+ */
 export type Improve<T> = (stored: T, expected: T) => T | undefined;
 
 export interface Ensured<T extends KubernetesObject> {

@@ -8,7 +8,7 @@ import { collectionPrefix } from './object-keys.ts';
 import { encodeObject, forgetView, viewOf } from './stored-view.ts';
 
 const EVENT_LIFE_MS = 60 * 60 * 1000;
-/** A busy hour can produce ten times as many events. */
+/** The most events that are kept. A busy cluster can produce ten times as many in an hour. */
 const EVENTS_MAX = 10_000;
 const POLL_MS = 60_000;
 /** The batch size of deletions, between which other writes can run. */
@@ -19,7 +19,10 @@ interface Mark {
   readonly timeMs: number;
 }
 
-/** The task that removes them. A start of the server counts as a change of all events. */
+/**
+ * Creates the periodic task that deletes expired events. After a server restart, the hour starts
+ * again for every event.
+ */
 export function expireEvents({ store, clock }: { store: Store; clock: Clock }): UpkeepTask {
   // Maps revisions to times, so that an event's age follows from its revision.
   const marks: Mark[] = [];
@@ -39,7 +42,10 @@ export function expireEvents({ store, clock }: { store: Store; clock: Clock }): 
   };
 }
 
-/** The events that changed last at that revision or before it, and those that are too many. */
+/**
+ * The events to delete: those last changed at or before the revision `expired`, and the oldest ones
+ * beyond `EVENTS_MAX`.
+ */
 function outdated(entries: readonly StoredEntry[], expired: number): readonly StoredEntry[] {
   const old = entries.filter(({ revision }) => revision <= expired);
   const excess = entries.length - EVENTS_MAX;

@@ -1,5 +1,5 @@
-// Paginated lists continue at their old revision for five to ten minutes, as upstream's do. Clients
-// rely on that, and learn early to handle an expired token (API-315).
+// Expires continue tokens after five to ten minutes, as upstream does (API-315). Clients rely on
+// that period, and testing here shows whether they handle an expired token.
 import type { Store } from '../../storage/store.ts';
 import type { UpkeepTask } from '../upkeep.ts';
 

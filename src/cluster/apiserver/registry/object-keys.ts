@@ -20,7 +20,8 @@ function prefixOfAll(resource: ResourceDefinition): string {
 }
 
 /**
- * `/registry/<group or core>/<resource>/[<namespace>/]`; without a namespace that of all objects.
+ * The key prefix `/registry/<group or core>/<resource>/[<namespace>/]`. With an empty namespace, it
+ * covers all namespaces.
  */
 export function collectionPrefix(resource: ResourceDefinition, namespace: string): string {
   const all = prefixOfAll(resource);

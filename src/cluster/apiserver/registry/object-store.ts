@@ -69,7 +69,10 @@ export function requireObject<T extends KubernetesObject>(
   return stored;
 }
 
-/** All published objects of a resource, of one namespace unless it is empty. */
+/**
+ * Lists the published objects of a resource in one namespace, or in all namespaces if `namespace`
+ * is empty.
+ */
 export function listObjects<T extends KubernetesObject>(
   store: Store,
   resource: ResourceDefinition<T>,
@@ -169,7 +172,8 @@ async function write(store: Store, entry: StoredEntry, change: Change): Promise<
     return { stored, deleted: true };
   }
   const object = change.action === 'keep' ? current.object : change.object;
-  // A no-op on top of a write that is not durable yet must wait for it, so it writes again.
+  // Skip an unchanged object only if its last write is durable. Otherwise write it again, so that
+  // the reply waits until the state is on disk.
   const isPublished = store.get(entry.key) === entry;
   if (isPublished && jsonEqual(object, current.object)) return { stored: current, deleted: false };
   const encode = (revision: number) => encodeStorable(object, revision);

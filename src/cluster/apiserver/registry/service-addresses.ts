@@ -50,7 +50,10 @@ export async function followService(
   ]);
 }
 
-/** Repairs what a crash between two writes, or an older version, has left. */
+/**
+ * Brings the IPAddresses in line with the Services. They can differ after a crash between the two
+ * writes, or in data from an older version of Ordinal.
+ */
 export async function repairAddresses(options: EnsureOptions): Promise<void> {
   const stored = listObjects<IPAddress>(options.store, ipAddresses, '');
   const known = new Set(stored.map(({ metadata }) => metadata.name));

@@ -41,7 +41,7 @@ export interface ServiceAllocator {
 export interface ServiceAllocatorOptions {
   readonly store: Store;
   readonly random: Random;
-  /** `10.96.0.0/12`. */
+  /** The CIDR of cluster IPs, such as `10.96.0.0/12`. */
   readonly clusterIpRange: string;
 }
 
@@ -81,7 +81,7 @@ interface Pool {
   readonly store: Store;
   readonly random: Random;
   readonly range: IpRange;
-  /** Includes the values of the Service that is being written. */
+  /** True if an address or port is in use, including by the Service that is being written. */
   readonly isUsed: (value: string) => boolean;
   readonly take: (value: string) => void;
 }
@@ -200,7 +200,7 @@ function changeNodePorts(service: Service, old: Service, pool: PortPool): void {
   }
 }
 
-/** Throws 422 for a node port that cannot be had. */
+/** Reserves a node port. Throws 422 if the port is not available. */
 function takePort(
   { metadata }: Service,
   { index, nodePort }: { index: number; nodePort: number },

@@ -21,7 +21,10 @@ function valuesOf(entry: StoredEntry | undefined): string[] {
   return [...clusterIPs, ...numbers.flatMap((port) => (port ? [portKey(port)] : []))];
 }
 
-/** Tells whether a stored Service has a value now. The store is read when it is first asked. */
+/**
+ * Returns a function that tests whether a stored Service uses a cluster IP or a node port
+ * (`portKey`). The store is read on first use.
+ */
 export function storedServiceValues(store: Store): (value: string) => boolean {
   const prefix = collectionPrefix(services, '');
   /** A count for each value, because ports of two protocols may share a number. */

@@ -13,7 +13,8 @@ export interface SettleVolumesOptions {
   /** Where the volumes of the local class are. */
   readonly volumesDirectory: string;
   /**
-   * Unpacks a disk image into a directory where it cannot be mounted; false if there is no image.
+   * Converts a volume's disk image to a plain directory, on hosts that cannot mount the image.
+   * Returns false if the volume has no image.
    */
   readonly unpackVolume?: ((path: string) => Promise<boolean>) | undefined;
 }
@@ -66,7 +67,10 @@ function placeOf(volume: PersistentVolume): string | undefined {
   return isOurs(volume) && path.endsWith(`/${nameOf(volume)}`) ? dirname(path) : undefined;
 }
 
-/** The volume with its corrected path, also if a user created it; undefined if it needs none. */
+/**
+ * Returns the volume with its path moved from a former volumes directory to `directory`, or
+ * undefined if the path is elsewhere. This also applies to volumes that a user created.
+ */
 function volumeHere(
   volume: PersistentVolume,
   former: ReadonlySet<string>,

@@ -19,8 +19,8 @@ export function viewOf<T extends KubernetesObject>({ value }: StoredEntry): Stor
 }
 
 /**
- * The view of a new write, for the reply. Its object stays cached only if a watch has already used
- * it, because most objects are never read again and their bytes are smaller.
+ * The view of a newly written entry, for the reply. The decoded object stays cached only if a watch
+ * has already used it, because most objects are never read again and take less memory as bytes.
  */
 export function writtenView(entry: StoredEntry): StoredObject {
   return (views.get(entry.value) ?? new View(entry.value)).release();
@@ -71,15 +71,18 @@ class View implements StoredObject {
  */
 const OBJECT_BYTES_MAX = 8 * 1024 * 1024;
 
-/** 500 in the words of upstream's storage (API-111). */
+/** Throws 500 with upstream's etcd error message if the size exceeds the limit (API-111). */
 function refuseSize(bytes: number): void {
   if (bytes > OBJECT_BYTES_MAX) throw statusError('', 'etcdserver: request is too large');
 }
 
-/** A body that is shorter does not make an object too large by itself. */
+/**
+ * The smallest request body that `refuseLarge` checks. A shorter body cannot make an object too
+ * large by itself.
+ */
 const BODY_BYTES_MIN = 512 * 1024;
 
-/** Throws 500 for an object of a large body that could not be stored, before more is done. */
+/** Throws 500 early if a large request body has decoded to an object that is too large to store. */
 export function refuseLarge(object: KubernetesObject, body: unknown): void {
   if (!Buffer.isBuffer(body) || body.length < BODY_BYTES_MIN) return;
   refuseSize(leastBytes(object));
@@ -122,7 +125,10 @@ function encodeJson(value: unknown): Buffer {
   return bytes;
 }
 
-/** An object that carries the revision, with its bytes. The one given must not change any more. */
+/**
+ * Returns the object with the revision as its resourceVersion, together with its bytes. The caller
+ * must not modify `object` afterwards.
+ */
 export function storedAt(object: KubernetesObject, revision: number): StoredObject {
   return viewAt(object, revision);
 }

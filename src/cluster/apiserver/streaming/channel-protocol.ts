@@ -27,7 +27,10 @@ export const STDOUT = 1;
 export const STDERR = 2;
 export const ERROR = 3;
 export const RESIZE = 4;
-/** Payload: the channel that the sender has closed (version 5). */
+/**
+ * The channel of close messages, whose payload names the channel that the sender has closed
+ * (version 5).
+ */
 export const CLOSE = 255;
 
 const ZERO = '0'.charCodeAt(0);
@@ -43,7 +46,10 @@ export function chooseProtocol(offered: ReadonlySet<string>): ChannelProtocol | 
   return CHANNEL_PROTOCOLS.find(({ name }) => offered.has(name));
 }
 
-/** A message to send: bytes, which are in `reused` if they fit, or text in the base64 variants. */
+/**
+ * Encodes a message as text for the base64 protocols, and otherwise as bytes. The bytes are written
+ * into `reused` if they fit.
+ */
 export function encodeMessage(
   { base64 }: ChannelProtocol,
   { channel, payload }: ChannelMessage,

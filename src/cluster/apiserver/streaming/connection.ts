@@ -10,7 +10,9 @@ import { asksForWebSocket, type Exchange } from '../wire/exchange.ts';
 /** Largest WebSocket message in bytes. */
 const MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
 const GOING_AWAY = 1001;
-/** Time between pings to clients, and for the answer, in milliseconds (API-735). */
+/**
+ * The interval between pings, and the time that a client has to answer, in milliseconds (API-735).
+ */
 const PING_MS = 30_000;
 const GONE = 'the client has gone';
 
@@ -77,7 +79,7 @@ async function handshake(connection: Connection, protocol: string): Promise<WebS
   return new Promise((resolve, reject) => {
     socket.once('close', () => reject(new Error(GONE)));
     server.handleUpgrade(request, socket, head, (webSocket) => {
-      // Protocol errors close the socket, which its user sees in the close event.
+      // Ignore protocol errors here. They close the socket, and callers handle the close event.
       webSocket.on('error', () => {});
       resolve(webSocket);
     });

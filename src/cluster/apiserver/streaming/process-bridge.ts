@@ -43,7 +43,10 @@ export function holdOutput(process: RemoteProcess): RemoteProcess {
   };
 }
 
-/** Drains the output even after the client has gone, because the process would block or die. */
+/**
+ * Copies a process's output to the client. Keeps draining it after the client has disconnected,
+ * because the process would otherwise block or die.
+ */
 async function copyOutput(from: Readable | undefined, to: Writable | undefined): Promise<void> {
   if (!from) {
     to?.end();

@@ -40,7 +40,7 @@ export class SpdyStream extends Duplex {
     this.id = id;
     this.headers = headers;
     this.#send = send;
-    // A disconnect destroys the stream, which its user notices without the error.
+    // Ignore errors here. A disconnect destroys the stream, and callers handle its close event.
     this.on('error', () => {});
   }
 
@@ -56,7 +56,7 @@ export class SpdyStream extends Duplex {
     this.#hasAll = true;
   }
 
-  /** The client has gone. */
+  /** Ends the stream after the client has disconnected. */
   breakOff(): void {
     if (!this.outlivesClient || this.readableEnded) {
       this.destroy();
@@ -119,7 +119,7 @@ class Connection {
     try {
       for await (const frame of readFrames(this.#transport)) await this.#handle(frame);
     } catch {
-      // A client that breaks off, or that doesn't speak SPDY, ends the same way.
+      // An abrupt disconnect and invalid SPDY data both just end the connection.
     } finally {
       this.#codec.close();
       this.#closeStreams();

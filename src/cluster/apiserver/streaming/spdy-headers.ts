@@ -42,7 +42,10 @@ export function encodePairs(headers: SpdyHeaders): Buffer {
   return Buffer.concat(parts);
 }
 
-/** Feeds one block through a context that lives as long as the connection. */
+/**
+ * Compresses or decompresses one header block, with a zlib stream that lives as long as the
+ * connection.
+ */
 function feed(stream: Deflate | Inflate, block: Buffer): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
@@ -70,7 +73,10 @@ export interface HeaderCodec {
   close(): void;
 }
 
-/** The two contexts of a connection; blocks must be coded one after another, in wire order. */
+/**
+ * Creates the two zlib streams of a connection. Header blocks must be encoded and decoded one at a
+ * time, in wire order.
+ */
 export function createHeaderCodec(): HeaderCodec {
   const inflate = createInflate({ dictionary: SPDY_DICTIONARY, flush: constants.Z_SYNC_FLUSH });
   const deflate = createDeflate({ dictionary: SPDY_DICTIONARY, flush: constants.Z_SYNC_FLUSH });

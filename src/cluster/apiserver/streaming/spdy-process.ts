@@ -9,7 +9,10 @@ import { parseResize } from './channel-protocol.ts';
 import { statusText } from './process-status.ts';
 import { openSpdyConnection, type SpdyConnection, type SpdyStream } from './spdy-connection.ts';
 
-/** Best first; the number is the version that decides about status and resize. */
+/**
+ * The supported protocols in order of preference. The version number determines the status format
+ * and whether resizing is supported.
+ */
 const PROTOCOLS: ReadonlyMap<string, number> = new Map([
   ['v4.channel.k8s.io', 4],
   ['v3.channel.k8s.io', 3],

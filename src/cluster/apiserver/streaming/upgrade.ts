@@ -46,7 +46,7 @@ async function serve(
   if (response.kind === 'portforward') return servePortForward(response, connection, context);
   if (response.kind === 'line') return serveWebhookLine(response, connection, context);
   if (response.kind === 'stream') return serveLog(response.stream, connection, context);
-  // A pod that is on no node yet has no log.
+  // A pod that is not scheduled yet has no log, so reply without upgrading.
   if (response.kind === 'plain') {
     return await send(connection.exchange, response.code, { body: response.body, headers: {} });
   }
@@ -76,7 +76,7 @@ export function handleUpgrade(
   };
   const connection = { request, socket, head, exchange, release };
   if (!dispatcher.isUpgrade(exchange)) {
-    // The watch itself is notified when the server stops.
+    // Do not track the WebSocket, because the watch itself is notified when the server stops.
     const messages = () => acceptMessages(connection, { clock, track: () => {} });
     const acceptor = isWebSocket(connection) ? { acceptMessages: messages } : {};
     const upgrade = { socket, head, release, ...acceptor };
@@ -98,7 +98,8 @@ async function serveWebhookLine(
   const { createWebSocketStream } = await import('ws');
   const webSocket = await acceptWebSocket(connection, WEBHOOK_LINE_PROTOCOL, context);
   const line = createWebSocketStream(webSocket).on('error', () => {});
-  // A stream that nobody reads does not end by itself.
+  // Destroy an unused tunnel when its WebSocket closes, because a stream that nobody reads does not
+  // end by itself.
   webSocket.once('close', () => line.readableLength === 0 && line.destroy());
   response.offer(line);
 }

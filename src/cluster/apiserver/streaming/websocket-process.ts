@@ -51,7 +51,8 @@ async function sendMessage(
  * A channel that waits for the socket to take each chunk, so that a slow client slows the process.
  */
 function outputChannel(client: WebSocketClient, channel: number): Writable {
-  // A new buffer for each message of a large transfer keeps the garbage collector busy.
+  // Reuse one buffer, because allocating one for each message of a large transfer causes heavy
+  // garbage collection.
   const reused = Buffer.allocUnsafe(1 + CHUNK_BYTES);
   return new Writable({
     write(payload: Buffer, _encoding, callback) {
@@ -61,12 +62,12 @@ function outputChannel(client: WebSocketClient, channel: number): Writable {
 }
 
 /**
- * The size of the stdin buffer. It is large, because a client may write and disconnect, and sending
- * it output then discards the input that we have not read yet.
+ * The size of the stdin buffer. It is large so that we read input early: if a client writes and
+ * then disconnects, sending it output discards any input that is still unread in the socket.
  */
 const INPUT_BYTES_MAX = 4 * 1024 * 1024;
 
-/** Input for a process; the socket is not read while the process doesn't take it. */
+/** The stdin stream of a process. The socket is paused while this stream's buffer is full. */
 function inputChannel(socket: WebSocket): PassThrough {
   const resume = () => socket.resume();
   return new PassThrough({ writableHighWaterMark: INPUT_BYTES_MAX })

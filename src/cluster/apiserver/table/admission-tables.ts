@@ -74,7 +74,7 @@ const paramRefColumn: Column = column(
   'ParamRef indicates the param resource which sets the configuration param',
 );
 
-/** Bindings of both kinds of policies. */
+/** The table for the bindings of both validating and mutating admission policies. */
 export const policyBindingTable: KindTable<MutatingAdmissionPolicyBinding> = {
   columns: [
     nameColumn,

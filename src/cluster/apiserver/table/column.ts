@@ -14,7 +14,7 @@ export interface Column {
   readonly type: string;
   /** `name` marks the column that kubectl prints as `kind/name`. */
   readonly format: string;
-  /** 0: always shown; above: with -o wide only. */
+  /** A column with priority 0 is always shown, and the others only with `-o wide`. */
   readonly priority: number;
   readonly description: Description;
 }
@@ -103,12 +103,12 @@ export function sortedPoints(
   return [...new Set(addresses)].filter((address) => address !== '').toSorted();
 }
 
-/** `a=1,b in (2,3)`; `<none>` for a selector without requirements. */
+/** Formats a selector like `a=1,b in (2,3)`, or as `<none>` if it has no requirements. */
 export function selectorText(selector: LabelSelector | undefined): string {
   return formatSelector(selectorFromObject(selector)) || '<none>';
 }
 
-/** `a=1,b=2` in key order; `<none>` without labels. */
+/** Formats labels like `a=1,b=2`, sorted by key, or as `<none>` if there are none. */
 export function formatLabels(labels: Readonly<Record<string, string>> = {}): string {
   const pairs = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
   return pairs.length === 0 ? '<none>' : pairs.toSorted().join(',');

@@ -31,7 +31,7 @@ export const customScaleTable = customTable({
   ],
 });
 
-/** The table of a custom resource; without printer columns name and age. */
+/** The table of a custom resource. Without printer columns, it shows the name and the age. */
 export function customTable({ columns }: Pick<CustomKind, 'columns'>): KindTable {
   const shown = columns.length === 0 ? [agePath] : columns;
   return {

@@ -98,7 +98,7 @@ function parentText(parent: ParentReference | undefined): string {
   return [kind, ...(namespace === '' ? [] : [namespace]), name].join('/');
 }
 
-/** Its rows have a cell more than there are columns, as upstream. */
+/** The table of IPAddresses. As upstream, each row has one more cell than there are columns. */
 export const ipAddressTable: KindTable<IPAddress> = {
   columns: [nameColumn, column('ParentRef', field('IPAddressSpec', 'parentRef'))],
   cells: (address, nowMs) => [

@@ -23,7 +23,7 @@ export const plainTable: KindTable = {
 
 type AnyTable = KindTable<KubernetesObject>;
 
-/** Metrics are not stored objects. */
+/** The tables of the metrics kinds, which are listed separately because they are not stored. */
 const figures = new Map<ResourceDefinition, AnyTable>([
   [nodeMetrics, nodeMetricsTable as unknown as AnyTable],
   [podMetrics, podMetricsTable as unknown as AnyTable],

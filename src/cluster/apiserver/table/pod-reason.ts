@@ -112,7 +112,7 @@ function deletionText(pod: Pod): string | undefined {
   return ['Succeeded', 'Failed'].includes(pod.status?.phase ?? '') ? undefined : 'Terminating';
 }
 
-/** The status if one container has completed, which depends on the others. */
+/** The STATUS of a pod in which a container has completed. It depends on the other containers. */
 function completedText(pod: Pod, { ready, failure }: MainStory): string {
   if (ready > 0 && conditionIsTrue(pod, 'Ready')) return 'Running';
   return failure ?? (ready > 0 ? 'NotReady' : 'Completed');

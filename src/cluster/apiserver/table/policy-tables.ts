@@ -64,7 +64,7 @@ export const priorityClassTable: KindTable<PriorityClass> = {
   ],
 };
 
-/** `cpu: 40%/80%`, `10/5 (avg)`. */
+/** Formats a metric's current value and its target, such as `cpu: 40%/80%` or `10/5 (avg)`. */
 function metricText(spec: MetricSpec, status: MetricStatus | undefined): string {
   const { resource, containerResource, pods, object, external } = spec;
   const source = resource ?? containerResource ?? pods ?? object ?? external;
@@ -127,7 +127,7 @@ export const runtimeClassTable: KindTable<RuntimeClass> = {
   cells: (runtime, nowMs) => [nameOf(runtime), runtime.handler, ageOf(runtime, nowMs)],
 };
 
-/** Both kinds of webhook configurations. */
+/** The table for both validating and mutating webhook configurations. */
 export const webhookTable: KindTable<MutatingWebhookConfiguration> = {
   columns: [
     nameColumn,
@@ -248,7 +248,7 @@ function serverText({ spec }: APIService): string {
   return `${spec.service.namespace ?? ''}/${spec.service.name ?? ''}`;
 }
 
-/** `True`, `False (MissingEndpoints)`. */
+/** Formats the Available condition, such as `True` or `False (MissingEndpoints)`. */
 function availableText({ status }: APIService): string {
   const condition = status?.conditions?.find(({ type }) => type === 'Available');
   if (!condition) return 'Unknown';

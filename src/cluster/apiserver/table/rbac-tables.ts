@@ -23,7 +23,7 @@ function bindingTable<T extends RoleBinding | ClusterRoleBinding>(kind: string):
       const of = (wanted: string) => subjects.filter((subject) => subject.kind === wanted);
       return [
         nameOf(object),
-        // Bookmarks bring only metadata.
+        // The object of a watch bookmark has only metadata, and so no roleRef.
         roleRef === undefined ? '/' : `${roleRef.kind}/${roleRef.name}`,
         ageOf(object, nowMs),
         of('User').map(nameOfSubject).join(', '),

@@ -16,7 +16,7 @@ export interface TableRequest {
   /** Version of meta.k8s.io: `v1` or `v1beta1`. */
   readonly version: string;
   readonly includeObject: IncludeObject;
-  /** False leaves columnDefinitions null: later events of a watch (API-806). */
+  /** If false, columnDefinitions is null, as in all watch events after the first (API-806). */
   readonly headers: boolean;
   readonly nowMs: number;
 }
@@ -47,7 +47,7 @@ function columnDefinition({ name, type, format, description, priority }: Column,
 }
 
 function rowObject(object: KubernetesObject, { includeObject, version }: TableRequest) {
-  // The end of the initial events is always sent.
+  // The bookmark that ends the initial events includes its metadata even with `includeObject=None`.
   if (includeObject === 'None' && !endsInitialEvents(object)) return null;
   return includeObject === 'Object' ? object : partialMetadata(object, version);
 }

@@ -50,8 +50,8 @@ export interface EdgeOptions {
 }
 
 /**
- * Starts a server on a free port of 127.0.0.1, with the default roles; all of a process share one
- * CA.
+ * Starts a server with the default roles on a free port of 127.0.0.1. All servers in one process
+ * share a CA.
  */
 export async function startEdgeServer(
   handler: ApiHandler,

@@ -82,7 +82,7 @@ function keepThings() {
   };
   const watch = (reply: ServerResponse, resourceVersion: string | null) => {
     reply.writeHead(200, { 'content-type': 'application/json' }).flushHeaders();
-    // No history is kept.
+    // This server keeps no history, so any older resourceVersion has expired.
     const isOld = Number(resourceVersion ?? revision) < revision;
     if (isOld) reply.end(`${JSON.stringify({ type: 'ERROR', object: EXPIRED })}\n`);
     else watchers.add(reply);
@@ -90,7 +90,10 @@ function keepThings() {
   return { things, serveThings, watch };
 }
 
-/** `names`: what its certificate is for; `frontProxyCa`: PEM. */
+/**
+ * Starts the server with a certificate for the host names in `names`. `frontProxyCa` is in PEM
+ * format.
+ */
 export async function startExtensionServer(
   names: readonly string[],
   frontProxyCa: string,

@@ -43,9 +43,9 @@ export interface TestApi {
   readonly handler: ApiHandler;
   /** Sends `METHOD /path?query`; errors come back as their Status. */
   call<T = KubernetesObject>(line: string, options?: CallOptions): Promise<TestReply<T>>;
-  /** call() that must answer with a code below 300. */
+  /** Like `call`, but expects a status code below 300. */
   ok<T = KubernetesObject>(line: string, body?: object): Promise<T>;
-  /** call() that must fail. */
+  /** Like `call`, but expects an error and returns its Status. */
   fails(line: string, body?: object): Promise<Status>;
   watch(pathAndQuery: string): Promise<TestWatch>;
 }

@@ -14,12 +14,15 @@ export interface AskedReview {
   readonly [member: string]: unknown;
 }
 
-/** Members of the `response`; the uid is added. A number: only this HTTP status. */
+/**
+ * Returns the fields of the review's `response`, to which the server adds the UID. If it returns a
+ * number, the server replies with only that HTTP status.
+ */
 export type WebhookReply = (request: AskedReview, path: string) => object | number | undefined;
 
 export interface WebhookServer {
   readonly asked: readonly AskedReview[];
-  /** `{ url, caBundle }`. */
+  /** The `clientConfig` with which a webhook configuration reaches this server. */
   clientConfig(path?: string): { url: string; caBundle: string };
   readonly port: number;
   readonly caBundle: string;
@@ -87,7 +90,7 @@ async function bodyOf(request: IncomingMessage): Promise<string> {
   return Buffer.concat(chunks).toString();
 }
 
-/** The members of a response that patches. */
+/** Builds a webhook response that allows the request with a JSON patch. */
 export function patchWith(...operations: readonly object[]): object {
   const patch = Buffer.from(JSON.stringify(operations)).toString('base64');
   return { allowed: true, patchType: 'JSONPatch', patch };

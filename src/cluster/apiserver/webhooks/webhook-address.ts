@@ -21,7 +21,7 @@ export function webhookUrl(config: WebhookConfig): URL {
   return url;
 }
 
-/** Without doubled slashes, and none at the end. */
+/** Removes repeated and trailing slashes. */
 function cleanPath(path: string): string {
   return `/${path.split('/').filter(Boolean).join('/')}`;
 }
@@ -33,7 +33,10 @@ function givenUrl({ url, service }: WebhookConfig): URL {
   return new URL(`https://${name}.${namespace}.svc:${port}${start}`);
 }
 
-/** `https://web.default.svc:443/path`: the text of a URL with its port, as it was written. */
+/**
+ * Formats a webhook's URL, such as `https://web.default.svc:443/path`. The URL of a Service always
+ * includes the port.
+ */
 export function urlText(config: WebhookConfig, query: string): string {
   const url = webhookUrl(config);
   const { service } = config;

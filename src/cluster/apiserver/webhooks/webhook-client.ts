@@ -20,7 +20,7 @@ export interface WebhookCall {
   readonly config: WebhookConfig;
   /** Encoded as JSON. */
   readonly review: object;
-  /** Whole seconds. */
+  /** The timeout in milliseconds, always a whole number of seconds. */
   readonly timeoutMs: number;
   /** Aborted when nobody waits for the answer any more. */
   readonly signal: AbortSignal;
@@ -31,7 +31,7 @@ export interface WebhookClient {
   call(call: WebhookCall): Promise<unknown>;
 }
 
-/** Longer answers are refused: a review is an object and a patch of it. */
+/** The size limit of a webhook's response, which holds at most an object and a patch for it. */
 const ANSWER_BYTES_MAX = 3 * 1024 * 1024;
 /** Connections are pooled for each CA. Beyond this many pools, all are dropped. */
 const AGENTS_MAX = 64;
@@ -94,7 +94,7 @@ async function post(exchange: Exchange, endpoint: ServiceEndpoint, agent: Agent)
     const answer = await send(exchange, endpoint, { agent, socket });
     return readAnswer(answer.statusCode ?? SERVER_ERROR, await readAll(answer));
   } catch (error) {
-    // A kept connection may have been closed by the other side just now.
+    // Retry once on a new connection if the webhook has just closed the pooled one.
     if (!isStale(error) || socket) throw error;
     const fresh = await send(exchange, endpoint, { agent: undefined, socket });
     return readAnswer(fresh.statusCode ?? SERVER_ERROR, await readAll(fresh));
@@ -129,7 +129,7 @@ function isStale(error: unknown): boolean {
 
 type Connection = { agent: Agent | undefined; socket: Duplex | undefined };
 
-/** Without the brackets of IPv6. */
+/** The host of a URL, without the brackets around an IPv6 address. */
 const hostOf = ({ hostname }: URL) => hostname.replace(/^\[|\]$/g, '');
 
 function tlsOptions({ config, ca, trust }: Exchange): ConnectionOptions {

@@ -13,7 +13,10 @@ export interface WebhookLines {
 /** How long a call waits for a line. Operators reconnect much sooner, even after a restart. */
 const WAIT_MS = 5000;
 
-/** Other hosts are left to `dialOutside`. */
+/**
+ * Creates the pool of tunnels. Its `dial` passes hosts that are not tunnel addresses to
+ * `dialOutside`.
+ */
 export function createWebhookLines(clock: Clock, dialOutside?: OutsideDialer): WebhookLines {
   const free = new Map<Duplex, string>();
   const callers = new Map<(line: Duplex) => void, string>();

@@ -29,7 +29,7 @@ export function failureText(error: unknown): string {
   }
   if (code === 'ECONNREFUSED') return `dial tcp ${address}:${port}: connect: connection refused`;
   if (code === 'ENOTFOUND') return `dial tcp: lookup ${hostname}: no such host`;
-  // No resolver answers.
+  // The DNS server did not respond.
   if (code === 'EAI_AGAIN') {
     return `dial tcp: lookup ${hostname}: Temporary failure in name resolution`;
   }

@@ -25,11 +25,11 @@ export interface Exchange extends ReplyContext {
     readonly socket: Duplex;
     /** Bytes already received after the request headers. */
     readonly head: Buffer;
-    /** Takes the connection from the reply. */
+    /** Detaches the socket from the HTTP response. */
     release(): void;
     /**
-     * For WebSocket: switches to it. Each write to the result is a text message. Throws when the
-     * caller has gone.
+     * Upgrades the connection to WebSocket. Each write to the returned reply becomes one text
+     * message. Throws if the client has disconnected.
      */
     readonly acceptMessages?: (() => Promise<Reply>) | undefined;
   };
@@ -46,7 +46,7 @@ export function asksForWebSocket({ headers }: Exchange): boolean {
 /** A shared abort reason, so that each abort does not create an exception with a stack. */
 const GONE = new Error('the caller has gone');
 
-/** RFC 9112 section 6.3, RFC 9113 section 8.1. */
+/** Whether the request has a body (RFC 9112 section 6.3, RFC 9113 section 8.1). */
 function hasBody(request: IncomingMessage | Http2ServerRequest): boolean {
   if ('stream' in request) return !request.stream.endAfterHeaders;
   const { headers } = request;
@@ -72,8 +72,8 @@ function headersOf(request: IncomingMessage | Http2ServerRequest): IncomingHttpH
 }
 
 /**
- * Reads the request line and headers; the body is left unread. It is over when `last` closes: the
- * reply, or the connection of a client that may switch to another protocol.
+ * Reads the request line and headers, and leaves the body unread. The exchange ends when `last`
+ * closes. By default `last` is the reply; for an upgrade request it is the socket.
  */
 export function createExchange(
   request: IncomingMessage | Http2ServerRequest,

@@ -20,7 +20,7 @@ const NOT_PASSED_ON: ReadonlySet<string> = new Set([
 ]);
 
 const WEB_SOCKET_PROTOCOL = 'sec-websocket-protocol';
-/** Browsers send their token as a protocol. */
+/** The prefix of the WebSocket subprotocol in which browsers send their bearer token. */
 const TOKEN_PROTOCOL = 'base64url.bearer.authorization.k8s.io.';
 
 /** The headers of a request or reply that are forwarded to the other side. */

@@ -7,7 +7,8 @@ import type { TLSSocket } from 'node:tls';
  * broken.
  */
 export async function handshake(socket: TLSSocket): Promise<TLSSocket> {
-  // Later users of the socket notice that it has closed.
+  // Ignore errors after the handshake. They close the socket, which later readers and writers
+  // notice.
   socket.on('error', () => {});
   await new Promise<void>((resolve, reject) => {
     socket.once('secureConnect', resolve);

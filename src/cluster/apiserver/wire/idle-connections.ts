@@ -4,7 +4,10 @@ import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import { steadyMs, type Clock } from '../../../core/base/clock.ts';
 
-/** Longer than clients keep theirs (90 s), so that it is they who close. */
+/**
+ * The idle timeout. It is longer than that of clients (90 s), so that the client closes the
+ * connection first.
+ */
 const IDLE_MS_MAX = 120_000;
 const POLL_MS = 30_000;
 
@@ -15,7 +18,9 @@ interface Connection {
   readonly end: () => void;
 }
 
-/** Its timer runs only while the server has connections. */
+/**
+ * Closes the server's idle connections. The polling timer runs only while there are connections.
+ */
 export function endIdleConnections(http: Http2SecureServer, clock: Clock): void {
   const connections = new Map<object, Connection>();
   let timer: { cancel(): void } | undefined;

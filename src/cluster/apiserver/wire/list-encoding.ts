@@ -53,7 +53,10 @@ export interface Pieces {
 /** A chunk size that is cheap to allocate, and still needs few writes. */
 const PIECE_BYTES = 64 * 1024;
 
-/** An item's bytes from `start` on. If that skips its opening brace, one is added. */
+/**
+ * One list item: its stored bytes from the offset `start`. If that offset skips the opening brace,
+ * a brace is added when the item is written.
+ */
 interface Part {
   readonly bytes: Buffer;
   readonly start: number;

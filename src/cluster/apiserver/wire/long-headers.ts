@@ -9,7 +9,10 @@ import { systemErrorCode } from '../../../core/base/errors.ts';
 const LOOK_EVERY_MS = 250;
 /** The shorter polling interval while a connection is suspect. */
 const LOOK_AGAIN_MS = 50;
-/** How many checks must find our ping unsent. One alone may mean a busy client. */
+/**
+ * How many checks must find our ping unsent before the connection counts as stuck. A single failed
+ * check may only mean that the client is busy.
+ */
 const STUCK_MAX = 2;
 const PLAIN_MS = 10_000;
 /** The error code when nghttp2 rejects its input. Other codes come from the socket. */
@@ -18,7 +21,7 @@ const GIVEN_UP = 'ERR_HTTP2_ERROR';
 interface Look {
   /** The ID of the last stream that nghttp2 has delivered. */
   lastRequest: number;
-  /** Bytes that had left when we sent a ping; undefined when none is under way. */
+  /** The socket's count of written bytes when we sent a ping; undefined if no ping is pending. */
   bytesWritten: number | undefined;
   stuck: number;
 }

@@ -7,12 +7,12 @@ export type TransformKind = 'Table' | 'PartialObjectMetadata' | 'PartialObjectMe
 
 export interface Representation {
   readonly format: 'json' | 'yaml';
-  /** Set when the caller wants the objects in another shape than their own. */
+  /** Set if the client asks for another representation of the objects, such as a Table. */
   readonly transform: { readonly kind: TransformKind; readonly version: string } | undefined;
 }
 
 export interface AcceptClause {
-  /** `application/json`. */
+  /** The media type, such as `application/json`. */
   readonly type: string;
   readonly parameters: ReadonlyMap<string, string>;
 }
@@ -24,7 +24,8 @@ const FORMATS: ReadonlyMap<string, Representation['format']> = new Map([
   ['*/*', 'json'],
   ['application/*', 'json'],
   ['application/yaml', 'yaml'],
-  // Clients decode by the reply's own content type, so JSON serves them too (API-104).
+  // Clients that ask for protobuf get JSON, because they decode by the response's content type
+  // (API-104).
   [PROTOBUF, 'json'],
 ]);
 
@@ -47,7 +48,10 @@ function parseClause(text: string): (AcceptClause & { quality: number }) | undef
   return { type, parameters, quality: Number.isNaN(quality) ? 0 : quality };
 }
 
-/** A regular expression would take quadratic time on a long run of spaces. */
+/**
+ * Trims spaces with a loop, because a regular expression would take quadratic time on a long run of
+ * spaces.
+ */
 function trimSpaces(text: string): string {
   let start = 0;
   let end = text.length;
@@ -65,7 +69,7 @@ export function parseAccept(header: string | undefined): AcceptClause[] {
   for (const text of (header || '*/*').split(',', CLAUSES_MAX)) {
     const clause = parseClause(text);
     if (!clause) continue;
-    // As upstream: a type goes before a wildcard whatever its quality.
+    // As upstream, a specific media type sorts before a wildcard, regardless of its quality value.
     const before = ({ type, quality }: typeof clause) =>
       clause.quality > quality || (!clause.type.endsWith('*') && type.endsWith('*'));
     let at = sorted.length;
@@ -157,7 +161,7 @@ export function negotiate(
   throw notAcceptable(MEDIA_TYPES);
 }
 
-/** The 406 of API-324. */
+/** The 406 error, which lists the supported media types (API-324). */
 function notAcceptable(offered: readonly string[]): StatusError {
   const message = `only the following media types are accepted: ${offered.join(', ')}`;
   return statusError('NotAcceptable', message);
@@ -177,8 +181,8 @@ const TYPE = new RegExp(`^${TOKEN}(/${TOKEN})?$`);
 const PARAMETER = new RegExp(`^${TOKEN}=(${TOKEN}|"[^"]*")$`);
 
 /**
- * The media type of a Content-Type header: lower case, without parameters; '' when absent, and no
- * type that exists when it is malformed.
+ * The media type of a Content-Type header, in lower case and without parameters. Returns '' for a
+ * missing header, and `MALFORMED`, which matches no real type, for an invalid one.
  */
 export function mediaType(header: string | undefined): string {
   if (!header || header === 'application/json') return header ?? '';

@@ -33,7 +33,10 @@ export interface ReplyContext {
 /** Bodies above this size are compressed for callers that accept it (API-108). */
 const GZIP_BYTES_MIN = 128 * 1024;
 
-/** Large chunks: after each, compression waits for its turn in the event loop. */
+/**
+ * The gzip options. Chunks are large, because compression waits for an event loop turn after each
+ * chunk.
+ */
 const GZIP_OPTIONS = { level: constants.Z_BEST_SPEED, chunkSize: 512 * 1024 };
 
 const GZIP_HEADERS = { 'content-encoding': 'gzip', vary: 'Accept-Encoding' };
@@ -113,7 +116,7 @@ export async function sendPieces(
 
 const NEWLINE = Buffer.from('\n');
 
-/** Sends JSON that is encoded already, as `send` does, and ends its line. */
+/** Like `send`, for JSON that is already encoded. Appends a newline. */
 export function sendEncoded(
   context: ReplyContext,
   code: number,
@@ -170,8 +173,8 @@ export function warningHeaders(texts: readonly string[]): string[] {
 }
 
 /**
- * Sends an error's Status in JSON, or as the `yaml` it was put in, with Retry-After when it names a
- * delay (API-110).
+ * Sends an error's Status as JSON, or sends `yaml` if the caller has already encoded the Status
+ * that way. Sets Retry-After if the Status specifies a delay (API-110).
  */
 export function sendStatus(
   context: ReplyContext,

@@ -11,9 +11,8 @@ function tooLarge() {
 }
 
 /**
- * The whole body, or undefined when there is none.
- * Throws 413 over the limit (the rest is read and thrown away, so that the caller sees the reply),
- * 400 when the caller breaks off.
+ * Reads the whole body; undefined if there is none. Throws 400 if the client disconnects. Throws
+ * 413 over the size limit, and discards the rest of the body so that the client can read the error.
  */
 export function readBody(request: Readable, lengthHeader?: string): Promise<Buffer | undefined> {
   return new Promise((resolve, reject) => {

@@ -6,7 +6,10 @@ import { badRequest } from '../../../core/api/meta/status-error.ts';
 /** Time for ordinary requests in milliseconds. */
 const REQUEST_MS_MAX = 60_000;
 
-/** The limit in milliseconds by the parameter `timeout`: `1m30s`. Throws 400. */
+/**
+ * The request's time limit in milliseconds, from its `timeout` parameter, such as `1m30s`. Throws
+ * 400.
+ */
 export function requestLimit(query: URLSearchParams): number {
   const text = query.get('timeout');
   if (text === null || text === '') return REQUEST_MS_MAX;

@@ -176,11 +176,11 @@ function writeStream(response: StreamResponse, context: ResponseContext): void {
   });
   reply.flushHeaders();
   context.onLongRunning({ stop: () => stream.destroy() });
-  // A broken source ends the reply early; the caller sees that its stream was cut.
+  // If the source stream fails, the reply ends early, so the client notices the error.
   pipeline(stream, reply as unknown as Writable, () => {});
 }
 
-/** Sends a response. Throws StatusError as long as nothing was sent. */
+/** Sends a response. Throws StatusError only before any part of the response has been sent. */
 export async function writeResponse(
   response: ApiResponse,
   context: ResponseContext,

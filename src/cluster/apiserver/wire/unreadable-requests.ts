@@ -19,7 +19,7 @@ interface Reply {
 
 const isHalfSaid = (reply?: Reply) => reply?.headersSent && !reply.writableEnded;
 
-/** Answers over HTTP/1.1; HTTP/2 has answers of its own. */
+/** Installs the error responses for HTTP/1.1. HTTP/2 reports malformed requests in its own way. */
 export function answerUnreadable(http: Http2SecureServer, clock: Clock): void {
   const answered = new WeakSet<Duplex>();
   /** Connections on which the reply to an earlier request is under way. */

@@ -104,7 +104,7 @@ export function writeWatch(
     'content-type': 'application/json',
     'cache-control': 'no-cache, private',
   });
-  // Callers wait for the reply's head before they use the stream (API-508).
+  // Send the headers now, because clients wait for them before they read events (API-508).
   reply.flushHeaders();
   reply.on('close', release);
   watch = response.open(sink);

@@ -40,7 +40,10 @@ type PolicySpec = Partial<ValidatingAdmissionPolicySpec> &
 
 const BOOL: readonly string[] = ['bool'];
 
-/** Throws 422 for expressions that can't be compiled. A promise only when CEL has to be loaded. */
+/**
+ * Throws 422 for expressions that can't be compiled. Returns a promise only if CEL has to be
+ * loaded.
+ */
 export function checkExpressions(request: AdmissionRequest): void | Promise<void> {
   const { operation, object, target } = request;
   if (!isExempt(request) || operation === 'delete') return undefined;
@@ -52,7 +55,10 @@ export function checkExpressions(request: AdmissionRequest): void | Promise<void
   });
 }
 
-/** Variables have the types of their expressions for all expressions after them. */
+/**
+ * Compiles the expressions in order and returns their errors. The result type of each variable's
+ * expression becomes the variable's type in later expressions.
+ */
 function causesOf(placed: readonly Placed[], { spec }: Configuration): StatusCause[] {
   const variables = new Map<string, CelType>();
   const params = spec?.paramKind ? ('dyn' as const) : undefined;

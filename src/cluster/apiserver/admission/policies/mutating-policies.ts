@@ -1,4 +1,5 @@
-// MutatingAdmissionPolicies: expressions that give a patch or a configuration to apply.
+// Evaluates MutatingAdmissionPolicies, whose CEL expressions return a JSON patch or an apply
+// configuration.
 import type {
   MutatingAdmissionPolicy,
   MutatingAdmissionPolicyBinding,
@@ -65,7 +66,7 @@ async function mutateBy(request: AdmissionRequest, meeting: MutatingMeeting): Pr
   if (fault !== undefined) throw new ExpressionError(fault);
   if (!meetsPolicy(meeting, await scopeOfMeeting(request, meeting))) return;
   for (const mutation of policy.spec?.mutations ?? []) {
-    // Recomputed for each: a mutation sees what the one before it did.
+    // Rebuild the scope for each mutation, so that it sees the result of the previous mutation.
     const scope = await scopeOfMeeting(request, meeting);
     const current = await matched.form.to(request.object);
     const wanted = mutated(scope, mutation, { current, resource: matched.form.resource });
@@ -93,7 +94,10 @@ function mutated(
   return mergeTyped(typingOf(resource).schema, document, configuration);
 }
 
-/** Undefined when a test of the patch fails: then it is not to be applied. */
+/**
+ * Applies a JSON patch. Returns undefined, which skips the mutation, if a patch with a `test`
+ * operation fails.
+ */
 function patched(document: Json, patch: Json): Json | undefined {
   try {
     return applyJsonPatch(document, patch);

@@ -51,11 +51,11 @@ export interface PolicyBinding extends KubernetesObject {
 /** A policy, binding and parameter object that match a request. */
 export interface Meeting<P extends Policy, B extends PolicyBinding> {
   readonly policy: P;
-  /** Absent when the policy itself is at fault. */
+  /** Undefined if the policy itself is misconfigured. */
   readonly binding: B | undefined;
   readonly matched: Matched;
   readonly params: KubernetesObject | undefined;
-  /** Set when policy or binding can't be used. */
+  /** The error message, if the policy or its binding is misconfigured. */
   readonly fault?: string;
 }
 
@@ -110,8 +110,8 @@ function faultOf(error: unknown): string {
 }
 
 /**
- * What the expressions of the policy can refer to. Returns a promise only if it calls a conversion
- * webhook. Throws ExpressionError if that fails, so that the failure policy applies.
+ * The CEL variables for the policy's expressions. Returns a promise only if it calls a conversion
+ * webhook. Throws ExpressionError if the conversion fails, so that the failure policy applies.
  */
 export function scopeOfMeeting(
   request: AdmissionRequest,

@@ -41,7 +41,10 @@ interface Violation {
   readonly index: number;
 }
 
-/** Throws the first denial. A promise only if CEL has to be loaded or objects converted. */
+/**
+ * Throws the first denial. Returns a promise only if CEL has to be loaded or objects have to be
+ * converted.
+ */
 export function validateByPolicies(request: AdmissionRequest): void | Promise<void> {
   if (isExempt(request)) return undefined;
   const meetings = meetingsOf(request, kinds);

@@ -13,7 +13,7 @@ const BAD_REQUEST = 400;
 
 export interface Asking {
   readonly mutating: boolean;
-  /** 1 when webhooks are called again; part of audit annotations. */
+  /** 0 for the first call and 1 for a reinvocation. The number appears in audit annotations. */
   readonly round: number;
 }
 

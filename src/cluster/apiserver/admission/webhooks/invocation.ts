@@ -48,8 +48,9 @@ export function matchHook(
 }
 
 /**
- * The call that the request means for a webhook, if any. Throws 404 for a missing namespace, 403
- * if the conditions of the webhook cannot be evaluated, and 500 if the object cannot be converted.
+ * Prepares the call to a webhook, or returns undefined if the webhook does not match the request.
+ * Throws 404 for a missing namespace, 403 if the match conditions cannot be evaluated, and 500 if
+ * the object cannot be converted.
  */
 export async function invocationOf(
   configured: ConfiguredHook,

@@ -18,13 +18,14 @@ import type { ConfiguredHook, Invocation } from './invocation.ts';
 interface Reinvocation {
   /** The webhooks that allow reinvocation and were called in this round. */
   readonly asked: Set<number>;
-  /** The subset after whose call the object has changed. */
+  /** The webhooks in `asked` that must run again, because the object changed after their call. */
   readonly due: Set<number>;
 }
 
 /**
- * Changes `request.object` as the webhooks ask. `again` are the server's own mutating steps.
- * Returns a promise if a webhook is called, and throws its rejection.
+ * Applies the patches of mutating webhooks to `request.object`. If the object changes, `again`
+ * reruns the built-in mutating steps. Returns a promise if a webhook is called, and throws the
+ * webhook's rejection.
  */
 export function mutateByWebhooks(
   request: AdmissionRequest,
@@ -57,7 +58,7 @@ function changedFor({ asked, due }: Reinvocation): void {
   asked.clear();
 }
 
-/** True when the object was changed. */
+/** Calls the webhooks in order, and returns true if any of them changed the object. */
 async function runRound(
   request: AdmissionRequest,
   hooks: readonly ConfiguredHook[],

@@ -29,7 +29,7 @@ export function reviewVersionOf(accepted: readonly string[]): string | undefined
 
 export interface ReviewHeader {
   readonly apiVersion: string;
-  /** The response must repeat it. */
+  /** The UID of the review, which the webhook's response must repeat. */
   readonly uid: string;
 }
 

@@ -21,7 +21,7 @@ import { answer, refuseInvalid } from './review.ts';
 
 type Wanted = Pick<SubjectAccessReviewSpec, 'resourceAttributes' | 'nonResourceAttributes'>;
 
-/** May the asker do this? */
+/** Reports whether the caller may perform an action. */
 export const handleSelfSubjectAccessReview: Handler = (context, target) =>
   answer<SelfSubjectAccessReview>(context, target, (review) => {
     refuseInvalid(target, validateSelfAccessReview(review));
@@ -29,14 +29,16 @@ export const handleSelfSubjectAccessReview: Handler = (context, target) =>
     return { ...review, status };
   });
 
-/** May that user do this? */
+/** Reports whether the user named in the review may perform an action. */
 export const handleSubjectAccessReview: Handler = (context, target) =>
   answer<SubjectAccessReview>(context, target, (review) => {
     refuseInvalid(target, validateAccessReview(review));
     return { ...review, status: judge(context, userOf(review.spec), review.spec) };
   });
 
-/** May that user do this in the namespace of the request? */
+/**
+ * Reports whether the user named in the review may perform an action in the request's namespace.
+ */
 export const handleLocalSubjectAccessReview: Handler = (context, target) =>
   answer<LocalSubjectAccessReview>(context, target, (review) => {
     refuseInvalid(target, validateLocalAccessReview(review));
@@ -72,7 +74,7 @@ function attributesOf({
   return { verb, group, resource, subresource, namespace, name, fieldSelector };
 }
 
-/** The requirements that name one value, as a field selector. */
+/** Builds a field selector from the requirements that allow exactly one value. */
 function equalities(requirements: readonly FieldSelectorRequirement[]): string {
   return requirements
     .filter(({ operator, values }) => operator === 'In' && values?.length === 1)

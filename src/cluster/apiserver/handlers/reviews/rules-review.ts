@@ -9,7 +9,7 @@ import { aggregate } from '../../authorization/authorizer.ts';
 import type { Handler } from '../handler-context.ts';
 import { answer } from './review.ts';
 
-/** The rules that hold for the asker (API-1106). Throws 400 without a namespace. */
+/** Returns the RBAC rules that apply to the caller (API-1106). Throws 400 without a namespace. */
 export const handleSelfSubjectRulesReview: Handler = (context, target) =>
   answer<SelfSubjectRulesReview>(context, target, ({ apiVersion, kind, spec }) => {
     const { namespace = '' } = spec;

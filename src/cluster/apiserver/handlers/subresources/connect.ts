@@ -50,7 +50,7 @@ function processTarget(context: HandlerContext, target: ResourceRequest, what: s
   const request = {
     stdin: wants('stdin'),
     stdout: wants('stdout'),
-    // A terminal has one output only.
+    // A TTY merges stderr into stdout.
     stderr: wants('stderr') && !tty,
     tty,
   };

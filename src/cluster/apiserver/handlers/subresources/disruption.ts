@@ -10,7 +10,10 @@ import { changeObject } from '../../registry/object-store.ts';
 import { ruleContextAt } from '../handler-context.ts';
 import type { HandlerContext } from '../handler-context.ts';
 
-/** More unconfirmed evictions than this are refused: the budget's controller is probably down. */
+/**
+ * The limit of unconfirmed evictions in a PDB's status. Beyond it, evictions are refused, because
+ * the disruption controller is probably down.
+ */
 const DISRUPTED_PODS_MAX = 2_000;
 const NOT_OBSERVED_RETRY_SECONDS = 10;
 const SERVER = 'kube-apiserver';

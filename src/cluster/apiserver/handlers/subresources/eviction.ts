@@ -90,7 +90,8 @@ async function evictWithin(
     try {
       return await evict(context, target, guardedBy(pod, options));
     } catch (error) {
-      // The pod may have become ready, so the client must retry against the PDB.
+      // A conflict on our own precondition means that the pod changed and may now be ready. Reply
+      // 429, so that the client retries and the PDB is checked again.
       const isOurs = options.preconditions.resourceVersion === undefined;
       throw isOurs && isConflict(error) ? tooManyRequests(budget) : error;
     }
@@ -120,7 +121,7 @@ function severalBudgets(): StatusError {
   return statusError('', message);
 }
 
-/** The pod must still be as it was seen, unless the client gave its own version. */
+/** Adds the pod's current resourceVersion as a precondition, unless the client set its own. */
 function guardedBy({ metadata }: Pod, options: DeleteOptions): DeleteOptions {
   const { uid, resourceVersion } = options.preconditions;
   const version = resourceVersion ?? metadata.resourceVersion;

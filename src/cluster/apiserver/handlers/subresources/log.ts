@@ -53,7 +53,7 @@ export function parseLogOptions(
   } else if (sinceSeconds !== undefined && sinceSeconds < 1) {
     causes.push(invalidValue(fieldPath('sinceSeconds'), sinceSeconds, 'must be greater than 0'));
   }
-  // As upstream, where the feature gate of this is off.
+  // Reject the `stream` option, as upstream does while its feature gate is off.
   if (query.has('stream')) causes.push(forbidden(fieldPath('stream'), 'may not be specified'));
   if (causes.length > 0) throw invalid({ group: '', kind: 'PodLogOptions' }, podName, causes);
   const sinceMs =

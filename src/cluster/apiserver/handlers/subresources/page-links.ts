@@ -19,7 +19,7 @@ export function prefixLinks(prefix: string): Transform {
         isBehind(path) ? link : before + prefix + path,
       ),
     );
-  // Latin-1 keeps the bytes of any encoding of which ASCII is a part.
+  // Latin-1 preserves the bytes of any ASCII-compatible encoding.
   const bytes = (text: string) => Buffer.from(rewrite(text), 'latin1');
   let rest = '';
   return new Transform({

@@ -1,5 +1,5 @@
-// The proxy subresource of pods and services: an HTTP request to what listens in the pod, by way of
-// its node (API-207). Names may carry scheme and port: `http:web-0:8080`.
+// The proxy subresource of pods and Services, which forwards an HTTP request to a pod through its
+// node (API-207). The name may include a scheme and a port, as in `http:web-0:8080`.
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { pipeline, type Duplex } from 'node:stream';
 import { createGunzip } from 'node:zlib';
@@ -166,7 +166,10 @@ function exchange(connection: Duplex, request: ApiRequest): Promise<IncomingMess
   });
 }
 
-/** Namespaces and pods may be called proxy, too. */
+/**
+ * Finds the `proxy` segment by its position, because a namespace or a pod may also be named
+ * `proxy`.
+ */
 const PROXY_PATH = /^(\/api\/v1\/(?:namespaces\/[^/]+\/)?[^/]+\/[^/]+\/proxy)(\/.*)?$/;
 
 /** Splits the path after `/proxy`, and keeps its percent-encoding. */

@@ -14,7 +14,7 @@ const LISTS = ['containers', 'initContainers'] as const;
 const AMOUNTS = ['requests', 'limits'] as const;
 type Resources = ResourceRequirements | undefined;
 
-/** Why no resize of the pod is possible; undefined when one may be. */
+/** Returns an error if this pod can never be resized, whatever the requested change. */
 export function refusalOfAny({ metadata, spec }: Pod): StatusCause | undefined {
   if (isMirrorPod({ metadata })) {
     return forbidden('[]', 'static pods cannot be resized');

@@ -96,7 +96,7 @@ async function applyScale(
   });
 }
 
-/** How fields of a Scale are owned. */
+/** The field management settings for a Scale. */
 function scaleManagement(context: HandlerContext): FieldManagement {
   const { now } = ruleContextAt(context);
   return { ...typingOf(scaleResource), filter: (set) => set, subresource: 'scale', now };
@@ -148,7 +148,10 @@ async function writeScale(
   return objectResponse(target, unstored(reply), { warnings: [...warnings, ...others] });
 }
 
-/** Admission is about the Scale, not about its workload. */
+/**
+ * Converts between a workload and its Scale, because admission webhooks and policies must see the
+ * Scale.
+ */
 function faceOf(target: ResourceRequest) {
   return {
     kind: scaleResource,
@@ -166,7 +169,10 @@ function scaledType({ resource }: ResourceRequest): ScaledType {
   return { apiVersion, replicasPath: path.slice(1).split('.').map(fieldElement) };
 }
 
-/** The parent with the number that the Scale asks for; its uid and version are preconditions. */
+/**
+ * Returns the workload with the Scale's replica count. The Scale's UID and resourceVersion act as
+ * preconditions.
+ */
 function scaled(target: ResourceRequest, current: Scalable, scale: Scale): Scalable {
   const { metadata, spec } = scale;
   const replicas = spec?.replicas ?? 0;
