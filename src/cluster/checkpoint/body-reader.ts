@@ -13,7 +13,10 @@ export interface Part {
 export class BodyReader {
   readonly #file: FileHandle;
   readonly #bytes: number;
-  /** One is filled while the other is used. New buffers would cost more than the CRC. */
+  /**
+   * Two reusable buffers: one is filled while the other is read. Allocating new buffers would take
+   * longer than computing the CRC.
+   */
   readonly #buffers = [Buffer.allocUnsafe(CHUNK_BYTES), Buffer.allocUnsafe(CHUNK_BYTES)];
   #chunk: Buffer = Buffer.alloc(0);
   /** The offset in the file after `#chunk`. */
@@ -41,7 +44,7 @@ export class BodyReader {
     this.#next = this.#readAhead();
   }
 
-  /** Reads a few bytes from anywhere, without moving on. */
+  /** Reads a few bytes at any offset, without advancing the reader. */
   async peek({ offset, bytes }: Part): Promise<Buffer> {
     const { buffer, bytesRead } = await this.#file.read(Buffer.allocUnsafe(bytes), {
       position: offset,
@@ -49,7 +52,10 @@ export class BodyReader {
     return buffer.subarray(0, bytesRead);
   }
 
-  /** Parts have to be read in order. A buffer is valid until the next one is asked for. */
+  /**
+   * Yields the bytes of a part. Parts must be read in file order, and each buffer is valid only
+   * until the next one is requested.
+   */
   async *read({ offset, bytes }: Part): AsyncIterable<Buffer> {
     for (let at = offset; at < offset + bytes;) {
       while (this.#end <= at) await this.#advance();
@@ -81,7 +87,7 @@ export class BodyReader {
     const filled = this.#file
       .read(buffer, 0, length, this.#end)
       .then(({ bytesRead }) => buffer.subarray(0, bytesRead));
-    // The error is thrown when the chunk is needed.
+    // Avoid an unhandled rejection. A read error is thrown later, when the chunk is awaited.
     filled.catch(() => {});
     return filled;
   }

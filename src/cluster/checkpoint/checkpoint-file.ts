@@ -21,12 +21,15 @@ const HEADER = /^ordinal checkpoint\nformat (\d+)\n/;
 const HEADER_BYTES = 512;
 const END_MARK = 'ORDCKEND';
 const TRAILER_BYTES = 8 + END_MARK.length;
-/** The index holds the certificates and the configurations of the images. */
+/**
+ * The size limit of the index, which is high because the index holds the certificates and the image
+ * configurations.
+ */
 const INDEX_BYTES_MAX = 64 * 2 ** 20;
 const CHUNK_BYTES = 2 ** 20;
 
 export interface Contents {
-  /** The version of Ordinal that wrote it. */
+  /** The version of Ordinal that wrote the checkpoint. */
   readonly version: string;
   readonly savedAt: string;
   /** The options of `ordinal up` that describe the cluster. */
@@ -55,7 +58,7 @@ export class CheckpointWriter {
 
   constructor(path: string) {
     this.#path = path;
-    // Private, because it holds the cluster's keys and Secrets.
+    // Only the owner may read the file, because it holds the cluster's keys and Secrets.
     this.#descriptor = openSync(path, 'ax', 0o600);
     writeFileSync(
       this.#descriptor,
@@ -69,7 +72,7 @@ export class CheckpointWriter {
     return { offset, bytes: fstatSync(this.#descriptor).size - offset };
   }
 
-  /** Returns the size of the file, which is then on disk. */
+  /** Writes the index and the trailer, flushes the file to disk, and returns its size. */
   async finish(contents: Contents): Promise<number> {
     const bytes = fstatSync(this.#descriptor).size;
     const body = { bytes, crc: await BodyReader.with(this.#path, bytes, (all) => all.crc()) };

@@ -1,5 +1,5 @@
-// Puts a checkpoint into a data directory: `ordinal up --from` and `ordinal reset`. The checkpoint
-// is unpacked and checked beside the cluster's data before anything of that is touched.
+// Loads a checkpoint into a data directory, for `ordinal up --from` and `ordinal reset`. The
+// checkpoint is unpacked and verified in a staging directory before any existing data is changed.
 import {
   createWriteStream,
   existsSync,
@@ -39,7 +39,10 @@ export interface LoadOptions {
   readonly warn: (message: string) => void;
 }
 
-/** For a new cluster, which `up` then starts. Throws OrdinalError. */
+/**
+ * Loads a checkpoint into the data directory of a new cluster, which `up` then starts. Throws
+ * OrdinalError.
+ */
 export async function seedCluster(file: string, asked: UpOptions & LoadOptions): Promise<void> {
   const { dataDir, warn, given } = asked;
   const checkpoint = openCheckpoint(resolve(file));
@@ -99,7 +102,8 @@ export async function unpack(
   await BodyReader.with(checkpoint.path, checkpoint.body.bytes, async (body) => {
     const rest = withoutDisks(checkpoint, body, staged.volumes);
     const verify = () => verifyBody(checkpoint, body);
-    // Damage also makes the unpacking fail, and is the better explanation.
+    // Report a checksum error first. A damaged file also makes the unpacking fail, but with a less
+    // helpful message.
     const results = await Promise.allSettled([
       rest.then(verify, verify),
       pipeline(readPart(checkpoint.path, checkpoint.store), store),
@@ -154,7 +158,10 @@ async function unpackImages(
   warn(`the images were saved on ${images.storeKind} and do not fit here, so pods will pull them`);
 }
 
-/** The store is removed first and installed last, so that a partial result is not a cluster. */
+/**
+ * Replaces the cluster's data with the unpacked checkpoint. The store is removed first and
+ * installed last, so that an interrupted replacement cannot be mistaken for a cluster.
+ */
 export async function replaceData(
   checkpoint: Checkpoint,
   { directory, staging }: Target,

@@ -1,5 +1,5 @@
-// Archives, unpacks and deletes files that pods own. Without root that works only in a user
-// namespace with the same ids as the cluster's.
+// Archives, unpacks and deletes files that pods own. A non-root user can do this only in a user
+// namespace with the same ID mapping as the cluster's.
 import { closeSync, openSync } from 'node:fs';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
@@ -20,9 +20,12 @@ export interface OwnedFiles {
   unpack(path: string, part: Part, folder: string): Promise<void>;
 }
 
-/** Large blocks, for fewer system calls. */
+/** The tar command, with large blocks to reduce the number of system calls. */
 const TAR = ['tar', '--blocking-factor=2048', '--numeric-owner', '--xattrs', '--xattrs-include=*'];
-/** Node cannot seek, and `dd` does it for the program that shares its input. */
+/**
+ * A shell snippet that runs a program with its stdin positioned at an offset. Node.js cannot seek
+ * in a file descriptor, so `dd` does.
+ */
 const FROM_OFFSET = 'dd bs=1 skip="$1" count=0 2>/dev/null && shift && exec "$@"';
 
 export async function ownedFiles(directory: DataDirectory): Promise<OwnedFiles> {

@@ -24,15 +24,15 @@ done
 kill -CONT $stopped 2>/dev/null`;
 
 /**
- * Runs `work` while the server changes nothing. Pods that are plain processes stop too; in a
- * sandbox, the copy of a volume stops its writers.
+ * Runs `work` while the server process is paused. Pods that run as plain processes are paused too.
+ * Sandboxed pods keep running, because copying a volume pauses the containers that write to it.
  */
 export async function whilePaused<T>(
   directory: DataDirectory,
   server: ServerRecord | undefined,
   work: () => Promise<T>,
 ): Promise<T> {
-  // Windows has no such signals, and no pods.
+  // Windows has no signals to pause a process, and runs no pods.
   if (!server || process.platform === 'win32') return await work();
   const shell = commandRunner().spawn(['sh', '-c', SCRIPT], ['pipe', 'pipe', 'ignore']);
   const ended = once(shell, 'exit');
@@ -43,7 +43,8 @@ export async function whilePaused<T>(
   try {
     if (isRunning(server.process)) await stop([server.process.pid]);
     const known = new Set<number>();
-    // A process may have started another just before it stopped.
+    // Repeat until no new process appears, because a process may have forked just before it was
+    // paused.
     while (server.runtime === 'process') {
       const fresh = runningPodProcesses(directory).filter((pid) => !known.has(pid));
       if (fresh.length === 0) break;

@@ -43,7 +43,8 @@ export async function prepareStore(directory: string): Promise<PreparedStore> {
     });
     await changeAll(store, pods, (pod) => podNotReady(pod, now));
     for (const resource of WORKLOADS) await changeAll(store, resource, workloadNotReady);
-    // With these keys a copy would act as the original in the clusters that it is linked to.
+    // Delete the Secrets of links to other clusters. With their keys, the copy could act as the
+    // original cluster.
     const links = listObjects(store, secrets, LINK_NAMESPACE).filter(
       ({ metadata }) => metadata.labels?.[LINK_LABEL] !== undefined,
     );

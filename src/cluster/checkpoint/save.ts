@@ -78,7 +78,7 @@ async function copyCluster(directory: DataDirectory, staging: Staging): Promise<
   try {
     const hasNodes = readDirectoryOrEmpty(directory.nodes).length > 0;
     const files = hasNodes ? await staging.files() : undefined;
-    // The pods of a killed server still run.
+    // Use the server record even if the server was killed, because its pods may still be running.
     const record = readServerRecord(directory)?.record;
     await whilePaused(directory, record, async () => {
       copyStore(directory.store, join(staging.path, 'store'));
@@ -178,13 +178,16 @@ async function copyVolumes(
   await runOrThrow(runner, ['cp', '-al', '--', ...unchanging.map(at), target], failure);
 }
 
-/** A new XFS has a log of 64 MiB of zeros, which need not be stored or unpacked. */
+/**
+ * Turns the zeros in disk images into holes. A new XFS file system has a log of 64 MiB of zeros,
+ * which need not be stored or unpacked.
+ */
 async function dropZeros(folder: string): Promise<void> {
   const { live } = sortVolumeFiles(readDirectoryOrEmpty(folder));
   const disks = readDirectoryOrEmpty(folder).filter((name) =>
     live.some((one) => name === `${one}.disk`),
   );
-  // Where that is not supported, the checkpoint is only larger.
+  // A failure of `fallocate` is harmless: the checkpoint is only larger.
   for (const disk of disks)
     await commandRunner().run(['fallocate', '--dig-holes', join(folder, disk)]);
 }

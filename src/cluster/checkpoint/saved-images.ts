@@ -1,5 +1,5 @@
-// The images in a checkpoint. The image store keeps layers unpacked, so they are saved as it has
-// them, and fit only a store whose files have the same owners.
+// Saves and imports the container images of a checkpoint. Layers are saved unpacked, as the image
+// store keeps them, so they can be imported only into a store whose files have the same owners.
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { DataDirectory } from '../host/directory/data-directory.ts';
@@ -13,7 +13,7 @@ import { layerPath } from '../node/image/store/layer-store.ts';
 import type { SandboxAbilities } from '../node/runtime/sandbox/probe-sandbox.ts';
 
 interface SavedImage {
-  /** Byte for byte, because its digest is the image's id. */
+  /** The image's configuration, kept byte for byte because its digest is the image ID. */
   readonly config: string;
   readonly manifestDigest: string | undefined;
   readonly references: readonly string[];
@@ -26,7 +26,10 @@ export interface SavedImages {
   readonly list: readonly SavedImage[];
 }
 
-/** Such as `x64, as root`. */
+/**
+ * Describes the architecture and file ownership of this machine's image store, such as `x64, as
+ * root`.
+ */
 export function storeKindOf(abilities: SandboxAbilities | undefined): string {
   if (!abilities) return 'a machine without images';
   const ids = abilities.ids === 'all' ? 'with' : 'without';
@@ -35,7 +38,10 @@ export function storeKindOf(abilities: SandboxAbilities | undefined): string {
 
 const layersOf = ({ config }: SavedImage) => chainIdsOf(parseImageConfig(config).diffIds);
 
-/** `layers` are relative to `folder`. `missing` are the names that no pod has pulled yet. */
+/**
+ * Looks up the named images in the image store. In the result, `layers` are paths relative to
+ * `folder`, and `missing` are the names that no pod has pulled yet.
+ */
 export async function findImages(directory: DataDirectory, names: readonly string[]) {
   const { store } = await openImages(directory);
   const found = names.map((name) => findByName(store, name));
@@ -62,7 +68,10 @@ function findByName(store: ImageStore, name: string) {
   }
 }
 
-/** `unpack` writes the saved layers into a folder. It is not called if the store has them all. */
+/**
+ * Imports saved images into the image store. `unpack` writes their layers into a folder, and is not
+ * called if the store already has all layers.
+ */
 export async function importImages(
   directory: DataDirectory,
   { list }: SavedImages,

@@ -10,7 +10,10 @@ import { ownedFiles, type OwnedFiles } from './owned-files.ts';
 
 export interface Staging {
   readonly path: string;
-  /** This probes the machine, which a cluster without volumes does not need. */
+  /**
+   * Returns the tools for files that pods own. They are created on demand, because that probes the
+   * machine, which a cluster without volumes does not need.
+   */
   files(): Promise<OwnedFiles>;
 }
 
@@ -29,7 +32,8 @@ export async function withStaging<T>(
   mkdirSync(path, { mode: 0o700 });
   writeFileSync(userFile, JSON.stringify(thisProcess()));
   try {
-    // The way into the user namespace changes when the cluster stops, so it is not remembered.
+    // Do not cache `ownedFiles`, because the command that enters the user namespace changes when
+    // the cluster stops.
     return await use({ path, files: () => ownedFiles(directory) });
   } finally {
     await removeTree(directory, path);

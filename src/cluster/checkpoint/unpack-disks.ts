@@ -6,7 +6,10 @@ import { BLOCK_BYTES, paddingOf, type TarEntry } from '../../core/archive/tar-en
 import { TarReader } from '../../core/archive/tar-reader.ts';
 import type { Part, BodyReader } from './body-reader.ts';
 
-/** GNU tar unpacks a disk whose headers, or whose list of extents, are longer. */
+/**
+ * Size limits for a disk's tar headers and its map of extents. A disk that exceeds them is left to
+ * GNU tar.
+ */
 const HEADERS_BYTES_MAX = 8 * BLOCK_BYTES;
 const MAP_BYTES_MAX = 2 ** 20;
 
@@ -18,13 +21,16 @@ interface Disk {
   readonly mode: number;
   readonly bytes: number;
   readonly extents: readonly Extent[];
-  /** Where in the archive the extents begin, one after the other. */
+  /** The offset in the archive of the extents' data, which is stored contiguously. */
   readonly dataOffset: number;
   /** Where the next entry begins. */
   readonly end: number;
 }
 
-/** Returns the rest of the archive, from the first entry that is anything else. */
+/**
+ * Unpacks the disk images at the start of the archive. Returns the rest of the archive, from the
+ * first entry that is not such an image.
+ */
 export async function unpackDisks(body: BodyReader, archive: Part, folder: string): Promise<Part> {
   const end = archive.offset + archive.bytes;
   let { offset } = archive;
@@ -64,7 +70,10 @@ function firstEntry(bytes: Buffer): { entry: TarEntry; headerBytes: number } | u
   return entries[0] && { entry: entries[0], headerBytes: reader.position };
 }
 
-/** In the sparse format 1.0 of GNU tar, and with nothing to restore but its mode. */
+/**
+ * True for a disk image in GNU tar's sparse format 1.0 that is owned by root and has no extended
+ * attributes, so that only its mode has to be restored.
+ */
 function isPlainDisk({ name, type, sparse, attributes }: TarEntry): boolean {
   const { uid, gid, xattrs } = attributes;
   const isSparse = type === 'file' && sparse?.['major'] === '1' && sparse['minor'] === '0';
@@ -97,7 +106,7 @@ async function writeDisk(body: BodyReader, disk: Disk, folder: string): Promise<
     for (const { offset, bytes } of disk.extents) {
       let to = offset;
       for await (const piece of body.read({ offset: from, bytes })) {
-        // Another thread reads the next piece meanwhile.
+        // A synchronous write is fine here, because another thread reads the next piece meanwhile.
         for (let done = 0; done < piece.length;)
           done += writeSync(target, piece, done, piece.length - done, to + done);
         to += piece.length;

@@ -1,10 +1,10 @@
-// In a copy of a cluster no container runs at first. Its objects must say so, or a test that waits
-// for readiness would continue before anything has started.
+// Marks the pods and workloads of a checkpoint as not ready. No container is running when a cluster
+// starts from a checkpoint, so a test that waits for readiness would otherwise continue too early.
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { setCondition } from '../../../core/api/meta/conditions.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 
-/** Undefined for a pod that was not ready. */
+/** Returns the pod marked as not ready, or undefined if it was not ready anyway. */
 export function podNotReady(pod: Pod, now: string): Pod | undefined {
   const isReadiness = ({ type }: { type: string }) =>
     type === 'Ready' || type === 'ContainersReady';
@@ -32,7 +32,10 @@ type Workload = KubernetesObject & {
 
 const READY_COUNTS = ['readyReplicas', 'availableReplicas', 'numberReady', 'numberAvailable'];
 
-/** Undefined for a workload without ready pods. Its controller writes the conditions again. */
+/**
+ * Returns the workload with its ready counts set to zero and without its Available and Ready
+ * conditions, which its controller will set again. Undefined if the workload has no ready pods.
+ */
 export function workloadNotReady(workload: Workload): Workload | undefined {
   const { status = {} } = workload;
   const counts = READY_COUNTS.filter((name) => Number(status[name]) > 0);

@@ -2,8 +2,8 @@
 // it.
 
 /**
- * The options that a checkpoint saves. A cluster's name, ports, logs and runtime depend on where it
- * runs.
+ * The options that a checkpoint saves. The cluster's name, ports, logs and runtime are not saved,
+ * because they depend on where the cluster runs.
  */
 const SAVED = [
   'nodes',

@@ -8,7 +8,10 @@ const LEFT_OUT = /\.(new|unpacked)$/;
 export interface VolumeFiles {
   /** The volumes that pods may write to, without `.disk`. */
   readonly live: readonly string[];
-  /** Snapshots, the disks of read-only volumes, and markers. Hard links are as good as copies. */
+  /**
+   * The files that never change and can be hard-linked instead of copied: snapshots, the disks of
+   * read-only volumes, and markers.
+   */
   readonly unchanging: readonly string[];
 }
 
