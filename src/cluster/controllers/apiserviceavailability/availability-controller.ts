@@ -101,7 +101,8 @@ export function createAvailabilityController(
     await tell(registration, verdict);
     if (verdict.status === 'True' || missing) {
       failures.delete(name);
-      // An event announces the missing object when it is created.
+      // A missing Service or endpoint needs no polling, because its creation triggers an informer
+      // event.
       return missing ? undefined : { requeueAfterMs: POLL_MS };
     }
     const count = failures.get(name) ?? 0;

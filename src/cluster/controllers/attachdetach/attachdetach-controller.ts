@@ -60,7 +60,7 @@ function createInformers({ informers }: Pick<ControllerContext, 'informers'>) {
 
 const volumeOf = ({ spec }: VolumeAttachment) => spec.source.persistentVolumeName ?? '';
 
-/** A key is the name of a volume. */
+/** Creates the controller, whose queue keys are PersistentVolume names. */
 export function createAttachDetachController(
   context: ControllerContext,
   attachDisk?: DiskAttacher,
@@ -124,7 +124,10 @@ export function createAttachDetachController(
   };
 }
 
-/** Reports the state of their volume to the pods of the node. */
+/**
+ * Records an event about a successful or failed attach on each pod that uses the volume on that
+ * node.
+ */
 function tellNews(
   previous: VolumeAttachment,
   attachment: VolumeAttachment,

@@ -16,7 +16,8 @@ export async function attachCloudDisk(
   const isPending = ({ status }: VolumeAttachment) => status?.attached !== true;
   if (!volume || !isExclusiveDisk(volume) || !attachments.some(isPending)) return;
   const api = client.resource(volumeAttachments);
-  // Acting on a stale cache could take the disk away from the node that has it by now.
+  // List the attachments live, because a stale cache could take the disk away from the node that
+  // now uses it.
   const { items } = await api.list();
   const live = items.filter(({ spec }) => spec.source.persistentVolumeName === nameOf(volume));
   const wanted = live.find((one) => !isTerminating(one));

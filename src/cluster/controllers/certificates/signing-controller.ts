@@ -8,7 +8,7 @@ import type { Runnable } from '../../../core/base/runnable.ts';
 import type { ControllerContext } from '../../../core/client/controller-context.ts';
 import { createRequestController } from './request-controller.ts';
 
-/** Answers with the certificate as PEM. */
+/** Returns the signed certificate as PEM. */
 export type SignCertificate = (wish: {
   readonly request: string;
   readonly usages: readonly string[];

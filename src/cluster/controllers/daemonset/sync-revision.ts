@@ -43,7 +43,10 @@ export async function syncRevision(
   return found;
 }
 
-/** A name that is taken is used if its data is equal, else the hash is varied. */
+/**
+ * Creates the revision. If its name is taken, reuses the existing revision when the data is equal.
+ * Otherwise raises the collision count, so that the retry uses another hash.
+ */
 async function create(
   set: DaemonSet,
   revision: ControllerRevision,

@@ -23,7 +23,9 @@ export interface ApplyContext {
   readonly nowMs: number;
 }
 
-/** `present`: the sets as the plan has seen them. */
+/**
+ * Writes the planned ReplicaSets. `present` are the ReplicaSets that the plan was computed from.
+ */
 export async function applySets(
   deployment: Deployment,
   { sets, remove }: DeploymentPlan,
@@ -114,7 +116,7 @@ async function tellFailure(
   const statement = { type: 'Progressing', status: 'False', reason, message } as const;
   const conditions = state(deployment.status?.conditions ?? [], statement, { nowMs });
   const status = { ...deployment.status, conditions: [...conditions] };
-  // The failure to create is the one to report.
+  // Ignore a failed status update, so that the caller reports the original create error.
   await client
     .resource(deployments)
     .updateStatus({ ...deployment, status })

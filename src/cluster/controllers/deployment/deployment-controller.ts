@@ -141,7 +141,7 @@ async function writeStatus(
   writes.record(deployment, written);
 }
 
-/** The API omits counts that are zero. */
+/** Fills in the zero counts that the API omits. */
 function withCounts(status: DeploymentStatus | undefined): DeploymentStatus {
   const none = { replicas: 0, updatedReplicas: 0, readyReplicas: 0 };
   return { ...none, availableReplicas: 0, unavailableReplicas: 0, ...status };

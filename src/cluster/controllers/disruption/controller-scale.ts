@@ -18,7 +18,7 @@ type Scaled = KubernetesObject & { spec?: { replicas?: number | undefined } | un
 
 export interface PodsScale {
   readonly replicas: number;
-  /** Names of pods without a controller, which count for nothing. */
+  /** The names of pods without a controller, which add nothing to the scale. */
   readonly unmanaged: readonly string[];
 }
 

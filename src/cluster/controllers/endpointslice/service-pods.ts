@@ -18,11 +18,14 @@ import { standing } from './plan/service-endpoints.ts';
 export interface ServicePods {
   readonly services: Informer<Service>;
   readonly pods: Informer<Pod>;
-  /** Pods that the selector of `service` selects, while they are watched. */
+  /** The pods that the Service selects. The result is valid only while `watch` is running. */
   selected(service: Service): Pod[];
   /** Enqueues every Service that an event may affect. */
   readonly watch: Watch;
-  /** Queues the Service of `namespace/name`: at once, or soon after it was `written`. */
+  /**
+   * Enqueues the Service with the key `namespace/name`. After a recent write (`written`), it is
+   * enqueued with a short delay, to batch changes.
+   */
   wake(queue: Pick<Controller, 'enqueueAfter'>, key: string): void;
   /** Records a write of the Service's endpoints, for throttling. */
   written(key: string): void;
@@ -72,14 +75,17 @@ interface PodChange {
   readonly pod?: Pod;
 }
 
-/** Called with a Service that is new or different, one that is gone, and one whose pods changed. */
+/**
+ * Called when a Service is added or updated (`service`), is deleted (`gone`), or its pods change
+ * (`pods`).
+ */
 type Listener = (key: string, news: 'service' | 'gone' | 'pods') => void;
 
 /** An index of the pods that each Service selects, maintained from informer events. */
 class Selection {
   readonly services: Informer<Service>;
   readonly pods: Informer<Pod>;
-  /** Pods by key, by key of the Service that selects them. */
+  /** Maps each Service's key to the pods that it selects, keyed by pod key. */
   readonly #byService = new Map<string, Map<string, Pod>>();
   readonly #selecting: (pod: Pod) => Service[];
   readonly #listeners = new Set<Listener>();
@@ -145,7 +151,10 @@ class Selection {
     this.#tell(keyOf(service), 'service');
   }
 
-  /** Most changes matter to no Service. */
+  /**
+   * Updates the index, and notifies listeners only if the pod's labels or endpoint state have
+   * changed, which most updates do not affect.
+   */
   #onPod({ previous, pod }: PodChange): void {
     const hasMoved =
       previous && pod && !semanticEqual(previous.metadata.labels, pod.metadata.labels);
@@ -155,7 +164,10 @@ class Selection {
     for (const key of [...left, ...entered]) this.#tell(key, 'pods');
   }
 
-  /** Returns the keys of the Services that select it. */
+  /**
+   * Adds the pod to the index or removes it, and returns the keys of the Services that select the
+   * pod.
+   */
   #put(pod: Pod, isThere: boolean): string[] {
     const keys = this.#selecting(pod).map(keyOf);
     for (const key of keys) {

@@ -31,7 +31,7 @@ export interface CollectContext {
   readonly enqueue: (node: Node) => void;
   /** Called if an owner exists but is not cached, so that its deletion could go unnoticed. */
   readonly onUnseenOwner: (node: Node) => void;
-  /** An owner that is in another namespace (event OwnerRefInvalidNamespace). */
+  /** Called if an owner is in another namespace, to record the event OwnerRefInvalidNamespace. */
   readonly onForeignOwner: (node: Node, reference: OwnerReference) => void;
 }
 
@@ -177,7 +177,10 @@ async function removeFinalizer(node: Node, finalizer: string, client: Client): P
   await patchMetadata(node, { finalizers }, client);
 }
 
-/** The resourceVersion guards lists that are replaced whole. Undefined: there is no object. */
+/**
+ * Patches an object's metadata, or returns undefined if the object no longer exists. The
+ * resourceVersion is a precondition, because a merge patch replaces lists whole.
+ */
 async function patchMetadata(
   { resource, object }: Node,
   change: object,

@@ -62,7 +62,10 @@ export function createGarbageCollector(
   const unsubscribe = [...graph.informers.values()].map((informer) =>
     subscribe(informer, graph, enqueue),
   );
-  /** Rechecks the objects whose owners had this kind before it was known. */
+  /**
+   * Once a new kind's informer has synced, rechecks the objects that have an owner of that kind,
+   * which could not be resolved before.
+   */
   const judgeDependents = async (informer: Informer<KubernetesObject>) => {
     await informer.synced();
     for (const node of graph.dependentsOfKind(informer.resource)) enqueue(node);
@@ -105,7 +108,7 @@ function subscribe(
 ): () => void {
   const { resource } = informer;
   const references = (object: KubernetesObject) => object.metadata.ownerReferences ?? [];
-  /** Owners that may be waiting for this object. */
+  /** Enqueues the object's terminating owners, which may be waiting for its deletion. */
   const enqueueOwners = (object: KubernetesObject) => {
     for (const { uid } of references(object)) {
       for (const owner of graph.withUid(uid)) if (isTerminating(owner.object)) enqueue(owner);

@@ -44,7 +44,10 @@ export class OwnerGraph {
     for (const resource of resources) this.add(factory.informer(resource), [resource]);
   }
 
-  /** By group, version and resource; custom ones come and go. */
+  /**
+   * The informers, keyed by group, version and resource. Those of custom resources are added and
+   * removed at run time.
+   */
   get informers(): ReadonlyMap<string, Informer<KubernetesObject>> {
     return this.#informers;
   }
@@ -90,7 +93,7 @@ export class OwnerGraph {
     );
   }
 
-  /** Objects of that uid: one at most. */
+  /** The object with this UID, as a list that is empty if the object is not cached. */
   withUid(uid: string): Node[] {
     return this.#byIndex(BY_UID, uid);
   }

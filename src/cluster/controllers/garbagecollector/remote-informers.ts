@@ -13,7 +13,10 @@ const NEEDED: readonly Verb[] = ['list', 'watch', 'get', 'patch', 'delete'];
 
 const keyOf = (resource: ResourceDefinition) => `${groupVersion(resource)} ${resource.resource}`;
 
-/** Follows their discovery. An unavailable server keeps its last known resources. */
+/**
+ * Starts and stops informers as the discovery of extension API servers changes. An unavailable
+ * server keeps its last known resources.
+ */
 export function followRemoteTypes(
   { informers }: ControllerContext,
   remoteTypes: RemoteTypes,

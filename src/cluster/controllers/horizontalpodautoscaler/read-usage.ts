@@ -14,7 +14,7 @@ export interface UsageSelection {
   readonly container: string | undefined;
 }
 
-/** By name of the pod. Pods with incomplete metrics are left out. */
+/** Returns the usage of each pod, keyed by pod name. Pods with incomplete metrics are left out. */
 export async function readUsage(
   client: Client,
   { namespace, labelSelector, resource, container }: UsageSelection,

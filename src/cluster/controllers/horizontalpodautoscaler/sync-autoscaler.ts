@@ -184,7 +184,10 @@ async function askMetrics(
   }
 }
 
-/** Two autoscalers that count the same pods would work against each other. */
+/**
+ * Returns the pods of the autoscaler's target. Throws if another autoscaler selects any of them,
+ * because the two would work against each other.
+ */
 function selectedPods(
   scaler: HorizontalPodAutoscaler,
   text: string,

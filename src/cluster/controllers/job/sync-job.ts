@@ -53,7 +53,7 @@ export async function syncJob(job: Job, context: JobContext): Promise<ReconcileR
   const outcome = outcomeOf(view);
   const plan = outcome ? { ...NO_PODS, remove: view.active } : planPods(view, failed);
   const { done, error } = await carryOut(view, plan, { ...context, isOver: outcome !== undefined });
-  // A Job is finished only when all of its pods are terminating.
+  // Record the outcome only once all of the Job's active pods have been deleted.
   const isDecided = outcome && done.removed.length === view.active.length;
   const accounts = accountFor(view, { outcome: isDecided ? outcome : undefined, done });
   const written = await writeStatus(job, accounts.status, context);
@@ -81,7 +81,11 @@ async function claimPods(job: Job, { client, pods, writes }: JobContext): Promis
   });
 }
 
-/** With `isOver`, deleted pods keep their finalizer and are counted. Surplus pods are not. */
+/**
+ * Creates and deletes the planned pods. If the Job has an outcome (`isOver`), deleted pods keep
+ * their tracking finalizer and are counted. Otherwise they are surplus pods, which lose it and are
+ * not counted.
+ */
 async function carryOut(
   { job }: JobView,
   { create, remove }: PodPlan,
@@ -111,8 +115,8 @@ async function carryOut(
 }
 
 /**
- * Removes the tracking finalizer. Without a Job, the pod must be unchanged, because a Job may just
- * have adopted it.
+ * Removes the tracking finalizer. If no Job is given, the patch requires the pod to be unchanged,
+ * because a Job may just have adopted the pod.
  */
 export async function letGo(
   job: Job | undefined,
@@ -146,7 +150,7 @@ async function writeStatus(job: Job, status: JobStatus, context: JobContext): Pr
   return written;
 }
 
-/** The API omits counts that are zero. */
+/** Fills in the zero counts that the API omits. */
 function withCounts(status: JobStatus = {}): JobStatus {
   const none = { active: 0, succeeded: 0, failed: 0, completedIndexes: '', conditions: [] };
   return { ...none, uncountedTerminatedPods: {}, ...status };

@@ -84,7 +84,7 @@ async function customResources(client: Client): Promise<ResourceDefinition[]> {
     .flatMap((definition) => namesOfDefinition(definition).slice(0, 1));
 }
 
-/** One pass over all kinds; nothing left in the result means that the namespace is empty. */
+/** Deletes the objects of all kinds in one pass, and returns what remains in the namespace. */
 export async function deleteContent(
   client: Client,
   namespace: Namespace,

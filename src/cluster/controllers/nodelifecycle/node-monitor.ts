@@ -32,12 +32,12 @@ export interface NodeMonitorOptions
   readonly podsOf: (nodeName: string) => Pod[];
 }
 
-/** Keeps its observations only in memory. */
+/** Monitors the health of all nodes. Its observations are kept only in memory. */
 export class NodeMonitor {
   readonly #options: NodeMonitorOptions;
   readonly #known = new Map<string, Node>();
   readonly #health = new Map<string, NodeHealth>();
-  /** Nodes whose pods could not all be marked. */
+  /** The nodes on which marking the pods as not ready failed for some pod, and must be retried. */
   readonly #unmarked = new Set<string>();
   readonly #tainters = new Map<string, ZoneTainter>();
   #zones: ReadonlyMap<string, ZoneState> = new Map();
@@ -47,7 +47,10 @@ export class NodeMonitor {
     this.#options = options;
   }
 
-  /** Status of Ready of the node as last seen; undefined: not known, or never reported. */
+  /**
+   * The last observed status of the node's Ready condition; undefined if the node is unknown or has
+   * never reported.
+   */
   readyOf(nodeName: string): string | undefined {
     return this.#health.get(nodeName)?.ready?.status;
   }
@@ -117,7 +120,10 @@ export class NodeMonitor {
     }
   }
 
-  /** Undefined when the node is gone or could not be written: nothing follows from that. */
+  /**
+   * Checks one node, and updates its conditions, taints and pods. Returns undefined if the node was
+   * deleted or a write failed.
+   */
   async #look(node: Node): Promise<HealthVerdict | undefined> {
     const name = nameOf(node);
     return this.#attempt(node, async () => {

@@ -8,7 +8,7 @@ const BURST = 1;
 
 export class ZoneTainter {
   readonly #clock: Clock;
-  /** In the order in which they came. */
+  /** The names of the waiting nodes, in order of arrival. */
   readonly #waiting = new Set<string>();
   #perSecond: number;
   #bucket: TokenBucket | undefined;
@@ -19,7 +19,7 @@ export class ZoneTainter {
     this.#bucket = new TokenBucket({ perSecond, burst: BURST, clock });
   }
 
-  /** The node waits for its turn; its place is kept if it waits already. */
+  /** Queues a node. A node that is already queued keeps its position. */
   add(node: string): void {
     this.#waiting.add(node);
   }

@@ -1,5 +1,5 @@
-// An informer's cache with our own writes on top, until the informer shows them: one binding is
-// four writes, each on the result of the one before.
+// An informer's cache, overlaid with our own writes until the informer reports them. Binding a
+// volume takes four writes, and each needs the result of the previous one.
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { keyOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { Informer } from '../../../core/client/informer.ts';
@@ -30,7 +30,7 @@ export class LatestCache<T extends KubernetesObject> {
     return seen ? this.newest(seen) : this.#written.get(pathOf(name));
   }
 
-  /** Our write of the object, if it is newer. */
+  /** Returns the result of our own write if it is newer than `seen`, and otherwise `seen`. */
   newest(seen: T): T {
     const written = this.#written.get(keyOf(seen));
     return written && isNewer(written, seen) ? written : seen;

@@ -73,14 +73,16 @@ export async function provision(
   const selected = annotationOf(told, SELECTED_NODE);
   const node = selected === '' ? anyNode(store) : store.nodes.get({ name: selected });
   if (!node && selected !== '') {
-    // The scheduler has to choose again.
+    // The selected node no longer exists. Remove the annotation, so that the scheduler selects
+    // another node.
     await store.updateClaim(withoutAnnotation(told, SELECTED_NODE));
     return undefined;
   }
   if (!node) return fail('no node is ready to hold the volume');
   if (waitsForConsumer(storageClass) && selected === '') return undefined;
   const directory = context.volumesDirectory;
-  // A class that names the provisioner of another local cluster behaves like our `local-path`.
+  // A class that names the provisioner of another local Kubernetes distribution gets the directory
+  // permissions of our `local-path` class.
   const model =
     provisioner === LOCAL_PROVISIONER ? storageClass : store.classes.get({ name: 'local-path' });
   const mode = { isWorldWritable: model !== undefined && isWorldWritable(model) };

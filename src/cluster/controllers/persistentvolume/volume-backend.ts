@@ -3,7 +3,7 @@ import type { PersistentVolume } from '../../../core/api/generated/types.ts';
 
 /** How the backend has created a volume. */
 export interface MadeVolume {
-  /** The file system on a disk of its own; absent: it is a directory. */
+  /** The file system type, if the volume has its own disk image. Absent for a plain directory. */
   readonly fsType?: string;
   /** Why the size is not enforced, if that should be reported. */
   readonly sizeNote?: string;
@@ -21,8 +21,8 @@ export class GrowthRefusedError extends Error {
 
 export interface VolumeBackend {
   /**
-   * Prepares the place of a new volume of the local class; may leave it to the first mount, unless
-   * it has an origin.
+   * Creates the storage for a new volume of the local class. Unless the volume has a data source
+   * (`origin`), the backend may defer this to the first mount.
    */
   create(volume: PersistentVolume, origin?: VolumeOrigin): Promise<MadeVolume>;
   /**
@@ -31,7 +31,9 @@ export interface VolumeBackend {
    * Error.
    */
   grow(volume: PersistentVolume, storage: string): Promise<boolean>;
-  /** Removes the data of a released volume (SS-869); nothing to remove is fine. Throws Error. */
+  /**
+   * Removes the data of a released volume (SS-869), and succeeds if there is none. Throws Error.
+   */
   delete(volume: PersistentVolume): Promise<void>;
 }
 

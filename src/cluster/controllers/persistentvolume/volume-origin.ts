@@ -25,7 +25,7 @@ type Sources = Pick<
   'liveSnapshot' | 'liveSnapshotContent' | 'liveClaim' | 'liveVolume'
 >;
 
-/** Undefined for a claim that asks for none. Throws OriginError. */
+/** Resolves the PVC's data source; undefined if it has none. Throws OriginError. */
 export async function originOf(
   claim: PersistentVolumeClaim,
   store: Sources,

@@ -44,7 +44,7 @@ export function createVolumeStore({
   podInformer.addIndex(BY_MOUNTED_CLAIM, claimKeys);
   const claims = new LatestCache(claimInformer);
   const volumes = new LatestCache(volumeInformer);
-  /** Claim key by name of a volume that is being bound to it. */
+  /** Maps the name of each volume that is being bound to the key of its PVC. */
   const taken = new Map<string, string>();
 
   return {

@@ -1,5 +1,6 @@
-// Removes pods that nobody else will: on nodes that are gone or out of service, terminating ones
-// that were never scheduled, and the oldest of too many that have ended (SS-946, SS-947, SS-950).
+// Deletes the pods that no kubelet will clean up: pods on deleted or out-of-service nodes,
+// terminating pods that were never scheduled, and the oldest terminated pods beyond the limit
+// (SS-946, SS-947, SS-950).
 import { steadyMs } from '../../../core/base/clock.ts';
 import type { Pod, PodCondition, PodStatus } from '../../../core/api/generated/types.ts';
 import { setCondition } from '../../../core/api/meta/conditions.ts';
@@ -26,7 +27,7 @@ export function createPodGcController(context: ControllerContext): Runnable {
   const podInformer = informers.informer(pods);
   const nodeInformer = informers.informer(nodes);
   const nodeOf = (name: string) => nodeInformer.lister.get({ name });
-  /** When a node was first missed, in milliseconds. */
+  /** When each node was first found to be missing, in milliseconds. */
   const missingSince = new Map<string, number>();
 
   const findGoneNodes = async (missing: ReadonlySet<string>): Promise<Set<string>> => {
@@ -65,7 +66,7 @@ export function createPodGcController(context: ControllerContext): Runnable {
   };
 }
 
-/** Asks live: a cache may lag behind. */
+/** Confirms with a live read that the node is deleted, because the cache may be stale. */
 async function isGone(client: Client, name: string): Promise<boolean> {
   try {
     await client.resource(nodes).get({ name });
@@ -76,7 +77,10 @@ async function isGone(client: Client, name: string): Promise<boolean> {
   }
 }
 
-/** Fails the pod, unless it has ended, and deletes it. Gone or changed pods are no error. */
+/**
+ * Sets the pod's phase to Failed unless it has ended, and deletes it. Succeeds also if the pod was
+ * deleted or changed meanwhile.
+ */
 async function removePod(
   client: Client,
   { pod, isOrphan }: GarbagePod,

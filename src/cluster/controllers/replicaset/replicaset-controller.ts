@@ -126,7 +126,10 @@ async function syncReplicas(
   return requeueAfterMs === undefined ? undefined : { requeueAfterMs };
 }
 
-/** Adopts and releases on the way; undefined for an owner with a selector that can't be used. */
+/**
+ * Returns the owner's pods, after adopting and releasing pods by its selector. Undefined if the
+ * selector is invalid.
+ */
 async function ownedPods(
   owner: ReplicaOwner,
   { client, resource, pods: dependents, writes }: SyncContext,

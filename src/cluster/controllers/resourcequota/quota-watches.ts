@@ -108,7 +108,7 @@ function ownInformer(
   return new SharedInformer<KubernetesObject>({ ...context, resource, selection: {} });
 }
 
-/** True if usage may have changed: with the spec, or with the phase of a pod. */
+/** True if an update may have changed quota usage, because it changed the spec or a pod's phase. */
 function mayCountOtherwise(
   resource: ResourceDefinition,
   previous: KubernetesObject,

@@ -54,7 +54,8 @@ export function createResourceQuotaController(context: ControllerContext): Runna
       for (const resource of tracked) await watches.watch(resource);
       const counted = await countedObjects(client, tracked, namespaceOf(quota));
       const status = planStatus(quota, counted, clock.now());
-      // The version of the quota guards against charges since it was read.
+      // The quota's resourceVersion makes this write fail if admission has charged the quota since
+      // we read it.
       if (status) await client.resource(resourceQuotas).updateStatus({ ...quota, status });
       return { requeueAfterMs: RESYNC_MS };
     },

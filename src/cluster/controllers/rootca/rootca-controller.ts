@@ -19,7 +19,7 @@ const DESCRIPTION =
   'endpoints such as the internal service IP or kubernetes.default.svc. No other usage is ' +
   'guaranteed across distributions of Kubernetes clusters.';
 
-/** `rootCa`: PEM. */
+/** Creates the controller. `rootCa` is the CA certificate in PEM format. */
 export function createRootCaController(
   context: ControllerContext,
   { rootCa }: { rootCa: string },

@@ -17,7 +17,10 @@ export class PendingPods {
     this.#pods.delete(key);
   }
 
-  /** Calls `retry` with every pod and the milliseconds it shall wait: something has changed. */
+  /**
+   * Called after a change in the cluster. Calls `retry` for every pending pod, with its backoff in
+   * milliseconds.
+   */
   wake(retry: (key: string, delayMs: number) => void): void {
     for (const [key, { attempts }] of this.#pods) retry(key, backoffMs(attempts - 1, RETRY));
   }

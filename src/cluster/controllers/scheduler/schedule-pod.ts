@@ -62,7 +62,7 @@ export async function schedulePod(
   try {
     if (decision.volumes.reserve.length + decision.volumes.provision.length > 0) {
       await promiseVolumes(decision.volumes, node, { client, reservations });
-      // The claim's next change brings the pod back here; until then it keeps its place.
+      // The pod is requeued when its PVC changes. Until then it stays assumed on the node.
       return { requeueAfterMs: RETRY_MS };
     }
     await bindPod(client, pod, node);
@@ -104,9 +104,10 @@ async function refuse(
 }
 
 /**
- * A PVC that is deleted while its pod is being scheduled is recreated by the pod's set (SS-212).
- * The new PVC waits for a node, but the pod is not scheduled again, so it gets the pod's node here.
- * `pod`: one that `mayGetLateClaims`. Throws StatusError.
+ * Selects the pod's node for PVCs that were recreated after the pod was scheduled. The pod's set
+ * recreates a PVC that is deleted during scheduling (SS-212), and the new PVC would wait forever,
+ * because the pod is not scheduled again. `pod` must satisfy `mayGetLateClaims`. Throws
+ * StatusError.
  */
 async function promiseLateClaims(
   pod: Pod,

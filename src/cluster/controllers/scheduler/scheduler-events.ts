@@ -48,7 +48,10 @@ export function podEvents(context: PodEventContext): EventHandler<Pod> {
   };
 }
 
-/** A heartbeat changes nothing. */
+/**
+ * Updates the cache and retries pending pods when a node changes. Updates that do not affect
+ * scheduling, such as heartbeats, are ignored.
+ */
 export function nodeEvents(state: ClusterState, wake: () => void): EventHandler<Node> {
   return {
     add(node: Node) {
@@ -79,7 +82,10 @@ export interface VolumeEventContext {
   readonly wakeUsers: (claimKey: string) => void;
 }
 
-/** Wakes the users of a claim, or all pods; returns the unsubscribers. */
+/**
+ * Retries the pods that use a changed PVC, and all pending pods when other storage objects change.
+ * Returns the unsubscribe functions.
+ */
 export function watchVolumes(
   { claims, volumes, classes, csiNodes }: VolumeInformers,
   { reservations, wake, wakeUsers }: VolumeEventContext,

@@ -19,7 +19,7 @@ import {
   VolumeReservations,
 } from './volume-reservations.ts';
 
-/** Bindings under way at once. */
+/** The most pod bindings that are in progress at once. */
 const WORKERS = 32;
 const WAITING_BY_CLAIM = 'claim of pod that waits';
 

@@ -18,7 +18,7 @@ const ACCOUNT_UID = 'kubernetes.io/service-account.uid';
 export interface TokensControllerOptions {
   /** PEM, for clients to verify the server with. */
   readonly rootCa: string;
-  /** A token that is good as long as the Secret holds it. */
+  /** Issues a token that stays valid as long as the Secret holds it. */
   readonly issueToken: (options: {
     readonly namespace: string;
     readonly serviceAccount: { readonly name: string; readonly uid: string };
@@ -92,7 +92,7 @@ function createAccountFinder(
   };
 }
 
-/** The Secret with what it lacks, or undefined when it lacks nothing. */
+/** The Secret with its missing data filled in, or undefined if it is complete. */
 function filledSecret(
   secret: Secret,
   account: ServiceAccount,

@@ -80,7 +80,10 @@ export function createTaintEvictionController(context: ControllerContext): Runna
   return inSequence([recorder, controller]);
 }
 
-/** Wakes pods that the changes concern; `cancel` is called for those that are gone. */
+/**
+ * Enqueues a pod for which `concerns` is true when it is added, or when its node or tolerations
+ * change. Calls `cancel` for deleted pods.
+ */
 function watchPods(
   informer: Informer<Pod>,
   { concerns, cancel }: { concerns: (pod: Pod) => boolean; cancel: (pod: Pod) => void },

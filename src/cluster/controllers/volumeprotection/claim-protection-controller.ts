@@ -15,10 +15,10 @@ function isShutDown({ metadata }: Pod): boolean {
 }
 
 /**
- * True while a scheduled pod protects a PVC. A shut-down pod does not protect a PVC that it owns,
- * because a foreground deletion would deadlock. Upstream makes this exception only for ephemeral
- * volumes, so there the PVC of a condemned pod (SS-253) stays forever if its set is deleted in the
- * foreground (SS-608).
+ * True while a scheduled pod protects a PVC. A pod that has shut down does not protect a PVC that
+ * it owns, because a foreground deletion would deadlock. Upstream makes this exception only for
+ * ephemeral volumes. In upstream, the PVC of a pod that is being scaled away (SS-253) therefore
+ * stays forever if its set is deleted in the foreground (SS-608).
  */
 function holds(pod: Pod, claim: PersistentVolumeClaim): boolean {
   if ((pod.spec?.nodeName ?? '') === '') return false;

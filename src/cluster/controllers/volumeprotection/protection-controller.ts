@@ -21,13 +21,13 @@ export interface Protection<T extends KubernetesObject> {
   readonly finalizer: string;
   /** Called only for terminating objects. */
   readonly isInUse: (object: T) => boolean | Promise<boolean>;
-  /** Objects that use protected ones; made by `usersIn`. */
+  /** Watches of the objects that can use a protected object. Create them with `usersIn`. */
   readonly users: readonly Watch[];
 }
 
 /**
- * `letGo` returns the keys that a changed user may have released. `current` is absent if it was
- * deleted.
+ * Watches objects that use protected objects. When such a user changes, `letGo` returns the keys of
+ * the protected objects that it may have released. `current` is absent if the user was deleted.
  */
 export function usersIn<T extends KubernetesObject>(
   informer: Informer<T>,

@@ -81,7 +81,7 @@ export interface SnapshotKind<T extends AnySnapshot, C extends AnyContent> {
   readonly finalizersAtEnd: readonly string[];
   readonly contentFinalizer: string;
   readonly words: {
-    /** `group snapshot` */
+    /** The name used in messages, such as `group snapshot`. */
     readonly noun: string;
     /** The name used in events, as upstream. */
     readonly title: 'Snapshot' | 'GroupSnapshot';
@@ -100,7 +100,10 @@ export interface SnapshotKind<T extends AnySnapshot, C extends AnyContent> {
   statusFrom(content: C): NonNullable<T['status']>;
   /** Called when the data is ready, before the status reports that. */
   complete?(snapshot: T, content: C, store: SnapshotStore): Promise<void>;
-  /** True while the deletion has to wait for other objects, which this deletes or reports. */
+  /**
+   * Returns true while the deletion has to wait for other objects. It also deletes those objects,
+   * or records an event about them.
+   */
   isHeldBack(snapshot: T, own: C | undefined, context: SnapshotContext): Promise<boolean>;
   releaseClaims(snapshot: T, store: SnapshotStore): Promise<void>;
 }
@@ -145,7 +148,7 @@ async function begin<T extends AnySnapshot, C extends AnyContent>(
   if (!snapshotClass) return await fail(look, `its ${kind.classes.kind} does not exist`);
   if (snapshotClass.driver !== LOCAL_PROVISIONER) return {};
   for (const claim of claims) await holdClaim(claim, store);
-  // Set the class, so that other snapshot controllers leave it alone.
+  // Set the class, so that other snapshot controllers ignore this snapshot.
   const kept = withFinalizers(snapshot, kind.finalizers) ?? snapshot;
   const current = await store.update(kind.snapshots, kind.withClass(kept, nameOf(snapshotClass)));
   const { noun, title } = kind.words;

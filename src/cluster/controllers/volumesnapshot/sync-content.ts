@@ -75,7 +75,10 @@ async function take(
   }
 }
 
-/** Finalizes a content only when its snapshot is deleted too, because users rely on that data. */
+/**
+ * Finalizes a deleted content. It waits until the content's VolumeSnapshot is deleted too, because
+ * users rely on that snapshot's data.
+ */
 async function end(
   content: VolumeSnapshotContent,
   { store, backend }: ContentContext,

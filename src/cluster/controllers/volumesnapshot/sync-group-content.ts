@@ -107,7 +107,10 @@ async function volumesOf(
   return volumes;
 }
 
-/** Waits until its group is deleted too, and removes the data that has no member snapshot. */
+/**
+ * Finalizes a deleted group content once its group snapshot is deleted too. With the policy Delete,
+ * removes the members' remaining contents and data.
+ */
 async function end(
   content: VolumeGroupSnapshotContent,
   { store, backend }: ContentContext,

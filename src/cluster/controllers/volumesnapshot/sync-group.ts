@@ -145,7 +145,10 @@ async function provideMember(member: Member, store: SnapshotStore): Promise<void
   await store.updateStatus(volumeSnapshots, { ...snapshot, status });
 }
 
-/** A group waits for its member snapshots, which this deletes unless one is in use. */
+/**
+ * True while the group still has member snapshots. Deletes them, unless a PVC is being restored
+ * from one.
+ */
 async function isHeldBack(
   group: VolumeGroupSnapshot,
   _own: VolumeGroupSnapshotContent | undefined,

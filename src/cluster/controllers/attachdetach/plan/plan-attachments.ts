@@ -33,7 +33,7 @@ export interface AttachmentPlan {
   readonly detach: readonly VolumeAttachment[];
   /** Unneeded attachments whose nodes still have the volume mounted. */
   readonly mounted: readonly VolumeAttachment[];
-  /** Pods whose node has to wait until the volume has left another one. */
+  /** Pods that have to wait until the volume is detached from another node. */
   readonly refused: readonly Pod[];
 }
 
@@ -70,7 +70,10 @@ export function planAttachments(view: VolumeView): AttachmentPlan {
   };
 }
 
-/** A terminating pod still needs its volumes. */
+/**
+ * True for a scheduled pod that has not ended. This includes terminating pods, which still need
+ * their volumes.
+ */
 function isUser({ spec, status }: Pod): boolean {
   const hasEnded = status?.phase === 'Succeeded' || status?.phase === 'Failed';
   return (spec?.nodeName ?? '') !== '' && !hasEnded;

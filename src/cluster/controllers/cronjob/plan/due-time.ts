@@ -7,7 +7,7 @@ import { liesAhead, parseTime } from '../../../../core/base/pure/time.ts';
 const MISSED_MAX = 100;
 /** The shortest interval of a schedule. */
 const MINUTE_MS = 60_000;
-/** A timer may be a little early. */
+/** A margin that is added to delays, because a timer may fire slightly early. */
 const MARGIN_MS = 100;
 
 export interface DueTime {

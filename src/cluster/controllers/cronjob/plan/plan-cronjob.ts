@@ -28,13 +28,16 @@ export interface CronPlan {
   /** The status before any Job is deleted or started. */
   readonly status: CronJobStatus;
   readonly events: readonly CronEvent[];
-  /** Jobs beyond the history's limits, and those that make room for the next. */
+  /**
+   * The Jobs to delete: those beyond the history limits, and active ones that the next Job
+   * replaces.
+   */
   readonly remove: readonly Job[];
   readonly start: { readonly job: Job; readonly dueMs: number } | undefined;
   readonly nextInMs: number | undefined;
 }
 
-/** `jobs`: those that the cron job controls. */
+/** Plans one sync. `jobs` are the Jobs that the CronJob controls. */
 export function planCronJob(cronJob: CronJob, jobs: readonly Job[], nowMs: number): CronPlan {
   const followed = followJobs(cronJob, jobs);
   const idle = { ...followed, remove: outdated(cronJob, jobs), start: undefined };

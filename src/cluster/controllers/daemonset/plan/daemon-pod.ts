@@ -1,4 +1,4 @@
-// The pod that a daemon set runs on a node, and whether the node is to have one.
+// Builds a DaemonSet's pod for a node, and decides whether the node should run such a pod.
 import type {
   Affinity,
   DaemonSet,

@@ -14,11 +14,14 @@ export interface DaemonRevisions {
   readonly current: ControllerRevision;
   /** The new number of the current revision; undefined if it is already the highest. */
   readonly raiseTo: number | undefined;
-  /** The oldest first. */
+  /** The revisions of earlier templates, oldest first. */
   readonly old: readonly ControllerRevision[];
 }
 
-/** `owned`: the revisions of the set, in any order. */
+/**
+ * Splits `owned`, the DaemonSet's revisions in any order, into the current revision and the old
+ * ones.
+ */
 export function findRevisions(
   set: DaemonSet,
   owned: readonly ControllerRevision[],

@@ -23,13 +23,19 @@ export function daemonStatus(view: DaemonView): DaemonSetStatus {
   };
 }
 
-/** The API omits some counts that are zero. */
+/**
+ * True if the status has changed. Missing counts are treated as zero, because the API omits some
+ * zeros.
+ */
 export function statusDiffers({ status }: DaemonSet, next: DaemonSetStatus): boolean {
   const none = { updatedNumberScheduled: 0, numberAvailable: 0, numberUnavailable: 0 };
   return !jsonEqual({ ...none, ...status }, next);
 }
 
-/** When the next ready pod counts as available; undefined: none is waiting for that. */
+/**
+ * Milliseconds until the next ready pod becomes available; undefined if no pod is waiting for
+ * minReadySeconds.
+ */
 export function nextAvailabilityMs({ set, pods, nowMs }: DaemonView): number | undefined {
   const minReadySeconds = set.spec?.minReadySeconds ?? 0;
   const waits = pods.flatMap((pod) => availableInMs(pod, { minReadySeconds, nowMs }) ?? []);

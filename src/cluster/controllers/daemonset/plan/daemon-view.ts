@@ -24,7 +24,7 @@ export interface Place extends NodeFit {
 
 export interface DaemonView extends DaemonQuestion {
   readonly places: readonly Place[];
-  /** Pods that wait for a node that is not there. */
+  /** Pods that are meant for a node that does not exist. */
   readonly strays: readonly Pod[];
   readonly desired: number;
 }

@@ -37,7 +37,10 @@ function replaceInPlace(view: DaemonView): UpdateStep {
   return { create: [], remove: [...idle, ...serving.slice(0, allowed)] };
 }
 
-/** With a surge, the new pod is created first, and the old one deleted when that is available. */
+/**
+ * With a surge, the new pod is created first, and the old pod is deleted once the new pod is
+ * available.
+ */
 function replaceBeside(view: DaemonView): UpdateStep {
   let surge = 0;
   let available = 0;

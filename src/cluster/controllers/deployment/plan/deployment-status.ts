@@ -11,7 +11,7 @@ import { state, type Conditions } from './deployment-conditions.ts';
 import { maxUnavailable, replicasOf } from './fenceposts.ts';
 import { allSets, availableOf, sizeOf, total, type Sets } from './replica-sets.ts';
 
-/** The largest number of seconds means: no deadline. */
+/** The value of progressDeadlineSeconds that disables the deadline. */
 const NO_DEADLINE = 2 ** 31 - 1;
 
 export interface StatusQuestion {
@@ -93,7 +93,8 @@ function progressOf(question: StatusQuestion, status: DeploymentStatus): Conditi
   if (hasProgressed(deployment, status)) {
     const message = `${subject} is progressing.`;
     const reason = 'ReplicaSetUpdated';
-    // The time of the last progress is what the deadline counts from.
+    // Update the condition even if it is unchanged, because the progress deadline counts from its
+    // lastUpdateTime.
     return state(conditions, { type, status: 'True', reason, message }, { nowMs, again: true });
   }
   if ((deadlineInMs(deployment, conditions, nowMs) ?? 0) >= 0) return conditions;
@@ -114,8 +115,8 @@ function hasProgressed({ status: before = {} }: Deployment, now: DeploymentStatu
 }
 
 /**
- * Milliseconds until a rollout without progress has failed, negative after that; undefined: none is
- * under way, or it has failed already.
+ * Milliseconds until the progress deadline, negative once it has passed. Undefined if there is no
+ * deadline, no rollout is in progress, or the rollout has already failed.
  */
 export function deadlineInMs(
   deployment: Deployment,

@@ -10,13 +10,16 @@ export function isRolling({ spec }: Deployment): boolean {
   return spec?.strategy?.type !== 'Recreate';
 }
 
-/** Pods above the number of replicas. */
+/** How many pods a rolling update may run in addition to the desired replicas. */
 export function maxSurge(deployment: Deployment): number {
   const { rollingUpdate } = deployment.spec?.strategy ?? {};
   return isRolling(deployment) ? shareOf(rollingUpdate?.maxSurge, replicasOf(deployment), 'up') : 0;
 }
 
-/** Replicas that may be missing; one at least where there is no surge, or nothing would move. */
+/**
+ * How many replicas may be unavailable during a rolling update. Without a surge this is at least
+ * one, because the update could not progress otherwise.
+ */
 export function maxUnavailable(deployment: Deployment): number {
   const replicas = replicasOf(deployment);
   if (!isRolling(deployment) || replicas === 0) return 0;

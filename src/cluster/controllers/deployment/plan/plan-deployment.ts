@@ -52,7 +52,7 @@ export interface DeploymentQuestion {
 export interface DeploymentPlan {
   /** The desired ReplicaSets. One without a UID must be created. */
   readonly sets: Sets;
-  /** History beyond its limit. */
+  /** The old ReplicaSets beyond the revision history limit. */
   readonly remove: readonly ReplicaSet[];
   readonly status: DeploymentStatus;
   /** The delay until the progress deadline must be checked again. */
@@ -93,7 +93,7 @@ function rollOut(question: DeploymentQuestion, found: StatusQuestion): Deploymen
 }
 
 interface Step extends StatusQuestion {
-  /** Nothing is left to be scaled. */
+  /** True if no ReplicaSet needs further scaling after this step. */
   readonly isLast: boolean;
 }
 
@@ -163,7 +163,10 @@ function notedConditions(deployment: Deployment, { newSet }: Sets, nowMs: number
   return state(conditions, { type, status: 'True', reason: why, message }, { nowMs });
 }
 
-/** A replica set that is about to be made is progress, from which the deadline counts. */
+/**
+ * Sets Progressing when the new ReplicaSet is about to be created, which starts the progress
+ * deadline.
+ */
 function createdCondition({ deployment, sets, conditions, nowMs }: StatusQuestion): Conditions {
   const { newSet } = sets;
   if (!newSet || newSet.metadata.uid !== undefined || !hasDeadline(deployment)) return conditions;

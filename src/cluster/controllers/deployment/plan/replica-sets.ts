@@ -11,7 +11,7 @@ import { compareText } from '../../../../core/base/pure/text.ts';
 export const HASH_LABEL = 'pod-template-hash';
 export const REVISION = 'deployment.kubernetes.io/revision';
 
-/** The replica sets as they are, or as they are to be. */
+/** The current or the planned ReplicaSets of a Deployment. */
 export interface Sets {
   /** The ReplicaSet of the current template, if it exists. */
   readonly newSet: ReplicaSet | undefined;
@@ -38,7 +38,7 @@ export function surelyAvailableOf(set: ReplicaSet): number {
   return Math.min(availableOf(set), sizeOf(set));
 }
 
-/** Sets with pods to run. */
+/** The ReplicaSets with at least one desired replica. */
 export function activeSets(sets: readonly ReplicaSet[]): ReplicaSet[] {
   return sets.filter((set) => sizeOf(set) > 0);
 }
@@ -66,7 +66,7 @@ export function findSets(deployment: Deployment, sets: readonly ReplicaSet[]): S
   return { newSet, oldSets: ordered.filter((set) => set !== newSet) };
 }
 
-/** The label that a deployment adds to the template does not count. */
+/** True if the ReplicaSet has this pod template, ignoring the `pod-template-hash` label. */
 export function isOfTemplate(set: ReplicaSet, template: PodTemplateSpec | undefined): boolean {
   return semanticEqual(withoutHash(set.spec?.template), withoutHash(template));
 }

@@ -36,7 +36,8 @@ export function rollStep(deployment: Deployment, sets: FullSets): Sets {
 
 function shrinkOld(deployment: Deployment, sets: FullSets): readonly ReplicaSet[] {
   const { newSet, oldSets } = sets;
-  // A stale status would repeat the last scale-down.
+  // Wait until every ReplicaSet's status is current, because acting on a stale status would repeat
+  // the last scale-down.
   if (!allSets(sets).every(isObserved)) return oldSets;
   const minAvailable = replicasOf(deployment) - maxUnavailable(deployment);
   // Unavailable new pods must not replace available old ones.
@@ -53,7 +54,10 @@ function shrinkOld(deployment: Deployment, sets: FullSets): readonly ReplicaSet[
   return shrink(healthy, { deployment, by: available - minAvailable, most: sizeOf });
 }
 
-/** Takes up to `by` pods in all, from the oldest set on, and `most` of each. */
+/**
+ * Scales the ReplicaSets down by up to `by` pods in total, oldest ReplicaSet first. `most` limits
+ * how many pods each one loses.
+ */
 function shrink(
   sets: readonly ReplicaSet[],
   bounds: {

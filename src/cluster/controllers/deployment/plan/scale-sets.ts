@@ -1,5 +1,5 @@
-// Sizes of replica sets outside a rollout's own steps: a deployment that is scaled, or paused,
-// keeps the proportions between its sets, so that scaling does not hasten an update.
+// Sizes the ReplicaSets of a Deployment that is being scaled or is paused. The proportions between
+// the ReplicaSets are kept, so that scaling does not speed up a rollout.
 import type { Deployment, ReplicaSet } from '../../../../core/api/generated/types.ts';
 import { isObserved } from '../../../../core/api/meta/object.ts';
 import { isRolling, maxSurge, maxUnavailable, replicasOf } from './fenceposts.ts';
@@ -55,7 +55,7 @@ function activeOrLatest(sets: Sets): ReplicaSet | undefined {
   return active[0] ?? sets.newSet ?? sets.oldSets.toSorted(byCreation).at(-1);
 }
 
-/** All replicas are of the present template and available. */
+/** True if `set` has all of the Deployment's replicas, and all of them are available. */
 function isSaturated(deployment: Deployment, set: ReplicaSet | undefined): boolean {
   if (!set || !isObserved(set)) return false;
   const sizes = [sizeOf(set), sizeAnnotation(set, DESIRED_REPLICAS), availableOf(set)];
@@ -90,8 +90,8 @@ function scaleInProportion(deployment: Deployment, sets: Sets): Sets {
 }
 
 /**
- * Adjusts the proportional sizes to remove unavailable pods instead, if too few available ones
- * would remain.
+ * If the proportional sizes would leave too few available pods, adjusts them so that unavailable
+ * pods are removed instead.
  */
 function spareAvailable(deployment: Deployment, sizes: Map<ReplicaSet, number>): void {
   const all = [...sizes].map(([set, size]) => ({ set, size, serving: surelyAvailableOf(set) }));
@@ -113,13 +113,15 @@ function spareAvailable(deployment: Deployment, sizes: Map<ReplicaSet, number>):
   }
 }
 
-/** Never more than what is left, in either direction. */
+/**
+ * Limits `share` to `left`, the replicas that remain to be added (positive) or removed (negative).
+ */
 function within(share: number, left: number): number {
   if (left === 0) return 0;
   return left > 0 ? Math.min(share, left) : Math.max(share, left);
 }
 
-/** By how much the set grows or shrinks when the deployment does. */
+/** The ReplicaSet's proportional change in size when the Deployment is scaled. */
 function fractionOf(set: ReplicaSet, deployment: Deployment): number {
   const replicas = replicasOf(deployment);
   if (replicas === 0) return -sizeOf(set);

@@ -8,7 +8,10 @@ const HISTORY = 'deployment.kubernetes.io/revision-history';
 export const DESIRED_REPLICAS = 'deployment.kubernetes.io/desired-replicas';
 export const MAX_REPLICAS = 'deployment.kubernetes.io/max-replicas';
 
-/** Upstream's length limit. The oldest revisions are dropped. */
+/**
+ * Upstream's length limit for the revision history annotation. Beyond it, the oldest revisions are
+ * dropped.
+ */
 const HISTORY_LENGTH_MAX = 2000;
 
 /** Deployment annotations that are not copied to its ReplicaSets. */
@@ -64,7 +67,7 @@ function historyOf({ metadata }: ReplicaSet): Annotations {
   return { [HISTORY]: numbers.join(',') };
 }
 
-/** A number that is not negative; undefined where none is written. */
+/** Reads an annotation as a non-negative integer; undefined if it is missing or invalid. */
 export function sizeAnnotation({ metadata }: ReplicaSet, name: string): number | undefined {
   const text = metadata.annotations?.[name] ?? '';
   return /^[0-9]+$/.test(text) ? Number(text) : undefined;

@@ -61,7 +61,10 @@ export function planBudget(question: BudgetQuestion): BudgetPlan {
   return { status: isSame ? undefined : next, notDeleted, recheckAtMs };
 }
 
-/** The status of a PDB whose numbers cannot be determined. No pod is evicted until they can. */
+/**
+ * The status of a PDB whose pod counts cannot be computed. It blocks all evictions until a later
+ * sync succeeds.
+ */
 export function failedStatus(
   { status }: PodDisruptionBudget,
   { message, nowMs }: { message: string; nowMs: number },
@@ -139,7 +142,7 @@ function withAllowed(
   return isSame ? conditions : [...setCondition(conditions, condition, now)];
 }
 
-/** The API leaves out what is empty. */
+/** Fills in an empty `disruptedPods`, which the API omits. */
 function withDefaults(status: PodDisruptionBudget['status']): object {
   return { disruptedPods: {}, ...status };
 }

@@ -101,7 +101,7 @@ function sortedByAddress(pods: readonly Pod[]): Pod[] {
     .map(({ pod }) => pod);
 }
 
-/** The port as Go prints it with all types. */
+/** Formats a port as Go prints it, including the type names. This text is hashed to order ports. */
 function portText({ name = '', port, protocol = 'TCP', appProtocol = '<nil>' }: EndpointPort) {
   return (
     `(v1.EndpointPort){Name:(string)${name} Port:(int32)${port} ` +
@@ -109,7 +109,10 @@ function portText({ name = '', port, protocol = 'TCP', appProtocol = '<nil>' }: 
   );
 }
 
-/** Upstream's order: by a hash, so that it is the same whatever the Service's order. */
+/**
+ * Orders ports by a hash, as upstream does, so that the result does not depend on the order of the
+ * Service's ports.
+ */
 function comparePorts(left: EndpointPort, right: EndpointPort): number {
   return fnv128a(portText(left)) < fnv128a(portText(right)) ? -1 : 1;
 }

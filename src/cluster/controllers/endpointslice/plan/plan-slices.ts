@@ -20,7 +20,9 @@ export interface SlicePlan {
   readonly delete: readonly EndpointSlice[];
 }
 
-/** SS-905; a Service without a cluster address is headless. */
+/**
+ * SS-905: the labels of a Service's slices, including the headless label if it has no cluster IP.
+ */
 function sliceLabels(service: Service): Record<string, string> {
   return {
     ...service.metadata.labels,

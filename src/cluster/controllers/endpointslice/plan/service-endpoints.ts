@@ -17,7 +17,7 @@ export interface PortGroup {
   readonly endpoints: readonly Endpoint[];
 }
 
-/** SS-902: has an address, is not finished. */
+/** SS-902: true if the pod can be an endpoint, because it has an IP address and has not ended. */
 export function isBehindService(pod: Pod): boolean {
   const { phase, podIP } = pod.status ?? {};
   return (podIP ?? '') !== '' && phase !== 'Failed' && phase !== 'Succeeded';
@@ -40,7 +40,7 @@ export function endpointHostname(service: Service, pod: Pod): string | undefined
   return hostname !== '' && subdomain === nameOf(service) ? hostname : undefined;
 }
 
-/** SS-904: ready, serving and terminating are three things. */
+/** SS-904: builds a pod's endpoint, with its separate ready, serving and terminating conditions. */
 function toEndpoint(service: Service, pod: Pod): Endpoint {
   const serving = isPodReady(pod);
   const terminating = isTerminating(pod);
@@ -80,7 +80,7 @@ function portsOf(service: Service, pod: Pod): EndpointSlicePort[] {
   });
 }
 
-/** Two port lists are the same when their keys are. */
+/** A key that is equal for port lists with the same ports, in any order. */
 export function portKey(ports: readonly EndpointSlicePort[]): string {
   const texts = ports.map(({ name, port, protocol, appProtocol }) =>
     JSON.stringify([name ?? '', port ?? 0, protocol ?? 'TCP', appProtocol ?? '']),
@@ -88,7 +88,10 @@ export function portKey(ports: readonly EndpointSlicePort[]): string {
   return texts.sort().join();
 }
 
-/** The endpoints of `pods` (already selected by labels), by ports; in order of pod names. */
+/**
+ * Groups the endpoints of `pods` by their ports, ordered by pod name. `pods` must already match the
+ * Service's selector.
+ */
 export function groupEndpoints(
   service: Service,
   pods: readonly Pod[],

@@ -26,7 +26,7 @@ export interface MirrorPlan {
   readonly create: readonly EndpointSlice[];
   readonly update: readonly EndpointSlice[];
   readonly remove: readonly EndpointSlice[];
-  /** Addresses for which there is no room. */
+  /** How many addresses exceed the capacity of their slice and are not mirrored. */
   readonly skipped: number;
 }
 
@@ -35,7 +35,7 @@ export function isMirrored({ metadata }: Endpoints): boolean {
   return metadata.labels?.[SKIP] !== 'true' && metadata.annotations?.[LEADER] === undefined;
 }
 
-/** `existing`: the slices that mirror this object now. */
+/** Plans the slices for an Endpoints object. `existing` are the slices that currently mirror it. */
 export function planMirror(endpoints: Endpoints, existing: readonly EndpointSlice[]): MirrorPlan {
   const groups = groupsOf(endpoints);
   const left = [...existing];

@@ -2,8 +2,9 @@
 import type { OwnerReference } from '../../../../core/api/generated/types.ts';
 
 /**
- * `living`: exists with that uid. `absent`: does not. `waiting`: is being deleted in foreground.
- * `unknown`: of a kind that is not served, so nothing can be said.
+ * The state of an owner. `living`: it exists with the referenced UID. `absent`: it does not exist.
+ * `waiting`: it is being deleted in the foreground. `unknown`: its kind is not served, so it cannot
+ * be looked up.
  */
 export type OwnerState = 'living' | 'absent' | 'waiting' | 'unknown';
 
@@ -24,7 +25,7 @@ export const ORPHAN_FINALIZER = 'orphan';
 export interface Collectable {
   readonly owners: readonly { readonly reference: OwnerReference; readonly state: OwnerState }[];
   readonly hasDependents: boolean;
-  /** One of its dependents waits for dependents of its own. */
+  /** True if one of the object's dependents is itself waiting for its dependents to be deleted. */
   readonly hasWaitingDependent: boolean;
   readonly finalizers: readonly string[];
 }

@@ -7,7 +7,10 @@ export type MetricAnswer =
   | { readonly reason: string; readonly error: string };
 
 export interface Combined {
-  /** Undefined: nothing may be changed. */
+  /**
+   * The winning replica count and the name of its metric. Undefined if the target must not be
+   * scaled.
+   */
   readonly proposal: { readonly replicas: number; readonly name: string } | undefined;
   readonly statuses: readonly MetricStatus[];
   /** The first metric that cannot be computed. */

@@ -25,13 +25,16 @@ export interface Sample {
 
 export interface UsageQuestion {
   readonly resource: string;
-  /** One container of each pod; absent: all. */
+  /** The container whose usage counts in each pod. If absent, all containers count. */
   readonly container?: string | undefined;
   readonly target: MetricTarget;
   readonly pods: readonly Pod[];
   readonly samples: ReadonlyMap<string, Sample>;
   readonly replicas: number;
-  /** How far the use may be off before anything happens, as a part of the target. */
+  /**
+   * How far the usage may differ from the target without causing any scaling, as a fraction of the
+   * target.
+   */
   readonly tolerances: { readonly down: number; readonly up: number };
   readonly nowMs: number;
 }
@@ -41,7 +44,10 @@ export interface UsageAnswer {
   readonly current: MetricValueStatus;
 }
 
-/** Throws an Error that says what is missing. */
+/**
+ * Computes the desired replica count. Throws an Error that names the missing input, if there is
+ * any.
+ */
 export function replicasForUsage(question: UsageQuestion): UsageAnswer {
   const { pods, replicas } = question;
   if (pods.length === 0) {

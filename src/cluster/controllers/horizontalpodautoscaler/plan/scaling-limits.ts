@@ -10,7 +10,7 @@ const DOWN_WINDOW_SECONDS = 300;
 /** What an autoscaler remembers between syncs. */
 export interface ScalingHistory {
   readonly proposals: readonly { readonly atMs: number; readonly replicas: number }[];
-  /** By how much it has scaled; negative: down. */
+  /** The recent changes of the replica count. `by` is negative for a scale-down. */
   readonly changes: readonly { readonly atMs: number; readonly by: number }[];
 }
 
@@ -59,7 +59,10 @@ function stabilization({ scaler, proposed, current }: LimitQuestion): Condition 
   return ableToScale(reason, message);
 }
 
-/** Applies the stabilization windows: the highest recent proposal down, and the lowest up. */
+/**
+ * Applies the stabilization windows. A scale-down stops at the highest recent proposal, and a
+ * scale-up at the lowest.
+ */
 function stabilized({ scaler, current, proposed, history, nowMs }: LimitQuestion): number {
   const { behavior } = scaler.spec ?? {};
   const within = (seconds: number) => [
@@ -151,7 +154,9 @@ function limitsOf(
   });
 }
 
-/** No window and no period is longer than an hour. */
+/**
+ * How long the history is kept. No stabilization window or policy period is longer than an hour.
+ */
 const HISTORY_MS = 3_600_000;
 
 /** Drops the entries that are older than any window. */

@@ -1,9 +1,11 @@
-// Sets of completion indexes as ordered intervals: a job may have a million.
+// Sets of completion indexes, stored as ordered intervals because a Job may have a million indexes.
 
 /** First and last index; intervals neither touch nor overlap. */
 export type IndexSet = readonly (readonly [first: number, last: number])[];
 
-/** Reads `1,3-5,7`; what is beyond the number of completions, or no number, is left out. */
+/**
+ * Parses a list such as `1,3-5,7`. Invalid entries and indexes beyond `completions` are dropped.
+ */
 export function parseIndexSet(text: string | undefined, completions: number): IndexSet {
   const intervals = (text ?? '').split(',').flatMap((part) => {
     const [first = NaN, last = first] = part.split('-').map((limit) => parseInt(limit, 10));
@@ -13,7 +15,10 @@ export function parseIndexSet(text: string | undefined, completions: number): In
   return joined(intervals);
 }
 
-/** Two neighbours are `1,2`, more are `1-3`. */
+/**
+ * Formats the set as Kubernetes does: two consecutive indexes as `1,2`, and more as a range such as
+ * `1-3`.
+ */
 export function formatIndexSet(set: IndexSet): string {
   return set
     .map(([first, last]) => {

@@ -23,7 +23,10 @@ function numberOf({ metadata }: Pod, annotation: string): number | undefined {
   return /^[0-9]+$/.test(text) ? Number(text) : undefined;
 }
 
-/** Failures of the pod's index before this pod: those that count, and those that don't. */
+/**
+ * The earlier failures of the pod's index, split into those that count towards the backoff limit
+ * and those that were ignored.
+ */
 export function earlierFailures(pod: Pod): { counted: number; ignored: number } {
   const [counted = 0, ignored = 0] = [numberOf(pod, FAILURES), numberOf(pod, IGNORED_FAILURES)];
   return { counted, ignored };

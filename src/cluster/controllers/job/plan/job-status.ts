@@ -25,11 +25,14 @@ export interface Accounts {
   /** Pods that are recorded in the status, so that their finalizer can be removed. */
   readonly release: readonly Pod[];
   readonly outcome: Outcome | undefined;
-  /** More pods have ended than a status can take at once. */
+  /** True if more pods have ended than one status update can record. */
   readonly isFull: boolean;
 }
 
-/** `outcome`: as it was before the pods were dealt with. */
+/**
+ * Computes the Job's status after this sync's pod creations and deletions (`done`). `outcome` is
+ * the outcome that was determined before them.
+ */
 export function accountFor(
   view: JobView,
   { outcome: before, done }: { outcome: Outcome | undefined; done: Done },
@@ -95,7 +98,7 @@ function endedPods(view: JobView, status: JobStatus, outcome: Outcome | undefine
     release.push(pod);
     const uid = uidOf(pod);
     if (hasSucceeded(pod) && !ended.failed.includes(uid)) {
-      // Indexes are counted by their list.
+      // An Indexed Job counts successes by its list of completed indexes, not by pod UID.
       if (indexes)
         newIndexes += isOfJob(pod, indexes) && !hasIndex(before, indexOf(pod) ?? 0) ? 1 : 0;
       else if (!ended.succeeded.includes(uid)) ended.succeeded.push(uid);
@@ -116,7 +119,10 @@ function withoutEmpty({ succeeded, failed }: Ended) {
   };
 }
 
-/** The last failed pod of an index stays until it is replaced, because it has the failure count. */
+/**
+ * True if the pod's tracking finalizer may be removed. The last failed pod of an index keeps it
+ * until the pod is replaced, because that pod stores the index's failure count.
+ */
 function mayGo(pod: Pod, view: JobView, outcome: Outcome | undefined): boolean {
   if (isTerminating(view.job) || outcome || hasSucceeded(pod)) return true;
   if (!hasFailed(pod, view.spec)) return false;
@@ -206,7 +212,7 @@ function state(conditions: JobCondition[], wanted: Statement, nowMs: number): Jo
   return known ? conditions.map((one) => (one === known ? next : one)) : [...conditions, next];
 }
 
-/** The condition `Suspended` after a write that has changed it. */
+/** Reports whether a status write has suspended or resumed the Job; undefined if it did neither. */
 export function suspensionChange(before: Job, after: Job): 'Suspended' | 'Resumed' | undefined {
   const [old, next] = [before, after].map(({ status }) =>
     isConditionTrue(status?.conditions, 'Suspended'),

@@ -1,4 +1,4 @@
-// A job and its pods, counted: what all decisions are made on.
+// A Job with its pods and their counts, which is the input for all planning decisions.
 import type { Job, JobSpec, Pod } from '../../../../core/api/generated/types.ts';
 import { uidOf } from '../../../../core/api/meta/object.ts';
 import { isActive } from '../../../../core/workload/plan/pod-state.ts';
@@ -23,11 +23,11 @@ import { judgeFailure } from './policies.ts';
 export interface JobView {
   readonly job: Job;
   readonly spec: JobSpec;
-  /** All that the job controls. */
+  /** All pods that the Job controls. */
   readonly pods: readonly Pod[];
   readonly active: readonly Pod[];
   readonly nowMs: number;
-  /** Pods that have ended and are in no count yet. */
+  /** Pods that have ended but are not yet counted in the Job's status. */
   readonly newlyEnded: { readonly succeeded: readonly Pod[]; readonly failed: readonly Pod[] };
   /** The counts, including the newly finished pods. */
   readonly succeeded: number;
@@ -98,7 +98,10 @@ function viewIndexes(job: Job, spec: JobSpec, pods: readonly Pod[]): IndexView |
   return { ...none, failed, lastFailed: lastFailedPods(pods, { spec, over }) };
 }
 
-/** True when the pod's failure is one too many for its index. */
+/**
+ * True if the pod's failure fails its index, through a FailIndex rule or by exceeding
+ * `backoffLimitPerIndex`.
+ */
 function isIndexLost(pod: Pod, spec: JobSpec): boolean {
   const { action, counts } = judgeFailure(spec, pod);
   if (action === 'FailIndex') return true;

@@ -11,7 +11,7 @@ const PREFIX_LENGTH_MAX = 58;
 
 export interface PodIndex {
   readonly index: number;
-  /** The failed pod that it replaces. */
+  /** The failed pod that the new pod replaces. */
   readonly previous: Pod | undefined;
 }
 

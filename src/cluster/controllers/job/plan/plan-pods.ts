@@ -21,7 +21,10 @@ export interface PodPlan {
 
 const NOTHING: PodPlan = { create: [], remove: [], waitMs: undefined };
 
-/** For a Job without an outcome yet. `failures` counts the whole Job's since its last success. */
+/**
+ * Plans the pods to create and delete for a Job that has not succeeded or failed yet. `failures`
+ * are the Job's pod failures since its last successful pod.
+ */
 export function planPods(view: JobView, failures: Failures): PodPlan {
   const { job, spec, active, nowMs } = view;
   if (isTerminating(job)) return NOTHING;
@@ -58,7 +61,7 @@ function surplusPods({ active, indexes }: JobView, least: number): readonly Pod[
     kept.add(index);
     return true;
   };
-  // The last ones in order are those to keep.
+  // The pods are in deletion order, so keep the last pod of each index.
   const unique = new Set(ordered.toReversed().filter(isKept));
   const others = ordered.filter((pod) => !unique.has(pod));
   const more = Math.max(least - others.length, 0);

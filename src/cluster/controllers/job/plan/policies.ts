@@ -10,7 +10,7 @@ import { keyOf } from '../../../../core/api/meta/object.ts';
 import { commonCount, countOf, parseIndexSet, type IndexSet } from './index-set.ts';
 
 export interface Verdict {
-  /** Counts against the limits of failures. */
+  /** True if the failure counts towards the backoff limits. */
   readonly counts: boolean;
   readonly action: string | undefined;
   /** Why the whole job fails, if it does. */

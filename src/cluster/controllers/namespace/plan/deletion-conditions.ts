@@ -2,11 +2,14 @@
 import type { NamespaceCondition } from '../../../../core/api/generated/types.ts';
 
 export interface RemainingContent {
-  /** `pods.`, `statefulsets.apps` with the number of objects that are left. */
+  /**
+   * The number of remaining objects by resource and group, with keys such as `pods.` and
+   * `statefulsets.apps`.
+   */
   readonly counts: ReadonlyMap<string, number>;
-  /** Finalizers on what is left, with the number of objects. */
+  /** The number of remaining objects that have each finalizer. */
   readonly finalizers: ReadonlyMap<string, number>;
-  /** What went wrong, one sentence each. */
+  /** The error messages of failed deletions. */
   readonly failures: readonly string[];
   /** The group versions of extension API servers that are unavailable. */
   readonly silent: readonly string[];

@@ -7,7 +7,7 @@ const RENAMED: readonly (readonly [string, string])[] = [
   ['kubernetes.io/arch', 'beta.kubernetes.io/arch'],
 ];
 
-/** Labels to set, or undefined when all is well. */
+/** Returns the beta labels to set, or undefined if they already match. */
 export function planLabels({ metadata }: Node): Readonly<Record<string, string>> | undefined {
   const { labels = {} } = metadata;
   const changes = RENAMED.flatMap(([name, oldName]): [string, string][] => {

@@ -35,9 +35,12 @@ export interface HealthVerdict {
   readonly health: NodeHealth;
   /** Status of Ready before this check; a node that never reported counts as Unknown. */
   readonly before: string;
-  /** Status of Ready from now on; undefined: never reported, and still within its time. */
+  /**
+   * The new status of Ready. Undefined if the node has never reported and is still within its
+   * startup grace period.
+   */
   readonly ready: string | undefined;
-  /** All conditions of the node as they are to be written; undefined: nothing to write. */
+  /** The node's complete list of conditions to write; undefined if no write is needed. */
   readonly conditions: NodeCondition[] | undefined;
 }
 

@@ -8,7 +8,7 @@ export interface TaintChange {
   readonly remove: readonly Taint[];
 }
 
-/** Condition → its status → the taint of that. */
+/** The taint for each condition type and status. */
 const CONDITION_TAINTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   Ready: { False: TAINT.notReady, Unknown: TAINT.unreachable },
   MemoryPressure: { True: TAINT.memoryPressure },
@@ -48,8 +48,8 @@ export function planNoSchedule(node: Node): TaintChange {
 }
 
 /**
- * SS-941: the NoExecute taint of a node that is not ready (`not-ready`) or silent (`unreachable`),
- * one of the two or none.
+ * SS-941: plans a node's NoExecute taint: `not-ready` if Ready is False, `unreachable` if it is
+ * Unknown, and otherwise none.
  */
 export function planNoExecute(node: Node): TaintChange {
   const status = findCondition(node.status?.conditions, 'Ready')?.status;
@@ -69,7 +69,10 @@ export function hasNoExecute(node: Node): boolean {
   return REACHABLE.remove.some((ours) => taints.some((taint) => isSameTaint(taint, ours)));
 }
 
-/** The new list, or undefined when the change is there already; `now` is an RFC 3339 time. */
+/**
+ * Returns the node's taints with the change applied, or undefined if they would not change. `now`
+ * is an RFC 3339 time.
+ */
 export function changedTaints(
   { spec }: Node,
   { add, remove }: TaintChange,

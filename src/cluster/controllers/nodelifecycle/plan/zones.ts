@@ -50,11 +50,11 @@ export interface DisruptionPlan {
    */
   readonly turn: 'enter' | 'leave' | undefined;
   readonly states: ReadonlyMap<string, ZoneState>;
-  /** New rates by zone, nodes a second; 0 stops. */
+  /** The new tainting rate of each zone, in nodes per second. A rate of 0 stops tainting. */
   readonly rates: ReadonlyMap<string, number>;
 }
 
-/** What the states of all zones, old and new, mean for evictions. */
+/** Plans the eviction rates from the previous and current states of all zones. */
 export function planDisruption(
   previous: ReadonlyMap<string, ZoneState>,
   zones: ReadonlyMap<string, ZoneNodes>,

@@ -1,5 +1,5 @@
-// The four writes of a binding (SS-861): volume, its phase, claim, its phase. Each is left out when
-// there is nothing to change.
+// The four writes that bind a volume (SS-861): the PV, the PV's phase, the PVC and the PVC's phase.
+// A write is skipped if it would change nothing.
 import type {
   PersistentVolume,
   PersistentVolumeClaim,
@@ -27,7 +27,7 @@ export function boundVolume(
   return isReservedFor(volume, claim) ? bound : annotated(bound, { [BOUND_BY_CONTROLLER]: 'yes' });
 }
 
-/** The claim with volumeName; undefined when it is complete. */
+/** The PVC with its volumeName and binding annotations set. Undefined if no change is needed. */
 export function boundClaim(
   claim: PersistentVolumeClaim,
   volume: PersistentVolume,

@@ -16,7 +16,7 @@ import {
 
 const HOST_NAME = 'kubernetes.io/hostname';
 
-/** A volume for the claim on the node, at a directory of the volume's name. */
+/** Builds the PV for a PVC on a node. Its directory is named after the volume. */
 export function localVolume(
   claim: PersistentVolumeClaim,
   options: { storageClass: StorageClass; node: Node; directory: string; isWorldWritable?: boolean },
@@ -25,7 +25,8 @@ export function localVolume(
   const name = `pvc-${uidOf(claim)}`;
   const hostName = node.metadata.labels?.[HOST_NAME] ?? nameOf(node);
   const isCloud = isCloudClass(storageClass);
-  // The API requires a node affinity for a `local` volume. That of a cloud disk matches every node.
+  // The API requires a node affinity for a `local` volume. A cloud disk gets an affinity that
+  // matches every node.
   const nodes = isCloud ? { operator: 'Exists' } : { operator: 'In', values: [hostName] };
   const type = isCloud ? { [DISK_TYPE]: CLOUD } : {};
   const mode = options.isWorldWritable && !isCloud ? { [WORLD_WRITABLE]: 'true' } : {};

@@ -38,7 +38,7 @@ export interface ClaimView {
   readonly storageClass: StorageClass | undefined;
   /** The class for claims that name none (SS-866). */
   readonly defaultClass: StorageClass | undefined;
-  /** Names of the unplaced pods that use the claim. */
+  /** The names of the unscheduled pods that use the PVC. */
   readonly waitingPods: readonly string[];
 }
 
@@ -69,7 +69,7 @@ function planUnnamed(view: ClaimView): ClaimStep {
   return { do: 'wait', event: { type: 'Normal', reason: 'FailedBinding', message } };
 }
 
-/** SS-864: the claim waits for a pod that is placed. */
+/** SS-864: the event for a PVC that waits for its first pod to be scheduled. */
 function waitingEvent(podNames: readonly string[]): ClaimEvent {
   if (podNames.length === 0) {
     const message = 'waiting for first consumer to be created before binding';
@@ -123,7 +123,10 @@ function planBound({ claim, named }: ClaimView): ClaimStep {
   return { do: 'lose', event: warning('ClaimMisbound', MISBOUND) };
 }
 
-/** The default class: of several the newest, of equally new ones the first by name (SS-866). */
+/**
+ * The default StorageClass (SS-866). If several are marked as default, the newest wins, and then
+ * the first by name.
+ */
 export function defaultClassOf(classes: readonly StorageClass[]): StorageClass | undefined {
   const created = (item: StorageClass) => item.metadata.creationTimestamp ?? '';
   return classes

@@ -14,7 +14,7 @@ export type VolumeStep =
   | { readonly do: 'sync-claim' }
   /** The claim is gone: phase Released, then the reclaim policy. */
   | { readonly do: 'release'; readonly reclaim: Reclaim }
-  /** The claim took another volume. */
+  /** The PVC is bound to another volume, so undo this volume's binding. */
   | { readonly do: 'unbind'; readonly volume: PersistentVolume };
 
 export type Reclaim =
@@ -22,7 +22,10 @@ export type Reclaim =
   | { readonly do: 'delete' }
   | { readonly do: 'fail'; readonly reason: string; readonly message: string };
 
-/** `claim` is the one of claimRef's name, whatever its uid. */
+/**
+ * Plans the next step for a PV. `claim` is the PVC with the name in its claimRef, and may have a
+ * different UID.
+ */
 export function planVolume(
   volume: PersistentVolume,
   claim: PersistentVolumeClaim | undefined,
@@ -42,7 +45,10 @@ export function planVolume(
   return { do: 'unbind', volume: unbound(volume) };
 }
 
-/** Undoes what binding did: all of claimRef if we wrote it, else its uid. */
+/**
+ * Undoes a binding. Removes the whole claimRef if this controller set it, and otherwise only the
+ * claimRef's UID and resourceVersion.
+ */
 function unbound(volume: PersistentVolume): PersistentVolume {
   const { claimRef, ...spec } = volume.spec ?? {};
   if (annotationOf(volume, BOUND_BY_CONTROLLER) !== '') {
@@ -52,7 +58,10 @@ function unbound(volume: PersistentVolume): PersistentVolume {
   return { ...volume, spec: { ...spec, claimRef: reference } };
 }
 
-/** SS-869. Host paths are removed as upstream's test plug-in does: below /tmp only. */
+/**
+ * SS-869: decides how to reclaim a released volume. As with upstream's test plugin, a hostPath
+ * volume is deleted only if it is below /tmp.
+ */
 function reclaimOf(volume: PersistentVolume): Reclaim {
   const name = nameOf(volume);
   const { persistentVolumeReclaimPolicy: policy, hostPath } = volume.spec ?? {};
@@ -62,7 +71,7 @@ function reclaimOf(volume: PersistentVolume): Reclaim {
   }
   if (policy !== 'Delete') return { do: 'keep' };
   if (isOurs(volume)) return { do: 'delete' };
-  // Its provisioner deletes it.
+  // The external provisioner that created the volume deletes it.
   if (annotationOf(volume, PROVISIONED_BY) !== '') return { do: 'keep' };
   const reason = 'VolumeFailedDelete';
   if (hostPath === undefined) {

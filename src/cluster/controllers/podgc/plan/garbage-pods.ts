@@ -29,7 +29,11 @@ export function missingNodes({
   return new Set(names.filter((name) => name !== '' && nodeOf(name) === undefined));
 }
 
-/** SS-946, SS-947, SS-950, and the oldest of too many pods that have ended; each pod once. */
+/**
+ * The pods to delete: those on deleted nodes, terminating ones that are unscheduled or on
+ * out-of-service nodes (SS-946, SS-947, SS-950), and terminated ones beyond the limit. Each pod is
+ * listed once.
+ */
 export function garbagePods(question: GarbageQuestion): GarbagePod[] {
   const { pods, nodeOf, goneNodes } = question;
   const surplus = new Set(surplusOfEnded(question));
@@ -47,7 +51,7 @@ function isOutOfService(node: Node | undefined): boolean {
   return (node.spec?.taints ?? []).some(({ key }) => key === TAINT.outOfService);
 }
 
-/** Evicted ones first, then the oldest. */
+/** The terminated pods beyond the limit. Evicted pods are chosen first, and then the oldest. */
 function surplusOfEnded({ pods, endedMax }: GarbageQuestion): Pod[] {
   const ended = pods.filter(
     ({ status }) => status?.phase === 'Failed' || status?.phase === 'Succeeded',

@@ -19,7 +19,7 @@ export function templateOf({ spec }: ReplicaOwner): PodTemplateSpec | undefined 
   return spec?.template;
 }
 
-/** Undefined for one that can't be parsed. */
+/** The owner's pod selector; undefined if it cannot be parsed. */
 export function replicaSelector(owner: ReplicaOwner): Selector | undefined {
   return isReplicationController(owner)
     ? parsedLabels(owner.spec?.selector)

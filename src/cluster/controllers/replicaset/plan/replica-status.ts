@@ -17,7 +17,7 @@ const FAILURE = 'ReplicaFailure';
 
 export interface StatusQuestion {
   readonly pods: OwnedPods;
-  /** Why pods could not be created or deleted; undefined: they could. */
+  /** The error message, if creating or deleting pods failed. */
   readonly failure: string | undefined;
   readonly nowMs: number;
 }
@@ -40,7 +40,9 @@ export function replicaStatus(owner: ReplicaOwner, question: StatusQuestion): Re
   };
 }
 
-/** Empty counts are not stored. */
+/**
+ * True if the status has changed. Missing counts are treated as zero, because the API omits zeros.
+ */
 export function statusDiffers({ status }: ReplicaOwner, next: ReplicaStatus): boolean {
   const nothing = { fullyLabeledReplicas: 0, readyReplicas: 0, availableReplicas: 0 };
   return !jsonEqual({ ...nothing, ...status }, next);
@@ -69,7 +71,10 @@ function conditionsOf(
   return [...conditions, condition];
 }
 
-/** When the next ready pod counts as available; undefined: none is waiting for that. */
+/**
+ * Milliseconds until the next ready pod becomes available; undefined if no pod is waiting for
+ * minReadySeconds.
+ */
 export function nextAvailabilityMs(
   owner: ReplicaOwner,
   { active }: OwnedPods,

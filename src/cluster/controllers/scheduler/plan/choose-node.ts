@@ -110,7 +110,10 @@ const UNSCHEDULABLE = {
   effect: 'NoSchedule',
 };
 
-/** The taints show whether a node is ready, and some pods tolerate those. */
+/**
+ * Rejects a node that is being deleted, is cordoned or has an untolerated taint. Readiness is
+ * checked only through taints, which some pods tolerate.
+ */
 function unfitObject({ pod }: PodFacts, { node }: NodeFacts): string | undefined {
   if (node.metadata.deletionTimestamp !== undefined) return 'node(s) were being deleted';
   const closed = { ...node, spec: { taints: [UNSCHEDULABLE] } };

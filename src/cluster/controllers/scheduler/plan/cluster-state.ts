@@ -26,7 +26,7 @@ export class ClusterState {
   /** Node of each placed pod. */
   readonly #placed = new Map<string, string>();
   readonly #assumed = new Map<string, { readonly uid: string; readonly confirmed: boolean }>();
-  /** Keys of the placed pods that use a claim. */
+  /** For each PVC, the keys of the scheduled pods that use it. */
   readonly #claimUsers = new Map<string, Set<string>>();
   readonly #avoiding = new Set<string>();
   #snapshot: NodeFacts[] | undefined;
@@ -86,12 +86,15 @@ export class ClusterState {
     this.#assumed.set(facts.key, { uid: uidOf(facts.pod), confirmed: false });
   }
 
-  /** Takes an assumption back; a pod that was really placed stays. */
+  /** Undoes `assume`. A pod that the informer has reported as scheduled is kept. */
   forget(key: string): void {
     if (this.#assumed.has(key)) this.deletePod(key);
   }
 
-  /** The server has taken the binding; the informer will show it. */
+  /**
+   * Records that the API server has accepted an assumed pod's binding, which the informer will
+   * report later.
+   */
   confirm(key: string): void {
     const assumed = this.#assumed.get(key);
     if (assumed) this.#assumed.set(key, { ...assumed, confirmed: true });
@@ -157,7 +160,7 @@ function claimsOf({ pod, claims }: PodFacts): string[] {
   return claims.map((name) => `${namespaceOf(pod)}/${name}`);
 }
 
-/** Pods name the scheduler that shall place them. */
+/** The `spec.schedulerName` of the pods that this scheduler handles. */
 export const SCHEDULER_NAME = 'default-scheduler';
 
 /** True for a pod that this scheduler has to place. */
@@ -175,7 +178,10 @@ export function isWaiting(pod: Pod): boolean {
 /** The label of StatefulSet and OrdinalSet pods. */
 const MEMBER_LABEL = 'statefulset.kubernetes.io/pod-name';
 
-/** True for a member of a set that has its node and has not started. */
+/**
+ * True for a StatefulSet or OrdinalSet pod with PVCs that is scheduled but still Pending. One of
+ * its PVCs may have been recreated after scheduling.
+ */
 export function mayGetLateClaims(pod: Pod): boolean {
   const { nodeName = '', schedulerName = SCHEDULER_NAME } = pod.spec ?? {};
   return (

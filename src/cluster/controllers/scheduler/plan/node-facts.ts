@@ -12,11 +12,11 @@ export interface NodeFacts {
   readonly pods: ReadonlyMap<string, PodFacts>;
   /** Sum of the requests of those pods. */
   readonly requested: ReadonlyMap<string, number>;
-  /** How many of them each controller has, by its uid. */
+  /** The number of those pods for each controller, keyed by the controller's UID. */
   readonly controlled: ReadonlyMap<string, number>;
 }
 
-/** The facts of the object itself. */
+/** The facts that come from the Node object alone, without its pods. */
 export function nodeBase(node: Node): Pick<NodeFacts, 'node' | 'name' | 'allocatable'> {
   const allocatable = Object.entries(node.status?.allocatable ?? {});
   return {
@@ -43,7 +43,10 @@ export function countByController(pods: Iterable<PodFacts>): ReadonlyMap<string,
   return counts;
 }
 
-/** Upstream's reasons: `Too many pods`, `Insufficient cpu`. */
+/**
+ * The reasons why the pod's requests do not fit, in upstream's wording, such as `Too many pods` or
+ * `Insufficient cpu`.
+ */
 export function missingResources({ requests }: PodFacts, node: NodeFacts): string[] {
   const reasons: string[] = [];
   if (node.pods.size + 1 > (node.allocatable.get('pods') ?? 0)) reasons.push('Too many pods');

@@ -1,5 +1,5 @@
-// Where a pod that fits nowhere could run if pods of lower priority made room for it, and which
-// (upstream: DefaultPreemption).
+// Finds a node on which an unschedulable pod would fit if pods of lower priority were deleted, and
+// selects those pods (upstream's DefaultPreemption).
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating } from '../../../../core/api/meta/object.ts';
 import { chooseNode, type ClusterView } from './choose-node.ts';
@@ -17,7 +17,10 @@ const CANDIDATES_MAX = 100;
 
 const priorityOf = ({ spec }: Pod) => spec?.priority ?? 0;
 
-/** Undefined: no pods of lower priority are in the way. `isProtected`: by a disruption budget. */
+/**
+ * Returns the node and the victims, or undefined if preempting pods would not help. `isProtected`
+ * tests whether a PDB forbids disrupting a pod.
+ */
 export function planPreemption(
   facts: PodFacts,
   cluster: ClusterView,
@@ -42,7 +45,9 @@ export function planPreemption(
   return candidates.toSorted((a, b) => compareCosts(a.costs, b.costs))[0];
 }
 
-/** Would the pod be placed on `node` if those pods were not there? */
+/**
+ * Returns a function that tests whether the pod would fit on `node` without the pods in `leaving`.
+ */
 function fitsWithout(facts: PodFacts, cluster: ClusterView) {
   return (node: NodeFacts, leaving: readonly PodFacts[]): boolean => {
     const gone = new Set(leaving);

@@ -71,8 +71,8 @@ const EXCLUSIVE_CLAIM =
   'node has pod using PersistentVolumeClaim with the same name and ReadWriteOncePod access mode';
 
 /**
- * The bound volume, the PVC itself if it waits for a node, an error text, or undefined if the
- * binder has yet to bind it.
+ * Returns the PVC's bound volume, or the PVC itself if it waits for its first consumer. Returns a
+ * message if the PVC is unusable, and undefined if the binder has yet to bind it.
  */
 function resolveClaim(
   claim: PersistentVolumeClaim,

@@ -9,10 +9,13 @@ import type { VolumeView } from './pod-volumes.ts';
 
 const TOO_MANY = 'node(s) exceed max volume count';
 
-/** Names of volumes by driver; one that is still to be made has the name of its claim. */
+/**
+ * The volume names for each CSI driver. A volume that is not provisioned yet is listed under the
+ * name of its PVC.
+ */
 type Volumes = ReadonlyMap<string, ReadonlySet<string>>;
 
-/** Says no to nodes that would have more volumes of a driver than it can attach there. */
+/** Rejects nodes on which the pod would exceed a CSI driver's volume limit. */
 export function volumeLimitCheck(facts: PodFacts, view: VolumeView): NodeCheck {
   const wanted = volumesOf([facts], view);
   if (wanted.size === 0) return () => undefined;
@@ -31,8 +34,9 @@ export function volumeLimitCheck(facts: PodFacts, view: VolumeView): NodeCheck {
 }
 
 /**
- * The candidates that have the pod's CSI drivers. If none has a driver, it may still be installed
- * on any of them. Otherwise the pod or its new volume would wait forever on a node without it.
+ * Keeps the candidate nodes that have the pod's CSI drivers, because on other nodes the pod or its
+ * new volume would wait forever. A driver that no candidate has is ignored, because it may still be
+ * installed.
  */
 export function whereDriversAre<C extends { readonly node: NodeFacts }>(
   candidates: readonly C[],

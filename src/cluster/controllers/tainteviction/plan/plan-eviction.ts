@@ -18,7 +18,7 @@ export type EvictionPlan =
   /** `tolerated` means that a toleration has expired, rather than that there was none. */
   | { readonly do: 'evict'; readonly tolerated: boolean };
 
-/** The NoExecute ones of a node's taints. */
+/** Selects the taints with the effect NoExecute. */
 export function noExecute(taints: readonly Taint[] | undefined): Taint[] {
   return (taints ?? []).filter(({ effect }) => effect === 'NoExecute');
 }

@@ -76,7 +76,9 @@ function environmentOf(
   return { title: `${kind.group}/${kind.version}, Kind=${kind.kind}`, speaking };
 }
 
-/** The number keeps kinds of the same name apart. */
+/**
+ * The CEL variable for a kind. `number` makes the type name unique among kinds of the same name.
+ */
 function variableOf({ kind, schema }: TypedKind, number: number): CelVariable {
   return { schema, typeName: `${kind}${number}` };
 }

@@ -107,7 +107,10 @@ export function memberContentStatus({
   return { ...known, ...(volumeGroupSnapshotHandle ? { volumeGroupSnapshotHandle } : {}) };
 }
 
-/** `claimName` is empty when the volume is gone. */
+/**
+ * Builds the VolumeSnapshot for one volume of a group. `claimName` is empty if the volume no longer
+ * exists.
+ */
 export function memberSnapshot({ group, info }: Member, claimName: string): VolumeSnapshot {
   const { apiVersion, kind } = group;
   return {

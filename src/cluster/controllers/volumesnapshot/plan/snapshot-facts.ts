@@ -21,7 +21,7 @@ import { LOCAL_PROVISIONER } from '../../../../core/api/storage/volume-disk.ts';
 import { assert } from '../../../../core/base/pure/assert.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 
-/** On a claim while a snapshot is taken of it. */
+/** The finalizer on a PVC while a snapshot is being taken of it. */
 export const CLAIM_FINALIZER = 'snapshot.storage.kubernetes.io/pvc-as-source-protection';
 export const SNAPSHOT_FINALIZERS = [
   'snapshot.storage.kubernetes.io/volumesnapshot-as-source-protection',
@@ -29,7 +29,7 @@ export const SNAPSHOT_FINALIZERS = [
 ];
 export const CONTENT_FINALIZER =
   'snapshot.storage.kubernetes.io/volumesnapshotcontent-bound-protection';
-/** On a snapshot that a group has made. */
+/** The finalizer on a snapshot that belongs to a group snapshot. */
 export const MEMBER_FINALIZER = 'snapshot.storage.kubernetes.io/volumesnapshot-in-group-protection';
 
 export const isReady = ({ status }: { status?: { readyToUse?: boolean } }) =>
@@ -41,7 +41,10 @@ export const isMember = ({ metadata }: VolumeSnapshot) =>
 /** Name of the content that is made for a snapshot. */
 export const contentName = (snapshot: VolumeSnapshot) => `snapcontent-${uidOf(snapshot)}`;
 
-/** The class that is asked for, or the default one of our driver; undefined: it is not there. */
+/**
+ * The named class, or the default class of our driver if no name is given. Undefined if that class
+ * does not exist.
+ */
 export function classOf(
   name: string | undefined,
   classes: readonly VolumeSnapshotClass[],
@@ -50,7 +53,10 @@ export function classOf(
   return classes.find((one) => one.driver === LOCAL_PROVISIONER && isDefaultClass(one));
 }
 
-/** Whether another controller handles it, which is installed with third-party drivers. */
+/**
+ * True if the snapshot belongs to a third-party driver, and is left to the snapshot controller that
+ * is installed with that driver.
+ */
 export function isOfOthers(
   content: { readonly spec: { readonly driver: string } } | undefined,
   snapshotClass: VolumeSnapshotClass | undefined,
@@ -64,7 +70,10 @@ export function isOfOthers(
 export const waitingMessage = (why: string) => `${WAITING}${why}`;
 const WAITING = 'No snapshot yet: ';
 
-/** Never overwrites another snapshot controller's message, or both would write forever. */
+/**
+ * True if `message` should replace the status message `present`. Another snapshot controller's
+ * message is never replaced, because the two controllers would overwrite each other forever.
+ */
 export const isToBeTold = (message: string, present: string | undefined) =>
   present === undefined || (present !== message && present.startsWith(WAITING));
 
@@ -118,7 +127,7 @@ export function statusFrom(content: VolumeSnapshotContent): NonNullable<VolumeSn
   };
 }
 
-/** `1Gi`. */
+/** Formats a size as a binary quantity, such as `1Gi`. */
 const sizeText = (bytes: number) => formatQuantity({ ...parseQuantity(bytes), format: 'BinarySI' });
 
 export const bytesOf = ({ spec }: PersistentVolume) =>
