@@ -20,7 +20,7 @@ export async function readAdmissionFlags(
   const [enabled, disabled] = [flags.list(ENABLE), flags.list('disable-admission-plugins')];
   const both = enabled.find((name) => disabled.includes(name));
   if (both !== undefined) throw flagError(ENABLE, `names ${both}, which is also disabled`);
-  // kube-apiserver does not enable it by default.
+  // kube-apiserver disables NodeRestriction by default, so enable it only for a cluster with nodes.
   const plugins: Record<string, boolean> = { NodeRestriction: hasNodes };
   for (const name of enabled) {
     if (KNOWN.includes(name)) plugins[name] = true;

@@ -13,9 +13,12 @@ import { SAVED_AUTHORITIES } from './scripts.ts';
 import { readVariables } from './variables.ts';
 
 const NAME = 'kube-apiserver';
-/** By then a suite has installed its CRDs, so the code for that is in the cache too. */
+/**
+ * The delay before V8's code cache is saved. By then a test suite has installed its CRDs, so the
+ * cache includes the code for CRDs.
+ */
 const KEEP_CODE_AFTER_MS = 2000;
-/** From this `--v` on, kube-apiserver logs details for debugging. */
+/** The lowest `--v` level at which kube-apiserver logs debug details. */
 const DEBUG_VERBOSITY = 4;
 
 export function main({ keepCompiledCode }: ProgramHost): Promise<never> {
@@ -32,7 +35,8 @@ async function startApiServer(flags: Flags): Promise<Started> {
   const variables = readVariables(process.env);
   if (flags.text('version') !== undefined) {
     process.stdout.write(`Kubernetes ${gitVersion(variables.emulatedVersion)}\n`);
-    // An exit code of 0 would cache the compiled code of this run, which has no server in it.
+    // Skip the exit handlers. They would save the code cache of this run, which lacks the server's
+    // code.
     process.removeAllListeners('exit').exit(0);
   }
   const address = readAddress(flags);

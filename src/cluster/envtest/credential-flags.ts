@@ -22,7 +22,10 @@ function parsed<T>(name: string, what: string, parse: () => T): T {
   }
 }
 
-/** The certificate of the secure port. Like kube-apiserver, it creates one in `--cert-dir`. */
+/**
+ * The certificate of the secure port. If the flags name none, one is created in `--cert-dir`, as
+ * kube-apiserver does.
+ */
 export function readServingCertificate(flags: Flags, host: string): KeyedCertificate {
   const [certificate, key] = [flags.file('tls-cert-file'), flags.file('tls-private-key-file')];
   const directory = flags.text('cert-dir');
@@ -99,7 +102,10 @@ function csvFields(line: string): string[] {
   return Array.from(fields, ([, quoted, plain = '']) => quoted?.replaceAll('""', '"') ?? plain);
 }
 
-/** How ServiceAccount tokens are signed. Ordinal's own key and issuer replace missing flags. */
+/**
+ * Reads the flags for signing ServiceAccount tokens. If they are missing, Ordinal's own key and
+ * issuer are used.
+ */
 export function readServiceAccountFlags(flags: Flags): ApiServerSettings['serviceAccounts'] {
   const [issuer, ...otherIssuers] = flags.all('service-account-issuer');
   for (const other of otherIssuers) {

@@ -13,7 +13,10 @@ export const DATA_DIRECTORY_PATH = '/ordinal/data-dir';
 
 const CLIENT_URLS = 'listen-client-urls';
 
-/** A single member that never waits for the disk does what these flags ask for. */
+/**
+ * Flags that are accepted without a warning. This stand-in is a single member that never waits for
+ * the disk, so it already satisfies them.
+ */
 const FULFILLED = ['advertise-client-urls', 'listen-peer-urls', 'unsafe-no-fsync'];
 
 /** Throws OrdinalError `ORD_ENVTEST` and `ORD_LISTEN`. */
@@ -33,7 +36,7 @@ function addressOf(text: string): { host: string; port: number } {
   if (url?.protocol !== 'http:' || url.port === '') {
     throw flagError(CLIENT_URLS, `must have the form http://HOST:PORT, not "${text}"`);
   }
-  // As in Go. Node.js may resolve localhost to ::1.
+  // Use 127.0.0.1 for localhost, as Go does. Node.js may resolve localhost to ::1.
   const host = url.hostname === 'localhost' ? '127.0.0.1' : url.hostname.replace(/^\[|\]$/g, '');
   return { host, port: Number(url.port) };
 }

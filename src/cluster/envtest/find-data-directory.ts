@@ -5,11 +5,17 @@ import { isLoopback } from '../../core/api/meta/ip-address.ts';
 import { DATA_DIRECTORY_PATH } from './etcd.ts';
 import type { Flags } from './flags.ts';
 
-/** envtest starts the API server only after etcd has answered, and waits 20 seconds for it. */
+/**
+ * How long to wait for etcd's reply. envtest starts the API server only after etcd has answered,
+ * and gives the API server 20 seconds to start.
+ */
 const TIMEOUT_MS = 3000;
 const REPLY_LENGTH_MAX = 8192;
 
-/** Undefined, with a warning, if `--etcd-servers` is not Ordinal's `etcd` on this machine. */
+/**
+ * Returns etcd's data directory. Warns and returns undefined if `--etcd-servers` is not Ordinal's
+ * `etcd` on this machine.
+ */
 export async function findDataDirectory(flags: Flags): Promise<string | undefined> {
   const [server] = flags.list('etcd-servers');
   if (server === undefined) return undefined;

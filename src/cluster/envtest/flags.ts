@@ -3,7 +3,10 @@
 import { readFileSync, statSync } from 'node:fs';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 
-/** Far more than any bundle of certificates, token file or admission configuration. */
+/**
+ * The size limit of a file that a flag names. It far exceeds any certificate bundle, token file or
+ * admission configuration.
+ */
 const FILE_BYTES_MAX = 4 * 1024 * 1024;
 
 /** An error that names the flag. */

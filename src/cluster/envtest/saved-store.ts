@@ -14,7 +14,7 @@ import type { Store } from '../storage/store.ts';
 
 const FORMAT = 1;
 
-/** One API server at a time can use the directory. */
+/** Creates the store. Only one API server at a time can use the directory. */
 export function createSavedStore(directory: string, logger: Logger): Store {
   return new RevisionedStore({ logger, engine: createSavingEngine(directory) });
 }
@@ -43,7 +43,7 @@ function createSavingEngine(directory: string): StoreEngine {
       for (const revision of forgotten) records.delete(revision);
     },
     async close() {
-      // A test that has removed the directory does not want the objects.
+      // Save nothing if the test has already removed the directory.
       if (!lock || !existsSync(directory)) return;
       const saved = serialize({ format: FORMAT, head, records: [...records.values()] });
       writeFileSync(`${path}.new`, saved, { mode: 0o600 });

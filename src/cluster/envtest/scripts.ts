@@ -6,7 +6,10 @@ import { MORE_AUTHORITIES } from '../host/network/extra-cas.ts';
 /** The second line of each script. */
 export const SCRIPT_MARK = '# Written by `ordinal envtest`.';
 
-/** Carries NODE_EXTRA_CA_CERTS past the start of Node.js, which it would slow down. */
+/**
+ * The variable that holds the value of NODE_EXTRA_CA_CERTS instead, because that variable would
+ * slow down the start of Node.js.
+ */
 export const SAVED_AUTHORITIES = 'ORDINAL_EXTRA_CA_CERTS';
 
 const ETCD_HELP = `Ordinal's replacement for etcd in envtest. It answers health checks, and has no key-value API.
@@ -61,7 +64,10 @@ exec ${command.map(shellQuote).join(' ')} "$@"
 `;
 }
 
-/** Ordinal has no kubectl. The script skips copies of itself, whose folder may be on the PATH. */
+/**
+ * A script that runs the first real kubectl on the PATH, because Ordinal ships none. It skips
+ * copies of itself, whose folder may also be on the PATH.
+ */
 const KUBECTL_SCRIPT = `#!/bin/sh
 ${SCRIPT_MARK}
 set -f

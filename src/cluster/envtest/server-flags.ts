@@ -49,7 +49,8 @@ export async function readServerFlags(
       serving: readServingCertificate(flags, address.host),
       clientCa: readClientCa(flags),
       tokens: readTokens(flags),
-      // As in kube-apiserver: otherwise anybody could do anything.
+      // As in kube-apiserver, AlwaysAllow disables anonymous requests, because anybody could
+      // otherwise do anything.
       allowsAnonymous: wantsAnonymous && !authorizationModes.includes('AlwaysAllow'),
       authorizationModes,
       serviceAccounts: readServiceAccountFlags(flags),
@@ -78,7 +79,10 @@ function readAuthorizationModes(flags: Flags, { hasNodes }: { hasNodes: boolean 
   );
 }
 
-/** kube-apiserver needs at least 8 addresses, and Ordinal supports at most a /12. */
+/**
+ * The allowed prefix lengths of the Service CIDR. kube-apiserver needs at least 8 addresses, and
+ * Ordinal supports at most a /12.
+ */
 const PREFIX_LENGTHS = { min: 12, max: 29 };
 
 function readClusterIpRange(flags: Flags, { hasNodes }: { hasNodes: boolean }): string {
@@ -133,7 +137,10 @@ function readFeatureGates(flags: Flags, version: EmulatedVersion): Record<string
   return gates;
 }
 
-/** The served APIs are fixed. An entry that asks for what is already the case needs no warning. */
+/**
+ * Warns about `--runtime-config` entries, because Ordinal serves a fixed set of APIs. An entry that
+ * matches what is served gets no warning.
+ */
 function checkRuntimeConfig(flags: Flags): void {
   for (const entry of flags.list('runtime-config')) {
     const [api = '', text = 'true'] = entry.split('=');

@@ -21,7 +21,8 @@ export async function startWithNodes(
   { apiServer, admission, audit, featureGates, emulatedVersion }: ServerFlags,
   { variables, warnings, logger }: WithNodesOptions,
 ): Promise<Started> {
-  // The settings contain keys, which other users could read in the arguments of a process.
+  // Pass the settings in a file, because they contain keys and other users can read a process's
+  // arguments.
   const folder = mkdtempSync(join(tmpdir(), 'ordinal-envtest-'));
   const apiServerFile = join(folder, 'api-server.json');
   const settings: ApiServerSettings = { ...apiServer, warnings };
@@ -33,7 +34,7 @@ export async function startWithNodes(
     images: variables.images,
     runtime: variables.runtime,
     durability: 'memory',
-    // The clusters of several test packages run at the same time.
+    // Use free ports, because the clusters of several test packages run at the same time.
     port: 0,
     'http-port': 0,
     'https-port': 0,

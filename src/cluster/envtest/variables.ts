@@ -1,4 +1,5 @@
-// The environment variables that add to envtest's API server: a suite's flags cannot ask for these.
+// The environment variables for Ordinal's additional envtest features, which a test suite cannot
+// request with kube-apiserver flags.
 import { DEFAULT_VERSION, EMULATED_VERSIONS } from '../../core/api/emulated-version.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { NODES_MAX } from '../host/lifecycle/up-options.ts';

@@ -1,5 +1,6 @@
-// Runs most of the code that a start of `kube-apiserver` needs, so that V8 compiles it. Otherwise
-// each test package on a new CI machine would do that at the same time. No port is opened.
+// Runs most of the startup code of `kube-apiserver`, so that V8's code cache is filled in advance.
+// Otherwise all test packages on a new CI machine would compile that code at the same time. No port
+// is opened.
 import { namespaces } from '../../core/api/resources.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { silentLogger } from '../../core/base/logger.ts';

@@ -9,7 +9,10 @@ import { programMark, programPath } from '../host/program-path.ts';
 import { envtestScripts, SCRIPT_MARK } from './scripts.ts';
 import { readVariables } from './variables.ts';
 
-/** Far more than our scripts, and far less than the real programs. */
+/**
+ * Larger files are not read. The limit is far above the size of our scripts, and far below that of
+ * the real binaries.
+ */
 const SCRIPT_BYTES_MAX = 64 * 1024;
 const ANOTHER_FOLDER = 'choose another folder with --dir';
 
@@ -45,8 +48,9 @@ export async function writeAssets(chosenFolder: string | undefined): Promise<str
 }
 
 /**
- * `go test` reuses cached results while KUBEBUILDER_ASSETS is the same, and does not notice the
- * variables that our programs read. So the name changes with everything that changes the server.
+ * The default assets folder, whose name is a hash of everything that affects the server. `go test`
+ * reuses cached results while KUBEBUILDER_ASSETS is the same, and does not notice the variables
+ * that our programs read.
  */
 function cacheFolder(identity: object): string {
   const cache = cacheDirectory();
@@ -64,11 +68,11 @@ function readOwnScript(path: string): string | undefined {
   if (!file) return undefined;
   const text = file.isFile() && file.size <= SCRIPT_BYTES_MAX ? readFileSync(path, 'utf8') : '';
   if (text.split('\n')[1] !== SCRIPT_MARK) throw new Error(`${path} is another program`);
-  // A cache of a CI system may have dropped the mode.
+  // Treat a script that is not executable as missing, because a CI cache may have dropped its mode.
   return (file.mode & 0o100) === 0 ? undefined : text;
 }
 
-/** Tests may be running the script meanwhile. */
+/** Replaces the script atomically, because tests may be running it. */
 function replaceScript(path: string, text: string): void {
   const staging = `${path}.${process.pid}.new`;
   writeFileSync(staging, text, { mode: 0o755 });
