@@ -24,7 +24,10 @@ export interface Damage {
 
 const WAIT_MS_MAX = 60_000;
 
-/** Databases reserve space with zeros, so the middle of the data is not the middle of the file. */
+/**
+ * The script that damages a file in the middle of its data. It ignores trailing zeros, with which
+ * databases preallocate space.
+ */
 const PROGRAM = `const fs = require('node:fs');
 const [how, file, within] = process.argv.slice(1);
 const say = (text) => fs.writeFileSync('/dev/termination-log', text);

@@ -20,7 +20,10 @@ const givenOf = ({ empty, fromSnapshot, truncate, flipBit }: VolumeDamageFlags) 
 
 export const asksForVolumeDamage = (flags: VolumeDamageFlags): boolean => givenOf(flags).length > 0;
 
-/** Returns sentences on what it has done. Throws OrdinalError `ORD_BREAK`. */
+/**
+ * Damages the volume, and returns messages that describe the damage. Throws OrdinalError
+ * `ORD_BREAK`.
+ */
 export async function damageVolume(
   client: Client,
   [target, ...others]: readonly Target[],

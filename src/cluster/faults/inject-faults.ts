@@ -23,7 +23,10 @@ import { poll } from '../../core/client/until-seen.ts';
 
 const RESOURCES = [nodes, pods, persistentVolumeClaims] as unknown as readonly ResourceDefinition[];
 
-/** Turning off a node ends its pods first. */
+/**
+ * How long to wait for the server to handle a request. Turning off a node is slow, because its pods
+ * are stopped first.
+ */
 const WAIT_MS_MAX = 60_000;
 const POLL_MS = 50;
 
@@ -59,7 +62,7 @@ export async function breakTargets(
 ): Promise<void> {
   for (const target of targets) assertFits(target, wanted);
   for (const target of targets) await assertRunsHere(client, target);
-  // Together, so that several nodes lose power at the same moment.
+  // Break all targets concurrently, so that several nodes lose power at the same moment.
   for (const breakage of wanted) {
     const results = await Promise.allSettled(
       targets.map((one) => breakTarget(client, one, breakage)),
@@ -119,7 +122,10 @@ function assertFits({ resource, name }: Target, wanted: readonly Breakage[]): vo
 
 const OUR_VERSION = /\+ordinal$/;
 
-/** No controller would inject a fault into a third-party node. */
+/**
+ * Throws if a pod is not running, or if the target is a third-party node or runs on one, where no
+ * controller would inject the fault.
+ */
 async function assertRunsHere(client: Client, target: Target): Promise<void> {
   const object = await read(client, target);
   if (target.resource.kind === 'PersistentVolumeClaim') return;

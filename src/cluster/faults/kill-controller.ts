@@ -32,7 +32,8 @@ export function createKillController(
     logger,
     metrics,
     async reconcile(key) {
-      // The cache may still show a request that was carried out, which would kill the pod twice.
+      // Read the pod live, because the cache may still show a request that was carried out, and the
+      // pod would be killed twice.
       const pod = await api.get(splitKey(key)).catch(ignoring(isNotFound));
       const phase = pod && breakageState(pod, 'kill')?.phase;
       if (!pod || phase === undefined || phase === 'refused') return;

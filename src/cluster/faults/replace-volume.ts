@@ -17,11 +17,14 @@ import { deleteClaim } from '../../core/volume-guard/guard.ts';
 
 export interface Replacement {
   readonly claim: string;
-  /** Without it, the new volume is empty. */
+  /** The snapshot to restore. If absent, the new volume is empty. */
   readonly snapshot?: string | undefined;
 }
 
-/** While the deleted pod exists, its controller cannot create a PVC of its own in between. */
+/**
+ * A finalizer that keeps the deleted pod in the API until its PVC is replaced, so that the pod's
+ * controller cannot create a PVC first.
+ */
 const HOLD = 'break.ordinal.dev/replace-volume';
 const PROTECTION = 'kubernetes.io/pvc-protection';
 const WAIT_MS_MAX = 180_000;
@@ -74,7 +77,8 @@ export async function replaceVolumes(
     for (const pod of users)
       await mustBecome(`pod ${nameOf(pod)} did not stop`, () => hasStopped(client, pod));
     for (const [index, claim] of claims.entries()) {
-      // The pod that is held would protect the PVC for ever, although its containers have ended.
+      // Remove the protection finalizer ourselves. The pod that `HOLD` keeps would otherwise block
+      // the PVC's deletion forever, although its containers have ended.
       const metadata = { uid: uidOf(claim), '$deleteFromPrimitiveList/finalizers': [PROTECTION] };
       await api
         .patch({ namespace, name: nameOf(claim) }, { type: 'strategic', body: { metadata } })
@@ -96,7 +100,10 @@ export async function replaceVolumes(
   }
 }
 
-/** A kubelet ends the grace period when it has stopped the containers and unmounted the volumes. */
+/**
+ * True if the pod is gone or its grace period is 0, which the kubelet sets once it has stopped the
+ * containers and unmounted the volumes.
+ */
 async function hasStopped(client: Client, pod: Pod): Promise<boolean> {
   const { namespace = '', name = '', uid } = pod.metadata;
   const found = await client.resource(pods).get({ namespace, name }).catch(ignoring(isNotFound));

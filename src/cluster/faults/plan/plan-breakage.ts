@@ -34,7 +34,10 @@ export interface BreakageOutcome {
   readonly failure?: string;
 }
 
-/** The annotation from now on: null removes it, undefined leaves it as it is. */
+/**
+ * The new value of the fault annotation. Null removes the annotation, and undefined leaves it
+ * unchanged.
+ */
 export function annotationAfter(
   { state, sinceMs }: BreakagePlan,
   { isBroken, failure }: BreakageOutcome,
@@ -43,6 +46,7 @@ export function annotationAfter(
   if (sinceMs === undefined) return state.phase === 'mending' ? null : undefined;
   if (failure !== undefined) return refusal(failure);
   if (isBroken) return state.phase === 'asked' ? formatMicroTime(sinceMs) : undefined;
-  // The frozen containers have been restarted.
+  // No container is frozen. Refuse a new request, or clear an earlier fault whose containers have
+  // since restarted.
   return state.phase === 'asked' ? refusal(NOT_RUNNING) : null;
 }
