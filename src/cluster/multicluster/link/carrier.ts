@@ -8,11 +8,13 @@ export type Admission = 'admitted' | 'unknown' | 'stopped';
 
 export interface TunnelOptions {
   readonly settings: LinkTunnel;
-  /** The state that the previous server reported, whose ports are reused. */
+  /**
+   * The tunnel state that was reported before this server restarted. The tunnel reuses its ports.
+   */
   readonly last: TunnelState | undefined;
-  /** Where this cluster's API is reached from this process. */
+  /** The address at which this process reaches its own cluster's API server. */
   readonly api: { readonly host: string; readonly port: number };
-  /** What is sent to the other cluster, as JSON. */
+  /** Returns the announcement that is sent to the other cluster as JSON. */
   readonly news: () => unknown;
   readonly onNews: (news: unknown) => void;
   readonly onState: () => void;
@@ -24,7 +26,7 @@ export interface Tunnel {
   readonly state: TunnelState;
   /** True while the other cluster's announcements are being received. */
   readonly isHeard: boolean;
-  /** `news()` has changed. */
+  /** Sends the current `news()` to the other cluster. Call it whenever that value changes. */
   announce(): void;
   /** Connects to a pod or the API of the other cluster. Throws errors with Node.js codes. */
   open(flow: Flow | 'api'): Promise<Duplex>;
@@ -32,11 +34,17 @@ export interface Tunnel {
 }
 
 export interface LinkCarrier {
-  /** Undefined: pods have no network of their own, and a tunnel leads to the API only. */
+  /**
+   * The CIDR of the local pods. Undefined if pods have no network of their own, in which case a
+   * tunnel carries only API connections.
+   */
   readonly podNetwork: string | undefined;
   /** Sets the local CIDRs that represent the pods of linked clusters. */
   setLinked(networks: readonly string[]): void;
   openTunnel(options: TunnelOptions): Tunnel;
-  /** Handles the flows from local pods to those networks. Returns a function that stops that. */
+  /**
+   * Passes each flow from a local pod to a linked network to `open`. Returns a function that stops
+   * the forwarding.
+   */
   takeFlows(open: (flow: Flow) => Promise<Duplex>): () => void;
 }

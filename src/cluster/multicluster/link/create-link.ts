@@ -32,9 +32,15 @@ import { checkScope, grantAccount, grantedScope, untilSecret } from './link-acco
 
 export interface LinkEnd extends Pick<OpenCluster, 'client' | 'connection'> {
   readonly name: string;
-  /** Where the other machine reaches this one; without any, both clusters are on one machine. */
+  /**
+   * The address at which the other machine reaches this one. If neither end has an address, both
+   * clusters are on the same machine.
+   */
   readonly address?: TunnelAddress | undefined;
-  /** Where the other cluster reaches this one's API; default: where we do. */
+  /**
+   * The URL at which the other cluster reaches this cluster's API server. Default: the URL that
+   * this command uses.
+   */
   readonly server?: string | undefined;
 }
 
@@ -77,7 +83,10 @@ export async function createLink(
   return scope;
 }
 
-/** Both listen first and report their ports; then each receives the port of the other. */
+/**
+ * Sets up the tunnel. Both clusters first listen and report their ports, and then each is given the
+ * other's port.
+ */
 async function joinByTunnel(one: Half, two: Half): Promise<void> {
   const authority = makeAuthority(systemClock.now(), 'ordinal-link');
   const halves = [
@@ -96,7 +105,8 @@ async function joinByTunnel(one: Half, two: Half): Promise<void> {
     const port = opened.find((other) => other.end === peer)?.port;
     if (!tunnel.dial || port === undefined) continue;
     const told = linkSecret({ ...end.link, tunnel: { ...tunnel, dial: { ...tunnel.dial, port } } });
-    // The tunnel restarts at the same port: it may have been up for a moment already.
+    // This change restarts the tunnel on the same port. Reset its reported state, because it may
+    // already have been up briefly.
     const annotations = { [STATE_ANNOTATION]: JSON.stringify({ isUp: false, port: ownPort }) };
     const patch = { type: 'merge', body: { metadata: { annotations }, data: told.data } } as const;
     await end.client.resource(secrets).patch(splitKey(keyOf(told)), patch);

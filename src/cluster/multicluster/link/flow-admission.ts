@@ -11,7 +11,10 @@ import type { Admission } from './carrier.ts';
 
 const BY_ADDRESS = 'link-address';
 
-/** The source address of a flow must already be translated for this cluster. */
+/**
+ * Creates the check for incoming flows. A flow's source address must already be translated for this
+ * cluster.
+ */
 export function createFlowAdmission(informers: InformerFactory): (flow: Flow) => Admission {
   const slices = informers.informer(endpointSlices);
   const exports = informers.informer(serviceExports);

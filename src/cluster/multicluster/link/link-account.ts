@@ -35,15 +35,21 @@ import type { Client } from '../../../core/client/client.ts';
 import { poll } from '../../../core/client/until-seen.ts';
 import { removeLinkBindings, syncLinkBindings } from './link-bindings.ts';
 
-/** The binding of `ordinal install`. */
+/** The name of the controller's ClusterRoleBinding, which `ordinal install` creates. */
 const ENGINE = 'ordinal-controller';
 const RBAC = 'rbac.authorization.k8s.io';
 const POLL_MS = 50;
 const TOKEN_MS_MAX = 30_000;
-/** A cluster that is gone must not hold up the removal of its link for long. */
+/**
+ * How long `removeLink` waits for a cluster to respond, so that an unreachable cluster does not
+ * delay the removal for long.
+ */
 const ANSWER_MS_MAX = 10_000;
 
-/** The suffix cannot collide, because link names have no dots. */
+/**
+ * The name of a link's token Secret. It cannot collide with another link's Secret, because link
+ * names have no dots.
+ */
 const tokenName = (name: string) => `${linkObjectName(name)}.token`;
 
 const readBinding = (client: Client, name: string) =>
@@ -102,7 +108,8 @@ export async function grantAccount(
   );
   await syncLinkBindings(client, link as ClusterRoleBinding);
   if (engine) {
-    // The controller reads the Secret of each cluster of a set to find out which is its own.
+    // The controller reads the Secret of every cluster that a set spans, to find out which of them
+    // it runs in.
     const names = [own, linkObjectName(ownName)];
     const reading = { ...may(secrets, 'get', 'list', 'watch'), names };
     await apply(roles, { rules: policyRules([reading]) });
@@ -136,7 +143,10 @@ export async function untilSecret(
   return (await poll(look, is, { timeoutMs: ms, intervalMs: POLL_MS })).last;
 }
 
-/** Removes all that a cluster has of its link to the one of this name; false: there was nothing. */
+/**
+ * Deletes all objects of this cluster's link to the named cluster. Returns false if there were
+ * none.
+ */
 export async function removeLink(client: Client, name: string): Promise<boolean> {
   const own = linkObjectName(name);
   const signal = AbortSignal.timeout(ANSWER_MS_MAX);

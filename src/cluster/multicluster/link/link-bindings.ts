@@ -13,7 +13,10 @@ import { listAll } from '../../../core/client/list-all.ts';
 
 const RBAC = 'rbac.authorization.k8s.io';
 
-/** `link` is the link's ClusterRoleBinding, which has its scope and its subjects. */
+/**
+ * Syncs the RoleBindings of one link. `link` is the link's ClusterRoleBinding, which holds its
+ * scope and its subjects.
+ */
 export async function syncLinkBindings(client: Client, link: ClusterRoleBinding): Promise<void> {
   const scope = scopeOf(link);
   if (scope === undefined) return;

@@ -38,16 +38,22 @@ interface Kept {
   readonly link: Link;
   readonly tunnel: Tunnel;
   readonly number: number;
-  /** Reported by the other cluster. The network may date from before this server's start. */
+  /**
+   * The pod network and the exports that the other cluster has reported. The network may have been
+   * reported before this server started.
+   */
   podNetwork: PeerNews['podNetwork'];
   told?: PeerNews['exports'];
-  /** The addresses under which those pods are known here. */
+  /** The other cluster's pod network, and the addresses that represent it in this cluster. */
   pods?: LinkedPods | undefined;
   exports?: ClusterSetPeer['exports'];
   forgetting?: Timer | undefined;
 }
 
-/** Endpoints survive a short disconnect, because clients cache failed DNS lookups. */
+/**
+ * How long a peer's endpoints are kept after a disconnect. They should survive a short one, because
+ * clients cache failed DNS lookups.
+ */
 const ENDPOINTS_KEPT_MS = 5000;
 
 export class LinkController implements ClusterSet, Runnable {
@@ -56,7 +62,7 @@ export class LinkController implements ClusterSet, Runnable {
   readonly #secrets: Informer<Secret>;
   readonly #controller: Controller;
   readonly #admit: (flow: Flow) => Admission;
-  /** By the key of the Secret. */
+  /** The state of each link, keyed by the `namespace/name` of its Secret. */
   readonly #kept = new Map<string, Kept>();
   readonly #published = new Map<string, ExportedService>();
   readonly #listeners = new Set<(keys?: readonly string[]) => void>();

@@ -8,7 +8,10 @@ import type { Client } from '../../../core/client/client.ts';
 export interface ListedLink {
   readonly name: string;
   readonly ownName: string;
-  /** `accounts`: it has no tunnel, and so nothing that could be up or down. */
+  /**
+   * `accounts` means that the link has only ServiceAccounts and no tunnel, so it is neither up nor
+   * down.
+   */
   readonly state: 'up' | 'down' | 'accounts';
   readonly reachedAt?: string | undefined;
   readonly listensAt?: string | undefined;

@@ -1,4 +1,4 @@
-// What a linked cluster has reported about itself, as this one can use it.
+// Parses the announcements of a linked cluster, and translates their addresses for this cluster.
 import { carriedOver, isPodNetwork } from '../../../../core/api/core/node/pod-network.ts';
 import { isJsonObject } from '../../../../core/api/meta/object.ts';
 import {
@@ -22,7 +22,10 @@ export function readPeerNews(news: unknown): PeerNews {
   };
 }
 
-/** By `namespace/name`, with translated addresses; endpoints outside `pods` are left out. */
+/**
+ * A peer's exported Services with translated addresses, keyed by `namespace/name`. Endpoints
+ * outside the pod network `pods` are left out.
+ */
 export function exportsHere(
   exports: readonly ExportedService[],
   pods: LinkedPods | undefined,

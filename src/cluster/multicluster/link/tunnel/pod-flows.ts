@@ -6,9 +6,12 @@ import { Duplex, PassThrough } from 'node:stream';
 import { readMessages, withLength } from '../../../net/dns/tcp-messages.ts';
 import { failure } from '../../../net/transport/flow.ts';
 
-/** A partitioned pod does not even refuse the connection. */
+/**
+ * The connect timeout. It is needed because a partitioned pod neither accepts nor refuses
+ * connections.
+ */
 const CONNECT_MS = 10_000;
-/** More datagrams are dropped, as in a full queue. */
+/** The most bytes of datagrams that are queued. Further datagrams are dropped. */
 const WAITING_BYTES_MAX = 256 * 1024;
 
 /** Throws Node's error. */

@@ -12,7 +12,7 @@ import type { LinkCarrier } from '../carrier.ts';
 
 const AGAIN_MS = 15_000;
 
-/** The machine's network, for a server that runs in the cluster's. */
+/** Access to the host's network, for a server that runs in the cluster's network. */
 interface Outside {
   readonly dial: (host: string, port: number) => (() => Promise<Duplex>) | undefined;
   readonly listen: ListenerSockets['listen'];
@@ -24,7 +24,10 @@ export interface CarriedPods {
   readonly setLinked: (networks: readonly string[]) => void;
 }
 
-/** `inside` is absent for a server that is in the machine's network itself. */
+/**
+ * Creates the carrier of tunnels. `inside` is absent if the server runs directly in the host's
+ * network.
+ */
 export function createLinkCarrier(
   inside: { readonly outside: Outside; readonly pods: CarriedPods } | undefined,
   logger: Logger,

@@ -9,7 +9,7 @@ import type { TunnelOptions } from '../carrier.ts';
 /** Whether this side sends or serves requests on a connection. */
 export type Role = 'asks' | 'answers';
 
-/** The machine's network. Both throw Node's error. */
+/** Opens sockets in the host's network. Both functions throw Node.js socket errors. */
 export interface MachineSockets {
   readonly dial: (host: string, port: number) => Promise<Duplex>;
   readonly listen: (at: { address: string; port: number }) => Promise<Server>;
@@ -20,7 +20,10 @@ type Settings = TunnelOptions['settings'];
 /** The ALPN protocol for each role of the dialer. */
 const PROTOCOLS = { asks: 'ordinal-link-1-asks', answers: 'ordinal-link-1-answers' } as const;
 const HANDSHAKE_MS = 10_000;
-/** Unauthenticated connections must not use up the server's file descriptors. */
+/**
+ * Limits the listener's connections, so that unauthenticated clients cannot use up the server's
+ * file descriptors.
+ */
 const CONNECTIONS_MAX = 128;
 
 function credentials({ ca, certificate: cert, key }: Settings) {
@@ -58,7 +61,7 @@ export function acceptPeer(
   server.on('tlsClientError', (_error, socket) => socket.destroy());
   server.on('secureConnection', (socket) => {
     socket.on('error', () => {});
-    // The CA has issued our own certificate, too.
+    // Check the peer's name, because the same CA has also issued our own certificate.
     const isPeer = socket.getPeerX509Certificate()?.checkHost(settings.peerName) !== undefined;
     if (!isPeer || !socket.alpnProtocol) socket.destroy();
     else onPeer(socket, socket.alpnProtocol === PROTOCOLS.asks ? 'answers' : 'asks');

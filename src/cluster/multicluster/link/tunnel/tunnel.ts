@@ -172,7 +172,10 @@ export class LinkTunnel implements Tunnel {
     }
   }
 
-  /** Where both sides have dialled, the newer connection takes over. */
+  /**
+   * Uses a new connection for a role. If both sides have dialled, the newer connection replaces the
+   * older one.
+   */
   #take(socket: TLSSocket, role: Role): void {
     if (this.#isClosed || socket.destroyed) return void socket.destroy();
     socket.setNoDelay(true);

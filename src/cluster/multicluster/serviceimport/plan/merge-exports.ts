@@ -59,7 +59,10 @@ function portText({ name = '', protocol, port, appProtocol = '' }: ImportedPort)
   return `${name} ${protocol} ${port} ${appProtocol}`;
 }
 
-/** A port without a name can only be a Service's single one. */
+/**
+ * True if two ports cannot be in one Service. An unnamed port collides with every other, because it
+ * must be the Service's only port.
+ */
 function collide(one: ImportedPort, other: ImportedPort): boolean {
   const isSameNumber = one.port === other.port && one.protocol === other.protocol;
   return isSameNumber || one.name === other.name || !one.name || !other.name;

@@ -11,7 +11,10 @@ export interface Refusal {
   readonly message: string;
 }
 
-/** `slices` are those of the Service. */
+/**
+ * Computes what a ServiceExport exports, or why it is refused. `slices` are the Service's
+ * EndpointSlices.
+ */
 export function planExport(
   wish: ServiceExport,
   service: Service | undefined,

@@ -26,8 +26,8 @@ const hashOf = (...words: string[]) => fnv128a(words.join(' ')).toString(36).sli
 export const derivedName = (name: string): string => `derived-${hashOf(name)}`;
 
 /**
- * A peer that has not been heard since this server started keeps its place in the import, without
- * endpoints: the ClusterSetIP outlives a restart.
+ * The peers' exports of one Service. A peer that has not announced anything since this server
+ * started stays in the import without endpoints, so that the ClusterSetIP survives a restart.
  */
 export function sourcesOfPeers(
   key: string,
@@ -47,7 +47,10 @@ export function sourcesOfPeers(
   });
 }
 
-/** `derived` is the Service of its ClusterSetIP, if that is there. */
+/**
+ * Builds the ServiceImport. `derived` is the Service that provides its ClusterSetIP, if that
+ * Service exists.
+ */
 export function planImport(
   place: { readonly namespace: string; readonly name: string },
   { spec, labels, annotations }: Merged,
