@@ -52,7 +52,7 @@ function checkStored(
   records: readonly StoreRecord[],
   stored: StoreContents,
 ): void {
-  // A group can be durable a moment before the store hears of it.
+  // The disk may already hold the group that is being committed, before memory is updated.
   if (committing && isSameHead(stored.head, committing.after)) return;
   ensure(isSameHead(stored.head, head), 'the revision in memory differs from the one on disk');
   ensure(

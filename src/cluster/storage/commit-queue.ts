@@ -17,7 +17,7 @@ export interface CommitQueueOptions<Item> {
   isRefusal?: (error: unknown) => boolean;
   /** True if the item depends on one of the failed items. */
   restsOn?: (item: Item, lost: readonly Item[]) => boolean;
-  /** Resolves when the items that belong together have been added. */
+  /** Waits before a group is committed, so that more items can join the group. */
   nextTurn: () => Promise<void>;
 }
 

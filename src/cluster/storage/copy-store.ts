@@ -21,8 +21,8 @@ export function copyStore(from: string, to: string): void {
 }
 
 /**
- * The current entries of a closed store as one file, which is a store at `importedLogPath`. It has
- * no history, so nothing that was deleted can be read from it.
+ * Encodes the current entries of a closed store as one log file, which opens as a store when it is
+ * placed at `importedLogPath`. The file has no history, so deleted objects cannot be read from it.
  */
 export function exportLog(directory: string): Iterable<Buffer> {
   const { head, kept } = present(readLog(directory), 'the log');

@@ -13,18 +13,21 @@ import { StoreLockedError } from './store-errors.ts';
 const LOCK_NAME = /^lock\.(\d+)$/;
 const CLAIM_NAME = /^lock\.claim\.(\d+)\.\d+$/;
 
-/** Distinguishes claims of one process. */
+/** A counter that makes the names of this process's temporary claim files unique. */
 let claimCount = 0;
 
 interface Owner {
   readonly pid: number;
-  /** Tells the process from a later one with its pid. */
+  /** Distinguishes the owner from a later process that reuses its PID. */
   readonly identity: string;
   /** Identifies the lock file, to detect a copied directory. Earlier releases omit it. */
   readonly file?: string | undefined;
 }
 
-/** Tells processes from later ones with their pids. */
+/**
+ * Identifies processes, so that a lock's owner is not confused with a later process that reuses its
+ * PID.
+ */
 export interface Identities {
   own(): string;
   isAlive(pid: number, identity: string): boolean;
@@ -32,7 +35,10 @@ export interface Identities {
 
 export interface LockOptions {
   readonly isTakenOver?: boolean | undefined;
-  /** For systems without /proc, which could otherwise only compare PIDs. */
+  /**
+   * Identifies processes on systems without /proc, where the lock could otherwise compare only
+   * PIDs.
+   */
   readonly identities?: Identities | undefined;
 }
 
@@ -46,8 +52,8 @@ export interface DirectoryLock {
 }
 
 /**
- * Takes the lock of a directory; throws StoreLockedError if a living process has it, unless it is
- * known to have lost it.
+ * Locks a directory. Throws StoreLockedError if a running process holds the lock, unless
+ * `isTakenOver` is set.
  */
 export function lockDirectory(
   directory: string,
@@ -133,8 +139,8 @@ function readOwner(path: string): Owner | undefined {
 }
 
 /**
- * True if the lock file is a copy from a directory that its owner uses. A different inode alone is
- * not proof, because some network file systems change inode numbers.
+ * True if the lock file was copied from another directory, so that its owner does not use this one.
+ * A different inode alone is not proof, because some network file systems change inode numbers.
  */
 function isOfCopied({ pid, file }: Owner, path: string): boolean {
   return file !== undefined && file !== fileId(path) && hasOpenFiles(pid, dirname(path)) === false;
@@ -167,7 +173,8 @@ function processIdentity(pid: number): string | undefined {
 }
 
 function processState(pid: number): { state: string; startTime: string } | undefined {
-  // The name, field 2, can hold blanks and parentheses; what follows it can't.
+  // Skip past field 2, the process name, which is the only field that can contain spaces and
+  // parentheses.
   const fields = readText(`/proc/${pid}/stat`)
     ?.replace(/^.*\) /s, '')
     .split(' ');

@@ -9,12 +9,12 @@ import type { Store } from './store.ts';
 export interface DiskStoreOptions {
   /** Made if it does not exist. One process at a time can use it. */
   directory: string;
-  /** Events of history to keep at most (default 10,000). */
+  /** The maximum number of events in the history. Default: 10,000. */
   historyLimit?: number;
   /** Size of the files in bytes; default: SEGMENT_BYTES. */
   segmentBytes?: number;
   logger?: Logger;
-  /** Called before every write; what it throws refuses it. */
+  /** Called before every write. It can throw to refuse the write. */
   beforeWrite?: () => void;
   /** True if the previous owner may still be alive, and could resume in the middle of a write. */
   isTakenOver?: boolean;

@@ -1,16 +1,23 @@
-// How bytes and names reach the disk on each system: docs/decisions/0027-other-systems.md.
+// Flushes file contents and file names to disk on each operating system; see
+// docs/decisions/0027-other-systems.md.
 import { constants, fdatasync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';
 
-/** Windows has no O_DSYNC, and on macOS it does not flush the drive's cache. */
+/**
+ * Whether writes use O_DSYNC instead of a separate flush. Windows has no O_DSYNC, and on macOS
+ * O_DSYNC does not flush the drive's cache.
+ */
 const WRITES_THROUGH = process.platform === 'linux';
 
 /** Opens a file for writes that `flushWritten` makes durable. */
 export const DURABLE_FLAGS = constants.O_RDWR | (WRITES_THROUGH ? constants.O_DSYNC : 0);
 
-/** F_FULLFSYNC on macOS, FlushFileBuffers on Windows; undefined where writes need none. */
+/**
+ * Flushes a file's writes, with F_FULLFSYNC on macOS and FlushFileBuffers on Windows. Undefined on
+ * Linux, where O_DSYNC makes a flush unnecessary.
+ */
 export const flushWritten = WRITES_THROUGH ? undefined : promisify(fdatasync);
 
 /** Makes the name of a file durable, and with `withFolder` that of its new directory. */

@@ -1,11 +1,13 @@
-// The window of recent events: what watches replay and old lists are made from.
+// The history of recent events, from which watches are replayed and lists at older revisions are
+// built.
 import type { StoreEvent } from './store.ts';
 import { RevisionCompactedError, RevisionFutureError } from './store.ts';
 import { partitionPoint } from './key-index.ts';
 
 /**
- * Events kept at most, by default. A client that lost its connection must find its revision here or
- * list everything again: 10,000 events are minutes of a busy cluster (hundreds of writes a second).
+ * The default for the maximum number of events in the history. A client that reconnects must find
+ * its revision in the history, or else list everything again. 10,000 events cover minutes of a busy
+ * cluster (hundreds of writes a second).
  */
 export const HISTORY_LIMIT_DEFAULT = 10_000;
 /**
@@ -14,7 +16,9 @@ export const HISTORY_LIMIT_DEFAULT = 10_000;
  */
 const HISTORY_BYTES_MAX = 48 * 1024 * 1024;
 
-/** The size of an event's new and previous value, although another event may share one. */
+/**
+ * The size of an event's new and previous value. A value that two events share is counted for both.
+ */
 function bytesOf({ entry, previous }: StoreEvent): number {
   return entry.value.length + (previous?.value.length ?? 0);
 }
@@ -68,7 +72,7 @@ export class History {
     return newest?.entry.revision ?? 0;
   }
 
-  /** Events of the window with revisions greater than the first and up to the second. */
+  /** The events with a revision greater than `revision` and at most `last`. */
   between(revision: number, last: number): StoreEvent[] {
     return this.#events.slice(this.#indexAfter(revision), this.#indexAfter(last));
   }

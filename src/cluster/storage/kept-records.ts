@@ -20,7 +20,10 @@ interface Kept extends StoreRecord {
 export class KeptRecords {
   /** By revision, in the order of the log: a record that is moved goes to the end. */
   readonly #kept = new Map<number, Kept>();
-  /** Walks through the records from the oldest on, so that none is looked at twice. */
+  /**
+   * An iterator over the records, oldest first. It is kept between calls, so that no record is
+   * visited twice.
+   */
   #walk = this.#kept.entries();
   #next: [number, Kept] | undefined;
   #bytes = 0;
@@ -65,7 +68,8 @@ export class KeptRecords {
   }
 
   /**
-   * The oldest live records of a segment, except for `except`: about `bytes`, and at most `most`.
+   * Returns the oldest live records of a segment, skipping the revisions in `except`. It collects
+   * records until their size reaches `bytes`, but never exceeds `most` bytes.
    */
   oldestOf(
     segment: Segment,

@@ -1,7 +1,10 @@
 // Entries by key and ordered by key: a map for lookups, beside a sorted array cut into chunks, so
 // that an insert moves little and a list is a few array slices. Never sorts what it holds.
 
-/** An insert moves at most this many pointers; 100,000 keys make a few hundred chunks. */
+/**
+ * The most entries in one chunk, which limits how many an insert has to move. 100,000 keys make a
+ * few hundred chunks.
+ */
 const CHUNK_LENGTH_MAX = 512;
 
 interface Keyed {
@@ -26,7 +29,7 @@ export interface KeyRange<Entry> {
   readonly total: number;
 }
 
-/** The number and length of cached ranges. */
+/** The most ranges that are cached, and the most entries that a cached range may have. */
 const KEPT_RANGES_MAX = 64;
 const KEPT_LENGTH_MAX = 64;
 
@@ -86,7 +89,7 @@ export class KeyIndex<Entry extends Keyed> {
     return limit < total ? { entries: entries.slice(0, limit), total } : kept;
   }
 
-  /** All of a range, unless it is long. */
+  /** Returns and caches all entries with the prefix; undefined if there are too many to cache. */
   #shortRange(prefix: string): KeyRange<Entry> | undefined {
     const kept = this.#kept.get(prefix);
     if (kept) return kept;
@@ -146,7 +149,7 @@ export class KeyIndex<Entry extends Keyed> {
       missing -= slice.length;
       slices.push(slice);
     }
-    // Many times faster than flat().
+    // concat() is many times faster than flat().
     const [first = [], ...others] = slices;
     return first.concat(...others);
   }

@@ -9,7 +9,10 @@ import { StoreCorruptError } from './store-errors.ts';
 const PAGE_HEADER_BYTES = 24;
 const META_BYTES = PAGE_HEADER_BYTES + 144;
 const NODE_HEADER_BYTES = 8;
-/** Page number, transaction and page count of a value on pages of its own. */
+/**
+ * The size of the reference to a value on overflow pages: its page number, transaction ID and page
+ * count.
+ */
 const BIG_DATA_REFERENCE_BYTES = 24;
 const LMDB_MAGIC = 0xbeefc0de;
 const LMDB_DATA_VERSION = 2;
@@ -19,7 +22,10 @@ const PAGE_BYTES_MAX = 65_536;
 const BRANCH = 0x01;
 const LEAF = 0x02;
 const META = 0x08;
-/** Bits of the node flags: the value is on pages of its own; is a subtree, or several values. */
+/**
+ * Node flags. BIG_DATA means that the value is on overflow pages, and SUBTREES that it is a subtree
+ * or a set of values.
+ */
 const BIG_DATA = 0x01;
 const SUBTREES = 0x06;
 /** Page number of the root of an empty tree. */
@@ -37,7 +43,7 @@ interface DataFile {
   path: string;
   descriptor: number;
   pageBytes: number;
-  /** Pages that the file has, and that LMDB knows of. */
+  /** The number of pages that both exist in the file and are within LMDB's last used page. */
   pageCount: number;
   /** One byte per page, set to 1 when the tree refers to that page. */
   used: Uint8Array;

@@ -1,10 +1,10 @@
-// Stores of format 1: an LMDB file with a record for each revision, and a head. They are read whole
-// and written as a log (log-format.ts) when a store is opened for the first time since.
+// Reads stores of format 1: an LMDB file with a record for each revision, and a head. Such a store
+// is read whole and migrated to a log (log-format.ts) the first time that it is opened.
 //
 //   record: type 1 | revision 6 | createRevision 6 | key length 2 | key | value | crc 4
 //   head:   magic 4 | format version 4 | revision 6 | compactedRevision 6 | record count 6 | crc 4
 //
-// Numbers are unsigned, big-endian, but the crc, which is little-endian.
+// Numbers are unsigned and big-endian, except for the crc, which is little-endian.
 import { crc32 } from 'node:zlib';
 import { readLmdbValues } from './legacy-file.ts';
 import { EMPTY_HEAD } from './store-engine.ts';
@@ -34,7 +34,7 @@ export function readLegacyStore(path: string): StoreContents {
   return { head: head ?? EMPTY_HEAD, records };
 }
 
-/** Records begin with their type. */
+/** True for the head, which begins with the magic number. A record begins with its type instead. */
 function isHead(bytes: Buffer): boolean {
   return bytes.toString('latin1', 0, MAGIC.length) === MAGIC;
 }

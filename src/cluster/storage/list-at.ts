@@ -22,7 +22,8 @@ export function listAt(
   const isListed = (key: string) => key.startsWith(prefix) && (after === undefined || key > after);
   const since = history.after(revision).filter((event) => isListed(event.entry.key));
   const before = stateBefore(since);
-  // At most `before.size` of the newest entries are not shown, so this many are enough.
+  // Undoing the events removes at most `before.size` of the current entries, so reading that many
+  // extra is enough.
   const newest = index.range({ prefix, after, limit: limitOrAll + before.size });
   if (before.size === 0) return result(newest.entries, newest.total, revision);
 

@@ -84,7 +84,8 @@ class LogEngine implements StoreEngine {
 }
 
 /**
- * On a full disk, deletes a spare segment to fit the lock file. The store must start to free more.
+ * Locks the directory. On a full disk, deletes a spare segment to make room for the lock file,
+ * because the store has to open before users can delete objects to free space.
  */
 function lock(directory: string, options: LockOptions): DirectoryLock {
   try {

@@ -1,5 +1,5 @@
-// The bytes of the log in which a store is kept: segments, which are files, and in them frames, one
-// for each commit group. A frame is whole or it is not there.
+// The binary format of a store's log. The log consists of segment files, which hold one frame for
+// each commit group. An incomplete frame counts as not written. Field sizes are in bytes:
 //
 //   segment:  magic 4 | format 4 | mark 8 | number 6 | sequence before 6 | crc 4
 //   frame:    mark 8 | crc 4 | body length 4 | sequence 6 | body
@@ -7,13 +7,16 @@
 //             forgotten revisions, 6 each | records
 //   record:   type 1 | revision 6 | created at 6 | key length 2 | value length 4 | key | value
 //
-// Numbers are unsigned, big-endian. The crc of a frame is that of all behind it. The mark is
-// random and known to nobody outside: no value can hold what looks like a frame.
+// Numbers are unsigned and big-endian. A frame's crc covers its bytes after the crc. The mark is a
+// random value that clients never see, so they cannot store a value that looks like a frame.
 import { crc32 } from 'node:zlib';
 import type { StoreHead, StoreRecord } from './store-engine.ts';
 import { StoreFormatError } from './store-errors.ts';
 
-/** Raised when older versions can't read what is written any more. Format 1: legacy-file.ts. */
+/**
+ * The version of the log format. Raise it when older releases can no longer read what is written.
+ * Format 1 is described in legacy-file.ts.
+ */
 export const FORMAT_VERSION = 2;
 
 const MAGIC = 'ORDS';
@@ -36,11 +39,11 @@ export interface SegmentHeader {
 }
 
 export interface Frame {
-  /** One more than that of the frame before. */
+  /** The frame's sequence number, which is one higher than that of the previous frame. */
   readonly sequence: number;
   readonly head: StoreHead;
   readonly records: readonly StoreRecord[];
-  /** Revisions of records, of this frame or earlier ones, that are needed no more. */
+  /** The revisions of the records that are no longer needed, from this frame or earlier ones. */
   readonly forgotten: readonly number[];
 }
 
@@ -86,7 +89,10 @@ export function frameBytes({ records, forgotten }: Omit<Frame, 'sequence'>): num
 
 /** The largest buffer that is reused for the next frame. */
 const KEPT_BYTES_MAX = 1024 * 1024;
-/** Longer values are written from where they are instead of being copied. */
+/**
+ * The largest value that is copied into the frame buffer. Longer values are written from their own
+ * buffers.
+ */
 const COPIED_BYTES_MAX = 64 * 1024;
 
 /** Encodes frames into a reused buffer, because allocation is expensive. */
@@ -98,7 +104,7 @@ export class FrameEncoder {
     this.#mark = mark;
   }
 
-  /** The bytes of a frame in pieces. They are good until the next call. */
+  /** Encodes a frame as a list of buffers, which are valid until the next call. */
   encode({ sequence, head, records, forgotten }: Frame): Buffer[] {
     const copied = records.reduce((sum, record) => sum + copiedBytes(record), 0);
     const start = FRAME_HEADER_BYTES + BODY_HEADER_BYTES;
@@ -134,7 +140,10 @@ function copiedBytes(record: StoreRecord): number {
   return length > COPIED_BYTES_MAX ? bytes - length : bytes;
 }
 
-/** Writes records into `memory` from `start` on; the pieces include what is before them. */
+/**
+ * Encodes the records into `memory` from the offset `start`. The returned buffers also include the
+ * bytes before `start`.
+ */
 function writeRecords(memory: Buffer, start: number, records: readonly StoreRecord[]): Buffer[] {
   const pieces: Buffer[] = [];
   let from = 0;

@@ -24,7 +24,7 @@ export class DiskFullError extends Error {
 export interface ReserveOptions {
   readonly directory: string;
   readonly segmentBytes: number;
-  /** Called before names of files change; what it throws refuses it. */
+  /** Called before any file name changes. It can throw to refuse the change. */
   readonly beforeWrite: () => void;
 }
 
@@ -158,7 +158,7 @@ export class LogReserve {
     }
   }
 
-  /** False when the log was closed in the meantime. */
+  /** Creates a file filled with zeros. Returns false if the log was closed in the meantime. */
   async #fill(path: string): Promise<boolean> {
     const file = await open(path, 'w', 0o600);
     try {

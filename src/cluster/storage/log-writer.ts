@@ -23,9 +23,11 @@ import type { CommitGroup, StoreHead, StoreRecord } from './store-engine.ts';
 
 export interface LogWriterOptions {
   readonly directory: string;
-  /** Size of a segment; one that begins with a larger frame is larger. */
+  /**
+   * The size of a segment. A segment exceeds it only if its first frame is larger than this size.
+   */
   readonly segmentBytes: number;
-  /** Called before every change of a file; what it throws refuses it. */
+  /** Called before every change to a file. It can throw to refuse the change. */
   readonly beforeWrite: () => void;
 }
 
@@ -34,8 +36,9 @@ const GARBAGE_SEGMENTS = 4;
 /** The minimum number of bytes that compaction moves with one commit. */
 const MOVED_BYTES_MIN = 64 * 1024;
 /**
- * On a full disk: the fraction of a segment that creates leave free for updates, and the fraction
- * that updates leave free. Deleting a pod or an object with finalizers first makes it grow.
+ * The fractions of a segment that must stay free on a full disk after a create and after an update.
+ * Creates leave room for updates, because deleting a pod or an object with finalizers first makes
+ * the object grow.
  */
 const LEFT_BY_NEW = 1 / 8;
 const LEFT_BY_CHANGES = 1 / 16;
@@ -98,8 +101,9 @@ export class LogWriter {
   }
 
   /**
-   * The last writer may have been killed before it flushed a name or a frame. If it failed to start
-   * the current segment, that frame is in the one before.
+   * Flushes what the previous writer left, because it may have been killed before it flushed a file
+   * name or a frame. If it wrote nothing to the current segment, its last frame is in the previous
+   * segment.
    */
   async #flushInherited(): Promise<void> {
     const pathOf = ({ number }: Segment) => segmentPath(this.#options.directory, number);
@@ -118,7 +122,7 @@ export class LogWriter {
     if (fits && oldest !== this.#segment) await this.#emptyOldest();
   }
 
-  /** True while the disk has no room for more: nothing should be kept for history. */
+  /** True while the disk is full, so that no history should be stored. */
   get isShort(): boolean {
     return this.#reserve.isShort;
   }
@@ -160,7 +164,7 @@ export class LogWriter {
       this.#options.beforeWrite();
       writeEndMark(this.#options.directory, this.#sequence);
     } catch {
-      // Without the end mark, the log opens as it does after a crash.
+      // A failure is harmless: without the end mark, the log opens as it does after a crash.
     }
   }
 
@@ -223,7 +227,8 @@ export class LogWriter {
     try {
       await this.#append(content);
     } catch (error) {
-      // Preallocation does not prevent ENOSPC in sparse files, or with copy-on-write.
+      // Retry ENOSPC in a spare segment. Preallocation does not prevent it in sparse files or on
+      // copy-on-write file systems.
       const mayGoOn = this.#reserve.count > 0 && this.#failedAt === undefined;
       if (!isNoSpace(error) || !mayGoOn) throw error;
       await this.#startSegment();
@@ -231,7 +236,7 @@ export class LogWriter {
     }
   }
 
-  /** Bytes for records of a frame that begins at `end`. */
+  /** The bytes available for records in a frame that begins at the offset `end`. */
   #roomIn(end: number): number {
     return this.#options.segmentBytes - Math.max(end, SEGMENT_HEADER_BYTES) - FRAME_BYTES_MIN;
   }

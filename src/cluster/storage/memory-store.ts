@@ -6,7 +6,7 @@ import type { StoreEngine } from './store-engine.ts';
 import { EMPTY_HEAD } from './store-engine.ts';
 
 export interface MemoryStoreOptions {
-  /** Events of history to keep at most (default 10,000). */
+  /** The maximum number of events in the history. Default: 10,000. */
   historyLimit?: number;
   logger?: Logger;
 }

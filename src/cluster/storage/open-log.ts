@@ -1,4 +1,5 @@
-// The log of a directory: the one that is there, one made from data of format 1, or a new one.
+// Opens the log in a directory. If there is none, migrates the data of format 1 or creates a new
+// log.
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { open, rename, rm, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -88,7 +89,10 @@ async function createLog(
   });
 }
 
-/** The first segment of a new log. Write each piece before taking the next. */
+/**
+ * Encodes the first segment of a new log. The buffers are reused, so write each one before taking
+ * the next.
+ */
 export function* encodeLog(contents: StoreContents, random: Random): Generator<Buffer> {
   const mark = Buffer.from(random.uuid().replaceAll('-', ''), 'hex').subarray(0, MARK_BYTES);
   const encoder = new FrameEncoder(mark);

@@ -10,7 +10,10 @@ export interface CommitInput {
   history: History;
   /** Events that may remain in the history. */
   historyLimit: number;
-  /** The disk has no space for history; memory still keeps it, or no watch could begin. */
+  /**
+   * True if the disk has no space for history. The history is still kept in memory, because no
+   * watch could start without it.
+   */
   isShort: boolean;
   /** The group's writes, ascending revisions. */
   events: readonly StoreEvent[];
@@ -21,7 +24,10 @@ export interface CommitInput {
 /** A commit group whose records include their previous entries. */
 export interface PlannedCommit extends CommitGroup {
   readonly appended: readonly StoreEvent[];
-  /** Up to here memory forgets events; the engine may have forgotten more. */
+  /**
+   * The revision up to which events are dropped from memory. The engine may have dropped more from
+   * the disk.
+   */
   readonly forgetRevision: number;
 }
 

@@ -142,7 +142,7 @@ class LogReader {
     const mark = this.#mark;
     if (!mark) return false;
     for (let at = bytes.indexOf(mark, start); at >= 0; at = bytes.indexOf(mark, at + 1)) {
-      // A recycled file is full of older frames.
+      // Check the sequence first, because a recycled file is full of older frames.
       if (sequenceAt(bytes, at) > this.#last && readFrame(bytes, at, mark)) return true;
     }
     return false;

@@ -11,7 +11,10 @@ export interface ReplayedState {
   events: StoreEvent[];
 }
 
-/** Rebuilds the state; throws StoreCorruptError for records that no sequence of writes leaves. */
+/**
+ * Rebuilds the state. Throws StoreCorruptError if no valid sequence of writes could have produced
+ * the records.
+ */
 export function replay({ head, records }: StoreContents): ReplayedState {
   checkHead(head, records);
   const live = new Map<string, StoredEntry>();
@@ -51,7 +54,10 @@ export function neededRecords(
   return [...byRevision.values()].sort((a, b) => a.entry.revision - b.entry.revision);
 }
 
-/** Revisions of the records that are needed no more once `events`, the oldest, are forgotten. */
+/**
+ * The revisions of the records that become obsolete when `events`, the oldest events of the
+ * history, are dropped.
+ */
 export function forgottenRevisions(events: readonly StoreEvent[]): number[] {
   return events.flatMap(({ type, entry, previous }) => [
     ...(previous ? [previous.revision] : []),

@@ -32,14 +32,14 @@ import { WatchHub } from './watch-hub.ts';
 
 export interface RevisionedStoreOptions {
   engine: StoreEngine;
-  /** Events of history to keep at most; the default and its reason: HISTORY_LIMIT_DEFAULT. */
+  /** The maximum number of events in the history. Default: `HISTORY_LIMIT_DEFAULT`. */
   historyLimit?: number;
   logger?: Logger;
   /** How long writes gather before they are committed; default: a turn of the event loop. */
   nextTurn?: () => Promise<void>;
 }
 
-/** Longest key: Kubernetes' names make at most about 800 bytes. */
+/** The maximum key length. Valid Kubernetes names produce keys of at most about 800 bytes. */
 const KEY_BYTES_MAX = 1024;
 
 interface Write {
@@ -201,7 +201,8 @@ export class RevisionedStore implements Store {
     });
   }
 
-  // It is async only to reject instead of throwing, and enqueues the write synchronously.
+  // This method enqueues the write synchronously. It is async only so that errors become
+  // rejections.
   async #write(request: WriteRequest): Promise<StoredEntry> {
     const event = this.#decide(request);
     this.#assignedRevision = event.entry.revision;
@@ -243,7 +244,8 @@ export class RevisionedStore implements Store {
     try {
       await this.#planAndCommit(items);
     } catch (error) {
-      // The plan kept history, because only this commit found the disk full. It may fit without.
+      // If this commit was the first to find the disk full, its plan still kept history. Plan it
+      // again, because it may fit without the history.
       const isOutdated = isRefusal(error) && !wasShort && this.#engine.isShort;
       if (!isOutdated || items.length > 1) throw error;
       await this.#planAndCommit(items);

@@ -1,6 +1,7 @@
-// What differs between stores: where commit groups are kept. An engine keeps one record per write,
-// ordered by revision, and never looks into it. The newest record of a key is its state (if it is a
-// tombstone: none); older ones are history. See revisioned-store.ts for everything else.
+// The interface of storage engines, which persist commit groups. An engine keeps one opaque record
+// for each write, ordered by revision. The newest record of a key is the key's state, or a
+// tombstone if the key was deleted, and older records are history. revisioned-store.ts has the
+// logic that all engines share.
 import type { StoredEntry } from './store.ts';
 
 /** One write as it is kept. */
@@ -25,7 +26,10 @@ export interface CommitGroup {
   readonly after: StoreHead;
   /** New records, ascending revisions. */
   readonly appended: readonly StoreRecord[];
-  /** Revisions of records that are needed no more; may name ones of `appended`. */
+  /**
+   * The revisions of the records that are no longer needed, which may include records in
+   * `appended`.
+   */
   readonly forgotten: readonly number[];
 }
 
@@ -38,7 +42,7 @@ export interface StoreContents {
 export interface StoreEngine {
   /** True while the disk is full, so that no history should be stored. */
   readonly isShort: boolean;
-  /** A group of several records should have no more bytes; absent: there is no limit. */
+  /** The size limit of a commit group with more than one record. If absent, there is no limit. */
   readonly groupBytesMax?: number;
   /** Opens, and reads everything. Throws as `Store.start()` does, leaving nothing open. */
   open(): Promise<StoreContents>;

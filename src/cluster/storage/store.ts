@@ -16,8 +16,8 @@ export interface StoredEntry {
 export interface StoreEvent {
   readonly type: 'put' | 'delete';
   /**
-   * The new state; for a delete the tombstone: its `value` is what `delete()` was given for it,
-   * `revision` that of the deletion.
+   * The new entry. For a delete this is the tombstone, with the value that was passed to `delete()`
+   * and the revision of the deletion.
    */
   readonly entry: StoredEntry;
   /** The state before, absent for a key that is new. */
@@ -112,9 +112,9 @@ export interface Store extends Runnable {
    */
   put(key: string, encode: Encode, condition?: WriteCondition): Promise<StoredEntry>;
   /**
-   * Deletes a key; `encode` makes the value that watchers see in the tombstone, with which it
-   * resolves. Rejects as `put` does, and with KeyNotFoundError (whatever the condition) when the
-   * key does not exist.
+   * Deletes a key, and resolves with its tombstone. `encode` builds the tombstone's value, which
+   * watchers receive. Rejects as `put` does, and with KeyNotFoundError if the key does not exist,
+   * whatever the condition.
    */
   delete(key: string, encode: Encode, condition?: WriteCondition): Promise<StoredEntry>;
 

@@ -43,7 +43,8 @@ export class WatchHub {
         else eventsByPrefix.set(prefix, [event]);
       }
     }
-    // Receivers are collected first: a watch that a sink starts has seen these events already.
+    // Collect the receivers first, because a watch that a sink starts during delivery has already
+    // received these events.
     const deliveries = [...eventsByPrefix].flatMap(([prefix, matching]) =>
       [...(this.#watchersByPrefix.get(prefix) ?? [])].map((watcher) => ({ watcher, matching })),
     );

@@ -4,7 +4,7 @@ import { build } from 'esbuild';
 
 /** Bundles `testing/<name>.ts`; returns the path of a program for node. */
 export async function bundleChild(name: string): Promise<string> {
-  // Below node_modules, where the program finds packages and nobody else looks.
+  // Write the bundle below node_modules, where it can resolve packages and other tools ignore it.
   const outfile = new URL(`../../../../node_modules/.cache/ordinal/${name}.mjs`, import.meta.url);
   await build({
     entryPoints: [fileURLToPath(new URL(`${name}.ts`, import.meta.url))],

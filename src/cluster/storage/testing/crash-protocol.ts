@@ -10,10 +10,7 @@ export function crashKey(number: number): string {
   return `/registry/pods/default/web-${number % KEY_COUNT}`;
 }
 
-/**
- * What a write of `key` at `revision` stores, in many lengths: nothing else may ever be found
- * there.
- */
+/** The only valid value of `key` at `revision`. Its length varies with the revision. */
 export function crashValue(key: string, revision: number): Buffer {
   return Buffer.alloc(100 + ((revision * 7919) % 9000), `${key}@${revision};`);
 }

@@ -36,7 +36,7 @@ function assertHolds(store: Store, written: readonly string[]): void {
   for (const key of written) assert(store.get(key)?.value.equals(value), `${key} is lost`);
 }
 
-/** Takes all that the disk has, as a database would. */
+/** Fills all free space on the disk, as a growing database would. */
 function fillDisk(file: string): void {
   try {
     for (;;) appendFileSync(file, Buffer.alloc(2 ** 20));

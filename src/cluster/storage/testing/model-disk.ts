@@ -40,7 +40,10 @@ export class ModelDisk {
     this.#random = random;
   }
 
-  /** The disk after a power cut, or, with all that was written, after the program was killed. */
+  /**
+   * Simulates a restart. If only the program was killed, all writes survive. After a power cut,
+   * unsynced changes are lost at random.
+   */
   restart({ isKilled }: { isKilled: boolean }): void {
     this.callsToLive = Infinity;
     this.failsOneIn = 0;
@@ -58,7 +61,10 @@ export class ModelDisk {
     this.freeBlocks = Math.max(this.freeBlocks + before - used(), 0);
   }
 
-  /** Each sector is as it was synced, or as it was written last. */
+  /**
+   * Simulates a torn write: each sector randomly has either its synced content or its latest
+   * content.
+   */
   #tear(file: File): void {
     const size = this.#random.integer(2) === 0 ? file.data.length : file.synced.length;
     const torn = Buffer.alloc(size);
@@ -71,7 +77,10 @@ export class ModelDisk {
     file.synced = Buffer.from(torn);
   }
 
-  /** Every call passes here, before it does anything. */
+  /**
+   * Called at the start of every file system call, to count it and to inject a power cut or an I/O
+   * error.
+   */
   enter(call: string): void {
     this.calls++;
     if (this.callsToLive <= 0 || --this.callsToLive <= 0) throw new PowerCut(call);
@@ -165,7 +174,7 @@ export class ModelDisk {
     this.#resize(file, size);
   }
 
-  /** Returns how much was written: the disk may be full in between. */
+  /** Returns the number of bytes written, which is less than requested if the disk fills up. */
   write(file: File, bytes: Buffer, at: number): number {
     const most = (blocksOf(file.data.length) + this.freeBlocks) * BLOCK_BYTES - at;
     const count = Math.min(bytes.length, most);
@@ -184,7 +193,7 @@ export class ModelDisk {
     file.data = data;
   }
 
-  /** As `statfs` and `stat` report it. */
+  /** The free space and the block size, as `statfs` and `stat` report them. */
   get space() {
     return { bavail: Math.min(this.freeBlocks, 2 ** 40), bsize: BLOCK_BYTES };
   }

@@ -4,12 +4,12 @@ import { type ModelDisk, PowerCut } from './model-disk.ts';
 
 let disk: ModelDisk;
 
-/** From now on all calls go there. */
+/** Directs all further calls to the disk `next`. */
 export function useDisk(next: ModelDisk): void {
   disk = next;
 }
 
-/** After a power cut, no call returns. */
+/** A promise that never settles, for calls after a power cut. */
 const never = () => new Promise<never>(() => {});
 
 /** An asynchronous call, bound to the disk that was current when it began. */
@@ -35,7 +35,10 @@ const isWindows = process.platform === 'win32';
 
 export const constants = { O_RDWR: 2, ...(isWindows ? {} : { O_DSYNC }) };
 
-/** Descriptors whose writes are on the disk when they return: only Linux keeps that promise. */
+/**
+ * The descriptors opened with O_DSYNC, whose writes are durable when they return. Only Linux
+ * guarantees this.
+ */
 const writingThrough = new Set<number>();
 
 export const existsSync = (path: string) => callSync('exists', (own) => own.has(path));
@@ -54,7 +57,7 @@ export const rmSync = (path: string, { force = false } = {}) =>
 export const fstatSync = (descriptor: number) =>
   callSync('fstat', (own) => ({ size: own.opened(descriptor).data.length }));
 
-/** Only data of format 1 are read in parts. */
+/** A stub, because the store calls readSync only for data of format 1. */
 export const readSync = () => 0;
 
 /** No power cut is injected here, because it would make no difference. */
@@ -106,7 +109,7 @@ export function writev(
     try {
       own.enter('write');
     } catch (error) {
-      // A part of it is written all the same.
+      // A failed write may still store some of its bytes.
       const part = own.partOf(bytes.length);
       if (part > 0 && at + part <= file.data.length) own.write(file, bytes.subarray(0, part), at);
       if (error instanceof PowerCut) return never();
@@ -127,7 +130,7 @@ export const truncate = (path: string, size: number) =>
 export const stat = (path: string) => call('stat', (own) => ({ blocks: own.blocks(path) }));
 export const statfs = () => call('statfs', (own) => own.space);
 
-/** A file that is written from its start, one that is only flushed, or a directory. */
+/** Opens a new file for writing (`w`), a directory for flushing (`r`), or else an existing file. */
 export async function open(path: string, flags: string) {
   const own = disk;
   const file = await call('open', () => {

@@ -10,13 +10,17 @@ import { useDisk } from './model-files.ts';
 
 const DIRECTORY = '/data/store';
 const SEGMENT_BYTES = 64 * 1024;
-/** The same ratio as a 1.5 MB value in a 4 MiB segment. */
+/**
+ * The largest value, which has the same ratio to the segment size as a 1.5 MB value in a 4 MiB
+ * segment.
+ */
 const VALUE_BYTES_MAX = (SEGMENT_BYTES * 3) / 8;
 const AT_ONCE_MAX = 32;
 const KEYS = 60;
 const ROUNDS = 30;
 /**
- * More calls mean an endless loop: a write takes a few, and compacting all segments a few hundred.
+ * An operation with more disk calls than this counts as an endless loop. A write takes a few calls,
+ * and compacting all segments a few hundred.
  */
 const CALLS_MAX = 20_000;
 
@@ -33,7 +37,10 @@ class Run {
   readonly #expected = new Map<string, Expected>();
   #store!: Store;
   #mode: Mode = 'sound';
-  /** Others have filled the disk while it failed: the log could not make the files it needs. */
+  /**
+   * True if the disk filled up while it was failing, so that the log could not create its spare
+   * files in time.
+   */
   #isUnprepared = false;
 
   constructor(seed: number) {
@@ -72,7 +79,7 @@ class Run {
         await this.#restart();
         break;
       case 1:
-        // Filling the disk takes longer than the log needs to create a spare.
+        // Let the log create its spare first, because filling a real disk takes longer than that.
         await this.#pause();
         disk.freeBlocks = this.#random.integer(8);
         break;
@@ -156,7 +163,7 @@ class Run {
     const value = Buffer.alloc(size, `${key} ${this.#random.integer(2 ** 31)} `);
     const expected = this.#expected.get(key) ?? { values: [undefined] };
     this.#expected.set(key, expected);
-    // Until it is answered, it may be there or not.
+    // Until the write is acknowledged, the store may have either the old or the new value.
     expected.values.push(isDeletion ? undefined : value);
     try {
       await (isDeletion

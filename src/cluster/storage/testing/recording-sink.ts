@@ -2,9 +2,9 @@
 import type { StoreEvent, WatchSink } from '../store.ts';
 
 export interface RecordingSink extends WatchSink {
-  /** Per call of `events`, one text an event; see eventText(). */
+  /** For each call of `events`, the events formatted by eventText(). */
   groups: string[][];
-  /** Per call of `end`, its error. */
+  /** The error argument of each call of `end`. */
   ends: (Error | undefined)[];
 }
 
@@ -25,7 +25,7 @@ export function eventText({ type, entry, previous }: StoreEvent): string {
   return `${type} ${entry.key}@${entry.revision} ${entry.value.toString()}${was}`;
 }
 
-/** Bytes of a text, for any revision. */
+/** An encoder that returns the bytes of `value`, whatever the revision. */
 export function text(value: string): () => Buffer {
   return () => Buffer.from(value);
 }

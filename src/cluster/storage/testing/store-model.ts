@@ -214,7 +214,7 @@ class ModelRun {
   }
 }
 
-/** Compared instead of entries: comparing buffers is slow. */
+/** Formats an entry for comparison, because comparing buffers is slow. */
 function entryText(entry: StoredEntry | undefined): string {
   if (!entry) return 'none';
   return `${entry.key}@${entry.createRevision}-${entry.revision} ${entry.value.toString()}`;
