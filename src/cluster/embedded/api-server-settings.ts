@@ -25,13 +25,14 @@ export interface ApiServerSettings {
     readonly audiences: readonly string[] | undefined;
   };
   readonly clusterIpRange: string;
-  /** Sent with the first object that a client gets. */
+  /** Warnings to send with the first object that a client reads. */
   readonly warnings: readonly string[];
 }
 
 /**
- * envtest discards the output of the API server, but logs the warnings in responses. Its first
- * request gets the namespace `default`, so no test sees them.
+ * Adds the warnings to the first response that carries an object, because envtest discards the API
+ * server's output but logs response warnings. That response answers envtest's own request for the
+ * namespace `default`, so no test sees the warnings.
  */
 export function warnOnce(handler: ApiHandler, warnings: readonly string[] = []): ApiHandler {
   if (warnings.length === 0) return handler;

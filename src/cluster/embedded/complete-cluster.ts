@@ -49,7 +49,10 @@ export interface ClusterCore {
   readonly admin: Client;
   /** The client for writes during startup, which no webhook can reject. */
   readonly starter: Client;
-  /** Has the client of the controller manager. Its informers have not been started. */
+  /**
+   * The controllers' shared context, with the controller manager's client. Its informers have not
+   * been started.
+   */
   readonly context: ControllerContext;
   /** The nodes that the API server reaches, by name. */
   readonly connections: Map<string, NodeConnection>;

@@ -60,7 +60,8 @@ export const STARTED_ELSEWHERE: readonly string[] = [
 const controllerNames: readonly string[] = [...OWN_CONTROLLERS, ...STARTED_ELSEWHERE];
 
 /**
- * Without our nodes, the client that simulates the nodes also binds the pods, so `*` omits these.
+ * The controllers that `*` omits in a cluster without embedded nodes. In such a cluster, the client
+ * that simulates the nodes also binds the pods.
  */
 const FOR_NODES: ReadonlySet<string> = new Set([
   'scheduler',

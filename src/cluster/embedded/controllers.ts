@@ -67,18 +67,21 @@ import type { RunInPod } from '../../core/workload/run-hook.ts';
 import { STARTED_ELSEWHERE, type OWN_CONTROLLERS } from './controller-names.ts';
 
 export interface ControllerSettings extends Pick<RuleContext, 'featureGates' | 'emulatedVersion'> {
-  /** PEM, published to all namespaces. */
+  /** The root CA certificate in PEM, which is published to all namespaces. */
   readonly rootCa: string;
   readonly signCertificate: SignCertificate;
   readonly issueToken: TokensControllerOptions['issueToken'];
-  /** Absolute; where the volumes of the class `local` are. */
+  /** The absolute path of the directory that holds the volumes of the class `local`. */
   readonly volumesDirectory: string;
   readonly volumeBackend: VolumeBackend;
   readonly snapshotBackend?: SnapshotBackend | undefined;
   readonly nodeMonitor: NodeMonitorPeriods;
   /** Without a backend, faults cannot be injected. */
   readonly breakageBackend?: BreakageBackend;
-  /** Absent: no node runs here that could still have a cloud disk. */
+  /**
+   * Takes a cloud disk away from all nodes except the one that it is attached to. Absent if no
+   * embedded node runs that could still hold the disk.
+   */
   readonly attachDisk?: DiskAttacher;
   /** Runs the hooks of OrdinalSets. Without it, hooks are unavailable. */
   readonly runInPod?: RunInPod;
@@ -190,7 +193,7 @@ const FACTORIES: Readonly<Record<Name, Factory>> = {
   'taint-eviction': createTaintEvictionController,
   disruption: createDisruptionController,
   'pod-garbage-collector': createPodGcController,
-  // A quota is enforced only once it has a status, so this one must not be loaded late.
+  // This controller is not loaded lazily, because a quota is enforced only once it has a status.
   resourcequota: createResourceQuotaController,
   serviceaccount: createServiceAccountController,
   'serviceaccount-token': createTokensController,

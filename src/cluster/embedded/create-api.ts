@@ -73,7 +73,10 @@ export const clusterIpRangeOf = ({ apiServer }: ApiOptions) =>
  */
 const builtInMetricsOf = ({ nodes }: ApiOptions) => (nodes.length > 0 ? metricsResources : []);
 
-/** Upstream runs the scheduler as a separate component. */
+/**
+ * The Kubernetes components that the enabled controllers stand for. Upstream runs the scheduler
+ * separately from the controller manager.
+ */
 function componentsOf(controllers: ApiOptions['controllers']): ReadonlySet<ComponentName> {
   const others = [...controllers].filter((name) => name !== 'scheduler');
   return new Set<ComponentName>([
@@ -133,7 +136,7 @@ export function createApi(
     dialNode(name: string) {
       const connection = connections.get(name);
       if (connection) return connection;
-      // kube-apiserver's error also names pods here.
+      // For a missing node, kube-apiserver also reports NotFound with the resource `pods`.
       if (!getObject(store, { resource: nodes, namespace: '', name })) throw notFound(pods, name);
       throw statusError('ServiceUnavailable', `the agent of node "${name}" is not connected`);
     },

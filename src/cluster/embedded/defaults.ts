@@ -60,7 +60,7 @@ const ANNOTATION_OWNERSHIP = [
 export interface DefaultObjects extends Omit<KnownOptions, 'manager'> {
   readonly controllers: ReadonlySet<string>;
   readonly nodes: readonly unknown[];
-  /** Undefined: pods have no network of their own. */
+  /** The API server address for pods. Undefined if pods have no network of their own. */
   readonly podListen?: object | undefined;
   /** Undefined if snapshots are not supported. */
   readonly snapshotBackend?: object | undefined;
@@ -116,7 +116,8 @@ const isForTenants = ({ spec }: CustomResourceDefinition) =>
   spec.group.endsWith('.ordinal.dev') || TENANT_KINDS.includes(spec.names.kind);
 
 /**
- * Users of earlier releases may have created a Service with the same name or address themselves.
+ * Whether the `kube-dns` Service has to be created. Users of earlier releases may have created
+ * their own Service with the same name or address.
  */
 function lacksDnsService({ store }: DefaultObjects): boolean {
   const { metadata, spec } = dnsObjects().service;

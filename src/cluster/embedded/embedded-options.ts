@@ -21,7 +21,7 @@ export interface EmbeddedOptions extends ApiOptions, Pick<LinkSettings, 'tunnels
   readonly unpackVolume?: ((path: string) => Promise<boolean>) | undefined;
   /** Makes, grows and removes the data of volumes. */
   readonly volumeBackend: VolumeBackend;
-  /** Takes and removes snapshots of volumes; absent: there are none. */
+  /** Creates and removes volume snapshots. Absent if snapshots are not supported. */
   readonly snapshotBackend?: SnapshotBackend | undefined;
   readonly operators?: readonly EmbeddedOperator[];
   /** The fencing sidecar. Without it, fencing is unavailable. */

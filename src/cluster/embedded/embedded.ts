@@ -28,7 +28,7 @@ import { createInProcessTransport, OUR_AGENT } from './in-process-transport.ts';
 import type { Store } from '../storage/store.ts';
 
 export interface Embedded {
-  /** `https://127.0.0.1:6443`. */
+  /** The API server's URL, such as `https://127.0.0.1:6443`. */
   readonly server: string;
   readonly certificates: Certificates;
   /** Port of each DNS listener. */
@@ -153,7 +153,8 @@ async function listenToPods(
 ): Promise<void> {
   await server.listen(podListen);
   const { port } = server.address();
-  // A pod in that network may have taken the port while the server was down.
+  // A failure is ignored, because a pod in the cluster's network may have taken the port while the
+  // server was down.
   await server.listen({ host: '127.0.0.1', port }).catch(() => {});
 }
 

@@ -47,7 +47,8 @@ export function createInProcessTransport(options: InProcessTransportOptions): Tr
 }
 
 const NEVER_ABORTED = new AbortController().signal;
-// All requests without a signal share this one, and each webhook call adds a listener.
+// Lifts the listener limit: all requests without a signal share this signal, and each webhook call
+// adds a listener.
 setMaxListeners(0, NEVER_ABORTED);
 
 function toApiRequest(
@@ -66,7 +67,7 @@ function toApiRequest(
   };
 }
 
-/** An unknown path gets a plain text response. */
+/** Throws NotFound for the plain text 404 with which the API server answers an unknown path. */
 function refuse(response: ApiResponse): void {
   if (response.kind !== 'plain' || response.code !== 404) return;
   throw statusError('NotFound', String(response.body).trim());

@@ -23,7 +23,9 @@ import type {
 export interface LinkSettings {
   readonly dialOutside?: OutsideDialer | undefined;
   readonly controllers: ReadonlySet<string>;
-  /** Absent: links have no tunnels, and no Services are shared. */
+  /**
+   * The tunnels to linked clusters. If absent, links have no tunnels and no Services are shared.
+   */
   readonly tunnels?: { readonly name: string; loadCarrier(): Promise<LinkCarrier> } | undefined;
 }
 

@@ -147,8 +147,8 @@ export class Machine implements Runnable {
   }
 
   /**
-   * Freezes the containers of the pod that started before this time, and resumes all others.
-   * Returns whether any is frozen, as far as is known.
+   * Freezes the pod's containers that started by `sinceMs`, and resumes its other containers.
+   * Returns whether any container is frozen, or is assumed to be if the pod has no sandbox here.
    */
   async freeze(pod: Pod, sinceMs: number | undefined): Promise<boolean> {
     const { runtime } = this.#options.node;
@@ -232,7 +232,8 @@ export class Machine implements Runnable {
     }
     if (fault === 'power-loss') await requireOwnDisks(admin, node.name);
     this.#powerFaults.add(fault);
-    // The kubelet takes a moment to stop, in which nodes that fail together could still flush.
+    // Suspends the containers before stopping the kubelet, which takes a moment. Otherwise nodes
+    // that lose power together could still flush data in that time.
     if (fault === 'power-loss' && this.#running) await this.#suspendContainers();
     await this.#letGo();
     await node.runtime.start();
@@ -260,8 +261,9 @@ export class Machine implements Runnable {
   }
 
   /**
-   * The processes are suspended first, so that none acknowledges a write after the cut. They are
-   * killed after it, because closing a file can flush it.
+   * Simulates a power loss. The processes are suspended before the disks lose power, so that none
+   * acknowledges a lost write. They are killed only afterwards, because closing a file can flush
+   * it.
    */
   async #losePower(): Promise<void> {
     const { node, disks } = this.#options;
@@ -413,7 +415,10 @@ export function breakMachines(
   };
 }
 
-/** Whatever the API shows, only one node at a time has a cloud disk. */
+/**
+ * Returns an attacher that revokes a cloud disk from all other nodes. Only one node at a time can
+ * then use the disk, whatever the API shows.
+ */
 export function attachToMachines(machines: ReadonlyMap<string, Machine>): DiskAttacher {
   return async (volume, nodeName) => {
     for (const [name, machine] of machines) if (name !== nodeName) await machine.revokeDisk(volume);

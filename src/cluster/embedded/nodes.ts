@@ -54,11 +54,13 @@ export async function settleNodes(settlement: NodeSettlement): Promise<void> {
   const names = new Set(absent.map(nameOf));
   const all = await client.resource(pods).list();
   const lost = all.items.filter(({ spec }) => names.has(spec?.nodeName ?? ''));
-  // No client can read events yet.
+  // Events are discarded, because no client can read them yet.
   await markPodsNotReady({ client, clock, recorder: { event() {} } }, lost);
 }
 
-/** To be called when no container of an absent node is left. */
+/**
+ * Taints the absent nodes as out of service. Call this only when none of their containers is left.
+ */
 export async function closeAbsentNodes(settlement: NodeSettlement): Promise<void> {
   const { items } = await settlement.client.resource(nodes).list();
   const absent = items.filter((node) => isOurs(node) && !settlement.started.has(nameOf(node)));
@@ -76,8 +78,9 @@ function isOurs({ status }: Node): boolean {
 const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
 
 /**
- * Manifests made for kind select the first node by this label, which a kubelet may not set itself.
- * Call it when the node is registered; a partitioned node may not be yet.
+ * Gives a node the control plane label, by which manifests written for kind select the first node.
+ * A kubelet may not set this label itself. Does nothing if the node is not registered yet, as may
+ * happen during a partition.
  */
 export async function labelControlPlane(client: Client, name: string): Promise<void> {
   const api = client.resource(nodes);

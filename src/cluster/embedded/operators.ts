@@ -26,7 +26,8 @@ export function createOperators(
   { url, certificates }: { url: string; certificates: Certificates },
 ): Runnable[] {
   const { ca, adminToken: token } = certificates;
-  // The host's addresses are unreachable from the cluster's network namespace.
+  // Prefers the address that pods use, because the host's addresses are unreachable from the
+  // cluster's network namespace.
   const server = podListen ? `https://${podListen.host}:${podListen.port}` : url;
   return operators.map((operator) => {
     const { group, names, versions } = operator.definition.spec;

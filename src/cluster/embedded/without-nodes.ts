@@ -14,7 +14,7 @@ export function withoutNodes() {
     podListen: undefined,
     nodes: [],
     dns: { listeners: [], forwarder: undefined, podAddress: '127.0.0.1' },
-    // It appears in PersistentVolumes, but without nodes nothing is written there.
+    // This path appears in PersistentVolumes, but without nodes nothing is written there.
     volumesDirectory: '/var/lib/ordinal/volumes',
     volumeBackend: noVolumeBackend,
     nodeMonitor: NODE_MONITOR_PERIODS,
