@@ -5,7 +5,10 @@ import { readCache, writeCache } from './directory/cache-directory.ts';
 
 type Compiled = Map<number, Buffer>;
 
-/** Before each chunk's code: its number and its length. V8 copies code that is not aligned. */
+/**
+ * The size of the header before each chunk's code, which holds the chunk's number and length. The
+ * code is aligned, because V8 would otherwise copy it.
+ */
 const HEADER_BYTES = 8;
 const ALIGNMENT = 8;
 const aligned = (length: number) => Math.ceil(length / ALIGNMENT) * ALIGNMENT;
@@ -37,7 +40,10 @@ export class CodeCache {
     if (script.cachedDataRejected !== false) this.#missing.add(chunk);
   }
 
-  /** Writes the first file if there is none, and otherwise adds what is missing to the second. */
+  /**
+   * Writes the startup cache if there is none. Otherwise adds the uncached chunks to the cache of
+   * chunks that are loaded later.
+   */
   save(): void {
     if (this.#missing.size === 0) return;
     if (this.#hasStart) {

@@ -16,7 +16,9 @@ const SOURCES = {
 
 export type ProgramName = keyof typeof SOURCES;
 
-/** In the bundle each is a program beside this one. */
+/**
+ * The path of a helper program: its source file, or in the bundle a `.cjs` file next to this one.
+ */
 export function programPath(name: ProgramName): string {
   const file = import.meta.url.endsWith('.ts') ? SOURCES[name] : `${name}.cjs`;
   return fileURLToPath(new URL(file, import.meta.url));
@@ -29,7 +31,8 @@ export function readCheckAgent(workload: string): Buffer {
 }
 
 /**
- * A hash that identifies the build, because a bundled program refers to its code by content hashes.
+ * A hash that identifies the program's build. Hashing the entry file is enough, because it refers
+ * to the rest of its code by content hashes.
  */
 export function programMark(name: ProgramName): string {
   return crypto()

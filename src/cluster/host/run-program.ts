@@ -7,7 +7,8 @@ export interface ProgramHost {
   /** Saves the code cache. Call this after startup, because later code is not time-critical. */
   readonly keepCompiledCode: () => void;
   /**
-   * Unless another program of this bundle has cached code, caches what `warmUp` compiles for it.
+   * Runs `warmUp` and saves the code that it compiles as the cache of `program`, another program of
+   * this bundle. Does nothing if that cache exists.
    */
   readonly precompile: (program: string, warmUp: () => Promise<void>) => Promise<void>;
 }
@@ -16,13 +17,16 @@ interface Bundle {
   readonly programs: Readonly<Record<string, (host: ProgramHost) => Promise<unknown>>>;
 }
 
-/** Each command has a cache of its own. */
+/** The name of the code cache. Each `ordinal` subcommand has its own. */
 function cacheNameOf(program: string): string {
   if (program !== 'ordinal') return program;
   return `ordinal${/^[a-z]+$/.exec(process.argv[2] ?? '')?.[0] ?? ''}`;
 }
 
-/** `mark` differs between builds. */
+/**
+ * Runs the program `name` from the bundle in `folder`. `mark` identifies the build, and is part of
+ * the cache key.
+ */
 export function runProgram(name: string, { folder, mark }: { folder: string; mark: string }): void {
   const keyOf = (owner: string) => `${owner}-${mark}-${process.version}-${process.arch}`;
   const cache = new CodeCache(keyOf(cacheNameOf(name)));

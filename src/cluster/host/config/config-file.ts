@@ -1,4 +1,5 @@
-// `ordinal up --config`: the file gives the options that the command line does not.
+// `ordinal up --config`: reads options from a configuration file. Options on the command line take
+// precedence.
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { decodeTextFile } from '../../../core/api/meta/text-encoding.ts';
@@ -9,13 +10,19 @@ import type { Layout } from '../../embedded/layout.ts';
 import type { UpOptions } from '../lifecycle/up-options.ts';
 import { readConfig } from './read-config.ts';
 
-/** Real files have a few KiB, and the YAML parser takes quadratic time for a map with many keys. */
+/**
+ * The size limit of a configuration file. Real files have a few KiB, and the YAML parser takes
+ * quadratic time for a map with many keys.
+ */
 const FILE_MIB_MAX = 1 / 8;
 
 /** These options are not remembered from the last `up`, so removing one from the file resets it. */
 const OF_THE_FILE = ['httpPort', 'httpsPort', 'registryPort'];
 
-/** `-` is the standard input. Adds to `given`. Throws OrdinalError `ORD_CONFIG`. */
+/**
+ * Reads the options that are not in `given` from the file (`-` is stdin), and adds their names to
+ * `given`. Throws OrdinalError `ORD_CONFIG`.
+ */
 export function optionsOfFile(path: string, given: Set<string>): Partial<UpOptions> {
   const { options, registries, notes } = readConfig(
     readText(path),
@@ -46,13 +53,19 @@ function readText(path: string): string {
   }
 }
 
-/** k3d looks beside the configuration file first. */
+/**
+ * Resolves a file name as k3d does: next to the configuration file first, then in the working
+ * directory.
+ */
 function besideOrHere(name: string, configPath: string): string {
   const beside = resolve(dirname(configPath), name);
   return existsSync(beside) ? beside : name;
 }
 
-/** kind can open privileged ports for any user, because its container engine runs as root. */
+/**
+ * Returns a warning if the file maps host ports that only root can open. Such files work with kind,
+ * whose container engine runs as root.
+ */
 function privilegedPorts(layout: Layout | undefined): string[] {
   if (process.platform !== 'linux' || process.geteuid?.() === 0) return [];
   const first = Number(readTextOrEmpty('/proc/sys/net/ipv4/ip_unprivileged_port_start') || 1024);

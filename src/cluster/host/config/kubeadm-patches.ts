@@ -1,4 +1,5 @@
-// kind's `kubeadmConfigPatches`, as far as they give nodes labels and taints or switch admission.
+// Reads the supported parts of kind's `kubeadmConfigPatches`: node labels, taints and admission
+// plugins.
 import type { Field } from './field.ts';
 import { switchPlugin } from './read-admission.ts';
 import { addLabel, addTaint, type NodeDraft } from './read-nodes.ts';

@@ -20,7 +20,10 @@ export function switchPlugin(
   return true;
 }
 
-/** `plugins` has the plugins that kind's patches have enabled or disabled. */
+/**
+ * Reads the `admission` field. `plugins` holds the plugins that kind's patches have already enabled
+ * or disabled.
+ */
 export function readAdmission(field: Field, plugins: Record<string, boolean>): AdmissionSettings {
   const { enable, disable, podSecurity } = field.members('enable', 'disable', 'podSecurity');
   for (const list of [enable, disable]) {

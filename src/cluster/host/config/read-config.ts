@@ -90,7 +90,8 @@ export function readConfig(
 }
 
 /**
- * k3d replaces `$NAME` and `${NAME}` in the whole text, and a variable that is not set by nothing.
+ * Substitutes `$NAME` and `${NAME}` in the whole text, as k3d does. An unset variable becomes an
+ * empty string.
  */
 function withVariables(text: string, env: Surroundings['env']): string {
   return text.replaceAll(

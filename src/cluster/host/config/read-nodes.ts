@@ -108,7 +108,7 @@ export function readPort(field: Field): PortMapping[] {
   if (!isLoopback)
     listenAddress.noEffect('ports are published only on the loopback address of this machine');
   if (word === 'SCTP') protocol.noEffect('SCTP is not supported');
-  // kind takes 0 and -1 for any port.
+  // In kind, the host ports 0 and -1 mean any free port.
   const ports = hostPort.value === -1 ? [] : portRange(hostPort);
   if (!ports[0] || word === 'SCTP') return [];
   if (ports.length !== nodePorts.length)
@@ -120,7 +120,10 @@ export function readPort(field: Field): PortMapping[] {
   }));
 }
 
-/** The mappings reach the server in an environment variable, which may have 128 KiB. */
+/**
+ * The maximum size of a port range. The mappings reach the server in an environment variable, which
+ * is limited to 128 KiB.
+ */
 const RANGE_PORTS_MAX = 500;
 
 /** `80`, or `30000-30010`. */

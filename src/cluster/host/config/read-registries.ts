@@ -20,7 +20,10 @@ export function registryPortOf(create: Field): UpOptions['registryPort'] {
   return port;
 }
 
-/** k3d's nodes know the registry that it creates by its name, at its own port and the host's. */
+/**
+ * Mirrors that redirect the names of the registry that k3d would create to the built-in registry.
+ * k3d's nodes reach that registry by name, on port 5000 or on its host port.
+ */
 function ownMirrors(create: Field): Record<string, object> {
   const [name, port] = [create.at('name').text(), create.at('hostPort').text()];
   if (!name || !Number(port)) return {};
@@ -30,7 +33,10 @@ function ownMirrors(create: Field): Record<string, object> {
   );
 }
 
-/** The text of a registries.yaml. k3d has that text or its path in `config`. */
+/**
+ * Returns the text of a registries.yaml. In k3d's format, `config` holds either that text or a path
+ * to it.
+ */
 export function readRegistries(
   field: Field,
   readFile: (path: string) => string,

@@ -13,7 +13,7 @@ import { differences, optionWords } from '../lifecycle/running-server.ts';
 export interface ContainerOptions extends UpOptions {
   readonly in?: EngineCommand;
   readonly baseImage?: string;
-  /** False: `--no-mount`. */
+  /** The host folders to mount, or false for `--no-mount`. */
   readonly mount?: readonly string[] | false;
 }
 
@@ -75,7 +75,9 @@ export function innerWords(options: UpOptions, mounts: readonly string[]): strin
   return optionWords({ ...options, ...files, layout, port: undefined });
 }
 
-/** Throws OrdinalError `ORD_RUNNING` if the container is not the one that was asked for. */
+/**
+ * Throws OrdinalError `ORD_RUNNING` if the running container does not have the requested options.
+ */
 export function assertContainerFits(
   record: ContainerRecord,
   options: ContainerOptions,

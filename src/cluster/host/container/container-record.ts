@@ -1,5 +1,5 @@
-// A cluster in a container has its data in a volume of the container engine. Its data directory on
-// this machine records where, and has its kubeconfig.
+// The record of a cluster that runs in a container. The cluster's data is in a volume of the
+// container engine, so its data directory on the host holds only this record and the kubeconfig.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { OrdinalError, errorMessage, systemErrorCode } from '../../../core/base/errors.ts';
 import { fileId } from '../../storage/open-files.ts';
@@ -34,7 +34,8 @@ export const isInContainer = ({ containerFile }: DataDirectory) => existsSync(co
 export function readContainerRecord(directory: DataDirectory): ContainerRecord | undefined {
   const record = readFile(directory.containerFile);
   if (!record || fileId(record.root) === fileId(directory.root)) return record;
-  // The directory was moved or copied. In a copy, `down --wipe` would delete the original's data.
+  // The directory was moved or copied. A copy is rejected, because `down --wipe` in it would delete
+  // the original's data.
   if (readFile(dataDirectory(record.root).containerFile)?.name !== record.name) return record;
   const message = `${directory.root} is a copy of ${record.root}, whose data is in a ${record.engine} volume`;
   const action =

@@ -5,7 +5,10 @@ import type { ContainerRecord } from './container-record.ts';
 import { tryEngine, findEngine, type Engine } from './engine.ts';
 
 export interface ContainerState {
-  /** `running`, `exited`, `paused` …; `absent`: there is none. */
+  /**
+   * The container engine's status, such as `running`, `exited` or `paused`, or `absent` if the
+   * container does not exist.
+   */
   readonly status: string;
   readonly restarts: number;
 }

@@ -12,7 +12,8 @@ export async function downInContainer(options: StopOptions): Promise<boolean> {
   const seen = readContainerRecord(directory);
   if (!seen) return false;
   const { engine, status } = await lookAt(seen);
-  // Another `down` may hold the directory lock while it waits for the pods.
+  // With `--now`, kills the pods before taking the directory lock, which another `down` may hold
+  // while it waits for them.
   if (now && seen.isStopped && status === 'running')
     await stopPods(engine, seen, { directory, now });
   const found = await takeDirectory(directory);

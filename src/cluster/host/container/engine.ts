@@ -19,7 +19,10 @@ export interface EngineAnswer {
   readonly stderr: string;
 }
 
-/** An engine whose virtual machine hangs never answers. */
+/**
+ * The timeout for container engine commands, because an engine whose virtual machine hangs never
+ * answers.
+ */
 const ANSWER_MS = 120_000;
 const GREETING_MS = 30_000;
 const OUTPUT_BYTES_MAX = 64 * 1024 * 1024;

@@ -68,8 +68,8 @@ function answer(
   if (url === '/readyz') return [200, 'ok\n'];
   if (!kubeconfig)
     return [403, 'this cluster does not serve its kubeconfig over HTTP; run: ordinal kubeconfig\n'];
-  // With DNS rebinding, any web page can send a GET here. With a POST, browsers send the Origin
-  // header.
+  // Requires POST, because with DNS rebinding any web page can send a GET here. Browsers add the
+  // Origin header to a POST, so web pages can be rejected.
   if (method !== 'POST') return [405, 'use the POST method: curl -X POST …\n'];
   if (headers.origin !== undefined) return [403, 'the kubeconfig is not served to web pages\n'];
   const { host = '' } = headers;

@@ -49,7 +49,7 @@ export async function buildImage(
   try {
     cpSync(join(root, RECIPE), join(context, 'Dockerfile'));
     for (const file of packageFiles(root)) cpSync(join(root, file), join(context, 'ordinal', file));
-    // The one package that is not in the bundle.
+    // undici is the only dependency that is not bundled.
     const undici = dirname(
       createRequire(join(root, 'package.json')).resolve('undici/package.json'),
     );

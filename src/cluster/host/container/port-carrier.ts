@@ -126,7 +126,7 @@ class OpenPorts {
       replaceFile(`${path}.new`, path);
       this.#told = text;
     } catch {
-      // A full disk is no reason to close ports; it is tried again.
+      // The ports stay open on a full disk, and the next call retries the write.
     }
   }
 }

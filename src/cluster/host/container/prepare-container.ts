@@ -17,7 +17,10 @@ export function prepareContainer(): void {
 
 const mount = (...args: readonly string[]) => spawnSync('mount', args, { stdio: 'ignore' });
 
-/** Not every tool that starts containers can specify `systempaths=unconfined`. */
+/**
+ * Remounts the network sysctls as writable, because not every tool that starts containers can
+ * specify `systempaths=unconfined`.
+ */
 function makeNetworkSettable(): void {
   if (!/^\S+ \/proc\/sys proc ro\b/m.test(readTextOrEmpty('/proc/self/mounts'))) return;
   mount('--bind', NETWORK_SETTINGS, NETWORK_SETTINGS);
@@ -26,7 +29,8 @@ function makeNetworkSettable(): void {
 
 /** Prepares cgroup v2 for pod limits: a cgroup that has processes cannot delegate controllers. */
 function makeCgroupsDivisible(): void {
-  // The host's root cgroup has no `cgroup.type`.
+  // Proceeds only in the container's own cgroup namespace. The host's root cgroup is recognized by
+  // its lack of `cgroup.type`.
   if (readTextOrEmpty('/proc/self/cgroup') !== '0::/\n' || !existsSync(join(TOP, 'cgroup.type')))
     return;
   mount('-o', 'remount,bind,rw', TOP);
@@ -36,7 +40,8 @@ function makeCgroupsDivisible(): void {
     for (const pid of readTextOrEmpty(join(TOP, 'cgroup.procs')).match(/\d+/g) ?? []) {
       succeeds(() => writeFileSync(join(leaf, 'cgroup.procs'), pid));
     }
-    // From now on, the container engine starts new processes in the cgroup of PID 1.
+    // Once a controller is enabled here, the container engine starts new processes in the cgroup of
+    // PID 1.
     if (succeeds(() => writeFileSync(join(TOP, 'cgroup.subtree_control'), '+memory'))) return;
   }
 }

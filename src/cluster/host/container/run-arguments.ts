@@ -5,7 +5,10 @@ import type { Engine } from './engine.ts';
 
 /** These values must match the Containerfile. */
 export const GATE_PORT = 6443;
-/** Forwards to the registry if the container has the environment variable below. */
+/**
+ * The port that forwards to the registry, if the container has the environment variable
+ * ORDINAL_PUBLISHES_REGISTRY.
+ */
 export const REGISTRY_GATE_PORT = 6444;
 export const PUBLISHES_REGISTRY = 'ORDINAL_PUBLISHES_REGISTRY';
 const VOLUME_PATH = '/var/lib/ordinal';
@@ -46,7 +49,8 @@ export function runArguments(
         ]),
     `--volume=${name}:${VOLUME_PATH}`,
     ...mounts.map((path) => `--mount=type=bind,source=${path},target=${pathInContainer(path)}`),
-    // Other users of the machine, and other containers, reach the port too.
+    // Does not serve the kubeconfig over HTTP, because other users of the machine and other
+    // containers can reach the port too.
     '--env=ORDINAL_HAND_OUT=nobody',
     image,
     'container',

@@ -106,7 +106,8 @@ async function loadSource(
     signal: new AbortController().signal,
     find: async () => undefined,
     async read(archive) {
-      // An engine that has no such image writes nothing: then the next one is asked.
+      // A container engine that lacks the image writes nothing. Throwing makes the caller try the
+      // next engine.
       await once(archive, 'readable');
       if (archive.readableLength === 0) throw new Error('the archive is empty');
       const args = execArguments(record, [...load, '-'], ['--interactive']);

@@ -57,7 +57,8 @@ export async function serveInContainer(
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     const ended = exitCodeOf(up);
-    // The ready line of `up` has the internal address, which is useless outside the container.
+    // The ready line of `up` is not printed, because its internal address is useless outside the
+    // container.
     const isReady = await Promise.race([
       up.stdout && once(up.stdout, 'data'),
       ended.then(() => false),

@@ -73,7 +73,10 @@ export async function upInContainer(asked: ContainerOptions): Promise<number> {
   return options.detach || started.isOld ? 0 : await stay(start, started.record);
 }
 
-/** Runs before anything is created. */
+/**
+ * Finds the container engine, and rejects a cluster that was created elsewhere. Runs before
+ * anything is created.
+ */
 async function chooseEngine(asked: ContainerOptions): Promise<Engine> {
   const directory = dataDirectory(asked.dataDir);
   assertNotOfRoot(directory, 'up');
@@ -124,7 +127,8 @@ async function ensureContainer(start: Start) {
   };
   words.push(...(await takenPortWords(options)));
   await create(start, { record, words, isNew: !last });
-  // The container engine refuses to remove an image that another cluster still uses.
+  // Removes the previous image. This is safe, because the container engine refuses if another
+  // cluster still uses it.
   if (last && last.image !== image) await tryEngine(engine, ['rmi', last.image]);
   return { record, isOld: false };
 }
@@ -153,8 +157,9 @@ async function publishedPort({ options, directory }: Start): Promise<number> {
 }
 
 /**
- * An engine in a virtual machine pushes from there, and reaches only the ports that it publishes
- * itself. Its other containers reach those too, so on Linux this has to be asked for.
+ * Chooses the registry port that the container engine publishes, if any. An engine in a virtual
+ * machine pushes from inside it, and reaches only the ports that it publishes itself. Other
+ * containers can reach such a port too, so on Linux it is published only on request.
  */
 async function publishedRegistryPort(
   { options, directory }: Start,
@@ -259,5 +264,8 @@ async function stay({ engine, directory }: Start, record: ContainerRecord): Prom
   return 0;
 }
 
-/** Ctrl-C ends the engine's command too, and that may be noticed first. */
+/**
+ * How long to wait for a signal after `logs --follow` exits. Ctrl-C ends that command too, and its
+ * exit may be noticed before the signal.
+ */
 const SIGNAL_MS = 200;

@@ -94,7 +94,7 @@ function remove(path: string): void {
 }
 
 function removeOldest(folder: string): void {
-  // The folders of `ordinal envtest` stay, because tests may be using them.
+  // Only files are evicted. The folders belong to `ordinal envtest`, and tests may be using them.
   const entries = readdirSync(folder, { withFileTypes: true }).filter((entry) => entry.isFile());
   const files = entries.map(({ name }) => {
     const path = join(folder, name);

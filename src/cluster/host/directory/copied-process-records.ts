@@ -34,7 +34,9 @@ function hasCopiedTraces(directory: DataDirectory): boolean {
   if (record && isServerOfOther(directory, record)) return true;
   const isOwn = isOwnNamespace(directory.runtime);
   if (isOwn !== undefined) return !isOwn;
-  // Plain processes have no namespace. The holder of a namespace runs in its data directory.
+  // Pods that are plain processes have no cluster namespace, so their shims are checked instead. A
+  // shim's working directory is its container's folder, which shows the data directory that it
+  // belongs to.
   const containers = partsOf(directory, 'c').filter((path) =>
     isAlive(readIdentity(join(path, 'shim'))),
   );

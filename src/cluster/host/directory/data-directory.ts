@@ -64,7 +64,10 @@ export function windowsData(environment: NodeJS.ProcessEnv): string | undefined 
   return process.platform === 'win32' && isAbsolute(folder) ? folder : undefined;
 }
 
-/** Earlier releases put root's clusters into the home of the sudo user, where they stay. */
+/**
+ * Whether `path` contains a data directory that root owns. Earlier releases put root's clusters
+ * into the sudo user's home, and those clusters are not moved.
+ */
 function hasClustersOfRoot(path: string): boolean {
   const folders = existsSync(path) ? readdirSync(path) : [];
   return folders.some((name) => {
@@ -72,7 +75,10 @@ function hasClustersOfRoot(path: string): boolean {
   });
 }
 
-/** Never the current folder, which an empty HOME would mean. */
+/**
+ * The user's home directory. Falls back to the user database if HOME is empty or relative, which
+ * would mean the current folder.
+ */
 export function homeFolder(): string {
   const home = homedir();
   return isAbsolute(home) ? home : userInfo().homedir;

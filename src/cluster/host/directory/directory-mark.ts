@@ -32,7 +32,8 @@ export function namesInUse(directory: DataDirectory): string[] {
 }
 
 /**
- * Throws OrdinalError `ORD_DATA_DIR_FOREIGN` where our files would mix with others' or hide them.
+ * Throws OrdinalError `ORD_DATA_DIR_FOREIGN` if Ordinal's files would mix with or hide the user's
+ * files in the directory.
  */
 export function assertUsable(directory: DataDirectory): void {
   const names = namesInUse(directory);

@@ -1,5 +1,5 @@
-// One server at a time owns a data directory, wherever the other one runs: in this PID namespace,
-// in another container, on another machine that shares the disk. owner.json names the owner. The
+// Ensures that only one server at a time owns a data directory, even if a second server runs in
+// another container or on another machine that shares the disk. owner.json names the owner. The
 // reasoning is in docs/decisions/0016-one-owner.md.
 import {
   closeSync,
@@ -45,13 +45,19 @@ export interface Ownership {
   readonly isLocked: boolean;
   readonly device: number;
   readonly isLocalDisk: boolean;
-  /** If true, the former owner may still be alive and resume in the middle of a write. */
+  /**
+   * Whether the directory was taken over. If so, the former owner may still be alive and resume in
+   * the middle of a write.
+   */
   readonly isTakenOver: boolean;
 }
 
 export interface HeldDirectory {
   readonly ownership: Ownership;
-  /** Keeps the lock while it is open, here or in a program that inherits it. */
+  /**
+   * The descriptor of owner.json. The lock is held while it is open, here or in a program that
+   * inherits it.
+   */
   readonly descriptor: number;
 }
 
@@ -79,7 +85,10 @@ const POLL_MS = 250;
  * heartbeat. Polls are counted because clocks can jump.
  */
 const SILENT_POLLS = 60;
-/** Another `up` may be between taking the lock and writing its owner record. */
+/**
+ * The number of polls to wait for another `up` that has taken the lock but has not written its
+ * owner record yet.
+ */
 const SETTLE_POLLS = 4;
 /** The number of polls that a live owner gets to notice that it lost the directory. */
 const LEAVE_POLLS = 20;
@@ -218,7 +227,8 @@ function keep(descriptor: number, { ownerFile, here, isLocalDisk }: Claim): Held
     writeOwner(descriptor, here);
     if (!isLocalDisk) fsyncSync(descriptor); // makes the record visible to other machines
   } catch (error) {
-    // On a local disk the lock is enough, and `down --wipe` must work on a full disk.
+    // A failed write is ignored on a locked local disk: the lock alone proves ownership there, and
+    // `down --wipe` must work on a full disk.
     if (!isLocked || !isLocalDisk) throw error;
   }
   const inode = fstatSync(descriptor).ino;
@@ -236,7 +246,7 @@ async function replace(
   const descriptor = openSync(staging, 'wx+', 0o600);
   const isLocked = (await disk.lock(descriptor)) === 'locked';
   const held = keep(descriptor, { ...claim, here: { ...here, isLocked } });
-  // Windows replaces no file that is open; and only on Linux there is a lock to watch.
+  // Windows cannot replace an open file. Only Linux needs the old descriptor, to watch its lock.
   if (!IS_LINUX) closeSync(old.descriptor);
   replaceFile(staging, ownerFile);
   const { process: owner, pidNamespace } = old.owner ?? {};

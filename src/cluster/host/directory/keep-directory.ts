@@ -26,8 +26,8 @@ export interface DirectoryKeeper {
 export interface KeepOptions {
   readonly clock: Clock;
   /**
-   * Called once; nothing may be written any more. `successor` is undefined if the directory was
-   * removed.
+   * Called once when the directory is lost, after which nothing may be written. `successor` is
+   * undefined if the directory was removed.
    */
   readonly onLost: (successor: OwnerRecord | undefined) => void;
 }

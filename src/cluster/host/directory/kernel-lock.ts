@@ -1,6 +1,6 @@
-// Locks a file for as long as a process lives, by flock(2): the kernel sees it from every container
-// and PID namespace of the machine, and lets go when the process ends, however it ends. Node.js has
-// no such call, so the program `flock` of util-linux makes it on a descriptor that we keep.
+// Locks a file with flock(2) for the lifetime of a process. The lock is visible in every container
+// and PID namespace of the machine, and is released however the process ends. Node.js lacks this
+// system call, so util-linux's `flock` program locks a descriptor that this process keeps open.
 import { spawn } from 'node:child_process';
 import { withToolPath } from '../../node/runtime/command-runner.ts';
 

@@ -18,7 +18,7 @@ import { pidNamespace, type OwnerRecord } from './owner-record.ts';
 
 export interface LeaveOptions {
   readonly directory: DataDirectory;
-  /** This process was started in the cluster namespace, which nobody else uses. */
+  /** Whether this process was started in the cluster namespace, which only this cluster uses. */
   readonly inNamespace: boolean;
   readonly logger: Logger;
 }

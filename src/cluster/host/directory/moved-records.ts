@@ -29,7 +29,8 @@ export function bringRecordsHere(directory: DataDirectory): string | undefined {
   try {
     writeFileSync(placeFile(directory), root, { mode: 0o600 });
   } catch (error) {
-    // `down` must work on a full disk. The path can also be derived from the records.
+    // A full disk is ignored, because `down` must still work and the path can also be derived from
+    // the records.
     if (!isDiskFull(error)) throw error;
   }
   return [...former][0];

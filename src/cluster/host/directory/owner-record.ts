@@ -94,8 +94,8 @@ export function judgeOwner({ owner, lock, isLocalDisk, here }: OwnerEvidence): V
   if (owner?.id === undefined) return 'free';
   // A laptop's host name changes with the network, but an owner that responds is still local.
   if (owner.process?.witness && isRunning(owner.process)) return 'here';
-  // The kernel knows of every lock on its own disks. On others it may know of those that its own
-  // processes made through the same mount only.
+  // On a local disk, the kernel knows every lock. On a shared disk, it may know only the locks that
+  // its own processes took through the same mount.
   const isSameDisk = isLocalDisk || owner.device === here.device;
   const knowsLock = lock === 'locked' && owner.isLocked === true && isSameDisk;
   if (isSameKernel && knowsLock) return 'free';

@@ -1,4 +1,5 @@
-// Windows refuses to replace a file while anybody reads it: `status`, kubectl, a virus scanner.
+// Replaces files with retries, because Windows refuses to replace a file while another program,
+// such as `status`, kubectl or a virus scanner, reads it.
 import { renameSync } from 'node:fs';
 import { systemErrorCode } from '../../../core/base/errors.ts';
 

@@ -54,8 +54,8 @@ export function removeServerRecord(directory: DataDirectory): void {
 }
 
 /**
- * The record of the last server that ran here, alive or not; undefined when it stopped cleanly, and
- * for a file of that name that is not ours.
+ * The record of the last server that ran here, alive or not. Undefined if that server stopped
+ * cleanly, or if Ordinal did not write the file.
  */
 export function readServerRecord(directory: DataDirectory): FoundServer | undefined {
   let text: string;

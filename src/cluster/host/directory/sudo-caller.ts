@@ -23,7 +23,7 @@ export function sudoCaller(): SudoCaller | undefined {
   if (!ids) return undefined;
   const home = process.env['HOME'] ?? '';
   if (ownerOf(home) === ids.uid) return { ...ids, home };
-  // Users may be known elsewhere than in /etc/passwd.
+  // Uses getent, because the user may be defined outside /etc/passwd.
   const { stdout } = spawnSync('getent', ['passwd', `${ids.uid}`], { encoding: 'utf8' });
   const known = (stdout as string | null)?.trim().split(':')[5] ?? '';
   return known === '' ? undefined : { ...ids, home: known };

@@ -33,12 +33,16 @@ export async function writeControllerImage(root: string, options: ControllerImag
   return { platform, bytes: writeProgramImage({ ...program, output, tag }, base) };
 }
 
-/** Undefined where this machine's Node.js can be used, which needs no container engine. */
+/**
+ * Fetches a base layer with Node.js. Returns undefined if this machine's Node.js can be used, which
+ * needs no container engine.
+ */
 async function baseLayer(
   options: ControllerImageOptions,
   platform: string,
 ): Promise<NodeLayer | undefined> {
-  // A distribution's Node.js is a shared library that loads more files from the machine.
+  // A distribution's Node.js cannot be copied into an image: it is a shared library that loads more
+  // files from the machine.
   const isSelfContained = Reflect.get(process.config.variables, 'node_shared') !== true;
   const fits = platform === `${process.platform}/${OWN_ARCHITECTURE}` && isSelfContained;
   if (fits && options.baseImage === undefined && options.in === undefined) return undefined;
@@ -60,7 +64,8 @@ function programFiles(root: string): Record<string, string> {
     'NOTICE',
     ...bundles.map((file) => `dist/${file}`),
   ];
-  // The one package that is not in the bundles. npm may have installed it beside ours.
+  // undici is the only dependency that is not bundled. npm may have installed it next to this
+  // package.
   const undici = createRequire(join(root, 'package.json')).resolve('undici/package.json');
   return {
     ...Object.fromEntries(paths.map((path) => [`${HOME}/${path}`, join(root, path)])),

@@ -94,7 +94,8 @@ async function save<T>(
     signal.throwIfAborted();
     const end = await ended;
     if (systemErrorCode(end) === 'ENOENT') return { complaint: undefined };
-    // An archive that ends too soon is blamed on the engine if it reports an error.
+    // If the container engine succeeded, the read error is the cause. Otherwise the engine's error
+    // explains the truncated archive.
     if (end === 0) throw error;
     return { complaint: complaint.trim() || 'the command failed' };
   }

@@ -10,7 +10,7 @@ export interface Entry {
   readonly content?: Buffer;
 }
 
-/** A file, or all that is in a folder, under the given name. */
+/** The archive entries for a file, or for a folder's whole content, stored under `name`. */
 export function filesOf(name: string, path: string): Entry[] {
   const stats = statSync(path);
   if (stats.isDirectory()) {

@@ -49,7 +49,7 @@ export async function loadSource(
       name,
       ...(repository !== undefined && name === undefined ? { repository } : {}),
     });
-    // The image may have other names from earlier loads.
+    // Reports only the names from this load. The image may have others from earlier loads.
     return images.map((image) => {
       return { image, names: image.references.filter((reference) => given.has(reference)) };
     });
@@ -61,7 +61,8 @@ export async function loadSource(
     signal,
     async find(id) {
       const there = store.find(id) ?? store.find(digestOf(source, id));
-      // A pod cannot reference an image by its ID.
+      // A source that is an image ID is not stored as a name, because a pod cannot reference an
+      // image by its ID.
       const typed = id.startsWith(`sha256:${source}`) ? [] : namesFor(source);
       const names = name === undefined ? typed : [...typed, name];
       const image = there && (await store.name(there.id, names));
@@ -84,7 +85,10 @@ function digestOf(name: string, digest: string): string {
   return `${repositoryName(parseImageReference(name))}@${digest}`;
 }
 
-/** Images in a folder often have only a tag: `app/` has `app:v1`. */
+/**
+ * Derives a repository name from the path, because images in a folder often have only a tag. For
+ * example, the tag `v1` in `app/` becomes `app:v1`.
+ */
 function repositoryOf(path: string): string | undefined {
   const name = basename(path)
     .replace(/\.(tar|tgz|oci)(\.\w+)?$/, '')

@@ -53,7 +53,7 @@ function enterUsers({ runtime }: DataDirectory, ids: SandboxAbilities['ids']): s
  */
 export async function openImages(directory: DataDirectory): Promise<MachineImages> {
   if (process.platform !== 'linux') throw needsLinux();
-  // The files of layers have modes of their own.
+  // Resets the umask, so that it does not restrict the modes of the files in image layers.
   process.umask(0o022);
   createDataDirectory(directory);
   assertUsable(directory);

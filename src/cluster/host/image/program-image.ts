@@ -25,7 +25,7 @@ export interface ProgramImage {
 export interface NodeLayer {
   /** An uncompressed tar archive. */
   readonly archive: Buffer;
-  /** The absolute path of `node` in it. */
+  /** The absolute path of `node` in the archive. */
   readonly node: string;
   /** The OCI architecture name: `amd64`, `arm64`. */
   readonly architecture: string;
@@ -99,7 +99,8 @@ function layoutOf({ tag, main, version }: ProgramImage, base: NodeLayer, program
   const config = blob('config.v1+json', json(settings));
   const layers = archives.map((archive) => blob('layer.v1.tar+gzip', gzipSync(archive)));
   const manifest = { schemaVersion: 2, mediaType: typeOf('manifest.v1+json'), config, layers };
-  // containerd stores the name as it is written, but the kubelet asks for the full one.
+  // Writes the fully qualified name, because containerd stores the name unchanged and the kubelet
+  // asks for the full name.
   const reference = parseImageReference(tag);
   const name = formatReference(reference);
   const annotations = {

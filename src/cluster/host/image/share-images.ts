@@ -1,5 +1,6 @@
-// All clusters of a user have their images in one place, so that each is fetched once and stays
-// when a cluster is wiped. `images` in a data directory is a link to it; users may make their own.
+// All clusters of a user share one image store, so that each image is fetched once and survives
+// when a cluster is wiped. `images` in a data directory is a symlink to that store; users may point
+// it elsewhere.
 import {
   lstatSync,
   mkdirSync,
@@ -25,9 +26,9 @@ export function sharedImages(environment: NodeJS.ProcessEnv): string {
 }
 
 /**
- * Creates the symlink. A cluster of version 0.1.0 has its own image store. With `isOwner`, which
- * rules out concurrent use, that becomes the shared store if none exists. Otherwise it stays in use
- * where it is.
+ * Links `images` to the shared store. A cluster of version 0.1.0 has its own image store, which
+ * becomes the shared one if none exists and `isOwner` rules out concurrent use. Otherwise that
+ * cluster keeps its own store.
  */
 export function shareImages(
   { root, images }: DataDirectory,
@@ -43,7 +44,7 @@ export function shareImages(
     if (state === 'broken') rmSync(images);
     symlinkSync(shared, images);
   } catch (error) {
-    // Another command was faster.
+    // These errors mean that another command made the same change first.
     if (!['EEXIST', 'ENOENT', 'ENOTEMPTY'].includes(systemErrorCode(error) ?? '')) throw error;
   }
 }
@@ -72,13 +73,14 @@ function moveTo(images: string, shared: string): boolean {
 }
 
 /**
- * Layers have files of several owners, which network file systems often refuse. The data
- * directory's own file system is accepted, since it would hold them anyway.
+ * Whether `shared` can hold the image store. Network file systems often refuse the files of several
+ * owners that layers contain. The data directory's own file system is always accepted, since it
+ * would hold the layers anyway.
  */
 function isUsable(shared: string, root: string): boolean {
   try {
     mkdirSync(shared, { recursive: true, mode: 0o700 });
-    // The cluster namespace has a /run of its own.
+    // A store under /run would be invisible in the cluster namespace, which has its own /run.
     if (`${realpathSync(shared)}/`.startsWith('/run/')) return false;
     const isFit = isLocalDisk(shared) || statSync(shared).dev === statSync(root).dev;
     return isFit && isOurFolder(shared);

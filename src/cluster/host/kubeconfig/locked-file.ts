@@ -104,7 +104,8 @@ function putInPlace(path: string, bytes: Buffer, like: Stats | undefined): void 
       writeSync(descriptor, bytes);
       if (like) makeAlike(descriptor, like);
       else if (isOfCaller(path)) giveToOwnerOf(dirname(path), descriptor);
-      // Else a crash of the machine could leave neither the old content nor the new.
+      // Flushes a file that replaces another. Otherwise a host crash could lose both the old and
+      // the new content.
       if (like) fsyncSync(descriptor);
     } finally {
       closeSync(descriptor);
@@ -116,7 +117,10 @@ function putInPlace(path: string, bytes: Buffer, like: Stats | undefined): void 
   }
 }
 
-/** A file that is created under `sudo` in the user's home must belong to that user. */
+/**
+ * Gives the file to the folder's owner, because a file that is created under `sudo` in the user's
+ * home must belong to that user.
+ */
 function giveToOwnerOf(folder: string, descriptor: number): void {
   const { uid, gid } = statSync(folder);
   fchownSync(descriptor, uid, gid);

@@ -1,5 +1,5 @@
-// The context of a cluster in the kubeconfig of its user, as kind and minikube keep it: added by
-// `up`, taken out again by `down`, and nothing else is touched.
+// Manages a cluster's context in the user's kubeconfig, as kind and minikube do: `up` adds it and
+// `down` removes it. Nothing else in the file is changed.
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, delimiter, dirname, join, resolve } from 'node:path';
 import { isJsonObject } from '../../../core/api/meta/object.ts';
@@ -16,14 +16,15 @@ import { changeLocked, read, type Change } from './locked-file.ts';
 interface PlacedContext {
   readonly file: string;
   readonly name: string;
-  /** There was no such file before. */
+  /** Whether `up` created the file. */
   readonly isNew: boolean;
 }
 
 /** The files that kubectl reads by default: the files of KUBECONFIG, or `~/.kube/config`. */
 export function userKubeconfigs(environment: NodeJS.ProcessEnv): string[] {
   const named = (environment['KUBECONFIG'] ?? '').split(delimiter).filter((path) => path !== '');
-  // Skips a cluster's own kubeconfig, which KUBECONFIG names after the ready line's `export`.
+  // Skips a cluster's own kubeconfig, which is in KUBECONFIG if the user ran the `export` command
+  // that `up` prints.
   const files = [...new Set(named.map((path) => resolve(path)))].filter(
     (path) => !isOfOrdinal(path),
   );
@@ -45,7 +46,10 @@ export interface AddContextOptions {
   /** The kubeconfig files in kubectl's order, in which the first current context wins. */
   readonly files: readonly string[];
   readonly directory: DataDirectory;
-  /** True for `~/.kube`. The folder of an explicitly named file must already exist. */
+  /**
+   * Whether to create a missing folder. True for `~/.kube`; the folder of an explicitly named file
+   * must already exist.
+   */
   readonly makesFolder: boolean;
 }
 
@@ -57,8 +61,8 @@ export interface AddedContext {
 }
 
 /**
- * Adds the context that the data directory's own kubeconfig has. It becomes the current one if
- * there was none. Throws OrdinalError `ORD_KUBECONFIG`, with the file as it was.
+ * Adds the context from the data directory's own kubeconfig, and makes it the current context if
+ * there is none. On failure, throws OrdinalError `ORD_KUBECONFIG` and leaves the file unchanged.
  */
 export async function addContext(options: AddContextOptions): Promise<AddedContext> {
   const { files, directory, makesFolder } = options;
@@ -162,7 +166,7 @@ function decode(bytes: Buffer | undefined, path: string): EncodedText {
     const decoded = readEncodedText(bytes ?? Buffer.alloc(0));
     if (!decoded.text.includes('\0')) return decoded;
   } catch {
-    // Reported below, as for files that are no text at all.
+    // An invalid encoding is reported below, with the same error as a binary file.
   }
   throw new OrdinalError('ORD_KUBECONFIG', `${path} is not encoded in UTF-8 or UTF-16`, {
     action: 'the file was not changed; save it in UTF-8, or specify another file with --kubeconfig',
@@ -174,7 +178,7 @@ function nameTaken(file: string, name: string): OrdinalError {
   return new OrdinalError('ORD_KUBECONFIG', message, { action: 'choose another name with --name' });
 }
 
-/** The current context of one of our own files. */
+/** Reads the cluster entry from a kubeconfig that Ordinal wrote. */
 function entryIn(text: string, path: string): ClusterEntry {
   const { config } = parseKubeconfig(text, path);
   const first = (list: unknown) =>

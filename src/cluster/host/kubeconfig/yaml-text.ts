@@ -83,7 +83,7 @@ export class YamlText {
     return this.#pairs.find((pair) => isScalar(pair.key) && pair.key.value === key);
   }
 
-  /** From behind the colon to the end of the value. */
+  /** The text range from just after the key's colon to the end of its value. */
   #valueRange({ key, value }: RootPair): { from: number; to: number } {
     const from = this.#text.indexOf(':', rangeOf(key)[1]) + 1;
     return { from, to: Math.max(from, isSeq(value) && !value.flow ? from : rangeOf(value)[1]) };

@@ -3,7 +3,10 @@ import type { DataDirectory } from '../directory/data-directory.ts';
 import type { AddedContext } from '../kubeconfig/user-kubeconfig.ts';
 import type { ReadyMessage } from './serve.ts';
 
-/** Where the server runs. A PID inside a container would identify another process on the host. */
+/**
+ * Where the server runs. For a cluster in a container, the PID is omitted, because on the host it
+ * would identify another process.
+ */
 interface Whereabouts {
   readonly pid?: number;
   readonly dnsPort?: number;

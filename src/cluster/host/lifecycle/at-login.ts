@@ -51,7 +51,10 @@ export function applyAtLogin(directory: DataDirectory, isWanted: boolean | undef
   }
 }
 
-/** The test of sd_booted(3). A container may have systemd's binaries without running it. */
+/**
+ * Whether a service manager runs: launchd on macOS, or systemd by the test of sd_booted(3). A
+ * container may have systemd's binaries without running it.
+ */
 const isSystemdHere = () => process.platform === 'darwin' || existsSync('/run/systemd/system');
 
 /**
@@ -94,7 +97,7 @@ function serviceOf({ root }: DataDirectory): LoginService {
   });
 }
 
-/** Only systemd needs this, because launchd scans its folder by itself. */
+/** Enables the systemd unit. launchd needs no such step, because it scans its folder by itself. */
 function enable(service: LoginService): void {
   if (process.platform === 'darwin') return;
   tellSystemd('daemon-reload');

@@ -1,5 +1,6 @@
-// Which kubeconfigs get our context: the file of `--kubeconfig`, or without that and `--data-dir`
-// the user's own, so that kubectl works at once.
+// Chooses the kubeconfig that gets the cluster's context: the `--kubeconfig` file, or the user's
+// default kubeconfig if neither `--kubeconfig` nor `--data-dir` is given, so that kubectl works at
+// once.
 import { existsSync } from 'node:fs';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
@@ -14,8 +15,8 @@ export interface ContextOptions {
 }
 
 /**
- * Throws OrdinalError `ORD_KUBECONFIG` if the file of `--kubeconfig` can't take the context of that
- * name: before anything is started.
+ * Throws OrdinalError `ORD_KUBECONFIG` if a context called `name` cannot be added to the
+ * `--kubeconfig` file. Call this before anything is started.
  */
 export async function assertFileTakesContext(path: string, name: string): Promise<void> {
   const { assertMayAdd } = await import('../kubeconfig/user-kubeconfig.ts');

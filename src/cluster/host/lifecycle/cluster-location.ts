@@ -14,7 +14,7 @@ export interface PlaceOptions {
 export interface Place {
   readonly dataDir: string;
   readonly name: string;
-  /** No folder was named. */
+  /** True if the user did not specify a data directory. */
   readonly isDefaultPlace: boolean;
 }
 

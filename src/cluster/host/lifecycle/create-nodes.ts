@@ -21,12 +21,15 @@ import {
 } from '../../node/runtime/process/loopback-network.ts';
 import { runningPods } from '../../node/runtime/records.ts';
 
-/** Call it before a server creates its nodes. Returns a function that releases the addresses. */
+/**
+ * Reserves loopback addresses for pods that run as plain processes. Call this before a server
+ * creates its nodes. Returns a function that releases the addresses.
+ */
 export async function reserveAddresses(
   { runtime }: Pick<ServeOptions, 'runtime'>,
   { runtime: runtimeDir }: DataDirectory,
 ): Promise<() => void> {
-  // Sandboxed pods have a network namespace to themselves.
+  // Sandboxed pods need no reservation, because they are not in the host's network namespace.
   if (runtime.name !== 'process') return () => {};
   const running = readDirectoryOrEmpty(runtimeDir).flatMap((node) =>
     runningPods(join(runtimeDir, node)),

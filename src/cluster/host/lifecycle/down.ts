@@ -35,7 +35,10 @@ export interface DownOptions {
   readonly wipe: boolean;
   /** Kills the pods instead of waiting for their grace periods. */
   readonly now: boolean;
-  /** `up` follows at once, so the cluster keeps its contexts and its start at login. */
+  /**
+   * Whether `up` follows immediately, in which case the cluster keeps its contexts and its login
+   * service.
+   */
   readonly isRestart?: boolean;
 }
 
@@ -126,9 +129,11 @@ async function stopServer(
   { process: server, stopping, options }: ServerRecord,
   { directory, now }: { directory: DataDirectory; now: boolean },
 ): Promise<void> {
-  // Version 0.1.0 has no options in its record, and no quick way to stop: its pods are ended later.
+  // A server of version 0.1.0, whose record has no options, cannot stop quickly. It is killed, and
+  // its pods are stopped afterwards.
   if (now) signalProcess(server, options ? 'SIGUSR2' : 'SIGKILL');
-  // A second signal would make it end without waiting for its pods.
+  // A server that is already stopping is not signalled again, because it would then exit without
+  // waiting for its pods.
   else if (!stopping) signalProcess(server, 'SIGTERM');
   const place = placeArguments(directory.root);
   process.once('SIGINT', () => {
@@ -180,17 +185,17 @@ function removeData(directory: DataDirectory): void {
   const { root, ownerFile } = directory;
   const names = readdirSync(root).filter((name) => isOurName(directory, name));
   for (const path of names.map((name) => join(root, name))) {
-    // Windows keeps the files of a process for a moment after its end.
+    // Retries, because Windows keeps a process's files locked for a moment after it exits.
     if (path !== ownerFile) rmSync(path, { recursive: true, force: true, maxRetries: 5 });
   }
   rmSync(ownerFile, { force: true });
 }
 
-/** The directory may be a mount point, or contain other files. */
+/** Removes the directory, unless it is a mount point or still contains files. */
 function removeIfEmpty(path: string): void {
   try {
     rmdirSync(path);
   } catch {
-    // The directory is kept.
+    // A directory that cannot be removed is harmless.
   }
 }

@@ -1,4 +1,4 @@
-// After a server was killed its pods still run. This ends them, from inside their namespace.
+// Stops the pods that still run after a server was killed, from inside their namespace.
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -31,7 +31,10 @@ export interface DrainOptions {
   readonly now: boolean;
 }
 
-/** The caller must own the data directory (directory-owner.ts). */
+/**
+ * Stops the pods that a killed server left running. The caller must own the data directory
+ * (directory-owner.ts).
+ */
 export async function drainLeftPods(
   directory: DataDirectory,
   { record, now }: DrainOptions,
@@ -68,7 +71,7 @@ async function drain(
   directory: DataDirectory,
   { nodes, runtime, now }: { nodes: number; runtime: RuntimeChoice; now: boolean },
 ): Promise<void> {
-  // A full disk may be the very reason to stop the cluster.
+  // Tolerates a full disk, which may be the reason why the user is stopping the cluster.
   surviveFullDisk(silentLogger);
   // An earlier server may have left more nodes than the last one had.
   const all = Math.max(nodes, nodesOnDisk(directory));

@@ -21,7 +21,7 @@ import { tolerateUnreadOutput } from '../unread-output.ts';
 import { untilStopped } from '../../../core/base/until-stopped.ts';
 
 export async function main(host: ProgramHost): Promise<void> {
-  // The code below waits only for timers and signals that do not keep the process alive.
+  // Keeps the process alive, because the timers and signals that the code below waits for do not.
   setInterval(() => {}, 2 ** 30);
   tolerateUnreadOutput();
   process.exit(await run(host));

@@ -32,7 +32,7 @@ export function notePlace(root: string): void {
     mkdirSync(dirname(placesFile()), { recursive: true, mode: 0o700 });
     appendFileSync(placesFile(), `${root}\n`, { mode: 0o600 });
   } catch {
-    // The cluster is then missing from `ls`.
+    // The only consequence is that `ordinal ls` does not list the cluster.
   }
 }
 

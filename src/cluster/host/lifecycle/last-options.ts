@@ -62,7 +62,10 @@ export function keepLastStart(directory: DataDirectory, last: LastStart): void {
   if (isNews) writeRecord(directory.lastFile, last);
 }
 
-/** Call this when the server is ready. A full disk is tolerated. */
+/**
+ * Saves the options and ports for the next `up`. Call this when the server is ready. A full disk is
+ * tolerated.
+ */
 export function rememberStart(
   directory: DataDirectory,
   options: Asked,

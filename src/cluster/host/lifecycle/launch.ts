@@ -33,7 +33,10 @@ export interface LaunchMessage {
 
 /** Descriptors of the inner server; 1 and 2 are the standard streams. */
 export const INHERITED = {
-  /** The intermediate shells cannot close descriptors above 9. */
+  /**
+   * The registry's socket takes the place of stdin, because 3 to 9 are taken and the intermediate
+   * shells cannot close descriptors above 9.
+   */
   registry: 0,
   api: 3,
   dnsTcp: 4,
@@ -121,12 +124,16 @@ export async function launch(options: LaunchOptions): Promise<LaunchedServer> {
   try {
     return { ready: await readyMessage(child), child };
   } finally {
-    // Until the server writes its own owner record, the data directory names the launcher.
+    // The launcher keeps its copy of the lock until now, because owner.json names the launcher
+    // until the server writes its own record.
     closeSync(options.lock);
   }
 }
 
-/** Where there are no namespaces the server opens its own sockets: Windows can't hand them on. */
+/**
+ * Launches the server on systems without namespaces. The server opens its own sockets, because
+ * Windows cannot pass them to a child process.
+ */
 async function launchPlain(options: LaunchOptions): Promise<LaunchedServer> {
   const { host, port, dnsPort, detachedLog } = options;
   const serve: ServeOptions = {
@@ -179,8 +186,9 @@ while read -r line <&3; do
 done`;
 
 /**
- * Leaves a shell on the host that becomes the dialer, for a server inside a namespace. It takes
- * over our end of the channel to the server, of which we have read nothing.
+ * Starts a shell in the host network that becomes the dialer for a server inside a namespace. The
+ * shell takes over the launcher's end of the channel to the server, from which nothing has been
+ * read yet.
  */
 function startDialer(
   channel: Socket,
@@ -193,7 +201,8 @@ function startDialer(
     cwd: '/',
     detached: true,
     env: { ...process.env, [CHANNEL]: '3' },
-    // Node.js makes only the standard streams blocking, which the shell's `read` needs.
+    // The channel is passed as stdin, because the shell's `read` needs a blocking descriptor and
+    // Node.js makes only the standard streams blocking.
     stdio: [descriptorOf(channel), 'ignore', output],
   });
   child.on('error', () => {}); // the server also needs a shell, and reports the error
@@ -218,7 +227,7 @@ function outerCommand(options: LaunchOptions): { command: string; args: string[]
   return { command, args };
 }
 
-/** In the foreground the server dies with the launcher, so that killing one is killing both. */
+/** The server's command line. In the foreground, the server is killed when the launcher dies. */
 function innerCommand({ detachedLog }: LaunchOptions): string[] {
   const server = [process.execPath, ...serverArguments()];
   return detachedLog === undefined ? ['setpriv', '--pdeathsig', 'KILL', ...server] : server;

@@ -22,8 +22,9 @@ export interface LaunchedServer {
 }
 
 /**
- * Resolves when the server is ready. Ctrl-C before that stops it as soon as it can be stopped
- * cleanly, and ends this process. Throws OrdinalError if it can't start, with nothing left behind.
+ * Resolves when the server is ready. If the user presses Ctrl-C before that, the server is stopped
+ * as soon as that is safe, and this process exits. If the server cannot start, cleans up and throws
+ * OrdinalError.
  */
 export async function launchServer(
   options: LaunchOptions,
@@ -81,7 +82,7 @@ export async function launchServer(
   }
 }
 
-/** A foreground server handles these signals itself. */
+/** Forwards SIGINT and SIGTERM to a foreground server, which handles them itself. */
 function passSignalsOn(child: ChildProcess): void {
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => child.kill(signal));
 }

@@ -18,7 +18,10 @@ export interface Cluster {
   readonly dataDir: string;
 }
 
-/** Sorted by name, the default one first; then those with folders of their own. */
+/**
+ * Lists the clusters in the default location by name, with the default cluster first, and then the
+ * clusters with a custom data directory.
+ */
 export async function listClusters(): Promise<Cluster[]> {
   const home = dataHome(process.env);
   const prefix = `${DEFAULT_NAME}-`;

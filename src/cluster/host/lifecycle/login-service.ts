@@ -23,8 +23,8 @@ export interface LoginService {
 }
 
 /**
- * Variables that a start depends on and that a service does not get by itself: where programs and
- * files are, and how the network is reached.
+ * The environment variables that are copied into the service, which would not inherit them: they
+ * locate programs and files, and configure network access.
  */
 const PASSED_ON =
   /^(PATH|KUBECONFIG|XDG_(DATA|CACHE|CONFIG)_HOME|NODE_EXTRA_CA_CERTS|(HTTPS?|NO)_PROXY)$/i;
@@ -52,7 +52,10 @@ const passedOn = ({ environment }: LoginServiceOptions): [string, string][] =>
     value && PASSED_ON.test(name) ? [[name, value]] : [],
   );
 
-/** Only the server receives the signal: it ends its pods, or leaves them to the next server. */
+/**
+ * Renders the systemd unit. With `KillMode=process`, only the server is signalled, so it can stop
+ * its pods itself or leave them to the next server.
+ */
 function systemdUnit(options: LoginServiceOptions): string {
   const variables = passedOn(options).map(([name, value]) => {
     return `Environment=${unitWord(`${name}=${value}`)}`;

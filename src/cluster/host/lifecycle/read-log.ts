@@ -34,7 +34,7 @@ export async function logs({ dataDir, follow, tail }: LogsOptions): Promise<numb
     position = await print(descriptor, position);
     if (!follow) break;
     await sleep(systemClock, POLL_MS);
-    // A full log is rotated.
+    // A file that has shrunk was rotated, so it is read again from the start.
     if (fstatSync(descriptor).size < position) position = 0;
   }
   closeSync(descriptor);

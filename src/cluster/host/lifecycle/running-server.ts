@@ -38,7 +38,7 @@ const COMPARED: Readonly<Record<string, string>> = {
   logLevel: '--log-level',
 };
 
-/** Values that any server fits. */
+/** Option values that mean "any", and so match every running server. */
 const ANY: Readonly<Record<string, unknown>> = {
   port: 0,
   dnsPort: 0,
@@ -64,7 +64,10 @@ export function comparedOptions(options: Readonly<Record<string, unknown>>) {
   return Object.fromEntries(Object.keys(COMPARED).map((name) => [name, options[name] ?? null]));
 }
 
-/** The flags that were given and that the running server does not have, with its values. */
+/**
+ * Lists the given flags that differ from the running server's options, each with the server's
+ * value.
+ */
 export function differences(
   record: Pick<ServerRecord, 'options' | 'runtime' | 'nodes' | 'dnsPort' | 'server'> & MachinePorts,
   { options, given }: Call,
@@ -114,7 +117,7 @@ function formatOptionValue(name: string, value: unknown): string {
   return gates.join(',');
 }
 
-/** Throws OrdinalError `ORD_RUNNING` if the server is not the one that was asked for. */
+/** Throws OrdinalError `ORD_RUNNING` if the running server does not have the requested options. */
 export function assertFits(record: ServerRecord, call: Call, place: readonly string[]): void {
   const others = differences(record, call);
   if (others.length === 0) return;

@@ -1,4 +1,4 @@
-// The port on which a cluster with nodes serves envtest, besides its own.
+// Opens the additional API port through which envtest reaches a cluster with nodes.
 import { readFileSync } from 'node:fs';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { ApiServerSettings } from '../../embedded/api-server-settings.ts';
@@ -20,7 +20,7 @@ export async function openSecurePort(
   try {
     const listener = await (outside ?? machineSockets).listen({ address: host, port });
     listener.on('connection', (socket) => embedded.accept(socket.setNoDelay()));
-    // If no file descriptor was left for a connection, its client tries again.
+    // Accept errors, such as a lack of file descriptors, are ignored because the client retries.
     listener.on('error', () => {});
   } catch (cause) {
     await embedded.stop();

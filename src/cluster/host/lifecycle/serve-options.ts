@@ -39,7 +39,7 @@ export interface ServeOptions {
   readonly kubeconfig: string;
   readonly nodes: number;
   readonly runtime: RuntimeChoice;
-  /** `host`: containers have the programs of this machine only. */
+  /** Where containers get their programs. With `host`, they use only this machine's programs. */
   readonly images: 'registry' | 'strict' | 'host';
   readonly controllers: string;
   readonly nodeMonitor: NodeMonitorPeriods;
@@ -57,7 +57,10 @@ export interface ServeOptions {
   readonly resolvers: readonly Resolver[];
   /** Absolute path of CAs that are trusted besides those of Node.js. */
   readonly moreAuthorities: string | undefined;
-  /** The user who called sudo to start it may ask it to stop: see stop-request.ts. */
+  /**
+   * Whether the server was started with sudo. The sudo user may then ask it to stop: see
+   * stop-request.ts.
+   */
   readonly isOfSudo: boolean;
   /** Whether pods may reach the host and link-local addresses. */
   readonly access: AccessPolicy;

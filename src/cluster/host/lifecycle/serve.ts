@@ -1,4 +1,5 @@
-// Runs the server in this process: brings the disk, the sockets and the runtimes to embedded.ts.
+// Runs the server in this process: sets up the disk, the sockets and the container runtimes, and
+// passes them to embedded.ts.
 import { createSocket } from 'node:dgram';
 import { mkdirSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
@@ -282,7 +283,10 @@ function writeKubeconfig(
   writeFileAtomically(directory.kubeconfig, text, 0o600);
 }
 
-/** The record is for `status` and `down`: a disk that is full does not stop the server. */
+/**
+ * Returns a function that updates the server record. Write errors, such as a full disk, are only
+ * logged, because only `status` and `down` need the record.
+ */
 function recordWriter(directory: DataDirectory, record: ServerRecord, logger: Logger) {
   let known = record;
   return (more: Partial<ServerRecord>) => {

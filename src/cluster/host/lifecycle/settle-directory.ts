@@ -1,5 +1,6 @@
-// Data directories are copied, moved and restored. A server that takes one first makes it a
-// separate cluster: the paths and processes that it records are corrected or forgotten.
+// Handles data directories that were copied, moved or restored. Before a server uses such a
+// directory, the recorded paths and processes are corrected or forgotten, which makes it a separate
+// cluster.
 import { existsSync, rmSync } from 'node:fs';
 import { endAtLogin } from './at-login.ts';
 import { forgetCopiedTraces } from '../directory/copied-process-records.ts';
@@ -14,7 +15,8 @@ export function settleDirectory(directory: DataDirectory): void {
   const former = bringRecordsHere(directory);
   const isCopy =
     hasOtherProcesses || (former !== undefined && existsSync(dataDirectory(former).ownerFile));
-  // The contexts in the user's kubeconfigs are the original's, which `down` here must not take out.
+  // A copy forgets the recorded contexts. They belong to the original cluster, so `down` in the
+  // copy must not remove them from the user's kubeconfigs.
   if (!isCopy) {
     if (former !== undefined) endAtLogin(dataDirectory(former));
     keepLastStart(directory, last);

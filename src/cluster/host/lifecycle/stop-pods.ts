@@ -11,7 +11,10 @@ import type { ContainerRuntime, ContainerStatus, PodSandbox } from '../../node/r
 /** The grace period for a pod that specifies none. */
 const GRACE_SECONDS = 30;
 
-/** Each report lists all pods, so for more than this many, reports are sent only now and then. */
+/**
+ * The most pods for which every exit is reported at once. With more pods, reports are throttled,
+ * because each report lists them all.
+ */
 const TOLD_ONE_BY_ONE_MAX = 20;
 const TELLING_MS = 200;
 

@@ -11,7 +11,10 @@ import type { Stoppable } from '../../../core/base/until-stopped.ts';
 /** The maximum number of pods listed by name. The rest are counted. */
 const NAMES_MAX = 5;
 
-/** `waits for default/web-0 to end, until 12:00:30 at most`; with the day if that is another. */
+/**
+ * Formats `waiting for default/web-0 to terminate, until 12:00:30 at the latest`. Includes the date
+ * unless the deadline is today.
+ */
 export function describeWaiting(pods: readonly WaitingPod[], nowMs = Date.now()): string {
   const latest = new Date(Math.max(...pods.map(({ untilMs }) => untilMs)));
   const day = latest.toDateString();

@@ -1,5 +1,5 @@
-// A user who may not send signals to a server can stop it through its API. The user who started it
-// with sudo has the permissions of its administrator.
+// Lets a user stop a server through its API when that user may not send it signals. This serves the
+// user who started it with sudo, who has administrator permissions in the cluster.
 import { configMaps } from '../../../core/api/resources.ts';
 import { isAlreadyExists, isNotFound } from '../../../core/api/meta/status-error.ts';
 import { systemClock } from '../../../core/base/clock.ts';

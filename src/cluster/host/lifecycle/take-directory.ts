@@ -21,8 +21,8 @@ const POLLS_MAX = 2400;
 const QUIET_POLLS = 40;
 
 /**
- * Takes the directory for this process unless a server of ours runs there. With `takeOver` that
- * server loses it. Throws OrdinalError `ORD_DATA_DIR_IN_USE` or `ORD_DATA_DIR`.
+ * Acquires the directory for this process, unless an Ordinal server runs in it. With `takeOver`,
+ * that server loses the directory. Throws OrdinalError `ORD_DATA_DIR_IN_USE` or `ORD_DATA_DIR`.
  */
 export async function takeDirectory(
   directory: DataDirectory,

@@ -32,7 +32,10 @@ export interface TiedCluster {
   release(): Promise<void>;
 }
 
-/** $1: the folder, $2: the command; the rest: options of `up`. */
+/**
+ * The shell script that runs the cluster until its stdin closes. Its arguments are the folder, the
+ * path of `ordinal`, the path of Node.js, and then the options of `up`.
+ */
 const GUARD = `
 trap '' PIPE HUP
 dir=$1 ordinal=$2 node=$3
@@ -49,8 +52,8 @@ kill "$tail" 2>/dev/null
 exit "$code"`;
 
 /**
- * Resolves when the cluster is ready. `options` are those of `ordinal up`; its folder is a new one
- * among the temporary files. Throws OrdinalError as `ordinal up` does.
+ * Starts a cluster in a new temporary folder, and resolves when it is ready. `options` are those of
+ * `ordinal up`, and so are the OrdinalErrors that it throws.
  */
 export async function startTiedCluster(
   options: readonly string[],
@@ -102,7 +105,10 @@ export async function startTiedCluster(
   };
 }
 
-/** The sources are one folder deeper than the bundle. */
+/**
+ * The path of bin/ordinal.js, which depends on whether this file runs from the sources or from the
+ * bundle.
+ */
 function commandPath(): string {
   const root = import.meta.url.endsWith('.ts') ? '../../../..' : '..';
   return fileURLToPath(new URL(`${root}/bin/ordinal.js`, import.meta.url));

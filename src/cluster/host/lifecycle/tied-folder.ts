@@ -1,5 +1,5 @@
-// A temporary folder for the life of this process. A shell deletes it when the pipe closes that
-// only we hold, so it does not matter how we end.
+// A temporary folder for the lifetime of this process. A shell deletes it when a pipe that only
+// this process holds is closed, which happens however the process exits.
 import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -55,8 +55,8 @@ import type { UpOptions } from './up-options.ts';
 const LOOPBACK = '127.0.0.1';
 
 /**
- * Runs until the server ends; resolves with the exit code. Succeeds at once if such a server runs
- * already. Throws OrdinalError if it can't start.
+ * Runs until the server exits, and resolves with the exit code. Succeeds at once if a server with
+ * these options is already running. Throws OrdinalError if the server cannot start.
  */
 export async function up(asked: UpOptions, logger: Logger): Promise<number> {
   const { options, directory } = await prepareUp(asked);
@@ -156,7 +156,10 @@ interface StartOptions {
   readonly logger: Logger;
 }
 
-/** Pods that a killed server has left keep their addresses. */
+/**
+ * Rejects a new `--pod-network` while the pods of a killed server still run, because they keep
+ * their addresses.
+ */
 function assertSameNetwork({ podNetwork, given }: UpOptions, directory: DataDirectory): void {
   if (!given.has('podNetwork') || !clusterNamespaceHolder(directory.runtime)) return;
   const inUse = clusterAddressPlan(directory.runtime).podNetwork;
@@ -293,7 +296,8 @@ async function serveHere(
   options: ServeOptions,
   { onReady, logger, isJson }: HereOptions,
 ): Promise<number> {
-  // The launcher must not load the server.
+  // Imported lazily, because a process that only launches the server must not load the server's
+  // code.
   const { serve } = await import('./serve.ts');
   surviveFullDisk(logger);
   const running = await serve(options, logger);

@@ -1,6 +1,6 @@
-// Ubuntu 23.10 and later refuse user namespaces to programs without a profile that allows them, and
-// 25.04 has one for `unshare` that allows no mounts. We ask for the minimum: copies of two programs
-// that only this user may run, and a profile for these.
+// Generates an AppArmor profile. Ubuntu 23.10 and later deny user namespaces to programs without a
+// profile that allows them, and the `unshare` profile of 25.04 allows no mounts. The script grants
+// the minimum: copies of two programs that only this user may run, and a profile for those copies.
 import { userInfo } from 'node:os';
 import { ALLOWED_TOOLS } from '../../node/runtime/command-runner.ts';
 

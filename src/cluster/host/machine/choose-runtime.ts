@@ -52,7 +52,10 @@ function explain(sandbox: SandboxAbilities, refusal: string) {
   };
 }
 
-/** The cluster namespace has a /run of its own. */
+/**
+ * Rejects a data directory under /run, which is invisible in the cluster namespace because that has
+ * its own /run.
+ */
 function assertSeenBySandbox({ root }: DataDirectory): void {
   if (!`${realpathSync(root)}/`.startsWith('/run/')) return;
   throw new OrdinalError('ORD_DATA_DIR', `${root} is under /run, which sandboxed pods cannot use`, {

@@ -16,7 +16,7 @@ const refusedByAppArmor: Look = ({ sandbox, isRoot, settings }) => {
   if (sandbox.refusal === undefined || isRoot || !isOn) return undefined;
   return {
     problem: 'AppArmor denies user namespaces to non-root users, so pods cannot be sandboxed',
-    // For our programs and this user alone (apparmor-profile.ts).
+    // The profile applies only to Ordinal's programs and this user (apparmor-profile.ts).
     remedies: [`${ordinalCommand('doctor', '--apparmor')} | sudo sh`],
   };
 };
@@ -42,7 +42,10 @@ const refusedNamespaces: Look = ({ sandbox, isRoot, isContainer, settings }) => 
   };
 };
 
-/** Grants less than `--privileged`, which also works and is all that Podman needs. */
+/**
+ * The `docker run` options that allow sandboxing. They grant less than `--privileged`, which also
+ * works and is the only option that Podman needs.
+ */
 const DOCKER_OPTIONS = [
   ...['SYS_ADMIN', 'NET_ADMIN', 'SYS_PTRACE'].map((name) => `--cap-add ${name}`),
   ...['seccomp', 'apparmor', 'systempaths'].map((name) => `--security-opt ${name}=unconfined`),
@@ -156,7 +159,7 @@ const fewWatches: Look = ({ watches: { instancesMax, areUsedUp }, isContainer })
   };
 };
 
-/** Why pods can't be sandboxed: the first that fits explains it. */
+/** Checks for why pods cannot be sandboxed. The first one that matches gives the explanation. */
 const REFUSALS: readonly Look[] = [refusedByAppArmor, refusedNamespaces, refusedInContainer];
 const OTHERS: readonly Look[] = [missingControlGroups, singleUserId, missingNft, fewWatches];
 

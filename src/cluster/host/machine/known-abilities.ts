@@ -33,7 +33,8 @@ export async function sandboxAbilities(directory: DataDirectory): Promise<Sandbo
   if (!isCurrent && abilities.refusal === undefined) {
     writeCache(name, JSON.stringify({ circumstances, abilities } satisfies KnownAbilities));
   }
-  // Pods that still run have the namespace that they were started in.
+  // An existing cluster namespace keeps its ID mapping, so that takes precedence over the probe's
+  // result.
   return { ...abilities, ids: clusterNamespaceIds(directory.runtime) ?? abilities.ids };
 }
 
@@ -49,10 +50,11 @@ function presentCircumstances(): string {
   const programs = [...(process.env['PATH'] ?? '').split(':'), ALLOWED_TOOLS];
   return JSON.stringify({
     bootId: ownIdentity().bootId,
-    // A home may be shared by a machine and containers on it.
+    // Permissions are part of the key, because a host and its containers may share the home
+    // directory and its cache.
     rights: rightsOfProcess(),
     settings: sandboxSettings(),
-    // A folder changes when a program is installed or removed.
+    // A folder's modification time changes when a program is installed or removed.
     changedMs: [...programs, '/etc/subuid', '/etc/subgid'].map((path) => [path, changeMs(path)]),
   });
 }
@@ -74,10 +76,16 @@ export function forgetAbilities({ root }: DataDirectory): void {
   removeCache(cacheName(root));
 }
 
-/** Two versions that are used in turns must not replace each other's answers. */
+/**
+ * The cache file's name. It includes the version, so that two releases that are used alternately do
+ * not overwrite each other's results.
+ */
 const cacheName = (root: string) => `abilities-${VERSION}-${PROBE}-${statSync(root).dev}`;
 
-/** Undefined also without permission: a PATH can contain other users' folders. */
+/**
+ * The modification time, or undefined if the path is missing or inaccessible. PATH can contain
+ * other users' folders.
+ */
 function changeMs(path: string): number | undefined {
   try {
     return statSync(path).mtimeMs;

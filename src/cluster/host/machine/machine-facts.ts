@@ -89,7 +89,10 @@ function readIdRanges(userName: string, uid: number) {
   };
 }
 
-/** A container may run with an id that has no name. */
+/**
+ * This process's user. The UID stands in for the name if there is none, as can happen in a
+ * container.
+ */
 function userOfProcess(): { username: string; uid: number } {
   const uid = process.getuid?.() ?? -1;
   try {

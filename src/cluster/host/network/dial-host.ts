@@ -1,6 +1,6 @@
-// The server's side of host-dialer.ts: opens connections to webhooks that are not in the cluster,
-// and has the network process started, which lives in the host's network too. The channel passes
-// sockets as descriptors, so no byte goes through another process.
+// The server's side of host-dialer.ts. It opens connections to webhooks outside the cluster, and
+// asks for the network process to be started in the host network. The channel passes sockets as
+// descriptors, so no data goes through another process.
 import { Server, Socket } from 'node:net';
 import { isHostName } from '../../net/dns/machine-names.ts';
 import type { ImageChannel, ImageReply } from '../../node/image/image-messages.ts';
@@ -15,12 +15,15 @@ export interface DialRequest {
   readonly listens?: boolean;
 }
 
-/** Asks for another program beside the dialer; the waiting shell understands it too. */
+/**
+ * A request to start the network process. Both the dialer and the shell that waits in its place
+ * understand it.
+ */
 export interface StartRequest {
   readonly start: 'network';
 }
 
-/** To or from the program that pulls images; null: it has ended. */
+/** A message to or from the image puller. Null content means that the puller has exited. */
 export interface ImagesMessage<Content> {
   readonly images?: Content;
 }
@@ -34,7 +37,10 @@ export interface DialFailure {
   readonly hostname: string | undefined;
 }
 
-/** Comes with the connected socket unless it failed. Without an id: the dialer has started. */
+/**
+ * The dialer's reply, which comes with the connected socket unless the dial failed. A reply without
+ * an ID announces that the dialer has started.
+ */
 export interface DialReply {
   readonly id?: number;
   readonly failure?: DialFailure;
@@ -80,7 +86,8 @@ export function createOutsideDialer({
     void startDialer().then(() => send({ id, ...request }));
     return await handle;
   };
-  // The host cannot resolve the name that pods use for it.
+  // The name that pods use for the host becomes `localhost`, because the host itself cannot resolve
+  // it.
   const dial = (name: string, port: number) =>
     ask({ host: isHostName(name) ? 'localhost' : name, port }) as Promise<Socket>;
   return {
@@ -122,7 +129,7 @@ export function startNetworkProcess(): void {
 }
 
 function send(message: DialRequest | object): void {
-  // The 'disconnect' event reports that the other side is gone.
+  // Send errors are ignored, because the 'disconnect' event reports when the other side is gone.
   process.send?.(message, undefined, {}, () => {});
 }
 

@@ -18,7 +18,7 @@ import { MORE_AUTHORITIES } from './extra-cas.ts';
 import { NETWORK_PROCESS_FLAG } from './network-files.ts';
 import { programPath } from '../program-path.ts';
 
-/** The longest timeout that a webhook can have. */
+/** The connection timeout, which equals the longest timeout that a webhook can have. */
 const CONNECT_TIMEOUT_MS = 30_000;
 
 type Request = DialRequest | StartRequest | Required<ImagesMessage<ImageRequest>>;
@@ -91,14 +91,15 @@ function dial({ id, host, port }: DialRequest): void {
 }
 
 function listen({ id, host, port }: DialRequest): void {
-  // A client that connects before the server takes over the socket must retry.
+  // Connections that arrive before the server has taken over the socket are closed, so those
+  // clients must retry.
   const server = createServer((socket) => socket.destroy());
   server.on('error', (error) => answer({ id, failure: failureOf(error) }));
   server.listen({ host, port }, () => process.send?.({ id }, server, {}, () => server.close()));
 }
 
 function answer(reply: DialReply, socket?: Socket): void {
-  // A server that went away ends this process too.
+  // Send errors are ignored, because this process exits when the server disconnects.
   process.send?.(reply, socket, {}, () => {});
 }
 

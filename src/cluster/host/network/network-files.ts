@@ -4,24 +4,30 @@ import { openSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync 
 import { join } from 'node:path';
 import { isAlive, readIdentity, sendSignal } from '../../node/runtime/process-identity.ts';
 
-/** Keeps the garbage of short connections small, at no measurable cost. */
+/**
+ * Limits V8's young generation, so that garbage from short connections takes little memory. This
+ * has no measurable cost.
+ */
 export const NETWORK_PROCESS_FLAG = '--max-semi-space-size=1';
 
 const SOCKET = 'network.sock';
 const IDENTITY = 'network-process.';
 /** The file prefix for a retired process, which only serves its existing connections. */
 const RETIRED = 'network-retired.';
-/** The kernel cuts longer paths of sockets off. */
+/** The longest Unix socket path that is used directly, because the kernel truncates long ones. */
 const PATH_BYTES_MAX = 100;
 
-/** Path of the unix socket at which the process of `runtimeDir` listens. Call it once. */
+/**
+ * The path of the Unix socket on which the network process of `runtimeDir` listens. Call this only
+ * once, because it keeps a descriptor open if the path is long.
+ */
 export function controlPath(runtimeDir: string): string {
   const path = join(runtimeDir, SOCKET);
   if (Buffer.byteLength(path) <= PATH_BYTES_MAX) return path;
   return `/proc/self/fd/${openSync(runtimeDir, 'r')}/${SOCKET}`;
 }
 
-/** Called by the process itself. */
+/** Records the identity of the calling process as the cluster's network process. */
 export function recordNetworkProcess(runtimeDir: string): void {
   const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
   const stat = readFileSync('/proc/self/stat', 'utf8');

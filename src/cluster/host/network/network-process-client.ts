@@ -58,12 +58,13 @@ export interface NetworkProcessClient extends ZoneFollower, TrafficFollower {
   setCarrier(isKernel: boolean): void;
   /** Sets the CIDRs at which pods of linked clusters are reached. */
   setLinked(networks: readonly string[]): void;
-  /** No pod is left: ends the process. */
+  /** Stops the network process. Called when no pod is left. */
   end(): Promise<void>;
 }
 
 /**
- * Delays the start, which would slow down the first pods. Their first packets can wait this long.
+ * The delay before the network process is started, because its startup would slow down the first
+ * pods. Their first packets can wait this long.
  */
 const ORDER_MS = 300;
 /** The interval between attempts to connect to a starting process. */
@@ -86,7 +87,7 @@ class Link implements NetworkProcessClient {
   #content: (() => ZoneContent) | undefined;
   #traffic: (() => TrafficContent) | undefined;
   #report: PortReport = () => {};
-  /** Undefined: not known yet. */
+  /** Whether the kernel routes the pods' Service traffic. Undefined until that is known. */
   #isKernel: boolean | undefined;
   #linked: readonly string[] | undefined;
   #isWanted = false;
@@ -153,7 +154,8 @@ class Link implements NetworkProcessClient {
 
   #begin(): void {
     if (!this.#content || !this.#traffic || this.#process) return;
-    // A network process with stale DNS records may be running although no pod is left.
+    // Connects to an existing process even if no pod needs it, because its DNS records may be
+    // stale.
     if (existsSync(this.#path)) this.#connect();
     else if (this.#isWanted) {
       this.#timer = this.#options.clock.schedule(ORDER_MS, () => this.#connect());
@@ -196,7 +198,7 @@ class Link implements NetworkProcessClient {
   async #greet(socket: Socket, build: string): Promise<void> {
     const { policy, domain, runner, isCurrent, socksPort } = this.#options;
     if (!isCurrent(build)) {
-      // The retired process keeps its open connections.
+      // A process of another build is retired. It keeps serving its open connections.
       await leadOut(runner, { packets: true, names: false });
       return writeLine(socket, { kind: 'retire' });
     }

@@ -109,15 +109,16 @@ function machineDnsOf({ machineDns }: ServeOptions) {
     onTold: (dns: typeof told) => void (told = dns),
     settings() {
       const { nameservers, searches, options } = present();
-      // resolv.conf is not visible here if it links into /run.
+      // Falls back to the reported settings, because resolv.conf is not visible here if it links
+      // into /run.
       return nameservers.length > 0 ? { searches, options } : told;
     },
   };
 }
 
 /**
- * NetworkPolicies require kernel routing of Services, because traffic through the network process
- * appears to come from the node.
+ * Creates the kernel's Service routing and NetworkPolicy enforcement. Policies depend on that
+ * routing, because traffic through the network process appears to come from the node.
  */
 function createKernelParts(
   tools: Omit<KernelTrafficOptions, 'onCarrier'> & { readonly podNetwork: string },

@@ -1,5 +1,5 @@
-// `ordinal run`: runs a program of the machine in the cluster's network, with the caller's files
-// and permissions. That is enough for clients of databases that advertise their members' addresses.
+// `ordinal run`: runs a host program in the cluster's network, with the caller's files and
+// permissions. This lets database clients reach the member addresses that a database advertises.
 import { spawn, type ChildProcess } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { constants, hostname, tmpdir } from 'node:os';
@@ -22,7 +22,10 @@ export interface RunOptions {
   readonly argv: readonly string[];
 }
 
-/** Tries are 50 ms apart. A cluster whose server is down may have no egress. */
+/**
+ * How often to check for the egress route, 50 ms apart. The wait is limited, because a cluster
+ * whose server is down may have no egress.
+ */
 const EGRESS_TRIES = 60;
 
 /**
@@ -68,7 +71,8 @@ export async function run({ dataDir, namespace, argv }: RunOptions): Promise<nev
 }
 
 /**
- * Pods that are plain processes are in the machine's network already: only DNS names are missing.
+ * Runs the program for a cluster whose pods are plain processes. They are already in the host
+ * network, so the program needs only the cluster's DNS names.
  */
 async function runBesideProcesses({
   runtime,
@@ -84,7 +88,7 @@ async function runBesideProcesses({
   return await endAs(spawn(command, args, { stdio: 'inherit', env }), dir);
 }
 
-/** Removes `files` at the end. */
+/** Waits for the child, removes `files`, and exits with the child's exit code or signal. */
 async function endAs(child: ChildProcess, files: string): Promise<never> {
   const release = passSignals((signal) => child.kill(signal));
   const [code, signal] = await new Promise<[number | null, NodeJS.Signals | null]>(
@@ -100,7 +104,10 @@ async function endAs(child: ChildProcess, files: string): Promise<never> {
 }
 
 const PASSED: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGHUP', 'SIGUSR1', 'SIGUSR2', 'SIGCONT'];
-/** A terminal sends them to the program too. */
+/**
+ * Signals that a terminal sends to the child program directly, so they are forwarded only without a
+ * terminal.
+ */
 const OF_TERMINAL: readonly NodeJS.Signals[] = ['SIGINT', 'SIGQUIT'];
 
 function passSignals(pass: (signal: NodeJS.Signals) => void): () => void {

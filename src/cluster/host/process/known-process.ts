@@ -58,7 +58,7 @@ export function usesDirectory(known: KnownProcess, directory: string): boolean |
   return said.state === 'there' ? said.places.includes(fileId(directory) ?? '') : undefined;
 }
 
-/** Call it for a process that was just seen running. */
+/** Sends a signal to a process. The caller must just have checked that the process is running. */
 export function signalProcess(known: KnownProcess, signal: StopSignal | 'SIGKILL'): void {
   if (known.witness && signal !== 'SIGKILL') askWitness(known.witness, signal);
   else sendSignal(known.pid, signal);
@@ -76,7 +76,7 @@ export const lockIdentities: Identities | undefined = IS_LINUX
     };
 
 function ask(pid: number, witness: WitnessAddress): LivenessReply {
-  // Windows takes seconds to refuse a connection.
+  // Checks the PID first, because Windows takes seconds to refuse a connection.
   try {
     process.kill(pid, 0);
   } catch (error) {

@@ -38,7 +38,10 @@ const KEY = 'localRegistryHosting.v1';
 /** Records the text that Ordinal wrote. Any other text is the user's and is kept. */
 const ANNOUNCED = 'ordinal.dev/announced';
 
-/** `port` is undefined if the registry is disabled. */
+/**
+ * Publishes the registry's address in the ConfigMap. `port` is undefined if the registry is
+ * disabled.
+ */
 export async function announceRegistry(client: Client, port: number | undefined): Promise<void> {
   const api = client.resource(configMaps);
   const known = await api.get(NAME).catch(ignoring(isNotFound));

@@ -9,7 +9,7 @@ export interface PruneOptions {
   readonly nowMs: number;
 }
 
-/** Newer files may belong to a push in progress. */
+/** Files younger than this are not pruned, because they may belong to a push in progress. */
 const PUSH_MS = 3_600_000;
 
 /** Resolves with the number of bytes freed. */

@@ -58,7 +58,6 @@ export function partsOf(content: Buffer): string[] {
   return digests;
 }
 
-/** Names, tags, digests and ids must have been checked: they are parts of paths. */
 /**
  * The largest layer that hosted registries accept, and the free space reserved for the cluster's
  * store.
@@ -69,6 +68,7 @@ export class UploadTooLarge extends Error {
   override name = 'UploadTooLarge';
 }
 
+/** Callers must validate names, tags, digests and IDs, because they become parts of paths. */
 export class PushedImages {
   readonly #root: string;
   readonly #limits: typeof LIMITS;
@@ -109,7 +109,8 @@ export class PushedImages {
     const limits = this.#limits;
     let blobRoom = limits.blobBytes - ((await this.uploadSize(id)) ?? 0);
     let diskRoom = bavail * bsize - limits.reserveBytes;
-    // The request stays open, so that the client gets the reason.
+    // Exceeding a limit does not destroy the request, so that the client still receives the error
+    // response.
     async function* limited() {
       for await (const chunk of request.iterator({
         destroyOnReturn: false,
@@ -153,7 +154,7 @@ export class PushedImages {
     if (tag !== undefined) await this.#write(this.#link(name, tag), manifest.digest);
   }
 
-  /** By tag or digest. */
+  /** Reads a manifest by tag or digest. */
   async manifest(name: string, reference: string): Promise<Manifest | undefined> {
     const read = (link: string) => unlessMissing(readFile(this.#link(name, link), 'utf8'));
     const digest = isDigest(reference) ? reference : await read(reference);
@@ -226,7 +227,10 @@ export class PushedImages {
     await this.#place(id, path);
   }
 
-  /** Flushed first, because a client that learns that a blob exists will never send it again. */
+  /**
+   * Moves an upload into place. It is flushed first, because a client that learns that a blob
+   * exists will never send it again.
+   */
   async #place(id: string, path: string): Promise<void> {
     const file = await open(this.#upload(id), 'r+');
     try {

@@ -38,7 +38,8 @@ export function createSnapshotBackend({
       }));
       const made = await Promise.all(copies.map(({ to }) => madeAtMs(to)));
       const [first] = made;
-      // A killed server took these snapshots but could not report them.
+      // If all copies exist, a server took these snapshots and was killed before it could report
+      // them.
       if (first !== undefined && !made.includes(undefined))
         return { takenAtMs: first, frozenMs: 0 };
       for (const { volume } of sources) await provideVolume(volume);
@@ -49,7 +50,7 @@ export function createSnapshotBackend({
   };
 }
 
-/** A volume that no pod has used yet may not be there. */
+/** Creates a volume's directory, which may not exist if no pod has used the volume yet. */
 export async function provideVolume(volume: PersistentVolume): Promise<void> {
   const path = volume.spec?.local?.path;
   if (path === undefined || hasOwnDisk(volume)) return;

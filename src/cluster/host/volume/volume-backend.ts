@@ -1,5 +1,5 @@
-// The disk behind volumes. With a size they have a file system each (volume-disks.ts); the others
-// are directories, which are made when they are first mounted.
+// Stores the data of volumes. A volume whose size is enforced has its own file system
+// (volume-disks.ts). Other volumes are directories, which are created when they are first mounted.
 import { mkdir, rm, statfs } from 'node:fs/promises';
 import { resolve, sep } from 'node:path';
 import type { PersistentVolume } from '../../../core/api/generated/types.ts';
@@ -18,7 +18,9 @@ import { unpackedDisk } from '../../node/volume/unpack-disk.ts';
 import { diskFile, type VolumeDisks } from '../../node/volume/volume-disks.ts';
 import { provideVolume, snapshotPath } from './snapshot-backend.ts';
 
-/** Host paths are removed below here only, as Kubernetes does. */
+/**
+ * As in Kubernetes, the data of a hostPath volume is deleted only if it is below this directory.
+ */
 const HOST_PATH_ROOT = '/tmp';
 /**
  * The metadata of a larger file system would be slow to create. An image file on ext4 is limited to
@@ -57,7 +59,8 @@ export function createVolumeBackend(options: VolumeBackendOptions): VolumeBacken
       try {
         return await growDisk(volume, bytesOf(storage), disks);
       } catch (error) {
-        // The host's file system limits the size of a file.
+        // EFBIG means that the disk image would exceed the file size limit of the host's file
+        // system.
         if (!(error instanceof Error && 'code' in error && error.code === 'EFBIG')) throw error;
         throw new GrowthRefusedError(
           `the file system of this machine does not support files of ${storage}`,
@@ -87,7 +90,8 @@ async function growDisk(
 }
 
 /**
- * A directory's size is not enforced, but a request beyond the host's capacity is probably a typo.
+ * The largest size that a directory volume may request. The size is not enforced, but a request
+ * beyond the host's capacity is probably a typo.
  */
 async function directoryBytesMax(directory: string): Promise<number> {
   const { blocks, bsize } = await statfs(directory);

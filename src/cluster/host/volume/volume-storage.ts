@@ -43,7 +43,10 @@ function isRoot(runtime: ServeOptions['runtime']): boolean {
   return runtime.name === 'sandbox' ? !runtime.abilities.rootless : process.geteuid?.() === 0;
 }
 
-/** Never rejects: the pods that need the volume report the problem. */
+/**
+ * Returns a function that converts a volume's disk image to a directory. That function never
+ * rejects, because the pods that need the volume report the problem.
+ */
 function unpacker(logger: Logger): (path: string) => Promise<boolean> {
   return async (path) => {
     try {
