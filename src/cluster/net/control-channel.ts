@@ -41,7 +41,7 @@ export type ProcessMessage =
   | { readonly kind: 'hello'; readonly build: string }
   /** Acknowledges a new configuration. */
   | { readonly kind: 'serving'; readonly dns: MachineDns }
-  /** The machine has joined another network. */
+  /** The host's resolver settings have changed, as when it joins another network. */
   | { readonly kind: 'dns'; readonly dns: MachineDns }
   /**
    * The result of opening the host ports of a Service or pod, with the reasons for any failures.

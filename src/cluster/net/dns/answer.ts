@@ -75,7 +75,7 @@ export function answerFrom(zone: Zone, query: Query): Packet | undefined {
 
 /**
  * Whether this is a cluster name with a host search domain appended, which pods try before the name
- * itself. If forwarded, a corporate wildcard record would answer it.
+ * itself. Such queries are not forwarded, because a corporate wildcard record would answer them.
  */
 function isExtended(zone: Zone, name: string): boolean {
   const zones = [zone.name, CLUSTERSET_ZONE];
@@ -87,7 +87,7 @@ export function errorResponse(query: Query, code: ResponseCode): Packet {
   return response(query, code, {});
 }
 
-/** The name may well exist, without a record of this type. */
+/** A NOERROR response without records, which unlike NXDOMAIN does not deny that the name exists. */
 export function emptyResponse(query: Query): Packet {
   return response(query, 'NOERROR', {});
 }
@@ -97,7 +97,7 @@ function serviceAnswers(name: string, records: readonly DnsRecord[]): Partial<Pa
   const served = records.flatMap((record) =>
     'serves' in record && record.serves ? [{ ...record, ...record.serves }] : [],
   );
-  // As in CoreDNS, each address and port has an equal share of 100.
+  // As in CoreDNS, a total weight of 100 is divided equally among all addresses and ports.
   const count = served.reduce((sum, { ports }) => sum + ports.length, 0);
   const weight = Math.max(Math.floor(100 / count), 1);
   const [answers, additionals] = [new Map<string, Answer>(), new Map<string, Answer>()];

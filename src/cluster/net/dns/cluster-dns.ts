@@ -13,13 +13,16 @@ export type ZoneContent = readonly (readonly [owner: string, records: readonly D
 
 /** Another DNS server that mirrors the zone. */
 export interface ZoneFollower {
-  /** From now on every change goes to `replace()`. Called when all names are known. */
+  /**
+   * Called once all names are known, with the initial content. Every later change is passed to
+   * `replace()`.
+   */
   follow(content: () => ZoneContent): void;
   replace(owner: string, records: readonly DnsRecord[]): void;
 }
 
 export interface ClusterDnsOptions extends Omit<DnsServerOptions, 'zone'> {
-  /** Not started yet. */
+  /** The informer factory, which must not have been started yet. */
   readonly informers: InformerFactory;
   /** `cluster.local`. */
   readonly domain: string;
@@ -35,7 +38,10 @@ export interface ClusterDnsOptions extends Omit<DnsServerOptions, 'zone'> {
  */
 const HOST = 'host';
 
-/** Follows the informers from now on. Resolve `filled` once they have synced. */
+/**
+ * Creates the DNS server, whose zone is fed by the informers. The caller must resolve
+ * `options.filled` once they have synced.
+ */
 export function createClusterDns(options: ClusterDnsOptions): DnsServer {
   const { informers, domain, hostAddress, follower, hasImports, ...serverOptions } = options;
   const zone = new Zone(domain);

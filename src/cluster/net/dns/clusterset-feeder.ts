@@ -16,7 +16,10 @@ const BY_SERVICE = 'clusterset-dns-service';
 const BY_IMPORT = 'clusterset-dns-import';
 const SPECIFICATION_VERSION = '1.0.0';
 
-/** Records change in the same turn as the informers' caches. Returns the unsubscriber. */
+/**
+ * Subscribes the zone to the informers, and returns a function that unsubscribes. Records are
+ * updated synchronously with the informers' caches.
+ */
 export function feedClusterSet(zone: Zone, informers: InformerFactory): () => void {
   const version = `dns-version.${CLUSTERSET_ZONE}`;
   zone.replace(CLUSTERSET_ZONE, [{ name: version, type: 'TXT', text: SPECIFICATION_VERSION }]);

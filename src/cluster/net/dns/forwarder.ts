@@ -6,7 +6,9 @@ import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import type { Random } from '../../../core/base/random.ts';
 import { askByTcp } from './ask-by-tcp.ts';
 
-/** The next resolver is asked after this; programs in pods wait 5 s themselves. */
+/**
+ * How long to wait for a resolver before asking the next one. Programs in pods time out after 5 s.
+ */
 const TRY_MS = 1500;
 /** How long an unresponsive resolver is tried last, so that it delays only one query. */
 const SILENT_MS = 30_000;
@@ -15,7 +17,7 @@ const ROUNDS = 2;
 /** Queries waiting at once; more are refused at once instead of piling up. */
 const PENDING_MAX = 1000;
 const RCODE_MASK = 15;
-/** SERVFAIL, NOTIMP and REFUSED: the next resolver may know better. */
+/** The response codes after which the next resolver is tried: SERVFAIL, NOTIMP and REFUSED. */
 const NO_ANSWER: readonly number[] = [2, 4, 5];
 
 export type Transport = 'udp' | 'tcp';
@@ -124,7 +126,8 @@ class ResolverClient implements Forwarder {
     message.writeUInt16BE(id, 0);
     const { socket, socket6, clock } = this.#options;
     const sender = resolver.address.includes(':') ? socket6 : socket;
-    // A failed send shows as a time-out: the network may be back by then.
+    // Send errors are ignored and handled as a timeout, because the network may be back for the
+    // next attempt.
     sender?.send(message, resolver.port, resolver.address, () => {});
     entry.timer = clock.schedule(TRY_MS, () => {
       this.#silent.set(nameOf(resolver), steadyMs(clock) + SILENT_MS);

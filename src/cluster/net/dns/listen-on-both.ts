@@ -10,7 +10,10 @@ export interface Openers {
   bind(port: number): Promise<UdpSocket>;
 }
 
-/** Port 0: any that is free for both. Throws what the openers throw, with nothing left open. */
+/**
+ * Listens on `wanted` with both TCP and UDP; 0 picks a port that is free for both. On failure,
+ * closes everything and rethrows the error from `openers`.
+ */
 export async function listenOnBoth(
   wanted: number,
   openers: Openers,

@@ -5,7 +5,10 @@ import { encodeAnswer } from './encode-answer.ts';
 import type { Forwarder } from './forwarder.ts';
 import type { Zone } from './zone.ts';
 
-/** `hosts` gives the names of the hosts file as it is now. */
+/**
+ * Wraps a forwarder so that the hosts file is consulted first. `hosts` returns that file's current
+ * records.
+ */
 export function withHostsFile(forwarder: Forwarder, hosts: () => Zone): Forwarder {
   return {
     async forward(message, transport) {

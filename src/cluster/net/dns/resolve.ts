@@ -16,7 +16,7 @@ import type { Zone } from './zone.ts';
 
 export interface ResolveOptions {
   readonly zone: Zone;
-  /** Queries wait until the zone has all names. */
+  /** Resolves when the zone has all names. Queries wait until then. */
   readonly filled?: Promise<void>;
   /** Absent: names that are not ours are refused. */
   readonly forwarder: Forwarder | undefined;
@@ -26,8 +26,8 @@ export interface ResolveOptions {
 /** A longer CNAME chain is treated as a loop. */
 const ALIASES_MAX = 8;
 /**
- * Some resolvers leave AAAA queries unanswered, and answer others. Pods have no IPv6, but programs
- * wait for both answers.
+ * How long to wait for an AAAA response. Some resolvers ignore AAAA queries while answering others,
+ * and programs wait for both answers although pods have no IPv6.
  */
 const IPV6_TIMEOUT_MS = 1000;
 const FLAG_RECURSION_DESIRED = 1 << 8;

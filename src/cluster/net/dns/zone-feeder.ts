@@ -9,11 +9,14 @@ import type { Zone } from './zone.ts';
 
 const BY_SERVICE = 'dns-service';
 
-/** Each slice has its own records, so that a change of one pod is little work in a large set. */
+/**
+ * Each EndpointSlice owns its records, so that a change to one pod is cheap even in a large set.
+ */
 const ownerOf = (slice: EndpointSlice) => `EndpointSlice ${keyOf(slice)}`;
 
 /**
- * Subscribes; records change in the same turn as the informer's cache. Returns the unsubscriber.
+ * Subscribes the zone to the informers, and returns a function that unsubscribes. Records are
+ * updated synchronously with the informers' caches.
  */
 export function feedZone(zone: Zone, informers: InformerFactory): () => void {
   const serviceInformer = informers.informer(services);

@@ -67,14 +67,16 @@ export class Zone {
   lookup(name: string, type: string): Lookup {
     const all = this.#byName.get(name) ?? this.#podRecords(name);
     const found = all.filter((record) => answers(record, type));
-    // Slices for different ports have the same address.
+    // Removes duplicates, because slices for different ports list the same address.
     const records = found.length > 1 && type !== 'SRV' ? distinct(found) : found;
     if (records.length > 0) return { result: 'records', records };
     const exists = all.length > 0 || this.#below.has(name) || name === this.name;
     return { result: exists ? 'no-data' : 'no-name' };
   }
 
-  /** `10-244-0-7.default.pod.<zone>` is the address itself. */
+  /**
+   * Resolves a pod name such as `10-244-0-7.default.pod.<zone>` to the address that it contains.
+   */
   #podRecords(name: string): DnsRecord[] {
     const [, label = '', namespace = '', zone] =
       /^([\da-f-]+)\.([^.]+\.pod\.(.+))$/.exec(name) ?? [];
@@ -106,7 +108,10 @@ export class Zone {
 
 const isIn = (name: string, zone: string) => name === zone || name.endsWith(`.${zone}`);
 
-/** As in CoreDNS, an alias leads only to addresses. */
+/**
+ * Whether the record answers a query of this type. As in CoreDNS, a CNAME also answers A and AAAA
+ * queries, but no other types.
+ */
 function answers(record: DnsRecord, type: string): boolean {
   if (type === 'SRV') return 'serves' in record && (record.serves?.ports.length ?? 0) > 0;
   return record.type === type || (record.type === 'CNAME' && (type === 'A' || type === 'AAAA'));

@@ -21,7 +21,7 @@ export function createListeners({ open, accept }: ListenersOptions): Listeners {
   const opened = new Map<number, Promise<Server>>();
   const start = async (port: number): Promise<Server> => {
     const server = await open(port);
-    // These options are lost when a server is passed between processes.
+    // Sets these options again, because they are lost when a server is passed between processes.
     Object.assign(server, { allowHalfOpen: true, pauseOnConnect: true });
     server.on('connection', accept);
     server.on('error', () => {}); // out of file descriptors; the pod retries

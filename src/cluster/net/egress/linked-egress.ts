@@ -25,7 +25,7 @@ const IDLE_MS = 180_000;
 const SWEEP_MS = 60_000;
 /** Beyond this limit, the longest idle flow is evicted. */
 const FLOWS_MAX = 1024;
-/** More are dropped, as in a full queue. */
+/** The size limit of queued datagrams. Further datagrams are dropped. */
 const WAITING_BYTES_MAX = 256 * 1024;
 
 export class LinkedEgress {

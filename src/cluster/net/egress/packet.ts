@@ -62,7 +62,10 @@ export function datagramOf({ bytes, offset }: Packet): Buffer {
   return bytes.subarray(offset + UDP_HEADER_BYTES, end);
 }
 
-/** Computes the checksum in place. The sender offloaded it to a network card, and there is none. */
+/**
+ * Fills in the TCP checksum. The sender left that to the network card (checksum offload), but this
+ * path has none.
+ */
 export function finishChecksum({ bytes, offset }: Packet): void {
   bytes.writeUInt16BE(0, offset + 16);
   bytes.writeUInt16BE(transportChecksum(bytes, offset), offset + 16);
@@ -147,7 +150,7 @@ function writeAddress(packet: Buffer, at: number, address: string): void {
   for (const [index, part] of address.split('.').entries()) packet[at + index] = Number(part);
 }
 
-/** With the pseudo header of addresses, protocol and length in front. */
+/** The TCP or UDP checksum, which includes the pseudo header of addresses, protocol and length. */
 function transportChecksum(packet: Buffer, offset: number): number {
   const segment = packet.subarray(offset);
   return checksum(

@@ -139,7 +139,7 @@ class Connections implements TcpGateway {
       : connect(decision.addresses, port));
     outside.on('error', () => {}); // the pod sees the error once it is connected
     try {
-      // only after connecting, so that a port scan opens no listener for each port
+      // Listens only after connecting, so that a port scan does not open a listener for each port.
       await listen(port);
     } catch (error) {
       outside.destroy();
@@ -166,7 +166,8 @@ function refusalOf(packet: Packet, because: 'closed' | 'nowhere' | 'nobody'): Bu
 }
 
 /**
- * The response to the pod. There is none if the destination did not answer, as without a gateway.
+ * The packet that reports a connection error to the pod. A timeout gets no packet, so the pod times
+ * out as it would on a direct connection.
  */
 function answerTo(packet: Packet, code: string | undefined): Buffer | undefined {
   if (code === 'ETIMEDOUT') return undefined;

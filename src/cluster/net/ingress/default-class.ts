@@ -1,5 +1,5 @@
-// Keeps Ordinal's IngressClass the default while no other class is, unless it is annotated with
-// `false`.
+// Marks Ordinal's IngressClass as the default as long as no other class is, unless its
+// default-class annotation is `false`.
 import type { IngressClass } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import {

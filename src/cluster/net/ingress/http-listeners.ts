@@ -60,7 +60,7 @@ export class HttpListeners {
     return Object.fromEntries([...this.#shared].map(([scheme, { port }]) => [scheme, port]));
   }
 
-  /** Throws OrdinalError `ORD_LISTEN`. */
+  /** Opens the ports that the user specified. Throws OrdinalError `ORD_LISTEN`. */
   async openAsked(): Promise<void> {
     for (const scheme of SCHEMES) {
       const ports = this.#asked[scheme];

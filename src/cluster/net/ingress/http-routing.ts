@@ -1,5 +1,5 @@
-// Serves Ingresses and Gateways of our classes: one plan of them all, which is passed to the
-// listeners and then written to the objects' status.
+// Serves the Ingresses and Gateways of Ordinal's classes. One plan covers them all; it is passed to
+// the listeners and then written to the objects' status.
 import {
   gatewayClasses,
   gateways,
@@ -44,7 +44,10 @@ const AGAIN_MS = 15_000;
 /** How long to wait for an informer to sync. An in-process list takes milliseconds. */
 const DEFINITION_MS = 2000;
 
-/** Needs the regex engine. `start()` throws OrdinalError for a port that was asked for. */
+/**
+ * Creates the controller for Ingresses and Gateways. The regex engine must be loaded first.
+ * `start()` throws OrdinalError if a port that the user specified cannot be opened.
+ */
 export function createHttpRouting(
   context: ControllerContext,
   options: HttpRoutingOptions,

@@ -30,7 +30,7 @@ export interface FactReader {
 const BY_SERVICE = 'traffic-service';
 const BY_PORT = 'machine-port';
 
-/** The watches enqueue `key`. */
+/** Creates the reader. Its watches enqueue `key` when a relevant object changes. */
 export function createFactReader(
   informers: InformerFactory,
   {

@@ -128,7 +128,7 @@ export class StatusWriter {
     try {
       await this.#client.resource(resource).updateStatus({ ...object, status });
     } catch (error) {
-      // The concurrent change triggers a new plan.
+      // A conflict or deletion is ignored, because that change triggers a new plan anyway.
       if (!isNotFoundOrConflict(error)) throw error;
     }
   }

@@ -19,9 +19,12 @@ export interface KernelPoliciesOptions {
   /** Runs commands in the cluster namespace. */
   readonly runner: CommandRunner;
   readonly podNetwork: string;
-  /** A file that exists while the kernel may have rules: the next server need not ask `nft`. */
+  /**
+   * A file that exists while the kernel may have policy rules, so that the next server need not
+   * query `nft`.
+   */
   readonly marker: string;
-  /** Why no rules are to be written at all. */
+  /** Returns the reason if no rules may be written at all. */
   readonly refusal: () => string | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -69,7 +72,10 @@ export class KernelPolicies implements PolicyEnforcer {
     return (this.#last = this.#last.then(() => this.#takeTurn()));
   }
 
-  /** After a failure, the previous rules stay in effect and block pods that they do not list. */
+  /**
+   * Writes the rules, and schedules a retry on failure. Until then, the previous rules stay in
+   * effect and block the pods that they do not list.
+   */
   async #takeTurn(): Promise<void> {
     const { clock, logger } = this.#options;
     this.#isQueued = false;

@@ -46,7 +46,7 @@ export function createPolicyFeeder(
   const podInformer = informers.informer(pods);
   const namespaceInformer = informers.informer(namespaces);
   const notes = createNotes(context, enforcer);
-  /** By address; see policyMembers(). */
+  /** The pod that each address was last assigned to; see policyMembers(). */
   const given = new Map<string, Pod>();
   const labelsOf = (name: string) => namespaceInformer.lister.get({ name })?.metadata.labels;
   const plan = () => {

@@ -59,7 +59,10 @@ export function createKernelTraffic(options: KernelTrafficOptions): KernelTraffi
       });
     });
   };
-  /** Traffic that matches no rule goes to the network process, which proxies it instead. */
+  /**
+   * Deletes all rules after `nft` has failed. Service traffic then goes to the network process,
+   * which proxies it.
+   */
   const giveUp = async (error: unknown) => {
     isRefused = true;
     logger.info('Service traffic falls back to a userspace proxy', { reason: errorMessage(error) });

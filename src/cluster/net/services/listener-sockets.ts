@@ -39,7 +39,7 @@ export async function serveConnections(
   onConnection: (client: Socket) => void,
 ): Promise<() => void> {
   const server = await sockets.listen(at);
-  // These cannot be set beforehand on a socket from another process.
+  // Sets these options here, because they are lost when a server is passed between processes.
   Object.assign(server, { allowHalfOpen: true, pauseOnConnect: true });
   server.on('connection', onConnection);
   server.on('error', () => {}); // out of file descriptors; the client retries

@@ -119,7 +119,10 @@ export class PortListeners {
     this.#again.set(owner, this.#options.clock.schedule(AGAIN_MS, retry));
   }
 
-  /** Connections that it has accepted continue; another pod that waits for the port gets it. */
+  /**
+   * Closes a listener but not its connections, and gives the port to any other owner that waits for
+   * it.
+   */
   #close(key: string, listener: Listener): void {
     this.#open.delete(key);
     listener.close();

@@ -1,5 +1,5 @@
-// Node ports where pods are plain processes: the server itself carries connections from the
-// machine's loopback to them. Other ports of the machine belong to the programs of the pods.
+// Serves node ports when pods are plain processes: the server itself proxies connections from the
+// host's loopback interface to the pods. The pods' programs open all other host ports themselves.
 import { systemClock } from '../../../core/base/clock.ts';
 import { systemRandom } from '../../../core/base/random.ts';
 import { dialFirst } from '../transport/dial.ts';
@@ -22,7 +22,8 @@ export function createProcessNodePorts(): TrafficFollower {
     random: systemRandom,
     connect: ({ address, port }) => dialFirst([address], port),
     report: (owner, problems) => report(owner, [...problems, ...(refused.get(owner) ?? [])]),
-    // Only datagrams and pods of a network of their own need these.
+    // These options are placeholders. Only UDP and pods with their own network namespace would use
+    // them.
     wire: { send: () => {} },
     address: '127.0.0.1',
     nodeSockets: machineSockets,

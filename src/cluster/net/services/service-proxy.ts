@@ -112,7 +112,8 @@ class Carrier implements Services {
       clock,
       sockets,
       addressesOf: ({ inside }) => inside.filter(({ address }) => isOfNode(address)),
-      // If a program on the node already has the port, that program serves it.
+      // Failures are not reported: if a program on the node already has the port, that program
+      // serves it.
       report: () => {},
     });
     for (const [owner, traffic] of this.#traffic) this.#nodeListeners.replace(owner, traffic);

@@ -4,7 +4,7 @@ import type { ControllerContext } from '../../../core/client/controller-context.
 import { createPortReporter } from './port-reporter.ts';
 import { createTrafficFeeder, type TrafficFeederOptions } from './traffic-feeder.ts';
 
-/** Follows the informers from now on; start it once they have synced. */
+/** Subscribes to the informers immediately. Call `start()` once they have synced. */
 export function createServiceTraffic(
   context: ControllerContext,
   options: Pick<TrafficFeederOptions, 'served' | 'follower' | 'portMappings'>,

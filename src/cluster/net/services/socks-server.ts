@@ -1,11 +1,11 @@
-// A SOCKS5 server (RFC 1928) for browsers and other programs of the machine that can't be started
-// in the cluster's network. It connects by TCP, to names and to addresses of IPv4.
+// A SOCKS5 server (RFC 1928) for browsers and other host programs that cannot run in the cluster's
+// network. It supports TCP connections to host names and IPv4 addresses.
 import { createServer, type Server, type Socket } from 'node:net';
 import { systemErrorCode } from '../../../core/base/errors.ts';
 import { relay } from '../transport/relay.ts';
 
 export interface SocksOptions {
-  /** On loopback. */
+  /** The port on the loopback interface. */
   readonly port: number;
   /** Connects for a client; throws Node's error. */
   readonly connect: (host: string, port: number) => Promise<Socket>;

@@ -15,7 +15,10 @@ import { NO_TRAFFIC, type Traffic } from './plan/traffic.ts';
 /** By owner: `Service default/web`, `Pod default/web-0`. */
 export type TrafficContent = readonly (readonly [owner: string, traffic: Traffic])[];
 
-/** Called when an owner's ports on the machine have been tried, with why some are closed. */
+/**
+ * Called after an owner's host ports have been tried, with the reasons for any that could not be
+ * opened.
+ */
 export type PortReport = (owner: string, problems: readonly string[]) => void;
 
 export interface TrafficFollower {
@@ -27,7 +30,7 @@ export interface TrafficFollower {
 }
 
 export interface TrafficFeederOptions {
-  /** Not started yet. */
+  /** The informer factory, which must not have been started yet. */
   readonly informers: InformerFactory;
   /** Addresses at which the cluster itself answers: those of the API and of DNS. */
   readonly served: readonly string[];
@@ -38,7 +41,7 @@ export interface TrafficFeederOptions {
 
 const BY_SERVICE = 'traffic-service';
 
-/** Follows the informers from now on; start it once they have synced. */
+/** Subscribes to the informers immediately. Call `start()` once they have synced. */
 export function createTrafficFeeder(options: TrafficFeederOptions): Runnable {
   const { informers, follower } = options;
   const known = new Map<string, Traffic>();

@@ -28,7 +28,10 @@ const CODES = [undefined, 'ECONNREFUSED', 'ETIMEDOUT', 'ENETUNREACH', 'EHOSTUNRE
 export const failure = (code: string, message: string): Error =>
   Object.assign(new Error(message), { code });
 
-/** Resolves when the flow is open; else ends the stream and throws with the code of Node.js. */
+/**
+ * Resolves when the flow is open. Otherwise ends the stream, and throws an error with a Node.js
+ * error code.
+ */
 export async function askForFlow(stream: Duplex, flow: Flow): Promise<void> {
   const octets = (address: string) => address.split('.').map(Number);
   const protocol = flow.protocol === 'tcp' ? TCP : UDP;

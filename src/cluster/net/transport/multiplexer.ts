@@ -9,8 +9,8 @@ import { breakBy } from './flow.ts';
 const BREAK = '/break';
 const MEBIBYTE = 2 ** 20;
 /**
- * Saturates a fast link with a few milliseconds of latency, and bounds the buffer of a stalled
- * reader.
+ * The flow control window of a stream. It saturates a fast link with a few milliseconds of latency,
+ * and bounds the buffer of a stalled reader.
  */
 const STREAM_WINDOW_BYTES = MEBIBYTE;
 const SESSION_WINDOW_BYTES = 16 * MEBIBYTE;
@@ -24,7 +24,10 @@ const PING_MS = 2000;
 const SILENT_PINGS_MAX = 6;
 
 export interface SessionOptions {
-  /** Sends pings by this clock, for a connection that can be lost without being closed. */
+  /**
+   * If set, the session sends pings on this clock, to detect a connection that was lost without
+   * being closed.
+   */
   readonly pingClock?: Clock;
 }
 
@@ -40,12 +43,13 @@ export function openStream(
   headers: OutgoingHttpHeaders,
 ): ClientHttp2Stream {
   const stream = session.request(headers);
-  // An HTTP/2 server hangs up on a client that resets many streams, and pods may break off as
-  // many connections as they like. So the server is asked to do the resetting.
+  // To abort a stream, asks the server to reset it. An HTTP/2 server disconnects a client that
+  // resets many streams, and pods may abort any number of connections.
   breakBy(stream, () => {
     if (session.closed || session.destroyed) return;
     const asked = session.request({ ':path': BREAK, stream: stream.id }, { endStream: true });
-    // The container of an earlier release does not know this request, and answers it with data.
+    // A container of an earlier release does not know this request and answers with data. The
+    // client then resets the stream itself.
     asked
       .on('error', () => {})
       .once('data', () => {

@@ -66,7 +66,7 @@ export function acceptForRelay(accepted: Socket): Socket {
   return socket;
 }
 
-/** `onEnd` is called once, when both are closed. */
+/** Relays between two sockets, and calls `onEnd` once when both are closed. */
 export function relay(one: Socket, other: Socket, onEnd: () => void): void {
   let open = 2;
   const closed = () => {
@@ -83,7 +83,8 @@ function follow(from: Socket, to: Socket, onClosed: () => void): void {
   from.on('error', () => to.resetAndDestroy());
   from.once('close', () => {
     flow?.end();
-    // After a clean close, both directions have already ended.
+    // Destroys the other socket only after an abort. After a clean close, both directions have
+    // already ended.
     if (!from.readableEnded) to.destroy();
     onClosed();
   });

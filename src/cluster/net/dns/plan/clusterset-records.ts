@@ -1,5 +1,6 @@
-// The records of a ServiceImport (Kubernetes DNS-based multicluster service discovery 1.0.0), and
-// two kinds of names beyond it by which a member is found in whichever cluster it is.
+// The DNS records of a ServiceImport (Kubernetes DNS-based multicluster service discovery 1.0.0).
+// Beyond that specification, two more kinds of names resolve to a member in whichever cluster it
+// runs.
 import { isReady } from '../../../../core/api/discovery/slices-of-service.ts';
 import type { EndpointSlice } from '../../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
@@ -16,7 +17,7 @@ const nameIn = (zone: string, service: ServiceImport) =>
 
 const isLinked = ({ metadata }: EndpointSlice) => metadata.labels?.[LINKED_LABEL] !== undefined;
 
-/** `slices` are those of the import. */
+/** The `clusterset.local` records of a ServiceImport. `slices` are its EndpointSlices. */
 export function importRecords(
   service: ServiceImport,
   slices: readonly EndpointSlice[],
@@ -46,8 +47,9 @@ function headlessRecords(slice: EndpointSlice, name: string): DnsRecord[] {
 }
 
 /**
- * For a headless Service that this cluster exports too: local-zone records for the members that run
- * only in other clusters. `own` are the slices of that Service, `imported` those of the import.
+ * Local-zone records for the members that run only in other clusters, for a headless Service that
+ * this cluster exports too. `own` are the local Service's EndpointSlices, and `imported` are the
+ * ServiceImport's.
  */
 export function absentMemberRecords(
   service: ServiceImport,

@@ -63,7 +63,8 @@ export function decideAccess(
   if (address === hostAddress) {
     if (policy.host === 'none' || port === policy.closedPort)
       return { kind: 'refuse', because: 'closed' };
-    // A host program may listen on only one address, most often loopback.
+    // Tries loopback first and then the other host addresses, because a program may listen on only
+    // one of them.
     const others = [...ownAddresses].filter((own) => isDottedIpv4(own) && !isIpv4Loopback(own));
     return { kind: 'connect', addresses: [...LOOPBACK, ...others] };
   }

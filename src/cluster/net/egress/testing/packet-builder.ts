@@ -13,7 +13,7 @@ export function datagram(data: Buffer, ends: Partial<Ends> = {}): Buffer {
   return Buffer.concat([udpHeader({ ...ENDS, ...ends }, data.length), data]);
 }
 
-/** The first packet of a connection, with its sum left out. */
+/** A TCP SYN without its checksum. */
 export function firstPacket(ends: Partial<Ends> = {}): Buffer {
   const all = { ...ENDS, ...ends };
   const packet = Buffer.concat([udpHeader(all, 12), Buffer.alloc(12)]);
@@ -25,14 +25,17 @@ export function firstPacket(ends: Partial<Ends> = {}): Buffer {
   return packet;
 }
 
-/** What was read of `bytes`, which must be a packet. */
+/** Parses `bytes`, and fails the test if they are not a packet. */
 export function read(bytes: Buffer): Packet {
   const packet = readPacket(bytes);
   expect(packet).toBeDefined();
   return packet as Packet;
 }
 
-/** The sum of all 16-bit words with their sum in it is all ones (RFC 1071). */
+/**
+ * Whether the checksum is valid: all 16-bit words, including the checksum, add up to all ones (RFC
+ * 1071).
+ */
 export function isSummed(...parts: readonly Buffer[]): boolean {
   let sum = 0;
   for (const part of parts) {
@@ -44,7 +47,7 @@ export function isSummed(...parts: readonly Buffer[]): boolean {
   return sum === 0xffff;
 }
 
-/** The same for TCP, where addresses, protocol and length count too. */
+/** Whether the TCP checksum, which also covers the addresses, protocol and length, is valid. */
 export function isTcpSummed(packet: Buffer): boolean {
   const length = Buffer.alloc(4);
   length.writeUInt16BE(6, 0);

@@ -3,7 +3,10 @@ import { GATEWAY_GROUP } from '../../../../core/api/gateway/gateway-resources.ts
 import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { Facts, Name, Problem } from './facts.ts';
 
-/** `to` is in the core group. Returns undefined if the reference is permitted. */
+/**
+ * Returns the problem if `from` may not refer to `to`, an object of the core group. Undefined if
+ * the reference is permitted.
+ */
 export function whyNotPermitted(
   from: KubernetesObject,
   to: Name & { readonly kind: string },

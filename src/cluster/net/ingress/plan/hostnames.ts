@@ -1,6 +1,6 @@
 // Matches hostnames. `''` matches any host, and `*.example.com` matches all its subdomains.
 
-/** `host` may itself be a wildcard. */
+/** Whether `pattern` matches `host`, which may itself be a wildcard. */
 export function coversHost(pattern: string, host: string): boolean {
   if (pattern === '' || pattern === host) return true;
   return pattern.startsWith('*.') && host.endsWith(pattern.slice(1));
@@ -12,7 +12,7 @@ export function commonHost(one: string, other: string): string | undefined {
   return coversHost(other, one) ? one : undefined;
 }
 
-/** Exact ones first, then the longer ones. */
+/** Sorts hostnames from most to least specific: exact names first, then longer patterns. */
 export function bySpecificHost(one: string, other: string): number {
   const isExact = (name: string) => Number(name !== '' && !name.startsWith('*'));
   return isExact(other) - isExact(one) || other.length - one.length;

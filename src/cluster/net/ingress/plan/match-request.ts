@@ -73,7 +73,8 @@ export const isWholeMatch = (pattern: string, text: string): boolean =>
 export const withoutLastSlash = (path: string): string => path.replace(/\/$/, '');
 
 /**
- * `turn` counts requests: consecutive requests are spread evenly, whatever the weights add up to.
+ * Picks a backend by weight. `turn` is a request counter, by which consecutive requests are spread
+ * evenly, whatever the weights add up to.
  */
 export function chooseBackend(backends: readonly Backend[], turn: number): Backend | undefined {
   const GOLDEN_RATIO = 0.618_033_988_749_895;

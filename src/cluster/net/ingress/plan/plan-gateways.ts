@@ -129,7 +129,10 @@ function attach(
   return plan.isAllInvalid ? plan.invalid[0] : undefined;
 }
 
-/** A request belongs to one listener: to the one that names its host most exactly. */
+/**
+ * The hostnames of the listeners on the same port that are more specific than `own`. A request
+ * belongs only to the listener that matches its host most specifically.
+ */
 function narrowerHosts({ spec }: Gateway, own: ListenerPlan['listener']): string[] {
   return spec.listeners
     .filter(({ port, protocol }) => port === own.port && protocol === own.protocol)

@@ -68,7 +68,9 @@ export function portsOfPod(pod: Pod, isPlain: boolean): number[] {
     .flatMap(({ hostPort, containerPort }) => (isPlain ? containerPort : hostPort || []));
 }
 
-/** Pods need not declare their ports, but their Services do. */
+/**
+ * The numeric target ports of a Service. They reveal ports that pods use without declaring them.
+ */
 export function targetPorts({ spec }: Service): number[] {
   const ports = spec?.selector ? (spec.ports ?? []) : [];
   return ports.flatMap(({ targetPort }) => (typeof targetPort === 'number' ? targetPort : []));

@@ -57,7 +57,8 @@ export function planRoute(route: Route, facts: Facts): RoutePlan {
     }
     const message = `spec.rules[${index}]: ${fault}`;
     invalid.push({ reason: 'UnsupportedValue', message });
-    // A filter may protect a path: its requests must not fall through to another rule.
+    // An invalid rule answers with 500. Its requests must not fall through to another rule, because
+    // its filters may protect the path.
     const refused = [{ weight: 1, changes: NO_CHANGES, to: { status: 500, message } }];
     return matches
       .filter((_match, at) => broken[at] === undefined)

@@ -62,7 +62,7 @@ export function ingressStatus(
   return { loadBalancer: ports.length > 0 ? { ingress: [{ ip: LOOPBACK, ports }] } : {} };
 }
 
-/** `http://web.localhost:8080 and https://web.localhost:8443`. */
+/** Lists the URLs of the hosts, such as `http://web.localhost:8080, https://web.localhost:8443`. */
 export function servedAt(hosts: readonly string[], ports: Opened['ports']): string {
   const named = hosts.length > 0 ? hosts : [''];
   const urls = [...new Set(named)].flatMap((host) =>

@@ -31,7 +31,10 @@ export interface ValueCheck {
 }
 
 export interface Match {
-  /** `start`: any text may follow; `prefix`: whole segments only. */
+  /**
+   * How `path` is matched. `start` matches any text that begins with it, and `prefix` matches only
+   * whole path segments.
+   */
   readonly pathType: 'exact' | 'pattern' | 'prefix' | 'start';
   readonly path: string;
   readonly method?: string | undefined;
@@ -73,7 +76,7 @@ export interface Backend {
 export interface Rule {
   /** `Ingress default/web`. */
   readonly source: string;
-  /** `''`: any; `*.example.com`. */
+  /** The host to match, which may be a wildcard such as `*.example.com`. Empty matches any host. */
   readonly hostname: string;
   /** An Ingress wildcard matches one DNS label, while a route's wildcard matches any number. */
   readonly isOneLabel?: boolean;

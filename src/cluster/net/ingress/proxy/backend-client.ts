@@ -40,9 +40,14 @@ export class NotSent extends Error {
 
 /** Request line and headers, in bytes: cookies of single sign-on are long. */
 export const HEADER_BYTES_MAX = 64 * 1024;
-/** A connection to a pod on a partitioned node hangs instead of being refused. */
+/**
+ * The connection timeout, because a connection to a pod on a partitioned node hangs instead of
+ * being refused.
+ */
 const CONNECT_MS = 5000;
-/** Idle connections must not delay a pod's shutdown. */
+/**
+ * How long an idle connection is kept. This is short, so that it does not delay a pod's shutdown.
+ */
 const IDLE_MS = 4000;
 /**
  * Only these methods use keep-alive connections, because they can be resent if the connection was
@@ -121,7 +126,7 @@ export class BackendClient {
     const made = this.#connect(target, protocol).then((socket) => {
       const origin = `${protocol === 'h2' ? 'https' : 'http'}://${target.address}:${target.port}`;
       const session = connectHttp2(origin, { createConnection: () => socket });
-      // Open streams continue.
+      // Closes an idle session gracefully, so its open streams continue.
       session.setTimeout(IDLE_MS, () => (forget(), session.close()));
       return session.on('error', forget).on('goaway', forget).on('close', forget);
     });
@@ -216,8 +221,8 @@ function askOnSession(
       // Node emits 'end' for a reset stream as well as for a complete one.
       const check = () => void (stream.rstCode && onBroken());
       stream.once('error', onBroken).prependOnceListener('end', check).once('close', check);
-      // gRPC reports a failure with headers that end the stream, and they must be forwarded that
-      // way.
+      // gRPC reports a failure in headers that also end the stream, so such a response is forwarded
+      // without a body.
       const isEnd = (flags & constants.NGHTTP2_FLAG_END_STREAM) !== 0;
       if (isEnd) stream.resume();
       const content = isEnd ? undefined : { body: stream, trailers: () => trailers };

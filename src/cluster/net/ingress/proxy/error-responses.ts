@@ -44,7 +44,8 @@ export function answerUnknown(
 ): void {
   const { site, scheme, port } = entrance;
   const title = `No Ingress or route serves ${request.host}${request.path}`;
-  // Any web page can point a name of its own at this machine, and must not learn what runs here.
+  // Routes are listed only for loopback hosts, because with DNS rebinding any web page could
+  // otherwise learn what runs here.
   if (!isLoopback(request.host) && !request.host.endsWith('.localhost')) {
     return refuse(exchange, { status: 404, message: title });
   }

@@ -72,7 +72,10 @@ export function plainExchange(request: IncomingMessage, response: ServerResponse
   };
 }
 
-/** Unless a backend agrees, the connection ends with an ordinary answer. */
+/**
+ * An exchange for an Upgrade request. Unless a backend accepts the upgrade, the client gets an
+ * ordinary response and the connection is closed.
+ */
 export function upgradeExchange(request: IncomingMessage, socket: Socket, head: Buffer): Exchange {
   const response = new ServerResponse(request);
   response.shouldKeepAlive = false;

@@ -36,7 +36,7 @@ interface Routed {
   readonly changes: readonly Changes[];
 }
 
-/** Pods that are tried when one refuses the connection. */
+/** The maximum number of pods to try if connections fail. */
 const TRIES_MAX = 3;
 /** More hops than this indicate a loop, such as an ExternalName that points back here. */
 const HOPS_MAX = 20;

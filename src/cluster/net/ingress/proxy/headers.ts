@@ -31,7 +31,7 @@ export function forwardedHeaders(exchange: Exchange, { scheme, port }: RequestLi
   const { headers: own, authority, client } = exchange;
   const headers = endToEnd(own);
   headers.delete('host');
-  // By this gRPC knows that the proxy passes trailers on.
+  // Keeps `te: trailers`, which tells a gRPC server that the proxy forwards trailers.
   if (/\btrailers\b/.test(own['te']?.toString() ?? '')) headers.set('te', 'trailers');
   return headers
     .set('x-forwarded-for', [own['x-forwarded-for'] ?? [], client].flat().join(', '))

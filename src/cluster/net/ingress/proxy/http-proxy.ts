@@ -83,7 +83,10 @@ export function createHttpProxy({ listen, issue, resolve, clock }: HttpProxyOpti
   };
 }
 
-/** Java and `curl --http2` offer HTTP/2 with every request, bodies and all: that is declined. */
+/**
+ * A request that ignores `Upgrade: h2c`. Java and `curl --http2` send that header with every
+ * request, even one with a body.
+ */
 class Request extends IncomingMessage {
   declare asksForUpgrade: boolean;
 
@@ -107,7 +110,8 @@ function createHttpServers(onExchange: (exchange: Exchange) => void) {
     requestTimeout: 0,
     connectionsCheckingInterval: SILENCE_MS / 6,
   });
-  // Node enforces its timeouts only on a server that listens, and this one is given connections.
+  // Emits 'listening' by hand, because Node enforces its timeouts only after that event and this
+  // server is only handed connections.
   plain.emit('listening');
   plain.on('request', (request, response) => onExchange(plainExchange(request, response)));
   plain.on('upgrade', (request, socket, head) =>
@@ -115,7 +119,7 @@ function createHttpServers(onExchange: (exchange: Exchange) => void) {
   );
   const http2 = createHttp2Server();
   http2.on('stream', (stream, headers) => onExchange(streamExchange(stream, headers)));
-  // Open streams continue.
+  // Closes an idle session gracefully, so its open streams continue.
   http2.on('session', (session) => session.setTimeout(KEEP_ALIVE_MS, () => session.close()));
   const speak = (socket: Socket, isHttp2: boolean) => {
     (isHttp2 ? http2 : plain).emit('connection', socket);

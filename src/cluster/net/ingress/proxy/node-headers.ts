@@ -2,18 +2,27 @@
 import type { IncomingHttpHeaders, OutgoingHttpHeaders, OutgoingMessage } from 'node:http';
 import type { Headers } from '../plan/change-request.ts';
 
-/** Node decodes a Content-Disposition that follows Content-Length (nodejs/node#58240). */
+/**
+ * Moves Content-Length to the end, because Node decodes a Content-Disposition header that follows
+ * it (nodejs/node#58240).
+ */
 export function withLengthLast(headers: Headers): OutgoingHttpHeaders {
   const { 'content-length': length, ...others } = Object.fromEntries(headers);
   return length === undefined ? others : { ...others, 'content-length': String(length) };
 }
 
-/** `flushHeaders()` would encode bytes above 127 as UTF-8 a second time. */
+/**
+ * Flushes the headers with an empty write, because `flushHeaders()` would encode bytes above 127 as
+ * UTF-8 a second time.
+ */
 export function sendHeadersNow(message: OutgoingMessage): void {
   message.write(Buffer.alloc(0));
 }
 
-/** Node joins repeated headers with commas, and browsers cannot split these again. */
+/**
+ * Restores separate WWW-Authenticate headers. Node joins repeated headers with commas, and browsers
+ * cannot split joined challenges.
+ */
 export function withSeparateChallenges<T extends IncomingHttpHeaders>(
   headers: T,
   raw: readonly string[],

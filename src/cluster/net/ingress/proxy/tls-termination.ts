@@ -33,7 +33,7 @@ export class TlsTermination {
     this.#options = options;
   }
 
-  /** `first` has been read from the socket. */
+  /** Starts TLS on a connection. `first` holds the bytes that were already read from the socket. */
   accept(socket: Socket, first: Buffer): void {
     if (first[0] !== HANDSHAKE) return void socket.end(NOT_TLS);
     const heard: Buffer[] = [];
@@ -66,8 +66,8 @@ export class TlsTermination {
       try {
         return this.#kept(`${certificate}${key}`, () => ({ certificate, key }));
       } catch {
-        // OpenSSL rejects some certificates that the status accepts, such as those with a short
-        // key.
+        // Tries the next certificate. OpenSSL rejects some that the status reports as valid, such
+        // as those with a short key.
       }
     }
     return this.#kept(host, () => this.#options.issue([host]));

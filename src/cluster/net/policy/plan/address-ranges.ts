@@ -17,7 +17,10 @@ export function blockRanges({ cidr, except = [] }: IPBlock): Range[] {
   return except.flatMap(cidrRanges).reduce(without, cidrRanges(cidr));
 }
 
-/** Stored policies may have bits set behind the prefix, or IPv4 written as IPv6. */
+/**
+ * Converts a CIDR to an address range. Tolerates host bits after the prefix and IPv4 written as
+ * IPv6, which stored policies may have.
+ */
 function cidrRanges(cidr: string): Range[] {
   const [address = '', prefix] = cidr.split('/');
   const number = addressNumber(address);

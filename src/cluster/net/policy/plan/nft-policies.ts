@@ -17,14 +17,14 @@ export interface PolicyNetwork {
 const TABLE = 'ip ordinal-policies';
 const BRIDGE_TABLE = 'bridge ordinal-policies';
 
-/** Safe to repeat. */
+/** Commands that delete a table. Adding it first makes them succeed even if it does not exist. */
 const removal = (table: string) => `add table ${table}\ndelete table ${table}\n`;
 
 export const NO_POLICY_RULES = removal(TABLE);
 
 /**
- * Pod traffic is routed through the gateway, where the rules apply. This blocks direct forwarding
- * over the bridge, which the IPv6 link-local addresses of earlier releases' pods would use.
+ * Rules that block direct forwarding over the bridge, which would bypass the policies at the
+ * gateway. Pods of earlier releases could take that path with their IPv6 link-local addresses.
  */
 export const BRIDGE_RULES = {
   closed: `add table ${BRIDGE_TABLE}
@@ -56,7 +56,8 @@ export function nftPolicies(plan: PolicyPlan, network: PolicyNetwork): string {
       ...forAddresses('daddr', ingress.open, 'return'),
       ...ingress.allowRules.map(pass),
       ...forAddresses('daddr', plan.pods, 'drop'),
-      // As without policies, a connection to a deleted pod gets an error.
+      // Unknown addresses are rejected, so that a connection to a deleted pod gets an error, as it
+      // does without policies.
       'reject with icmp type host-unreachable',
     ],
     input: first,
@@ -94,7 +95,10 @@ function pass({ from, to, at }: AllowRule): string {
   return `${ends} ${ports} return`;
 }
 
-/** Minimal systems have no /etc/protocols to resolve the names. */
+/**
+ * The rules use protocol numbers, because minimal systems have no /etc/protocols to resolve the
+ * names.
+ */
 const PROTOCOL_NUMBERS = { TCP: 6, UDP: 17, SCTP: 132 };
 
 /** Avoids single-element sets, which cost the kernel more than the rest of the rule. */

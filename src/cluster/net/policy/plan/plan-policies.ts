@@ -39,7 +39,10 @@ export interface AllowRule {
 }
 
 export interface DirectionPlan {
-  /** Pods that no policy isolates. As an allowlist, it blocks pods that are not known yet. */
+  /**
+   * The addresses of pods that no policy isolates. This is an allowlist, so pods that are not known
+   * yet are blocked.
+   */
   readonly open: readonly Range[];
   /** The allowed traffic of isolated pods. */
   readonly allowRules: readonly AllowRule[];
@@ -47,7 +50,7 @@ export interface DirectionPlan {
 
 export interface PolicyPlan {
   readonly pods: readonly Range[];
-  /** From a pod to itself and to its node: always open. */
+  /** The address pairs that are always allowed: from each pod to itself and to its node. */
   readonly own: readonly (readonly [from: number, to: number])[];
   readonly egress: DirectionPlan;
   readonly ingress: DirectionPlan;

@@ -148,7 +148,7 @@ export function dnsParty(address: string, namespaceLabels: Party['namespaceLabel
 
 export const DNS_NAMESPACE = 'kube-system';
 
-/** A pod in its node's network counts as the node. */
+/** False for a `hostNetwork` pod, which policies treat as its node. */
 export function hasOwnNetwork({ spec }: Pod): boolean {
   return spec?.hostNetwork !== true;
 }

@@ -6,8 +6,8 @@ import type { Member } from './plan-policies.ts';
 import { hasOwnNetwork, type Party } from './policy-meaning.ts';
 
 /**
- * `given` maps each address to the pod that it was last assigned to. Pod status reports an address
- * late, and keeps it after reassignment.
+ * Finds the pod at each address. `given` maps an address to the pod that it was last assigned to,
+ * and overrides pod status, which reports an address late and keeps it after reassignment.
  */
 export function policyMembers(
   pods: readonly Pod[],

@@ -21,7 +21,7 @@ export interface NftRules {
   readonly marks: ReadonlySet<number>;
 }
 
-/** `known` are the sets that the table has. */
+/** Renders the rules. `known` names the affinity sets that the table already has. */
 export function nftRules(all: readonly Traffic[], known: ReadonlySet<string>): NftRules {
   const ports = all.flatMap((traffic) => traffic.ports).filter(({ inside }) => inside.length > 0);
   const sets = new Map(ports.flatMap(affinitySets).map((set) => [set.name, set]));
@@ -57,7 +57,10 @@ export function nftRules(all: readonly Traffic[], known: ReadonlySet<string>): N
   };
 }
 
-/** Hooks come in pairs: pod traffic passes the first, and the server's own traffic the second. */
+/**
+ * The table's chains. Pod traffic passes the `prerouting` and `forward` hooks, and the server's own
+ * traffic passes the `output` hooks.
+ */
 const CHAINS = [
   ...['services', 'refused'].map((name) => `add chain ${TABLE} ${name}`),
   `add chain ${TABLE} prerouting { type nat hook prerouting priority -100; }`,
@@ -158,15 +161,19 @@ function silentRules(port: PortTraffic): string[] {
 }
 
 /**
- * There is no target. At a node's own address the kernel would refuse the traffic too, but it would
- * remember a UDP socket that keeps sending, and never route it to a later target.
+ * Rejects UDP traffic to a port without endpoints. At a node's own address the kernel would refuse
+ * it anyway, but would then track the flow, and never route a socket that keeps sending to a later
+ * endpoint.
  */
 function closedRules(port: PortTraffic): string[] {
   if (port.protocol === 'tcp' || port.targets.length > 0) return [];
   return port.inside.map((frontend) => `${isAsked(port, frontend)} reject`);
 }
 
-/** Hairpin rules: a pod that is routed to itself would drop a packet from its own address. */
+/**
+ * Hairpin rules for a pod that is routed to itself, which would otherwise drop a packet from its
+ * own address.
+ */
 function ownRules(ports: readonly PortTraffic[]): string[] {
   const addresses = new Set(
     ports.flatMap((port) => everyTarget(port).map(({ address }) => address)),

@@ -1,5 +1,6 @@
-// The ports that can be forwarded when pods are plain processes. A process that listens on all
-// addresses needs its port on each of them, so no listener of ours may take that port first.
+// Selects the ports that can be forwarded when pods are plain processes. A process that listens on
+// all addresses needs its port to be free on each of them, so Ordinal must not listen on that port
+// first.
 import { NO_TRAFFIC, type Traffic } from './traffic.ts';
 import { isIpv4Loopback } from '../../../../core/api/meta/ip-address.ts';
 
@@ -21,7 +22,8 @@ export function processTraffic(owner: string, { ports }: Traffic): ProcessTraffi
       if (!canOpen) problems.push(`${at.address}:${at.port} ${CLOSED}`);
       return canOpen;
     });
-    // All clusters share 127.0.0.1, but the addresses of its nodes are this cluster's alone.
+    // A port without a host frontend is opened on the nodes' loopback addresses, which unlike
+    // 127.0.0.1 belong to this cluster alone.
     const isForNodes = port.outside.length === 0 && port.protocol === 'tcp';
     const onNodes = isForNodes ? port.inside.filter(({ address }) => isIpv4Loopback(address)) : [];
     const outside = [...onMachine, ...onNodes].filter(

@@ -18,9 +18,9 @@ export interface PortTraffic {
   /** The endpoints. If there are none, connections are refused. */
   readonly targets: readonly Target[];
   /**
-   * Only targets on the client's node may be chosen. They are listed by the clients' network, and
-   * the first match counts. A client without a match gets no answer while there are targets
-   * elsewhere.
+   * Restricts clients to the endpoints on their own node. The entries are keyed by the clients'
+   * network, and the first match counts. If a client matches no entry but endpoints exist
+   * elsewhere, its traffic is dropped.
    */
   readonly near?: readonly { readonly from: string; readonly targets: readonly Target[] }[];
   /** A client that comes again within this time gets the same target. */
