@@ -39,9 +39,14 @@ export interface AgentParts {
  * the pods running.
  */
 export class AgentLife implements Runnable {
-  /** Resolves when the pods of the node are known, or never will be. */
+  /**
+   * Resolves when the node's pods have been listed, or when it is clear that they never will be.
+   */
   readonly known: Promise<void>;
-  /** Resolves when the runtime has found its containers again, or never will. */
+  /**
+   * Resolves when the runtime has adopted its existing containers, or when it is clear that it
+   * never will.
+   */
   readonly adopted: Promise<void>;
   readonly #parts: AgentParts;
   #resolveAdopted = () => {};
@@ -66,7 +71,8 @@ export class AgentLife implements Runnable {
     await recorder.start();
     const capacity = { ...(await machineCapacity(stateDir)), ...this.#parts.capacity };
     this.#keeper = this.#parts.makeKeeper(capacity);
-    // Accept connections before the node is registered, which a webhook on it may have to admit.
+    // Accepts connections before the node is registered, because the registration may have to pass
+    // a webhook that runs on this node.
     const known = pods.synced().then(this.#resolveKnown);
     await Promise.all([this.#keeper.start(), known, services.synced()]);
     if (this.#isStopped) return; // stopped while the API server was unreachable
@@ -101,7 +107,7 @@ export class AgentLife implements Runnable {
   #listen(options: PodWorkerOptions): (() => void)[] {
     const { clock, runtime, pods, workers } = this.#parts;
     return [
-      // The deadlines of pods are wall-clock times.
+      // Syncs all pods after a clock jump, because their deadlines are wall-clock times.
       clock.onJump?.(() => workers.pokeAll()) ?? (() => {}),
       runtime.onContainerChange((id, sandboxId) => workers.containerChanged(id, sandboxId)),
       pods.addEventHandler({

@@ -124,8 +124,8 @@ export function createNodeConnection(options: ConnectionOptions): NodeConnection
       const { pod } = await podOf(address.namespace, address.pod);
       const { id } = runningContainer(options, pod, address);
       const session = await runtime.attach(id, { stdin });
-      // As in the kubelet, the container's status reports how it ended; the attached client is not
-      // informed.
+      // As in the kubelet, an attached client always gets exit code 0. The real one is in the
+      // container's status.
       return { ...session, exitCode: session.exitCode.then(() => 0) };
     },
     async dial({ namespace, pod: name }, port, via) {

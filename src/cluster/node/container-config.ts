@@ -99,7 +99,7 @@ async function volumeMounts(input: ContainerConfigInput): Promise<ContainerMount
     const source = await sourceOf(volume, subPath, mount.name);
     mounts.push({ ...source, containerPath, readOnly, propagation: propagationOf(mount) });
     for (const [name, hostPath] of subPath ? [] : (volume.entries ?? [])) {
-      // Rotation may have removed the log.
+      // Skips an entry that no longer exists, such as a log that rotation has removed.
       if (!existsSync(hostPath)) continue;
       mounts.unshift({ hostPath, containerPath: join(containerPath, name), readOnly });
     }
@@ -160,7 +160,10 @@ function imageParts(image: NodeImage | undefined): Partial<ContainerConfig> {
   return { layers, imageVolumes: config.volumes, imageId: id, imageDigest };
 }
 
-/** The image's variables, then the container's. An image may set HOSTNAME as its listen address. */
+/**
+ * Merges HOSTNAME, the image's variables and the container's, with later ones winning. An image may
+ * override HOSTNAME to set its listen address.
+ */
 function variables({ hostname, environment, image }: ContainerConfigInput): ContainerConfig['env'] {
   const ofImage = (image?.config.env ?? []).map((text): [string, string] => {
     const end = text.indexOf('=');
@@ -201,7 +204,8 @@ export async function containerConfig(input: ContainerConfigInput): Promise<Cont
   const context = container.securityContext ?? {};
   const containerPath = container.terminationMessagePath ?? '/dev/termination-log';
   const message = { hostPath: terminationMessageFile, containerPath, readOnly: false };
-  // A privileged container has the host's own /dev, where we must not create files.
+  // A privileged container has the host's own /dev, so the termination message file must not be
+  // created there.
   const inHostDevices = context.privileged === true && containerPath.startsWith('/dev/');
   return {
     name: container.name,

@@ -20,7 +20,7 @@ import type { ObjectReader } from './volume/object-reader.ts';
 /** What a container starts from; without an image, the machine's own files. */
 export interface ContainerRoot {
   readonly image: NodeImage | undefined;
-  /** Why the machine's programs are used instead of an image; undefined: they were asked for. */
+  /** Why host programs are used instead of an image. Undefined if the user asked for them. */
   readonly because?: string | undefined;
   /** True if host programs replace an image that may still become available. */
   readonly isImageMissing?: boolean;
@@ -30,13 +30,19 @@ export interface ContainerImages {
   state(pod: Pod, container: Container): ImageState;
   /** Fetches its image. Throws ContainerStartError if it can't start without. */
   pull(pod: Pod, container: Container): Promise<void>;
-  /** For a container that starts now. Throws ContainerStartError. */
+  /**
+   * Chooses the root file system for a container that is about to start. Throws
+   * ContainerStartError.
+   */
   root(pod: Pod, container: Container): ContainerRoot;
   /** The fallback root if the image lacks the program; undefined if there is none. */
   rootWithout(container: Container): ContainerRoot | undefined;
-  /** Disables the fallback to host programs, which lack the command too, and returns the error. */
+  /**
+   * Disables the fallback to host programs after the host turned out to lack the command. Returns
+   * the error to throw.
+   */
   giveUpMachine(pod: Pod, container: Container): ContainerStartError;
-  /** Directories of an image that is a volume. Throws when it can't be had. */
+  /** Returns the layer directories of an image volume. Throws if the image is unavailable. */
   volume(pod: Pod, source: ImageVolumeSource): Promise<readonly string[]>;
   /** The container has started, so its state is reset for the next start. */
   started(pod: Pod, container: Container, root: ContainerRoot): void;
@@ -67,9 +73,9 @@ const keyOf = (pod: Pod, { name }: Container) => `${uidOf(pod)}/${name}`;
 export function createContainerImages(options: ContainerImagesOptions): ContainerImages {
   const { service } = options;
   const noImages = options.noImages ?? (service ? undefined : 'asked');
-  /** By pod and container, until the container has started. */
+  /** The image pulls by pod and container. Each is kept until its container has started. */
   const pulls = new Map<string, Pull>();
-  /** By pod and container: what the machine's programs could not replace. */
+  /** The images for which the fallback to host programs has failed, by pod and container. */
   const lacking = new Map<string, string>();
 
   const choose = (pod: Pod, container: Container, pull: Pull | undefined) => {

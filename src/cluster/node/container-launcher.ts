@@ -40,7 +40,9 @@ export interface LauncherOptions {
   readonly images: ContainerImages;
   readonly reader: ObjectReader;
   readonly directories: PodDirectories;
-  /** Undefined where pods could not mount them. */
+  /**
+   * Prepares the node's log directory for a pod. Undefined if pods could not mount that directory.
+   */
   readonly logs?: Pick<NodeLogs, 'prepare'> | undefined;
   readonly events: PodEvents;
   /** Services of a namespace, from the cache. */
@@ -95,7 +97,7 @@ export function createContainerLauncher(options: LauncherOptions): ContainerLaun
       const other = root.image && missingProgram(error) && images.rootWithout(container);
       if (other) return await launchOn(request, other);
       if (!(error instanceof ContainerStartError)) throw error;
-      // The container was made, only its program does not run.
+      // The container was created, but its program could not start, so it is recorded as failed.
       events.warning('Failed', `Error: ${error.message}`);
       return await runtime.failContainer(request.sandboxId, config, error.message);
     }
@@ -256,7 +258,7 @@ function targetOf(
   throw new ContainerStartError('CreateContainerConfigError', message);
 }
 
-/** Any user may write it. */
+/** Creates an empty termination message file that any container user may write. */
 async function makeTerminationMessageFile(path: string): Promise<void> {
   await mkdir(dirname(path), { recursive: true });
   await writeFile(path, '');

@@ -79,7 +79,10 @@ export class EvictionGuard implements Runnable {
     }
   }
 
-  /** Measuring reads whole directories: only where there is a limit. */
+  /**
+   * Evicts pods that exceed their storage limits. Only pods with limits are measured, because
+   * measuring reads whole directories.
+   */
   async #checkLimits(): Promise<void> {
     const limited = this.#options.pods().filter(({ pod }) => hasStorageLimits(pod));
     const uses = await storageUse(

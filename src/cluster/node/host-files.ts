@@ -1,4 +1,4 @@
-// The few files of the host that decide about pods: resolver settings and user accounts.
+// Reads the host files that affect how pods are configured: resolver settings and user accounts.
 import { readTextOrEmpty } from '../../core/base/read-or-empty.ts';
 import { parseResolvConf } from './plan/pod-dns.ts';
 import type { DnsSettings } from './plan/pod-dns.ts';

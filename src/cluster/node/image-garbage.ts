@@ -15,16 +15,21 @@ export interface ImageGarbageOptions {
   readonly logger: Logger;
 }
 
-/** A check costs one system call; a large pull fills a disk within minutes. */
+/**
+ * The interval between disk checks. A check costs one system call, and a large pull can fill a disk
+ * within minutes.
+ */
 const POLL_MS = 60_000;
-/** An event holds 1024 bytes. */
+/** The most image names in one event, whose message is limited to 1024 bytes. */
 const NAMES_MAX = 8;
 
 export class ImageGarbage implements Runnable {
   readonly #options: ImageGarbageOptions;
   readonly #abort = new AbortController();
   #flight: Promise<void> | undefined;
-  /** The shortage has been reported, and is reported again only after it has changed. */
+  /**
+   * Whether the last cleanup freed too little space. A shortage is reported only when it begins.
+   */
   #isShort = false;
 
   constructor(options: ImageGarbageOptions) {

@@ -1,5 +1,5 @@
 // The kubelet: runs the pods that are bound to this node, and reports their status to the API
-// server. This file assembles its parts; read kubelet-life.ts and pod-workers.ts first.
+// server. This file assembles its parts; read agent-life.ts and pod-workers.ts first.
 import type { Pod } from '../../core/api/generated/types.ts';
 import { namespacedName, uidOf } from '../../core/api/meta/object.ts';
 import { pods, services } from '../../core/api/resources.ts';
@@ -53,14 +53,17 @@ export interface KubeletSettings {
 export interface NodeAgentOptions extends KubeletSettings {
   readonly nodeName: string;
   readonly client: Client;
-  /** Started by whoever made it, before or while the kubelet starts. */
+  /** The caller starts the informers, before or while the kubelet starts. */
   readonly informers: InformerFactory;
   /** Not started; the kubelet starts and stops it. */
   readonly runtime: ContainerRuntime;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** For everything the kubelet keeps about its pods; only this kubelet may use it. */
+  /**
+   * The directory for all state that the kubelet keeps about its pods. Only this kubelet may use
+   * it.
+   */
   readonly stateDir: string;
   readonly clusterDns: { readonly ip: string; readonly domain: string };
   /** The host's current DNS settings. Default: those of its resolv.conf. */
@@ -77,15 +80,15 @@ export interface NodeAgentOptions extends KubeletSettings {
   readonly agentAddress?: (() => string | undefined) | undefined;
   /** Called with a pod's address before each start of a container, which waits for its policies. */
   readonly guardPod?: PodWorkerOptions['guardPod'];
-  /** Has the node send heartbeats more often than every 10 s. */
+  /** The heartbeat interval, if it should be shorter than 10 s. */
   readonly heartbeatMs?: number;
   /** Version shown by `kubectl get nodes`: `v1.36.0`. */
   readonly version: string;
-  /** Undefined: containers have the machine's own files only. */
+  /** The image service. If undefined, containers use only the host's files. */
   readonly images?: ImageService | undefined;
   /** With `machine`, containers run host programs even if images are available. */
   readonly imageMode?: 'images' | 'only-images' | 'machine';
-  /** Undefined: volumes are directories. */
+  /** The disks of volumes. If undefined, volumes are plain directories. */
   readonly disks?: VolumeDisks | undefined;
   /** Overrides the machine's capacity: `{ cpu: '4', memory: '8Gi', pods: '110' … }`. */
   readonly capacity?: Readonly<Record<string, string>>;
@@ -98,7 +101,7 @@ export interface NodeAgent extends Runnable {
   readonly adopted: Promise<void>;
 }
 
-/** See AgentLife for its start and its end. */
+/** Creates a kubelet. AgentLife describes how it starts and stops. */
 export function createNodeAgent(options: NodeAgentOptions): NodeAgent {
   const { nodeName, client, clock, random, logger, informers, runtime, stateDir } = options;
   const component = { component: 'kubelet', host: nodeName };
@@ -214,7 +217,8 @@ function workerOptions(options: NodeAgentOptions, parts: WorkerParts): PodWorker
   const { clock, clusterDns, address, informers } = options;
   const { events, reader, statuses, workers, allocatable } = parts;
   const { directories } = parts.storage;
-  // Read for each pod: it changes with the network that the machine is in.
+  // The host's DNS settings are read again for each pod, because they change when the host joins
+  // another network.
   const machineDns = options.hostDns ?? (() => hostDns());
   const images = createContainerImages({
     service: options.images,

@@ -5,13 +5,19 @@ import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { WrittenFile } from '../../core/api/ordinal/written-files.ts';
 
-/** It keeps the answer below a megabyte or so. */
+/** The most files to list, which keeps the response below about a megabyte. */
 const FILES_MAX = 5000;
-/** Directories and links count too, so that the walk ends. */
+/**
+ * Limits the visited entries to this multiple of the file limit, so that the walk also ends in a
+ * tree of only directories and links.
+ */
 const ENTRIES_PER_FILE = 4;
-/** Each level keeps two descriptors open. */
+/** The maximum directory depth, because each level keeps two descriptors open. */
 const DEPTH_MAX = 40;
-/** Synchronous calls are several times faster. Other work gets a turn after this many entries. */
+/**
+ * The walk uses synchronous calls, which are several times faster, and yields to the event loop
+ * after this many entries.
+ */
 const ENTRIES_PER_TURN = 500;
 
 type ListedFile = Omit<WrittenFile, 'storage' | 'volume'>;
@@ -30,7 +36,7 @@ export interface Listing {
 interface ListOptions {
   /** The path of the directory in the container. */
   readonly at: string;
-  /** The paths there to leave out. */
+  /** The paths in the container to leave out. */
   readonly hidden: ReadonlySet<string>;
   readonly inspect?: Inspector | undefined;
   readonly filesMax?: number;

@@ -9,13 +9,13 @@ import type { ContainerRuntime } from './runtime/runtime.ts';
 /** As upstream's default `maxPods`. */
 const PODS_MAX = 110;
 
-/** Room on the file system of a directory. */
+/** The size and free space of the file system that holds a directory. */
 export async function diskRoom(directory: string): Promise<Room> {
   const { blocks, bavail, bsize } = await statfs(directory);
   return { totalBytes: blocks * bsize, freeBytes: bavail * bsize };
 }
 
-/** Memory that programs can still get, in swap too. */
+/** The memory that is still available to programs, including swap. */
 export async function memoryRoom(): Promise<Room> {
   const text = await readFile('/proc/meminfo', 'utf8').catch(() => '');
   const bytesOf = (name: string) => {
@@ -51,7 +51,7 @@ function osImage(): string {
     const name = /^PRETTY_NAME="?(.*?)"?$/m.exec(text)?.[1];
     if (name !== undefined) return name;
   } catch {
-    // Not a Linux distribution.
+    // Systems without /etc/os-release use the fallback below.
   }
   return `${os.type()} ${os.release()}`;
 }

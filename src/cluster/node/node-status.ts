@@ -39,9 +39,9 @@ export interface NodeStatusOptions {
   readonly room: RoomReader;
   /** Shortens the intervals of the Lease and of the status check. */
   readonly heartbeatMs?: number;
-  /** Attached volumes that pods of the node have. */
+  /** Lists the attached volumes that the node's pods use. */
   readonly volumesInUse: () => Promise<string[]>;
-  /** Undefined: there are none. */
+  /** Lists the images for the node's status. Undefined if images are not supported. */
   readonly images?: Pick<ImageService, 'list'> | undefined;
 }
 
@@ -52,11 +52,14 @@ const LEASE_RENEW_MS = 10_000;
 const STATUS_CHECK_MS = 10_000;
 /** How often an unchanged status is written. */
 const STATUS_REPORT_MS = 300_000;
-/** Each heartbeat is a write to the store. */
+/** The shortest heartbeat interval, because each heartbeat is a write to the store. */
 const HEARTBEAT_MS_MIN = 100;
 const RETRY_MS = 1000;
 const CONFLICT_TRIES_MAX = 5;
-/** Enough for the pod of an admission webhook to start on another node. */
+/**
+ * How long a rejected registration is retried. This is long enough for the pod of an admission
+ * webhook to start on another node.
+ */
 const REJECTED_MS_MAX = 60_000;
 
 /** `start()` resolves when the Node object exists, and throws OrdinalError if it stays rejected. */
@@ -94,13 +97,14 @@ export class NodeStatusKeeper implements Runnable {
         return await this.#register();
       } catch (error) {
         logger.warn('cannot register the node', { error: errorMessage(error) });
-        // Pods need only the object. One of them may serve the webhook that rejects its update.
+        // An existing Node object is enough to start pods, and one of those pods may serve the
+        // webhook that is rejecting the update.
         if (this.#node) return;
         if (error instanceof StatusError) {
           rejectedSinceMs ??= steadyMs(clock);
           if (steadyMs(clock) - rejectedSinceMs >= REJECTED_MS_MAX) throw rejected(nodeName, error);
         } else {
-          // A node that is cut off gets no answer, and waits for as long as that lasts.
+          // A partitioned node gets no response, and keeps retrying without a time limit.
           rejectedSinceMs = undefined;
         }
       }
@@ -196,7 +200,7 @@ export class NodeStatusKeeper implements Runnable {
     for (let tries = 1; ; tries++) {
       try {
         const node = await this.#find();
-        // `start()` continues with it even if the write fails.
+        // Stores the Node first, so that `start()` can continue with it even if the write fails.
         this.#node = node;
         this.#node = await (node === undefined ? this.#create() : this.#update(node));
         this.#reportedMs = steadyMs(this.#options.clock);

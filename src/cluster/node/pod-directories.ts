@@ -10,7 +10,7 @@ export interface PodDirectories {
   readonly podsDirectory: string;
   pod(podUid: string): string;
   logs(podUid: string): string;
-  /** With all that is in it. */
+  /** Removes the pod's directory with all its content. */
   remove(podUid: string): Promise<void>;
   /** `container.attempt` counts from 0. */
   log(podUid: string, container: ContainerAttempt): string;

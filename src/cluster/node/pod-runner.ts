@@ -57,9 +57,15 @@ export interface PodRunnerOptions {
 const VOLUME_RETRY = { initialMs: 250, maxMs: 10_000 };
 /** How many tries, about 15 seconds, a waiting volume gets before it is reported. */
 const PATIENT_TRIES = 6;
-/** Nothing wakes a pod when its cloud disk arrives, and looking for it costs little. */
+/**
+ * The retry delays while a cloud disk is being attached. They are short, because no event wakes the
+ * pod when the disk arrives and checking is cheap.
+ */
 const ATTACH_RETRY = { initialMs: 25, maxMs: 500 };
-/** About two minutes, after which a kubelet reports a timeout too. */
+/**
+ * How many tries a disk attachment gets before it is reported: about two minutes, like the
+ * kubelet's timeout.
+ */
 const PATIENT_ATTACH_TRIES = 240;
 const SANDBOX_RETRY = { initialMs: 1000, maxMs: 10_000 };
 const CONFIG_RETRY = { initialMs: 1000, maxMs: 10_000 };
@@ -70,7 +76,10 @@ const HOST_USERS_IGNORED =
   'root in a pod is never root on the machine.';
 /** The refresh interval of volumes that are projected from API objects. */
 const VOLUME_REFRESH_MS = 60_000;
-/** A postStart hook has no deadline of its own in the API; this one only frees a stuck agent. */
+/**
+ * The API gives a postStart hook no deadline, so this timeout is the longest that a timer allows.
+ * It only keeps the kubelet from hanging forever.
+ */
 const POST_START_TIMEOUT_MS = 2 ** 31 - 1;
 /** How long a pull error is shown before it becomes ImagePullBackOff. */
 const PULL_FAILURE_SHOWN_MS = 2000;
@@ -113,8 +122,8 @@ export class PodRunner {
   }
 
   /**
-   * Frees the pod's volumes; its logs and ended containers stay. Returns when to try again if a
-   * storage driver could not take one away.
+   * Unmounts the pod's volumes, and keeps its logs and exited containers. Returns the time to retry
+   * if a volume could not be unmounted.
    */
   async release(pod: Pod): Promise<number | undefined> {
     const { volumes, images, clock } = this.#options;
@@ -227,7 +236,7 @@ export class PodRunner {
     }
   }
 
-  /** False if the containers after this one have to wait. */
+  /** Starts one container. Returns false if the later containers have to wait. */
   async #start(pod: Pod, { container, attempt, backoff }: ContainerStart): Promise<boolean> {
     const { launcher, dns } = this.#options;
     const sandbox = this.#sandbox(pod);
@@ -261,7 +270,7 @@ export class PodRunner {
     }
   }
 
-  /** Returns when to try again, if one of them could not be resized. */
+  /** Resizes the containers. Returns the time to retry if any resize failed. */
   async #resize(pod: Pod, resizes: readonly ContainerResize[]): Promise<number | undefined> {
     const { runtime, events, clock, report } = this.#options;
     let retryAtMs: number | undefined;
@@ -349,7 +358,10 @@ export class PodRunner {
     poke();
   }
 
-  /** A pod deleted again with less grace, or gone altogether, stops sooner. */
+  /**
+   * Shortens running stops if the pod is deleted again with a shorter grace period, or is gone from
+   * the API.
+   */
   #shortenStops(pod: Pod, gone: boolean): void {
     if (!gone && pod.metadata.deletionTimestamp === undefined) return;
     for (const stop of this.#stops.values()) stop.shorten(gone ? 0 : this.#graceSeconds(pod));
@@ -370,7 +382,7 @@ export class PodRunner {
   }
 }
 
-/** Matches the number of log files that the runtime rotates through. */
+/** The most rotated log files to remove, which is at least as many as the runtime keeps. */
 const ROTATED_LOGS_MAX = 10;
 
 async function removeLogs(logPath: string): Promise<void> {

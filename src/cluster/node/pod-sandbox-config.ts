@@ -11,7 +11,10 @@ function sharedProcesses({ spec }: Pod): PodSandboxConfig['processes'] {
   return spec?.shareProcessNamespace === true ? 'pod' : undefined;
 }
 
-/** SS-901. `nodeName` is the host name of pods in the host's network. */
+/**
+ * Builds the sandbox configuration, including the host name (SS-901). Pods with `hostNetwork` use
+ * `nodeName` as their host name.
+ */
 export function podSandboxConfig(
   pod: Pod,
   { dns, nodeName }: { dns: DnsContext; nodeName: string },

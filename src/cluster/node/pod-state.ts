@@ -61,7 +61,10 @@ interface PodVolumes {
   /** Undefined until all have been mounted once. */
   readonly mounted: MountedVolumes | undefined;
   readonly nextMs: number;
-  /** Labels and annotations that they were made with: downward API files show them. */
+  /**
+   * The pod's labels and annotations when the volumes were last written, because downward API files
+   * show them.
+   */
   readonly metadata: string;
 }
 
@@ -183,7 +186,7 @@ export class PodState {
     }
   }
 
-  /** Drops what belongs to containers that are no more. */
+  /** Drops the state of containers that no longer exist. */
   #prune(podUid: string): void {
     const ids = new Set(this.containers(podUid).map(({ id }) => id));
     for (const map of [this.#images, this.#resources, this.#messages, this.#endedMs]) {

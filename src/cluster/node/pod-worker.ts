@@ -87,12 +87,13 @@ export class PodWorker {
   /** Recovers an eviction or shutdown from before a kubelet restart. */
   #earlierVerdict(pod: Pod): PodVerdict | undefined {
     if (pod.status?.reason === EVICTED) return evictionOf(pod.status);
-    // A pod that still runs has survived a server that was killed during its shutdown.
+    // A pod that is marked as shut down but still runs is not failed: the server was killed before
+    // it could stop the pod.
     const runs = this.#state.containers(uidOf(pod)).some(({ state }) => state === 'running');
     return isEndedByNode(pod) && !runs ? SHUTDOWN : undefined;
   }
 
-  /** With the resources that the node has granted it. */
+  /** The pod, with the resources that the node has granted it. */
   get pod(): Pod {
     return withAllocation(this.#pod, this.#grant.allocation);
   }
@@ -109,7 +110,7 @@ export class PodWorker {
     });
   }
 
-  /** True from the moment the pod has its share of the node until nothing of it runs any more. */
+  /** True from the pod's admission until none of its containers runs any more. */
   get occupies(): boolean {
     const { admitted, verdict } = this.#grant;
     return admitted && verdict === undefined && !this.#finished && !this.#gone;
@@ -145,7 +146,10 @@ export class PodWorker {
     this.#begin(() => this.#run());
   }
 
-  /** Starts `work` unless something is in progress, which will pick up what is due. */
+  /**
+   * Starts `work` unless other work is in progress. A sync that is requested meanwhile runs
+   * afterwards.
+   */
   #begin(work: () => Promise<void>): void {
     if (this.#stopped || this.#flight !== undefined) return;
     this.#flight = work().finally(() => {
@@ -235,8 +239,8 @@ export class PodWorker {
   }
 
   /**
-   * Nothing runs any more: frees what the pod held, then lets its object be deleted. Returns when
-   * to continue that.
+   * Releases the resources of a terminated pod, and then lets its Pod object be deleted. Returns
+   * the time to retry if the release failed.
    */
   async #end(pod: Pod): Promise<number | undefined> {
     this.#finished = true;

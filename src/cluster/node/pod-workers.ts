@@ -66,7 +66,9 @@ export class PodWorkers {
     );
   }
 
-  /** Nothing is left of the pod: its successor may start. */
+  /**
+   * Removes the worker of a pod that has been cleaned up, and wakes any new pod of the same name.
+   */
   forget(pod: Pod): void {
     this.#workers.delete(uidOf(pod));
     const key = keyOf(pod);

@@ -50,7 +50,7 @@ interface Task {
   delay: Timer | undefined;
   /** The newest pod that a status write returned. */
   known: Pod | undefined;
-  /** The object is gone, or has another uid: nothing more to write. */
+  /** Whether the Pod object was deleted or has another UID, so that nothing more is written. */
   over: boolean;
 }
 
@@ -80,7 +80,10 @@ export class StatusManager {
     else task.delay ??= this.#options.clock.schedule(STATUS_DELAY_MS, () => this.#run(task));
   }
 
-  /** After the last status: deletes the object for good (grace 0, only this uid). */
+  /**
+   * Deletes the Pod object after its last status is written, with a grace period of 0 and a UID
+   * precondition.
+   */
   remove(pod: Pod): void {
     const task = this.#task(pod);
     if (task.remove) return;
@@ -205,7 +208,7 @@ export class StatusManager {
         .resource(pods)
         .delete(name, { gracePeriodSeconds: 0, preconditions });
     } catch (error) {
-      // Gone already, or another pod has the name by now: both are what was wanted.
+      // The pod is already gone, or a new pod has its name. Both count as success.
       if (isNotFoundOrConflict(error)) return;
       task.remove = true;
       throw error;
@@ -213,7 +216,7 @@ export class StatusManager {
   }
 }
 
-/** The containers are yet to be created, and nothing has failed. */
+/** Whether the pod's containers are still waiting to be created and nothing has failed. */
 function isStarting({ phase, initContainerStatuses = [], containerStatuses = [] }: PodStatus) {
   const statuses = [...initContainerStatuses, ...containerStatuses];
   return phase === 'Pending' && statuses.every(({ state }) => isToBeMade(state?.waiting?.reason));

@@ -15,7 +15,7 @@ export interface StorageUseOptions {
 
 export interface MeasuredStorage extends StorageUse {
   readonly pod: Pod;
-  /** By name of the container; part of `containers`. */
+  /** The size of the logs by container name. It is also included in `containers`. */
   readonly logs: ReadonlyMap<string, number>;
 }
 

@@ -6,14 +6,14 @@ import { open, type FileHandle } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { listFiles, type Inspector, type Listing } from './list-files.ts';
 
-/** At this count the response is about 150 MB, and it must fit in one string. */
+/** The most files to list. The response is then about 150 MB, and it must fit in one string. */
 const STORED_FILES_MAX = 1_000_000;
 const FLUSH_MS_MAX = 120_000;
 const FLAGS = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
 /** A database consists of whole pages of at least this size. */
 const SQLITE_PAGE_BYTES_MIN = 512;
 const SQLITE_HEADER = Buffer.from('SQLite format 3\0');
-/** The total for one pod's databases, which are sent in one response. */
+/** The size limit for all of a pod's copied databases, which are sent in one response. */
 const COPIED_BYTES_MAX = 64 * 2 ** 20;
 const COPY_TRIES = 10;
 
@@ -46,7 +46,10 @@ export function storedFileLister(): VolumeLister {
   };
 }
 
-/** One `syncfs` costs little more than the `fsync` of one file. Node.js has no call for it. */
+/**
+ * Flushes the whole file system with `sync -f`, because Node.js has no `syncfs`. That costs little
+ * more than the `fsync` of one file.
+ */
 async function flush(source: string): Promise<void> {
   await promisify(execFile)('sync', ['-f', source], { timeout: FLUSH_MS_MAX });
 }
@@ -83,8 +86,9 @@ function sqliteCopier(): Inspector {
 }
 
 /**
- * If the main file is the same before and after its journals are read, the copy is what a crash
- * would have left. Undefined if it is too large or keeps changing.
+ * Copies a SQLite database with its journals. If the main file is unchanged after the journals are
+ * read, the copy equals what a crash would have left. Undefined if the database is too large or
+ * keeps changing.
  */
 async function copyDatabase(file: string, bytesMax: number) {
   const tooLarge = Symbol('too large');

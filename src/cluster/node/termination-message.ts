@@ -35,7 +35,7 @@ export async function terminationMessage(input: TerminationMessageInput): Promis
   const content = await readFile(file).catch(() => Buffer.alloc(0));
   if (content.length > 0) return content.subarray(0, MESSAGE_BYTES_MAX).toString();
   if (container?.terminationMessagePolicy !== 'FallbackToLogsOnError' || exitCode === 0) return '';
-  // Twice the bytes, because the log's lines carry more than the message.
+  // Reads twice the limit, because each log line has a CRI prefix in addition to its text.
   const text = await tail(logPath, 2 * LOG_BYTES_MAX).catch(() => Buffer.alloc(0));
   const plain = new LogLines({ timestamps: false, sinceMs: undefined }).push(text).toString();
   const lines = plain.split(/(?<=\n)/).slice(-LOG_LINES_MAX);

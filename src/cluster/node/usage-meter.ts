@@ -15,7 +15,7 @@ import type {
 } from '../../core/base/node-connection.ts';
 import type { ContainerRuntime, ContainerStats, ContainerStatus } from './runtime/runtime.ts';
 
-/** Shorter windows give noisy CPU figures. */
+/** The shortest window for CPU usage, because shorter ones give noisy results. */
 const WINDOW_MS_MIN = 10_000;
 /** Metrics of this age are reused, because measuring reads all of /proc for each container. */
 const REUSE_MS_MAX = 1000;
@@ -50,7 +50,10 @@ type Samples = ReadonlyMap<string, Sample>;
 
 const MACHINE = '';
 
-/** Keeps two earlier measurements. Concurrent callers share one. */
+/**
+ * Measures usage, and keeps two earlier measurements to compute CPU rates. Concurrent callers share
+ * one measurement.
+ */
 export class UsageMeter {
   readonly #options: UsageMeterOptions;
   /** By container id: the last metrics, as they were read and as they were reported. */
@@ -144,7 +147,10 @@ export class UsageMeter {
     }
   }
 
-  /** A sum over processes drops when one exits, which Prometheus would read as a counter reset. */
+  /**
+   * Keeps counters from decreasing. A sum over processes drops when one exits, which Prometheus
+   * would read as a counter reset.
+   */
   #neverLess(id: string, read: ContainerStats): ContainerStats {
     const before = this.#counted.get(id);
     const grown = (figure: (stats: ContainerStats) => number | undefined) => {

@@ -48,7 +48,7 @@ async function filesOf(
     if (source === undefined || !storage || later.some((top) => isInside(top, at))) continue;
     const isClaim = storage.storage === 'claim';
     const listing = await (isClaim ? listClaim : listFiles)(source, { at, hidden: new Set(later) });
-    // Copying each of a million entries would take seconds.
+    // Modifies the entries in place, because copying a million of them would take seconds.
     for (const file of listing.files) files.push(Object.assign(file, storage));
     truncated ||= listing.truncated;
     claimsTruncated ||= isClaim && listing.truncated;

@@ -41,7 +41,7 @@ export async function announceDriver(
   await addToCsiNode(place, node, driver);
 }
 
-/** The driver has gone. Throws StatusError. */
+/** Removes a driver that has gone from the CSINode and the Node. Throws StatusError. */
 export async function withdrawDriver(place: NodeOfDrivers, name: string): Promise<void> {
   await removeFromCsiNode(place, name);
   const node = await place.client.resource(nodes).get({ name: place.nodeName });
@@ -62,7 +62,7 @@ async function changeNode(
   await client.resource(nodes).patch({ name }, { type: 'merge', body });
 }
 
-/** Drivers merge by their names. */
+/** Patches the CSINode's drivers. A strategic merge patch matches list entries by name. */
 function patchDrivers({ client, nodeName: name }: NodeOfDrivers, drivers: object[]) {
   const body = { spec: { drivers } };
   return client.resource(csiNodes).patch({ name }, { type: 'strategic', body });

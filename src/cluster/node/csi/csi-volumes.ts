@@ -65,7 +65,10 @@ export class CsiVolumes {
     return [...new Set(attached.map(uniqueVolumeName))].toSorted();
   }
 
-  /** Idempotent. With `running`, it calls only drivers that set `requiresRepublish`. */
+  /**
+   * Stages and publishes a volume for a pod. Idempotent. If the pod is already `running`, only
+   * drivers that set `requiresRepublish` are called again.
+   */
   async publish(pod: Pod, volume: CsiVolume, running: boolean): Promise<PublishedVolume> {
     const { reader, nodeName, reportInUse } = this.#options;
     const podUid = uidOf(pod);
@@ -131,7 +134,8 @@ export class CsiVolumes {
       } catch (error) {
         const what = `UnmountVolume.TearDown failed for volume "${record.name}"`;
         const message = `${what} : ${errorMessage(error)}`;
-        // Such driver errors are often temporary.
+        // The error is marked as waiting, because driver errors during unmounting are often
+        // temporary.
         throw new VolumeError(message, { cause: error, isWaiting: true });
       }
     }

@@ -66,7 +66,7 @@ export async function publishVolume(sources: CallSources, publication: Publicati
   });
 }
 
-/** Has the file system of a published volume fill its new size. */
+/** Asks the driver to expand the file system of a published volume to its new size. */
 export async function expandVolume(
   sources: CallSources,
   publication: Omit<Publication, 'about' | 'publishContext'>,
@@ -117,7 +117,7 @@ async function secretsOf(
   );
 }
 
-/** For drivers that act in the name of the pod. */
+/** Issues the ServiceAccount tokens that a driver requests in order to act on behalf of the pod. */
 async function serviceAccountTokens(
   { tokens }: CallSources,
   pod: Pod,

@@ -170,7 +170,8 @@ export class PluginRegistry implements Runnable {
   }
 
   /**
-   * A driver that only restarts stays registered, because pods may be about to be scheduled for it.
+   * Forgets a driver. One that is only restarting stays in the CSINode, because pods that need it
+   * may be about to be scheduled.
    */
   async #remove(name: string, { isReplaced }: { isReplaced: boolean }): Promise<void> {
     this.#drivers.delete(name);

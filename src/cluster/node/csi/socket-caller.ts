@@ -5,7 +5,10 @@ import { basename, dirname, join } from 'node:path';
 import type { Clock } from '../../../core/base/clock.ts';
 import { callUnary, type Method } from '../grpc/unary-call.ts';
 
-/** As long as a kubelet waits: mounting may mean to check a file system first. */
+/**
+ * The call timeout, which is the kubelet's. It is long because a mount may first have to check the
+ * file system.
+ */
 const TIMEOUT_MS = 120_000;
 
 /** Throws GrpcError, or the error of a socket that nobody listens on. */

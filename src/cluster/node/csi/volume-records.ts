@@ -11,7 +11,7 @@ interface VolumeData {
   readonly volumeHandle: string;
   readonly driverName: string;
   readonly nodeName: string;
-  /** Empty: its driver attaches nothing. */
+  /** The name of the VolumeAttachment. Empty if the driver does not attach volumes. */
   readonly attachmentID: string;
   readonly volumeLifecycleMode: 'Persistent' | 'Ephemeral';
   /** Not in upstream's format. */
@@ -51,7 +51,7 @@ export class VolumeRecords {
     return join(this.#directory(podUid, name), 'mount');
   }
 
-  /** Call it before the driver is asked for anything. */
+  /** Records a pod's volume. Call this before the first driver call for that volume. */
   async add(
     podUid: string,
     volume: CsiVolume,
@@ -74,7 +74,7 @@ export class VolumeRecords {
     records.push({ podUid, name, driver, volumeHandle, lifecycle, isBlock, ...attachment });
   }
 
-  /** Call it after the driver has unpublished the volume. */
+  /** Deletes the record. Call this after the driver has unpublished the volume. */
   async remove(record: VolumeRecord): Promise<void> {
     // Never delete recursively, because the volume may still be mounted.
     await rmdir(this.mountPath(record)).catch(() => {});

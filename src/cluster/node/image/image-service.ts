@@ -18,7 +18,7 @@ export interface PullProgress {
   readonly totalBytes: number;
 }
 
-/** Why there is no image: decides whether to fall back to the machine's programs. */
+/** Why a pull failed, which determines whether the container may fall back to host programs. */
 export type PullFailureKind =
   /** The image does not exist, or needs credentials. */
   | 'missing'
@@ -55,7 +55,7 @@ export interface RoomMade {
   readonly kept: readonly string[];
 }
 
-/** Why an image can't be had, with what to do about it. */
+/** An error that explains why an image is unavailable, and what the user can do. */
 export class ImageFailure extends Error {
   override name = 'ImageFailure';
   readonly kind: PullFailureKind;

@@ -5,7 +5,10 @@ export interface Platform {
   readonly os: string;
   /** As Go names it: `amd64`, `arm64`, `arm`, … */
   readonly architecture: string;
-  /** `v7` of arm, `v3` of amd64; absent: the oldest that is still common. */
+  /**
+   * The CPU variant, such as `v7` for arm or `v3` for amd64. If absent, the oldest variant that is
+   * still common is assumed.
+   */
   readonly variant?: string | undefined;
 }
 

@@ -99,7 +99,10 @@ function suffix({ tag, digest }: ImageReference): string {
   return `${tag === undefined ? '' : `:${tag}`}${digest === undefined ? '' : `@${digest}`}`;
 }
 
-/** The first part is a registry if it can't be part of a repository of Docker Hub. */
+/**
+ * Splits off the registry. The first path segment is a registry if it is `localhost`, or has a dot,
+ * a colon or an upper-case letter.
+ */
 function splitRegistry(text: string): { registry: string; rest: string } {
   const slash = text.indexOf('/');
   const first = text.slice(0, Math.max(slash, 0));

@@ -58,7 +58,8 @@ export function createStoredImages(options: StoredImagesOptions): ImageService {
     join(folder, RAN, digestName(digestOf(canonical(image))));
   const ran = new Set<string>();
   const hasRun = (image: string) => {
-    // Version 0.1.0 kept the markers in the image store, which was not shared then.
+    // Also checks the image store, where version 0.1.0 kept the markers before the store was
+    // shared.
     const isNoted = () =>
       [runtimeDirectory, directory].some((at) => existsSync(ranFile(at, image)));
     if (!ran.has(image) && isNoted()) ran.add(image);
@@ -121,7 +122,7 @@ function touch(file: string, clock: Clock): void {
   try {
     utimesSync(file, seconds, seconds);
   } catch (error) {
-    // The image was removed while its container has it mounted.
+    // The image may have been removed while a container still has it mounted.
     if (systemErrorCode(error) !== 'ENOENT') throw error;
   }
 }
@@ -130,7 +131,10 @@ function canonical(image: string): string {
   return formatReference(parseImageReference(image));
 }
 
-/** Two changes within a tick of the file system's clock look like one. */
+/**
+ * The resolution of file timestamps. The cache is not trusted for this long after a change, because
+ * a second change could have the same timestamp.
+ */
 const TICK_MS = 20;
 
 /** Caches image lookups until a name changes, because every pod sync needs them. */

@@ -11,7 +11,7 @@ export interface LogFile {
   readonly size: number;
 }
 
-/** More than any runtime keeps. */
+/** The most rotated files to look for, which is more than any runtime keeps. */
 const ROTATED_MAX = 20;
 
 async function openFile(path: string): Promise<LogFile | undefined> {
@@ -25,7 +25,10 @@ async function openFile(path: string): Promise<LogFile | undefined> {
   }
 }
 
-/** Opens all files, oldest first. A rotation in between may show a file twice: it is taken once. */
+/**
+ * Opens all files of a log, oldest first. A file that appears twice because of a concurrent
+ * rotation is returned only once.
+ */
 export async function openLogFiles(path: string): Promise<LogFile[]> {
   const files: LogFile[] = [];
   const current = await openFile(path);
@@ -63,7 +66,8 @@ export async function tailStart(
 }
 
 /**
- * The offset at which the last `lines` lines of the file begin, or how many lines it has instead.
+ * The offset at which the last `lines` lines of the file begin. If the file has fewer lines,
+ * returns their count without an offset.
  */
 async function tailOffset(
   { handle, size }: LogFile,

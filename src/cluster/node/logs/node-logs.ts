@@ -42,7 +42,7 @@ function fileName(before: string, pod: string, after: string): string {
 const directoryName = ({ namespace, name, uid }: PodName) =>
   fileName(`${namespace}_`, name, `_${uid}`);
 
-/** Start it after the runtime. */
+/** Maintains the node's log directory. Start it after the container runtime. */
 export class NodeLogs implements Runnable {
   readonly #options: NodeLogsOptions;
   readonly #pods: string;
@@ -73,7 +73,7 @@ export class NodeLogs implements Runnable {
     this.#unsubscribe();
   }
 
-  /** Before the pod's first log is written. */
+  /** Creates the pod's log directory. Call this before its first log is written. */
   prepare(pod: Pod): void {
     this.#place({ namespace: namespaceOf(pod), name: nameOf(pod), uid: uidOf(pod) });
   }

@@ -61,8 +61,8 @@ async function* generate(
 }
 
 /**
- * The raw bytes of all files, and with `follow` what is added to them; without, a log that grows
- * meanwhile doesn't give more lines than were asked for.
+ * Yields the raw bytes of all files, and with `follow` also later output. Without `follow`, each
+ * file is read only up to its size at opening, so that a growing log yields no extra lines.
  */
 async function* followFiles(
   source: LogSource,
@@ -76,7 +76,7 @@ async function* followFiles(
     let offset = from.offset;
     files = await dropFirst(files, from.index);
     for (;;) {
-      // Asked before reading: what an ended container wrote is in the file by then.
+      // Checks before reading, so that the read includes all output of a container that has exited.
       const ended = source.isEnded();
       for (;;) {
         const file = files[0];
@@ -142,7 +142,7 @@ class Changes {
       watcher.on('error', () => watcher.close());
       this.#closers.push(() => watcher.close());
     } catch {
-      // Polling is enough.
+      // If the directory cannot be watched, polling still detects changes.
     }
   }
 

@@ -75,7 +75,7 @@ function forbiddenSysctl({ spec }: Pod): PodVerdict | undefined {
   return { reason: 'SysctlForbidden', message };
 }
 
-/** Why the pod can't run beside `others` on a node with these resources; undefined: it can. */
+/** Why the pod cannot run beside `others` on a node with these resources. Undefined if it can. */
 export function admitPod(
   pod: Pod,
   others: readonly Pod[],
@@ -112,7 +112,10 @@ export function admitPod(
   return forbiddenSysctl(pod);
 }
 
-/** Why a pod that runs can't have the resources it asks for now: not yet, or never on this node. */
+/**
+ * Why a running pod cannot be resized to the resources that it requests: either not yet, or never
+ * on this node.
+ */
 export function admitResize(
   pod: Pod,
   others: readonly Pod[],

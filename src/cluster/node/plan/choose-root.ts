@@ -20,12 +20,14 @@ export interface RootFacts {
   readonly pull: 'done' | 'missing' | 'unreachable' | 'failing' | 'name' | undefined;
 }
 
-/** As a kubelet names it. */
+/** The kubelet's waiting reasons for a container that has no usable image. */
 export type NoRootReason = 'ErrImagePull' | 'ErrImageNeverPull' | 'InvalidImageName';
 
 export type RootChoice =
   | { readonly from: 'image' }
-  /** `because` is reported to the user; undefined: it is what was asked for. */
+  /**
+   * Runs host programs. `because` is the reason to report, or undefined if the user asked for them.
+   */
   | { readonly from: 'machine'; readonly because: string | undefined }
   | { readonly from: 'nowhere'; readonly reason: NoRootReason }
   | { readonly from: 'registry' };

@@ -29,7 +29,8 @@ export function mayWrite({ uid, gid, mode }: Access, user: ContainerUser): boole
 }
 
 /**
- * The message of the event. Only the cluster's root has the permissions of the user who started it.
+ * The event message for an unwritable hostPath. Only root in the cluster has the permissions of the
+ * user who started the server.
  */
 export const closedFolder = (path: string, { uid }: ContainerUser): string =>
   `user ${uid} cannot write to ${path}: it belongs to the user who started the server, ` +

@@ -31,7 +31,7 @@ function isFinished(snapshot: PodSnapshot, container: Container): boolean {
   return !shouldRestart(snapshot.pod.spec, container, last.exitCode);
 }
 
-/** The pod has no working sandbox: makes one if there is still something to run. */
+/** Plans a pod that has no working sandbox. One is created if any container still has to run. */
 function planSandbox(snapshot: PodSnapshot): PodActions {
   const spec = snapshot.pod.spec;
   const lost = snapshot.containers.filter(({ state }) => state !== 'exited');
@@ -57,7 +57,7 @@ function planContainers(actions: ActionList, snapshot: PodSnapshot, sandbox: San
       alive = true;
       if (latest.state === 'running') {
         planRunning(actions, { snapshot, container, running: latest });
-        // A hook holds up the containers after it.
+        // A running postStart hook delays the start of the later containers.
         if (snapshot.hooking.has(latest.id)) break;
       } else if (latest.state === 'unknown') {
         actions.stop(latest, `Container ${latest.name} is in unknown state`, 0);
@@ -98,7 +98,9 @@ function planPod(snapshot: PodSnapshot, sandbox: SandboxView): PodActions {
   return planContainers(actions, snapshot, sandbox) ? actions.actions() : planEnding(snapshot);
 }
 
-/** For `lastState` and `logs --previous`. */
+/**
+ * The number of exited attempts that are kept per container, for `lastState` and `logs --previous`.
+ */
 const ENDED_CONTAINERS_KEPT = 2;
 
 /** Volumes are mounted before anything starts, and later refreshed from their sources. */

@@ -143,7 +143,8 @@ function lastStateOf(
   if (before?.state === 'exited') {
     return { terminated: terminatedState(before, input.runtimeName) };
   }
-  // The runtime keeps few ended containers; the API still shows what it has forgotten.
+  // The runtime keeps only a few exited containers, so an older last state is taken from the status
+  // in the API.
   if (view.attempt === 0 || previous === undefined) return {};
   const id = containerIdText(input.runtimeName, view.id);
   if (previous.containerID === id) return previous.lastState ?? {};

@@ -4,10 +4,10 @@ import { ConfigError } from './environment.ts';
 import { podText } from './pod-snapshot.ts';
 
 export interface UserDefaults {
-  /** Used without `runAsUser`. */
+  /** The UID to use if the pod has no `runAsUser`. */
   readonly uid: number;
   readonly gid?: number;
-  /** The image's name of that user, if it gives no number. */
+  /** The image's user name, if the image specifies its user by name instead of by UID. */
   readonly name?: string | undefined;
   /** Primary group of a user, by the image's passwd file; 0 if it has none. */
   groupOf(uid: number): number;
@@ -47,7 +47,7 @@ export function containerUser(
   };
 }
 
-/** Why the container can't be trusted not to run as root. */
+/** The error message if the container would or might run as root despite `runAsNonRoot`. */
 function rootFault(asked: number | undefined, { uid, name }: UserDefaults): string | undefined {
   if (asked === 0) return "container's runAsUser breaks non-root policy";
   if (asked !== undefined) return undefined;
@@ -58,7 +58,10 @@ function rootFault(asked: number | undefined, { uid, name }: UserDefaults): stri
   return uid === 0 ? 'container has runAsNonRoot and image will run as root' : undefined;
 }
 
-/** The `runAsUser` that all containers have; undefined if one has none or another. */
+/**
+ * The `runAsUser` that all containers share. Undefined if any container lacks it or has a different
+ * one.
+ */
 export function commonUser({ spec }: Pod): number | undefined {
   const { initContainers = [], containers = [], ephemeralContainers = [] } = spec ?? {};
   const all = [...initContainers, ...containers, ...ephemeralContainers];

@@ -135,7 +135,8 @@ const GROWTH_CONDITIONS = ['Resizing', 'FileSystemResizePending'];
 const STORAGE = 'storage';
 
 /**
- * The PVC after its file system has grown to `storage`, and that size; undefined if it already has.
+ * Returns the PVC as it is after its file system has grown to `storage`, and that size. Undefined
+ * if the PVC already has that size.
  */
 export function grownClaim(
   claim: PersistentVolumeClaim,

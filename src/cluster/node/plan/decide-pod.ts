@@ -24,18 +24,20 @@ export interface ProbedContainer {
 
 export interface PodDecision {
   readonly grant: Grant;
-  /** With the resources that the node has granted it. */
+  /** The pod, with the resources that the node has granted it. */
   readonly pod: Pod;
   readonly told: readonly PodEvent[];
   readonly actions: PodActions;
   /** Undefined if no status has to be reported any more. */
   readonly status: PodStatus | undefined;
   readonly probed: readonly ProbedContainer[];
-  /** Empty while it has none. */
+  /** The pod's IP address, or empty until it has one. */
   readonly podIP: string;
 }
 
-/** Other pods may have made room for a resize by then. */
+/**
+ * The retry interval for a deferred resize, because other pods may have freed resources by then.
+ */
 const RESIZE_RETRY_MS = 10_000;
 
 export function decidePod(view: PodView): PodDecision {

@@ -1,8 +1,8 @@
 // The file that `fileKeyRef` points to: `NAME='value'` lines as a POSIX shell reads them.
 
 /**
- * One entry, a comment or nothing. Values are in single quotes, over several lines if need be;
- * after `NAME=` and a blank there is none.
+ * Matches one entry, a comment or an empty line. Values are in single quotes and may span lines.
+ * `NAME=` followed by a blank has an empty value.
  */
 const ENTRY =
   /[ \t]*(?:(?:#.*)?|([^\s=#](?:[^=\n]*[^\s=])?)=(?:'([^']*)'(?:[ \t]+#.*|[ \t]*)|[ \t]+(?:#.*)?))(?:\n|$)/y;

@@ -6,7 +6,7 @@ import { parseQuantity } from '../../../core/api/meta/quantity.ts';
 export interface PodFacts {
   readonly podIP: string;
   readonly hostIP: string;
-  /** The node's allocatable resources: limits of containers without limits. */
+  /** The node's allocatable resources, which are the default for containers without limits. */
   readonly allocatable: Readonly<Record<string, string>>;
 }
 

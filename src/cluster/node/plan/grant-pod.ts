@@ -7,7 +7,7 @@ import { allocationOf, withAllocation, type Allocation } from './resize.ts';
 export interface Grant {
   /** True once admission has run, whatever its result. */
   readonly admitted: boolean;
-  /** Why the pod as a whole was given up. */
+  /** Why the node has failed the whole pod, if it has. */
   readonly verdict: PodVerdict | undefined;
   /** Resources by container. */
   readonly allocation: Allocation;
@@ -22,13 +22,15 @@ export interface GrantView {
   readonly status: PodStatus;
   /** Its object was deleted from the API. */
   readonly gone: boolean;
-  /** Nothing of it will run again. */
+  /** Whether none of the pod's containers will run again. */
   readonly finished: boolean;
   /** Wall-clock time. */
   readonly nowMs: number;
-  /** May it run beside the other pods of the node? */
+  /**
+   * Checks whether the pod fits beside the node's other pods. Returns the reason if it does not.
+   */
   readonly admit: (pod: Pod) => PodVerdict | undefined;
-  /** May it have the resources that it asks for now? */
+  /** Checks whether the pod's new resources fit. Returns the reason if they do not. */
   readonly admitResize: (pod: Pod) => PodVerdict | undefined;
 }
 
@@ -52,7 +54,7 @@ export function deadlineOf(pod: Pod): number | undefined {
   return startMs + seconds * 1000;
 }
 
-/** The next grant; what changed is reported. */
+/** Computes the pod's next grant, and the events that report what changed. */
 export function grantPod(before: Grant, view: GrantView): Granting {
   const judged = judge(before, view);
   const resized = allocate(judged.grant, view);

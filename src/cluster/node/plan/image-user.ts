@@ -19,7 +19,10 @@ function entries(text: string): string[][] {
   return text.split('\n').map((line) => line.split(':'));
 }
 
-/** `user`: `postgres`, `999`, `app:staff`, ``. Throws Error for a name that the image lacks. */
+/**
+ * Resolves an image's `user`, such as `postgres`, `999`, `app:staff` or the empty string. Throws
+ * Error for a name that the image's files lack.
+ */
 export function imageUser(user: string, files: AccountFiles): ImageUser {
   const [name = '', group] = user.split(':');
   const accounts = entries(files.passwd);
@@ -42,7 +45,7 @@ function groupNumber(group: string, files: AccountFiles): number {
   throw new Error(`unable to find group ${group}: no matching entries in group file`);
 }
 
-/** Groups that list the user as a member; none for one that the image lacks. */
+/** The groups that list the user as a member. Empty if the image has no such user. */
 export function groupsOf(uid: number, files: AccountFiles): number[] {
   const name = entries(files.passwd).find(([, , id]) => id === `${uid}`)?.[0];
   if (name === undefined) return [];

@@ -9,7 +9,7 @@ export interface ListedImage {
   readonly sizeBytes: number;
 }
 
-/** `node.status` would grow too large with all of them. */
+/** The most images to list, because `node.status` would otherwise grow too large. */
 const IMAGES_MAX = 50;
 const NAMES_MAX = 5;
 
@@ -35,7 +35,10 @@ const HIGH_PERCENT = 85;
 /** It frees space down to this disk usage. */
 const LOW_PERCENT = 80;
 
-/** How much the images should give back; 0: nothing. */
+/**
+ * The number of bytes that image garbage collection should free, which is 0 below the high
+ * threshold.
+ */
 export function bytesToFree({ capacityBytes, availableBytes }: DiskUse): number {
   if (capacityBytes === 0) return 0;
   const usedPercent = 100 - Math.floor((availableBytes * 100) / capacityBytes);

@@ -6,7 +6,10 @@ export interface Room {
   readonly freeBytes: number;
 }
 
-/** Much lower than upstream's 10% of the disk, which on a laptop lasts for days. */
+/**
+ * The threshold for node pressure. It is much lower than upstream's 10% of the disk, because on a
+ * laptop that much free space lasts for days.
+ */
 const LEAST_BYTES = 100 * 1024 * 1024;
 const LEAST_PART = 1 / 20;
 /** Pressure ends only at this multiple of the threshold, so that it does not flap. */

@@ -18,7 +18,7 @@ export interface PodUse<T> {
   readonly pod: Pod;
   /** By name. */
   readonly containers: ReadonlyMap<string, number>;
-  /** Its emptyDirs. */
+  /** The usage of the pod's emptyDirs. */
   readonly elsewhere: number;
 }
 

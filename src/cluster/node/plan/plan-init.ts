@@ -65,7 +65,7 @@ export function planInit(
     const step = { snapshot, container, latest };
     if (isSidecar(container)) {
       const progress = planSidecar(actions, step);
-      // A sidecar that fell over later does not hold up init containers that already run.
+      // A sidecar that is not up blocks later init containers only until the pod is initialized.
       if (!initialized && progress !== 'done') return progress;
     } else if (!initialized) {
       const progress = planInitContainer(actions, step);

@@ -33,8 +33,8 @@ function fault(
 }
 
 /**
- * True if a running container was found faulty and is stopped; it is started again once it has
- * ended. One that is well gets the resources that it should have.
+ * Plans a running container. Returns true if it must be stopped, after which it is restarted. A
+ * healthy container is resized if its resources have changed.
  */
 export function planRunning(
   actions: ActionList,

@@ -54,9 +54,11 @@ export interface PodActions {
   readonly waits: readonly ContainerWait[];
   /** Plan again no later than this. */
   readonly wakeAtMs: number | undefined;
-  /** Nothing of the pod will run again. */
+  /** Whether the pod is terminating, so that none of its containers will start again. */
   readonly ending: boolean;
-  /** `ending`, and nothing runs any more: the phase is final. */
+  /**
+   * Whether the pod is `ending` and all its containers have stopped, which makes its phase final.
+   */
   readonly ended: boolean;
 }
 

@@ -94,7 +94,7 @@ export function podPhase(input: PhaseInput): PodPhase {
   );
   const counts = count(statuses);
   const running = counts.running + count(sidecars).running;
-  // Deleted before it ever ran: there is no phase for that, upstream calls it failed.
+  // As upstream, a pod that was deleted before it ever ran counts as Failed.
   if (ended && (pending || counts.waiting > 0)) return 'Failed';
   if (pending || counts.waiting > 0) return 'Pending';
   if (running > 0) return 'Running';

@@ -18,7 +18,7 @@ export interface ContainerView {
   readonly state: 'created' | 'running' | 'exited' | 'unknown';
   readonly startedAtMs: number | undefined;
   readonly finishedAtMs: number | undefined;
-  /** `finishedAtMs` in monotonic time. Default: `finishedAtMs`. */
+  /** `finishedAtMs` converted to monotonic time. Defaults to `finishedAtMs`. */
   readonly endedMs?: number | undefined;
   readonly exitCode: number | undefined;
   readonly signal: number | undefined;
@@ -62,16 +62,16 @@ export interface VolumesView {
   readonly nextMs: number;
 }
 
-/** The pod as a whole was given up: refused, past its deadline, or evicted. */
+/** Why the node fails a whole pod: it was not admitted, exceeded its deadline, or was evicted. */
 export interface PodVerdict {
   readonly reason: string;
   readonly message: string;
-  /** Instead of the pod's own grace period. */
+  /** Overrides the pod's own grace period. */
   readonly graceSeconds?: number;
 }
 
 export interface PodSnapshot {
-  /** With the resources that the node has granted it. */
+  /** The pod, with the resources that the node has granted it. */
   readonly pod: Pod;
   /** Why a requested resize has not been granted. */
   readonly resizePending?: PodVerdict | undefined;
@@ -87,13 +87,13 @@ export interface PodSnapshot {
   readonly hooking: ReadonlySet<string>;
   /** By container name. */
   readonly backoffs: ReadonlyMap<string, RestartBackoff>;
-  /** Absent: upstream's default. */
+  /** The longest CrashLoopBackOff delay. Defaults to upstream's. */
   readonly maxRestartDelayMs?: number | undefined;
   /** By container name. */
   readonly startFailures: ReadonlyMap<string, StartFailure>;
-  /** By container name; absent: all are ready. */
+  /** The state of each container's image, by container name. If absent, all images are ready. */
   readonly images?: ReadonlyMap<string, ImageState>;
-  /** Absent: the pod has none. */
+  /** The state of the pod's volumes. Absent if it has none. */
   readonly volumes?: VolumesView | undefined;
   readonly verdict: PodVerdict | undefined;
   /** True once the object was deleted from the API, so that there is no grace period. */

@@ -43,7 +43,10 @@ export function shownAllocation(pod: Pod): Allocation {
   return new Map([...allocationOf(pod), ...shown]);
 }
 
-/** The pod with those resources; the same object if it asks for nothing else. */
+/**
+ * The pod with the allocated resources in its spec. Returns the same object if they equal the
+ * requested ones.
+ */
 export function withAllocation(pod: Pod, allocation: Allocation): Pod {
   const { spec } = pod;
   const granted = ({ name }: Container) => allocation.get(name) ?? {};

@@ -23,7 +23,8 @@ export type RestartGate =
   | { readonly open: false; readonly untilMs: number; readonly delayMs: number };
 
 /**
- * May a container that ended at `finishedAtMs` be started now? If so, `next` is to be remembered.
+ * Decides whether a container that exited at `finishedAtMs` may restart now. If so, the caller must
+ * store `next` as its new backoff.
  */
 export function restartGate(
   backoff: RestartBackoff | undefined,

@@ -4,7 +4,7 @@ import { isSidecar, newestContainer } from './pod-snapshot.ts';
 import type { ContainerView, PodSnapshot } from './pod-snapshot.ts';
 
 const RESTART_ALL = 'RestartAllContainers';
-/** Why a container waits after it was stopped for that action. */
+/** The waiting reason of a container that was stopped by a RestartAllContainers rule. */
 export const RESTARTING_ALL = 'RestartingAllContainers';
 
 /** The action of the first rule that matches. */
@@ -51,7 +51,9 @@ export function withSuperseded(snapshot: PodSnapshot): PodSnapshot {
   const restartMs = lastRestartOfAll(snapshot);
   if (restartMs === undefined) return snapshot;
   const { initContainers = [], containers: main = [] } = snapshot.pod.spec ?? {};
-  // One container may have been started just after another one exited, and before that was seen.
+  // A container may have started after the exit that triggers the restart, but before the kubelet
+  // noticed that exit. So if the pod has init containers, the start of the last one decides which
+  // regular containers are superseded.
   const lastInit = initContainers.findLast((container) => !isSidecar(container));
   const initMs = lastInit && startOf(newestContainer(snapshot, lastInit.name));
   const mainLimitMs = initMs === undefined ? restartMs : initMs <= restartMs ? Infinity : initMs;

@@ -38,7 +38,7 @@ function containerLimits({ spec }: Pod): Limit[] {
   });
 }
 
-/** Only such pods are worth measuring. */
+/** Whether the pod has an ephemeral storage or emptyDir limit. Only such pods are measured. */
 export function hasStorageLimits(pod: Pod): boolean {
   return emptyDirLimits(pod).length > 0 || containerLimits(pod).length > 0;
 }

@@ -100,7 +100,10 @@ export class ProbeWorker {
     onResult(success);
   }
 
-  /** A startup probe has one result; a container whose liveness probe failed is restarted. */
+  /**
+   * Whether probing has ended: a startup probe stops after its first result, and a liveness probe
+   * after a failure, because the container is then restarted.
+   */
   #onHold(): boolean {
     const { kind } = this.#options;
     if (kind === 'startup') return this.#result !== undefined;

@@ -6,7 +6,8 @@ import { assert } from '../../../core/base/pure/assert.ts';
 /** All pods of all nodes share one bridge. */
 export const BRIDGE_NAME = 'ordinal0';
 /**
- * Fixed: an automatic MAC changes when a pod leaves, and the others lose their gateway for 30 s.
+ * The bridge's MAC is fixed. An automatic one changes when a pod leaves, and the other pods then
+ * lose their gateway for 30 s.
  */
 export const BRIDGE_MAC = '02:6f:72:64:00:01';
 export const POD_NETWORK_PREFIX_LENGTH = 16;

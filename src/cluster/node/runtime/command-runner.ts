@@ -35,7 +35,10 @@ export const READY = 4;
 /** Copies of tools that AppArmor allows to create namespaces. */
 export const ALLOWED_TOOLS = '/usr/local/libexec/ordinal';
 
-/** Ordinary Debian users have no sbin in PATH although the tools are there. */
+/**
+ * The search path for host tools. It includes sbin, which non-root users on Debian do not have in
+ * PATH.
+ */
 export const TOOL_PATH = `${ALLOWED_TOOLS}:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin`;
 
 /** Adds the directories of the host's tools to PATH. */
@@ -91,8 +94,9 @@ export function commandRunner(prefix: readonly string[] = []): CommandRunner {
 let leaks: { readonly numbers: readonly number[]; readonly nothing: number } | undefined;
 
 /**
- * Leaking descriptors are listed once: the server opens its database before it starts any program,
- * and nothing else adds any.
+ * Replaces the descriptors that a child would wrongly inherit with /dev/null. They are listed only
+ * once, because the server opens its database before it starts any program, and nothing else adds
+ * any.
  */
 function withoutLeaks(stdio: Stdio): Stdio {
   leaks ??= { nothing: openNothing(), numbers: leakingDescriptors() };
@@ -154,14 +158,15 @@ function endGroup({ pid }: ChildProcess): void {
   try {
     if (pid !== undefined) process.kill(-pid, 'SIGKILL');
   } catch {
-    // Nothing is left, as usual.
+    // The group is usually empty already.
   }
 }
 
 function collect(child: ChildProcess, input: string | undefined): Promise<CommandResult> {
   return new Promise((resolve, reject) => {
     const output = { stdout: '', stderr: '' };
-    // A refused `unshare --map-auto` leaves a helper behind, which holds its output open for ever.
+    // Kills the process group, because a refused `unshare --map-auto` leaves a helper behind that
+    // would keep the output pipes open forever.
     child.on('exit', () => endGroup(child));
     child.stdout?.setEncoding('utf8').on('data', (text: string) => (output.stdout += text));
     child.stderr?.setEncoding('utf8').on('data', (text: string) => (output.stderr += text));

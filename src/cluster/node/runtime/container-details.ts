@@ -43,7 +43,10 @@ export function containerDetails(
   };
 }
 
-/** Periods are counted only where there is a limit. */
+/**
+ * Parses the CPU throttling counters. Undefined without a CPU limit, because the kernel counts no
+ * periods then.
+ */
 function throttlingOf(stat: string): ContainerDetails['throttling'] {
   const periods = numberOf(stat, 'nr_periods');
   if (!periods) return undefined;

@@ -33,7 +33,10 @@ const PUNCH_BYTES = 8 * 1024 * 1024;
 const REPLAY_BYTES_MAX = 1024 * 1024;
 const CHECKPOINT_DELAY_MS = 200;
 const RETRY_DELAY_MS = 1000;
-/** The relays end with the container; a hung disk must not hold up its end for longer. */
+/**
+ * How long to wait for the output relays, which exit with the container. The limit keeps a hung
+ * disk from delaying the container's termination.
+ */
 const RELAY_WAIT_MS_MAX = 2000;
 const RELAY_POLL_MS = 2;
 
@@ -115,7 +118,8 @@ export class ContainerLog {
       const more = this.#streams.map((raw) => this.#copy(raw, false)).includes(true);
       if (more) this.#pumpSoon();
     } catch (error) {
-      // A full disk: the raw files keep what is missing.
+      // After an error such as a full disk, the output stays in the raw files and is copied by the
+      // retry.
       const { logger, clock, logPath } = this.#options;
       logger.warn('cannot write the container log', { logPath, error: errorMessage(error) });
       clock.schedule(RETRY_DELAY_MS, () => this.pump());
@@ -255,7 +259,10 @@ export class ContainerLog {
     writeRecord(join(this.#options.dir, 'log.json'), checkpoint);
   }
 
-  /** The file keeps its length, so the container's writes and our offsets stay true. */
+  /**
+   * Frees the disk space of copied output by punching a hole. The file keeps its length, so the
+   * container's writes and our offsets stay valid.
+   */
   #punch(raw: RawStream): void {
     if (raw.offset - raw.punched < PUNCH_BYTES) return;
     this.#checkpoint(false);

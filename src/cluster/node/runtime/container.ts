@@ -43,7 +43,7 @@ export interface ContainerOptions {
   /** The program that makes system calls. */
   readonly caller: string;
   readonly clock: Clock;
-  /** With a period of LIVENESS_CHECK_MS. */
+  /** The shared timer for liveness checks, whose period is LIVENESS_CHECK_MS. */
   readonly ticker: Ticker;
   readonly logger: Logger;
   readonly onChange: (containerId: string) => void;
@@ -94,7 +94,9 @@ export class Container {
     throw new OrdinalError('ORD_CONTAINER_NOT_RUNNING', message);
   }
 
-  /** Starts it in `pod`. Throws OrdinalError if it can't be started; nothing of it runs then. */
+  /**
+   * Starts the container in `pod`. On failure, throws OrdinalError and leaves no process running.
+   */
   launch(pod: PodRecord): Promise<void> {
     this.#launching = this.#launch(pod);
     return this.#launching;
@@ -113,7 +115,10 @@ export class Container {
     this.#follow();
   }
 
-  /** SIGTERM (or its stop signal), after `graceSeconds` SIGKILL; resolves when it has ended. */
+  /**
+   * Sends SIGTERM or the container's stop signal, then SIGKILL after `graceSeconds`. Resolves when
+   * the container has exited.
+   */
   async stop(graceSeconds: number): Promise<void> {
     const init = await this.#startedOrEnded();
     if (this.#record.outcome || !init) return;
@@ -132,7 +137,7 @@ export class Container {
     const { memoryBytes = Infinity } = limits;
     const used = driver.cgroupMemoryBytes(this.#record) ?? 0;
     if (used > memoryBytes) {
-      // The kernel would OOM-kill it or reject the limit.
+      // With such a limit, the kernel would OOM-kill the container or reject the change.
       const message = `memory limit ${memoryBytes} is below the ${used} bytes in use`;
       throw new OrdinalError('ORD_CONTAINER_UPDATE', message);
     }
@@ -140,7 +145,7 @@ export class Container {
     this.#save({ ...record, cgroups: driver.updateCgroups(record, this.init) });
   }
 
-  /** Also catches processes that are forked during the freeze. */
+  /** Freezes or resumes all processes of the container, including any that are forked meanwhile. */
   freeze(isFrozen: boolean): void {
     const { driver } = this.#options;
     if (!isFrozen && !this.#record.frozen) return;
@@ -219,7 +224,7 @@ export class Container {
     this.#follow();
   }
 
-  /** Its first process; undefined when there never was one and never will be. */
+  /** Waits for the container's first process. Undefined if it never started and never will. */
   async #startedOrEnded(): Promise<ProcessIdentity | undefined> {
     // The caller of `launch` handles a failure.
     await this.#launching?.catch(() => {});
@@ -281,7 +286,8 @@ export class Container {
 
   /** How it ended, or undefined while it runs. */
   #observe(): Outcome | 'never-run' | undefined {
-    // In this order: the shim writes the exit code just before it ends.
+    // Checks the shim before the exit file, because the shim writes the exit code just before it
+    // exits.
     const shim = readIdentity(join(this.dir, 'shim'));
     this.#shim ??= shim && holdProcess(shim);
     const shimAlive = isAlive(shim) || (!shim && this.#mayStillStart());
@@ -291,7 +297,10 @@ export class Container {
     return this.#lost();
   }
 
-  /** An earlier kubelet may have started the shell that becomes the shim just before it died. */
+  /**
+   * Whether the shim may still appear. An earlier kubelet may have launched it just before that
+   * kubelet died.
+   */
   #mayStillStart(): boolean {
     return steadyMs(this.#options.clock) - this.#followedSinceMs < SHIM_WAIT_MS_MAX;
   }
@@ -325,15 +334,18 @@ export class Container {
     this.#stopLooking();
     this.#record = { ...this.#record, outcome };
     this.#saveOutcome(outcome);
-    // The outcome already has everything that the cgroups report, and a stopped server leaves none
-    // behind.
+    // Removes the cgroups now: the outcome already has everything that they report, and a stopped
+    // server must leave none behind.
     await this.#options.driver.cleanUpContainer(this.#record);
     this.#forgetShim();
     this.#resolveEnded(outcome.exitCode);
     this.#options.onChange(this.#record.id);
   }
 
-  /** The disk may be full. Callers that wait for the end are notified anyway. */
+  /**
+   * Writes the outcome, and retries after an error such as a full disk. Callers that wait for the
+   * exit are notified regardless.
+   */
   #saveOutcome(outcome: Outcome): void {
     try {
       recordOutcome(this.dir, outcome);

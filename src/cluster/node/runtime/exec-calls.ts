@@ -94,7 +94,10 @@ function runWithTerminal(list: CallList, { plan, stdin, uid }: ExecCallsOptions)
   exitWith(list, program, output);
 }
 
-/** The end of a session hangs up its terminal, so `output` ends with the program. */
+/**
+ * Waits for the program and for the `output` relay, then exits with the program's exit code. The
+ * relay ends with the program, because the end of a session hangs up its terminal.
+ */
 function exitWith(list: CallList, program: Word, output?: Word): void {
   const status = list.word();
   list.call('wait4', [program, status.word, 0, 0], { onError: 'continue' });

@@ -63,7 +63,7 @@ export class ExecPipes {
     this.#free.push(...paths);
   }
 
-  /** Only a pipe that was read to its end has no writer left. */
+  /** Reuses a pipe only if it was read to its end, because any other may still have a writer. */
   #giveBack(path: string, drained: boolean): void {
     if (drained) this.#free.push(path);
     else rmSync(path, { force: true });

@@ -69,7 +69,7 @@ export async function execSession(options: ExecSessionOptions): Promise<ExecSess
     resize: (width, height) => resize(pid, { width, height }),
     kill() {
       if (child.exitCode === null && child.signalCode === null) sendSignal(-pid, 'SIGKILL');
-      // A descendant in another session may hold them open for ever.
+      // Closes the output pipes, which a descendant in another session may hold open forever.
       destroyOutputs();
     },
   };

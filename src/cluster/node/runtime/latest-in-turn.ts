@@ -1,4 +1,5 @@
-// For an asynchronous setting that a caller changes faster than it takes effect.
+// Serializes updates to an asynchronous setting that callers may change faster than it takes
+// effect.
 
 /**
  * Applies values one after the other, so that the last one is in effect at the end; those that were

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import type { Container } from '../../../core/api/generated/types.ts';
 import type { ContainerMount } from './runtime.ts';
 
-/** Correct in the bundle only. */
+/** Resolves a path in the installed package. This works only when running from the bundle. */
 const inPackage = (path: string) => join(fileURLToPath(new URL('..', import.meta.url)), path);
 
 export const ownCommand = () => [process.execPath, inPackage('bin/ordinal.js')];
@@ -17,7 +17,8 @@ export function ownProgramMounts({ command, volumeMounts = [] }: Container): Con
   if (command?.[0] !== process.execPath || command[1] !== ownCommand()[1]) return [];
   const undici = dirname(createRequire(import.meta.url).resolve('undici'));
   const paths = [process.execPath, ...['bin', 'dist', 'package.json'].map(inPackage), undici];
-  // The pods of earlier versions have hostPath volumes for them.
+  // Skips paths that are already mounted, because pods of earlier releases have hostPath volumes
+  // for these files.
   const isMounted = (path: string) =>
     volumeMounts.some(({ mountPath }) => `${path}/`.startsWith(`${mountPath}/`));
   return paths

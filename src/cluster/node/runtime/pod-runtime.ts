@@ -58,7 +58,10 @@ import { Ticker } from './ticker.ts';
 const NANOSECONDS_PER_TICK = 10_000_000;
 /** The directory for exec pipes and call lists. */
 const EXEC_DIRECTORY = 'x';
-/** A client sends the terminal size immediately, a few milliseconds before the terminal exists. */
+/**
+ * How long a resize waits for the terminal, because a client sends the size a few milliseconds
+ * before the terminal exists.
+ */
 const TERMINAL_WAIT_MS_MAX = 2000;
 const TERMINAL_POLL_MS = 5;
 
@@ -328,7 +331,7 @@ export class PodRuntime implements ContainerRuntime {
     timeoutMs: number,
   ): Promise<ExecResult> {
     if (this.#container(containerId).record.frozen) {
-      // In a frozen container the command would hang too.
+      // Simulates a timeout, because in a frozen container the command would hang too.
       await sleep(this.#options.clock, timeoutMs);
       return { exitCode: 137, stdout: Buffer.alloc(0), stderr: Buffer.alloc(0), timedOut: true };
     }
@@ -367,7 +370,8 @@ export class PodRuntime implements ContainerRuntime {
   async #loadContainer(id: string): Promise<void> {
     const dir = containerDirectory(this.#options.stateDir, id);
     const record = readContainerRecord(dir);
-    // Without a record nothing was started, or its removal was under way.
+    // A directory without a record is deleted: its container was never started, or was being
+    // removed.
     if (!record) return this.#deleteContainerFiles(id);
     this.#follow(record).adopt();
   }
@@ -422,8 +426,9 @@ export class PodRuntime implements ContainerRuntime {
   }
 
   /**
-   * Resizing never fails for the caller: the terminal may be gone by now. Clients that attach send
-   * a wrong size first, so that programs draw again, and the right one at once after it.
+   * Returns a resize function that never fails, since the terminal may be gone. Resizes run in
+   * order, because an attaching client sends a wrong size to force a redraw, and the right one
+   * immediately afterwards.
    */
   #resizer(container: Container, tty: boolean): (pid: number, size: TerminalSize) => void {
     const resize = latestInTurn(([pid, size]: readonly [number, TerminalSize]) =>

@@ -47,7 +47,10 @@ export interface HeldProcess {
   release(): void;
 }
 
-/** `statm` begins with the size of a process, which is 0 for one that has ended. */
+/**
+ * Receives the first byte of `statm`, which begins with the size of the process. That size is 0
+ * once the process has exited.
+ */
 const size = Buffer.alloc(1);
 const ZERO = 0x30;
 
@@ -133,7 +136,7 @@ export function sendSignal(pid: number, signal: NodeJS.Signals | number): boolea
   }
 }
 
-/** Undefined if either path cannot be read. */
+/** Whether both paths name the same file. Undefined if either cannot be read. */
 export function isSameFile(left: string, right: string): boolean | undefined {
   try {
     const [one, other] = [statSync(left), statSync(right)];
@@ -145,7 +148,7 @@ export function isSameFile(left: string, right: string): boolean | undefined {
 
 let ownBootId: string | undefined;
 
-/** Changes with every boot of the machine. */
+/** The kernel's boot ID, which changes with every boot. */
 export function bootId(): string {
   return (ownBootId ??= readTextOrEmpty('/proc/sys/kernel/random/boot_id').trim());
 }

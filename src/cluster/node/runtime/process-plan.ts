@@ -22,7 +22,9 @@ export interface ProcessPlan {
    * The file of the PID namespace to join. Undefined to keep the current one or create a new one.
    */
   readonly pidNamespace: string | undefined;
-  /** Runs in its process: sets up the file system, cgroups and working directory. */
+  /**
+   * Runs in the program's own process, and sets up the file system, cgroups and working directory.
+   */
   readonly setUp: (list: CallList) => void;
   /** Runs last: sets the user, capabilities and limits. */
   readonly become: (list: CallList) => void;

@@ -41,7 +41,8 @@ export interface ContainerRecord {
   readonly frozen?: boolean;
 }
 
-// Termination is recorded in an extra file, because replacing a file is several times slower.
+// Termination is recorded in a separate file, because replacing the record would be several times
+// slower.
 
 /** Undefined if the record is missing or torn. */
 export function readPodRecord(dir: string): PodRecord | undefined {
@@ -64,7 +65,7 @@ export function recordOutcome(dir: string, outcome: Outcome): void {
   writeRecord(join(dir, 'outcome.json'), outcome);
 }
 
-/** Socket paths and device names are limited in length. */
+/** Shortens an ID for socket paths and device names, whose length is limited. */
 export const shortId = (id: string) => id.slice(0, 12);
 
 /** Directory of pod `id` under the runtime's state directory. */

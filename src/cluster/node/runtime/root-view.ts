@@ -18,7 +18,7 @@ import {
 import { basename, dirname, join } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
 
-/** Like the kernel's limit. */
+/** The most symlinks to follow in one path, as in the kernel. */
 const SYMLINKS_MAX = 40;
 
 export interface Layer {
@@ -28,7 +28,7 @@ export interface Layer {
   readonly writable: string | undefined;
   /** The overlay's lower directories on the host, top first. */
   readonly lowers: readonly string[];
-  /** It stands for a VOLUME of the image. */
+  /** Whether this layer provides a VOLUME of the image. */
   readonly isImageVolume?: boolean;
 }
 
@@ -200,7 +200,7 @@ function isWhiteout(stats: Stats): boolean {
 
 function status(path: string): Stats | undefined {
   try {
-    // Throwing would cost more than the stat.
+    // Avoids an exception for a missing file, which would cost more than the stat itself.
     return lstatSync(path, { throwIfNoEntry: false });
   } catch {
     return undefined;
@@ -211,7 +211,7 @@ function chownIfAllowed(path: string, { uid, gid }: Stats): void {
   try {
     chownSync(path, uid, gid);
   } catch {
-    // In a user namespace the owner may not be mapped.
+    // The chown may fail in a user namespace that does not map the owner, which is accepted.
   }
 }
 

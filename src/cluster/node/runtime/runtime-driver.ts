@@ -17,7 +17,10 @@ export interface RuntimeDriver {
   start(): Promise<string>;
   /** An address for a new pod; `inUse` are those of the others. */
   allocateAddress(inUse: ReadonlySet<string>, hostNetwork: boolean): string;
-  /** See PodRecord. `others` are the existing pods. */
+  /**
+   * The network namespace file for a new `hostNetwork` pod; see `nodeNetwork` in PodRecord.
+   * `others` are the existing pods.
+   */
   nodeNetwork?(others: readonly PodRecord[]): Promise<string | undefined>;
   /** Makes the pod's namespaces and network. */
   setUpPod(pod: PodRecord): Promise<void>;

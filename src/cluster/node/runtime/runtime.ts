@@ -5,7 +5,7 @@ import type { Duplex, Readable, Writable } from 'node:stream';
 import type { ContainerDetails } from '../../../core/base/node-connection.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
 
-/** What this runtime can do on this machine; each false one has a sentence in `notes`. */
+/** What this runtime can do on this machine. `notes` explains each ability that is missing. */
 export interface RuntimeAbilities {
   /** Every pod has an address of its own that other pods reach on any port. */
   readonly podAddress: boolean;
@@ -26,7 +26,7 @@ export interface RuntimeAbilities {
   readonly oneUserOnly?: string;
   /** In containers with an image, files of the server's user appear as owned by root. */
   readonly ownFilesAreRoots?: boolean;
-  /** One sentence for each thing that is missing and what follows from it. */
+  /** One sentence for each missing ability, with its consequence for the user. */
   readonly notes: readonly string[];
 }
 
@@ -36,8 +36,8 @@ export interface PodSandboxConfig {
   readonly uid: string;
   readonly hostname: string;
   /**
-   * Fully qualified name (`web-0.nginx.default.svc.cluster.local`), undefined without subdomain.
-   * SS-901: in full only with a subdomain.
+   * The fully qualified name, such as `web-0.nginx.default.svc.cluster.local`. Undefined if the pod
+   * has no subdomain (SS-901).
    */
   readonly fullyQualifiedName: string | undefined;
   readonly hostAliases: readonly { ip: string; hostnames: readonly string[] }[];
@@ -52,7 +52,7 @@ export interface PodSandboxConfig {
    * absent, each container has its own.
    */
   readonly processes?: 'pod' | 'node' | undefined;
-  /** Its root user must have no privileges on the machine (`hostUsers: false`). */
+  /** Whether the pod's root user must have no privileges on the host (`hostUsers: false`). */
   readonly ownUsers?: boolean;
   /** Network and IPC sysctls, in dotted form. The sandbox runtime applies them. */
   readonly sysctls?: readonly { readonly name: string; readonly value: string }[];
@@ -107,7 +107,10 @@ export interface ContainerConfig {
   readonly imageDigest?: string;
   /** Paths that the image declares as volumes: writable even where the root is not. */
   readonly imageVolumes?: readonly string[];
-  /** Each of those gets a directory of its own, also below a mount, as under containerd. */
+  /**
+   * Whether each of the `imageVolumes` gets its own directory, even below a volume mount, as under
+   * containerd.
+   */
   readonly anonymousVolumes?: boolean;
   /** The whole argument vector, not empty. */
   readonly argv: readonly string[];
@@ -149,7 +152,10 @@ export interface ContainerConfig {
 
 export interface ContainerStatus {
   readonly id: string;
-  /** `docker.io/library/postgres@sha256:…`; undefined: it has the machine's own files. */
+  /**
+   * The image's digest reference, such as `docker.io/library/postgres@sha256:…`. Undefined if the
+   * container uses the host's files.
+   */
   readonly imageDigest?: string | undefined;
   readonly sandboxId: string;
   readonly name: string;
@@ -200,7 +206,10 @@ export interface ContainerStats {
   readonly details?: ContainerDetails;
 }
 
-/** `removedFrom`: the pod sandbox of a container that is gone and must be started again. */
+/**
+ * Called when a container changes. `removedFrom` is the ID of its sandbox if the container was
+ * removed and must be started again.
+ */
 export type ContainerListener = (containerId: string, removedFrom?: string) => void;
 
 /**
@@ -213,9 +222,11 @@ export interface ContainerRuntime extends Runnable {
   readonly abilities: RuntimeAbilities;
 
   runPodSandbox(config: PodSandboxConfig): Promise<PodSandbox>;
-  /** Kills what still runs in it and frees its network; safe to repeat. */
+  /** Kills everything that still runs in the sandbox, and frees its network. Safe to repeat. */
   stopPodSandbox(sandboxId: string): Promise<void>;
-  /** Stops it and removes all its containers and files, logs excepted; safe to repeat. */
+  /**
+   * Stops the sandbox, and removes all its containers and files except the logs. Safe to repeat.
+   */
   removePodSandbox(sandboxId: string): Promise<void>;
   /** The sandboxes of one pod, or of all. */
   listPodSandboxes(podUid?: string): PodSandbox[];
@@ -235,7 +246,10 @@ export interface ContainerRuntime extends Runnable {
     config: ContainerConfig,
     message: string,
   ): Promise<ContainerStatus>;
-  /** SIGTERM, after `graceSeconds` SIGKILL; resolves when it has ended. 0 kills at once. */
+  /**
+   * Sends SIGTERM, then SIGKILL after `graceSeconds`, and resolves when the container has exited. 0
+   * kills at once.
+   */
   stopContainer(containerId: string, graceSeconds: number): Promise<void>;
   removeContainer(containerId: string): Promise<void>;
   /** Changes the limits of a running container. Throws OrdinalError if it already uses more. */

@@ -89,7 +89,7 @@ export async function launchShim(options: LaunchOptions): Promise<() => void> {
 
 /** Cancels a launch that a dead kubelet had prepared. */
 export function forgetLaunch(dir: string): void {
-  // Earlier releases had a shell script there.
+  // `start.sh` is the shell script that earlier releases used instead.
   for (const name of ['start', 'start.sh']) rmSync(join(dir, name), { force: true });
 }
 
@@ -111,7 +111,8 @@ export function releaseInput(dir: string): void {
 
 function shimList({ dir, plan, stdin, tty, uid }: LaunchOptions): Buffer {
   const list = new CallList({ errors: ERRORS, errorMark: 'failed' });
-  // A shell's background jobs share its session and ignore these signals.
+  // Starts a new session and resets these signals, because a shell's background job shares its
+  // session and ignores them.
   list.call('setsid', [], { onError: 'continue' });
   for (const signal of [SIGINT, SIGQUIT]) defaultSignal(list, signal);
   list.call('chdir', [list.text(dir)]);
@@ -138,7 +139,7 @@ function shimList({ dir, plan, stdin, tty, uid }: LaunchOptions): Buffer {
     own: [EXIT, READY, ERRORS, TERMINAL, MOUNTS_DESCRIPTOR],
   });
   const typing = tty ? relayTerminal(list, stdin) : undefined;
-  // What the first process opened is open here, too.
+  // Closes the first process's descriptors here too, because the two shared a descriptor table.
   close(list, 0, 1, 2, READY, TERMINAL, ...outputs, ...(input ? [input] : []));
   const code = waitForEnd(list, first, plan.sweep);
   // The input relay would otherwise wait for clients forever.
@@ -209,7 +210,8 @@ function makeFifo(list: CallList, name: string): void {
 
 function openFifo(list: CallList, name: string): { reader: Word; writer: Word } {
   makeFifo(list, name);
-  // Opening one end waits for the other, opening both does not.
+  // Opens the FIFO read-write first, because opening only one end would block until the other is
+  // open.
   const both = open(list, name, OPEN.RDWR);
   const ends = { reader: open(list, name, OPEN.RDONLY), writer: open(list, name, OPEN.WRONLY) };
   close(list, both);
@@ -234,7 +236,7 @@ function waitForEnd(list: CallList, first: Word, sweep: string | undefined): Wor
   list.call('wait4', [first, status.word, 0, 0]);
   if (sweep === undefined) return exitCode(list, status);
   const sweeper = fork(list, () => {
-    // The copy stays open in the shell.
+    // Duplicates the mount namespace's descriptor, so that the sweep script inherits it.
     list.call('dup3', [MOUNTS_DESCRIPTOR, SWEEP_DESCRIPTOR, 0], { onError: 'continue' });
     const argv = list.texts(['sh', '-c', sweep]);
     const env = list.texts([`PATH=${TOOL_PATH}`]);

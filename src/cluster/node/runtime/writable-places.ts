@@ -6,11 +6,11 @@ import { readRecord } from './disk-record.ts';
 import type { Layer } from './root-view.ts';
 import type { ContainerMount } from './runtime.ts';
 
-/** Each place hides what the earlier ones have at its path. */
+/** A mount in the container. It hides whatever earlier places have at its path. */
 export interface Place {
   /** In the container. */
   readonly at: string;
-  /** On the machine; absent: it is read-only, or not the container's own. */
+  /** The path on the host. Absent if the place is read-only or does not belong to the container. */
   readonly source?: string;
   /** For a volume of the pod: its `mountPath`. */
   readonly mountPath?: string;
@@ -30,7 +30,7 @@ export function recordPlaces(
 ): void {
   const places = root.layers.map(({ at, writable: source, isImageVolume }) => {
     const mountPath = root.mounts.find(({ hostPath }) => hostPath === source)?.containerPath;
-    // All containers share the directory behind /dev.
+    // /dev gets no source, because all containers share the directory behind it.
     return at === '/dev' ? { at } : { at, source, mountPath, isImageVolume };
   });
   const all = [...places, ...root.ownFiles.map((at) => ({ at }))];

@@ -178,7 +178,10 @@ async function localDevice(
   return await disks.attachRaw(path, user);
 }
 
-/** The pod would otherwise start with an empty directory in place of its data. */
+/**
+ * The error for a PV that has a disk image but lacks the provisioner annotation. Without it, the
+ * pod would start with an empty directory instead of its data.
+ */
 function notMarked(volume: PersistentVolume): VolumeError {
   const annotation = `${PROVISIONED_BY}=${LOCAL_PROVISIONER}`;
   return new VolumeError(

@@ -41,7 +41,8 @@ export class CloudDisks {
       await holders.add(podUid, volumeName, nameInPod);
       try {
         await this.#options.reportInUse();
-        // It may have been detached before the controller saw the report.
+        // Checks again, because the disk may have been detached before the controller saw the
+        // report.
         await this.#requireAttachment(volumeName);
       } catch (error) {
         await holders.remove(podUid, volumeName);

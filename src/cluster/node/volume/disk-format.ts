@@ -24,13 +24,16 @@ export interface DiskFormat {
 }
 
 const MIB = 1024 * 1024;
-/** The least that mkfs.xfs takes, and what it chooses for disks of up to 128 GiB. */
+/**
+ * The size of the xfs log. This is the minimum for mkfs.xfs, and its default for disks of up to 128
+ * GiB.
+ */
 const XFS_LOG_BYTES = 64 * MIB;
 const LAZY = 'nodiscard,lazy_itable_init=1,lazy_journal_init=1';
 
 /**
- * A check that may write creates lost+found, and fails if no inode is left for that. e2fsck exits
- * with 1 after a repair.
+ * Checks and grows an unmounted ext4. A repairing check creates lost+found and fails if no inode is
+ * free, so such a file system is only checked read-only. e2fsck exits with 1 after a repair.
  */
 const GROW_EXT4_FILE = `e2fsck -p -E journal_only "$1"
 if [ $? -le 1 ] && dumpe2fs -h "$1" | grep -q '^Free inodes: *0$' && e2fsck -f -n "$1"; then
@@ -45,8 +48,8 @@ export const DISK_FORMATS: Readonly<Record<DiskFormatName, DiskFormat>> = {
     ownBytes: 0,
     // Unused inode tables stay sparse in the file.
     make: (file) => ['mkfs.ext4', '-q', '-F', '-m', '0', '-E', LAZY, file],
-    // When the machine's disk is full, a program must not keep writing as if all were well. And
-    // `df` shows the whole size, as the PVC does.
+    // With `errors=remount-ro`, writes fail when the host's disk is full, instead of appearing to
+    // succeed. With `minixdf`, `df` shows the whole size, as the PVC does.
     mountOptions: 'noinit_itable,errors=remount-ro,minixdf',
     growMounted: ({ device }) => ['resize2fs', device],
     growFile: (file) => ['sh', '-c', GROW_EXT4_FILE, 'sh', file],
@@ -64,7 +67,7 @@ export const DISK_FORMATS: Readonly<Record<DiskFormatName, DiskFormat>> = {
     leastBytes: 300 * MIB,
     ownBytes: XFS_LOG_BYTES,
     make: (file) => ['mkfs.xfs', '-q', '-K', '-l', `size=${XFS_LOG_BYTES}`, file],
-    // Copies of a disk share its UUID.
+    // Skips the UUID check, because copies of a disk share its UUID.
     mountOptions: 'nouuid',
     growMounted: ({ path }) => ['xfs_growfs', path],
     usualReserve: (blocks) => Math.min(Math.floor(blocks / 20), 8192),
@@ -78,7 +81,7 @@ export interface DiskTools {
   readonly hasXfs: boolean;
 }
 
-/** ext4, unless it could not grow under a running pod and xfs can. */
+/** Chooses ext4, unless only xfs could be expanded under a running pod. */
 export function chooseFormat(bytes: number, tools: DiskTools): DiskFormatName {
   const isXfs = !tools.growsMountedExt4 && tools.hasXfs && bytes >= DISK_FORMATS.xfs.leastBytes;
   return isXfs ? 'xfs' : 'ext4';

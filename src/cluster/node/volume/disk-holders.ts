@@ -18,7 +18,10 @@ const namesIn = (directory: string) => readdir(directory).catch((): string[] => 
 
 export class DiskHolders {
   readonly #directories: PodDirectories;
-  /** Most nodes never have a cloud disk, and need not look for one at every heartbeat. */
+  /**
+   * False once the node is known to hold no cloud disk. Most nodes never have one, and need not
+   * search at every heartbeat.
+   */
   #mayHaveAny = true;
   #additions = 0;
 
@@ -26,7 +29,10 @@ export class DiskHolders {
     this.#directories = directories;
   }
 
-  /** Synchronous, so that a container can be started before the answer changes. */
+  /**
+   * Whether the pod holds the disk. This is synchronous, so that a container can be started before
+   * the answer changes.
+   */
   has(podUid: string, volumeName: string): boolean {
     const record = join(recordsOf(this.#directories, podUid), volumeName);
     return lstatSync(record, { throwIfNoEntry: false }) !== undefined;
@@ -66,7 +72,7 @@ export interface DiskHolder {
   revoke(this: void, stop: () => Promise<void>): Promise<void>;
 }
 
-/** It includes those whose revocation was interrupted. */
+/** The pods that hold the volume's disk, including those whose revocation was interrupted. */
 export async function holdersOf(
   directories: PodDirectories,
   volume: PersistentVolume,

@@ -18,7 +18,7 @@ async function loopDevices(runner: CommandRunner): Promise<LoopDevice[]> {
   });
 }
 
-/** `\x20` is a space. */
+/** Decodes hexadecimal escapes, such as `\x20` for a space. */
 const unescaped = (word: string) =>
   word.replace(/\\x([0-9a-f]{2})/g, (_, code: string) =>
     String.fromCodePoint(Number.parseInt(code, 16)),

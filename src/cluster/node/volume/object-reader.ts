@@ -41,7 +41,10 @@ export interface ObjectReader {
   token(account: ObjectName, spec: TokenRequestSpec): Promise<TokenRequest>;
 }
 
-/** Nearly every pod mounts it, and it changes only with the cluster's CA. */
+/**
+ * The root CA ConfigMap is cached, because nearly every pod mounts it and it changes only with the
+ * cluster's CA.
+ */
 const ROOT_CA = 'kube-root-ca.crt';
 const ROOT_CA_MS = 30_000;
 

@@ -3,16 +3,18 @@
 import { OMITTED_FILE_BYTES } from '../../../core/api/storage/volume-disk.ts';
 
 /**
- * Writers wait during the search. On Linux before 6.12, closing a file on a frozen xfs can block.
+ * The time limit for finding unchanged files, because the volume's writers wait meanwhile. On Linux
+ * before 6.12, closing a file on a frozen xfs can also block.
  */
 const SEARCH_SECONDS_MAX = 3;
 /** Starting `dd` again costs about as much as copying a gap of this size. */
 const GAP_KIB_MAX = 1024;
 
 /**
- * Turns the tables of filefrag into events: a position in KiB, and how the count of extents in the
- * image and of extents to omit changes there. The first file lists the image, whose unwritten
- * extents are zeros. Of the second, only plain extents count: a shared one is also another file's.
+ * An awk program that turns filefrag's tables into events. Each is a position in KiB, with the
+ * change there in the count of image extents and of extents to omit. The first input lists the
+ * image, whose unwritten extents are zeros. In the second input, only extents without special flags
+ * count, because a shared extent also belongs to another file.
  */
 const EVENTS = `
 $1 ~ /^[0-9]+:$/ {

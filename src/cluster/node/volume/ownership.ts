@@ -19,7 +19,10 @@ const READ_WRITE = 0o660;
 /** Directories: search permission for the group, and new files inherit the group. */
 const DIRECTORY = 0o110 | 0o2000;
 
-/** Where the owner can't be changed its group will never match, so the mode alone counts. */
+/**
+ * Whether the volume's root already has the right group and mode. If the kubelet cannot chown, the
+ * group would never match, so only the mode is checked.
+ */
 async function rootMatches(
   path: string,
   { fsGroup, mayChangeOwner }: Ownership,

@@ -26,7 +26,7 @@ export interface ProjectionContext {
 
 type Files = Map<string, VolumeFile>;
 
-/** Whatever mode the volume asks for, as upstream. */
+/** The mode of a private token. As upstream, it overrides the mode that the volume requests. */
 const TOKEN_MODE = 0o600;
 
 interface KeyedSource {

@@ -36,7 +36,10 @@ export function installShutDown(directory: string): string[] {
   return [caller, calls];
 }
 
-/** `program` is from `installShutDown`. The lock waits for a snapshot that is being taken. */
+/**
+ * The command that shuts down the file system. `program` comes from `installShutDown`. It locks the
+ * disk image, and so waits for any snapshot in progress.
+ */
 export function shutDownCommand(
   program: readonly string[],
   { path, file }: { path: string; file: string },

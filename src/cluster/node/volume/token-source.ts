@@ -25,7 +25,10 @@ export interface TokenSource {
 const LIFETIME_SECONDS_DEFAULT = 3600;
 /** Renewed after 80 % of its life, as a kubelet does. */
 const RENEW_AFTER = 0.8;
-/** Long enough to mount a pod's other volumes if none has to wait. */
+/**
+ * How long a new token proves that its pod exists. This is long enough to mount the pod's other
+ * volumes, if none has to wait.
+ */
 const JUST_NOW_MS = 1000;
 
 interface Entry {

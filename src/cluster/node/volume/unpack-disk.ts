@@ -12,7 +12,10 @@ export const unpackedDisk = (path: string): string => `${diskFile(path)}.unpacke
 
 /** e2fsck exits with 1 after a successful repair. */
 const FSCK_WELL_MAX = 1;
-/** The only expected error: other users' files become those of the current user. */
+/**
+ * Matches the harmless output of debugfs: its banner, and failed chowns. Other users' files then
+ * belong to the current user.
+ */
 const OTHER_OWNERS = /^debugfs |while changing ownership of /;
 
 /**
@@ -35,7 +38,8 @@ async function extract(
 ): Promise<void> {
   const staging = `${path}.new`;
   if (staging.includes('"')) throw notUnpacked(disk, 'its path has a quotation mark');
-  // It may have been copied, or its machine lost power, while it was mounted.
+  // Checks the file system first, because the disk may have been copied, or have lost power, while
+  // it was mounted.
   const check = await runner.run(['e2fsck', '-p', disk]);
   if (check.exitCode > FSCK_WELL_MAX) throw notUnpacked(disk, check.stdout + check.stderr);
   await rm(staging, { recursive: true, force: true });

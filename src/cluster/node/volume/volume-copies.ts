@@ -19,10 +19,11 @@ interface CopyReport {
 }
 
 /**
- * One process that keeps running when the server is killed, because frozen processes must be
- * resumed. The next server waits for it, and finds its copies. It gets the time for `copy_changed`,
- * which may be empty, and for each copy `disk` or `directory`, the volume's path, the source and
- * the target. A target is renamed into place only once it is complete and flushed.
+ * The copy script. It runs as one process that survives a killed server, because frozen processes
+ * must be resumed; the next server waits for it and finds its copies. Its first argument is the
+ * time for `copy_changed`, which may be empty. Each copy then has four arguments: `disk` or
+ * `directory`, the volume's path, the source and the target. A target is renamed into place only
+ * once it is complete and flushed.
  */
 const COPY_SCRIPT = `
 trap '' PIPE

@@ -32,8 +32,9 @@ export interface VolumeDisks {
   /** The block device of a raw volume, for a pod. */
   attachRaw(path: string, user: { podUid: string; readOnly: boolean }): Promise<string>;
   /**
-   * Mounts the disk for a pod, and first finishes an expansion that had to wait for that. If the
-   * pod already has it, repairs the effects of a full host disk. Returns false if it is read-only.
+   * Mounts the disk for a pod, after finishing any expansion that had to wait for the next mount.
+   * If the pod already has the disk, repairs the effects of a full host disk. Returns false if the
+   * disk is read-only.
    */
   attach(path: string, format: string, podUid: string, options?: EmptyVolume): Promise<boolean>;
   /** Records that a pod has used the volume since before a server restart. */
@@ -42,16 +43,16 @@ export interface VolumeDisks {
   release(podUid: string, only?: string): Promise<void>;
   /** Drops all writes that were not flushed, and fails all later ones, until `recover`. */
   cutPower(path: string): Promise<void>;
-  /** Once no container has it open, mounts it again, which replays its journal. */
+  /** Remounts the disk once no container has it open, which replays its journal. */
   recover(path: string): Promise<void>;
   /**
    * Expands the volume, online if possible. Returns false if the resize must wait for the next
    * mount.
    */
   grow(path: string, format: string, bytes: number): Promise<boolean>;
-  /** Makes the volume full whatever programs delete, or undoes that. */
+  /** Makes the volume appear full, even if programs delete files, or undoes that. */
   fill(path: string, format: string, isFull: boolean): Promise<void>;
-  /** Removes it with all data. */
+  /** Removes the volume with all its data. */
   remove(path: string): Promise<void>;
 }
 
@@ -62,12 +63,21 @@ export interface VolumeDisksOptions extends DiskTools {
   readonly programDirectory: string;
 }
 
-/** A container that is just starting has a copy of all mounts for a moment. */
+/**
+ * How long to wait for an unmounted disk to be released, because a starting container briefly holds
+ * a copy of all mounts.
+ */
 const UNMOUNT_WAIT_MS_MAX = 20_000;
 const UNMOUNT_POLL_MS = 20;
-/** Only for an empty file system: a program may have removed the directory on purpose. */
+/**
+ * Creates lost+found, but only in an empty file system, because a program may have removed it on
+ * purpose.
+ */
 const ADD_LOST_AND_FOUND = '[ -n "$(ls -A "$1" | head -n 1)" ] || mkdir -m 700 "$1/lost+found"';
-/** Only for an empty file system: a program may have restricted the mode on purpose. */
+/**
+ * Makes the root world-writable, but only in an empty file system, because a program may have
+ * restricted the mode on purpose.
+ */
 const OPEN_TO_ALL = '[ -n "$(ls -A "$1" | head -n 1)" ] || chmod 777 "$1"';
 
 /** The file that is the disk of the volume at `path`. */
@@ -100,7 +110,8 @@ class Disks implements VolumeDisks {
     return this.#turns.take(path, async () => {
       const file = diskFile(path);
       if (await exists(file)) {
-        // The source of a copy may have had a pending file system resize.
+        // An existing disk may be a copy whose source had a pending resize, so it is marked for
+        // expansion.
         await writeFile(growthFile(path), '');
         return await formatOf(file);
       }
@@ -211,7 +222,8 @@ class Disks implements VolumeDisks {
       this.#refused.delete(path);
       await this.#run('unmounted', ['umount', '--lazy', path]);
       await this.#untilUnused(path);
-      // At once, because a snapshot of a disk is mounted without its journal.
+      // Mounts again immediately to replay the journal, because a snapshot of the disk would be
+      // mounted without a replay.
       await this.#mount(path, formatNamed(await formatOf(diskFile(path))));
     });
   }
@@ -278,7 +290,10 @@ class Disks implements VolumeDisks {
     return (await this.#run('found', list)).trim().split('\n')[0] ?? '';
   }
 
-  /** While its loop device exists, a new mount would get the file system that was shut down. */
+  /**
+   * Waits until the disk's loop device is gone. Until then, a new mount would get the file system
+   * that was shut down.
+   */
   async #untilUnused(path: string): Promise<void> {
     const { clock } = this.#options;
     const deadlineMs = steadyMs(clock) + UNMOUNT_WAIT_MS_MAX;
@@ -298,7 +313,7 @@ class Disks implements VolumeDisks {
     return flags.includes('ro') || flags.includes('emergency_ro');
   }
 
-  /** False if it was mounted already. */
+  /** Mounts the disk. Returns false if it was already mounted. */
   async #mount(path: string, format: DiskFormat): Promise<boolean> {
     // An earlier server may have left it mounted, for pods that are still running.
     if (await this.#isMounted(path)) return false;
@@ -306,7 +321,7 @@ class Disks implements VolumeDisks {
     await this.#finishGrowth(path, format);
     await mkdir(path, { recursive: true });
     if (await exists(sharedFile(path))) {
-      // No journal replay is needed, because it was frozen when it was copied.
+      // No journal replay is needed, because the file system was frozen when it was copied.
       const options = `loop,ro,norecovery,${format.mountOptions}`;
       await this.#run('mounted', ['mount', '-o', options, diskFile(path), path]);
       return true;
@@ -337,7 +352,9 @@ class Disks implements VolumeDisks {
     }
   }
 
-  /** False when it has to wait for the next mount. */
+  /**
+   * Performs a pending file system expansion. Returns false if it has to wait for the next mount.
+   */
   async #finishGrowth(path: string, format: DiskFormat): Promise<boolean> {
     if (!(await exists(growthFile(path)))) return true;
     if (this.#refused.has(path)) return false;

@@ -7,7 +7,7 @@ import { systemErrorCode } from '../../../core/base/errors.ts';
 import { isInside } from './sub-path.ts';
 import { VolumeError } from './volume-error.ts';
 
-/** The kernel limits a process's environment to 2 MiB. */
+/** The largest file that is read, because the kernel limits a process's environment to 2 MiB. */
 const FILE_BYTES_MAX = 2 ** 21;
 
 /**

@@ -33,8 +33,8 @@ export class VolumeUsers {
   }
 
   /**
-   * Call it before the pod gets the volume. Returns false if `alone` is set and another pod uses
-   * it.
+   * Records that a pod uses the volume; call this before the pod gets it. Returns false if `alone`
+   * is set and another pod uses the volume.
    */
   async add(
     path: string,

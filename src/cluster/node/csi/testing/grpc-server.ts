@@ -55,7 +55,7 @@ async function answer(stream: ServerHttp2Stream, called: Handler | undefined): P
     stream.end(framed(reply));
   } catch (error) {
     const message = encodeURIComponent(errorMessage(error));
-    // As Go's servers do it: no reply, only the status.
+    // Like Go's servers, reports an error with only a status and no reply message.
     stream.respond(
       { ...head, 'grpc-status': `${INTERNAL}`, 'grpc-message': message },
       { endStream: true },

@@ -24,14 +24,14 @@ export interface TestDriverOptions {
   readonly capabilities: readonly number[];
   /** Where its volumes are, each a directory of its id. */
   readonly volumes: string;
-  /** Directory for its socket, and its name in the view of the node. */
+  /** The directory for the driver's socket. `endpoint` is the socket's path as the node sees it. */
   readonly socketDirectory: string;
   readonly endpoint: string;
   /** `plugins_registry`. */
   readonly registry: string;
   /** Translates a path from the kubelet into the driver's view. */
   readonly pathOf: (path: string) => string;
-  /** Really mounts; else volumes appear as links. */
+  /** Whether volumes are really mounted. Otherwise they appear as symlinks. */
   readonly mounts: boolean;
   /** Called for each call: `NodePublishVolume {…}`. */
   readonly onCall: (name: string, request: object) => void;

@@ -26,7 +26,7 @@ export interface AuthorizerOptions {
   readonly plainHosts: ReadonlySet<string>;
   /** Undefined for anonymous access. */
   readonly credential: Credential | undefined;
-  /** The name of the repository there. */
+  /** The repository name at this endpoint. */
   readonly repository: string;
 }
 

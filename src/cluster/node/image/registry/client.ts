@@ -35,8 +35,8 @@ export interface RegistryClient {
    */
   resolve(reference: ImageReference, options: ResolveOptions): Promise<RemoteImage>;
   /**
-   * Appends to `file` what is still missing of the blob and verifies it. Throws ImagePullError, and
-   * OrdinalError `ORD_IMAGE_FILE` for faults of the disk; the part that is there stays.
+   * Appends the missing rest of the blob to `file`, and verifies it. Throws ImagePullError, or
+   * OrdinalError `ORD_IMAGE_FILE` for disk errors. A partial download is kept.
    */
   download(image: RemoteImage, blob: Descriptor, options: BlobOptions): Promise<void>;
   /** Ends all connections. */
@@ -44,7 +44,7 @@ export interface RegistryClient {
 }
 
 export interface RegistryClientOptions {
-  /** Its timers do not keep the process alive, so the caller must. */
+  /** The clock's timers do not keep the process alive, so the caller must do that. */
   readonly clock: Clock;
   /** For HTTP_PROXY, HTTPS_PROXY, NO_PROXY, SSL_CERT_FILE and NODE_EXTRA_CA_CERTS. */
   readonly env: Environment;
@@ -60,7 +60,7 @@ export interface RegistryClientOptions {
 
 const STALL_MS = 60_000;
 const REMEMBERED_MAX = 1_000;
-/** With pauses about 8 s in all. */
+/** The number of attempts per request. With the pauses between them, they take about 8 s. */
 const TRIES = 5;
 /** Fewer tries, if there is another endpoint to fall back to. */
 const TRIES_AT_MIRROR = 2;

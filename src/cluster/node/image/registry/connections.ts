@@ -9,7 +9,7 @@ import { createTlsContext, machineAuthorities, type TlsFiles } from './tls-conte
 export interface Connections {
   /** The dispatcher for the host of `url`. Throws RegistryFailure for unusable settings. */
   to(url: URL): Promise<Dispatcher>;
-  /** From now on trusts the machine's own CAs too: companies add theirs there. */
+  /** Makes later connections also trust the machine's CAs, where companies add their own. */
   trustMachine(): void;
   close(): Promise<void>;
 }

@@ -31,7 +31,7 @@ export interface ContentLoaderOptions {
   readonly known?: ((digest: string) => Promise<Uint8Array | undefined>) | undefined;
 }
 
-/** As containerd; real ones have a few KiB. */
+/** The size limit of a manifest, as in containerd. Real manifests have a few KiB. */
 const MANIFEST_BYTES_MAX = 4 * 1024 * 1024;
 const CONFIG_BYTES_MAX = 8 * 1024 * 1024;
 

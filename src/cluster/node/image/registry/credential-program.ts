@@ -61,7 +61,7 @@ function stop(child: ChildProcess): void {
   try {
     process.kill(-child.pid, 'SIGKILL');
   } catch {
-    // It has just ended.
+    // The helper has already exited.
   }
 }
 
@@ -94,7 +94,7 @@ function readAnswer(program: string, output: string): HelperAnswer {
 function readRefusal(program: string, output: string): HelperAnswer {
   if (/credentials not found/i.test(output)) return {};
   const line = output.trim().split('\n', 1)[0] ?? '';
-  // Output that looks like JSON may contain a secret.
+  // Output that looks like JSON is not reported, because it may contain a secret.
   const reason = line === '' || /[{}"]/.test(line) ? 'no reason given' : line.slice(0, 200);
   return { fault: `${program} failed: ${reason}` };
 }

@@ -23,7 +23,7 @@ export interface Keyring {
 
 export interface FoundCredentials {
   readonly credentials: readonly Credential[];
-  /** Logins that could not be read, a sentence each: of interest when access is denied. */
+  /** One sentence for each login that could not be read. They are shown if access is denied. */
   readonly notes: readonly string[];
 }
 

@@ -9,7 +9,7 @@ export interface Login {
   readonly password?: string | undefined;
   /** For the token server only; takes the place of a password. */
   readonly identityToken?: string | undefined;
-  /** Sent to the registry as it is. */
+  /** A bearer token that is sent to the registry unchanged. */
   readonly registryToken?: string | undefined;
 }
 
@@ -30,8 +30,8 @@ export interface DockerConfig {
 }
 
 /**
- * Reads `config.json`, `auth.json` and both kinds of pull secrets; the old kind has the hosts at
- * the top. Throws Error without any of the content.
+ * Parses `config.json`, `auth.json` and both kinds of pull secrets. In the old kind (`.dockercfg`),
+ * the hosts are top-level keys. Throws an Error whose message quotes nothing from the text.
  */
 export function parseDockerConfig(
   text: string,
@@ -44,7 +44,7 @@ export function parseDockerConfig(
   for (const [name, value] of Object.entries(auths)) {
     const login = isJsonObject(value) ? readLogin(value) : undefined;
     if (login) logins.push({ key: keyOf(name), login });
-    // Docker leaves an empty entry where a helper has the login.
+    // An empty entry is not an error: Docker leaves one if a credential helper has the login.
     else if (!isJsonObject(value) || value['auth'])
       faults.push(`the credentials for ${name} are malformed`);
   }
@@ -67,7 +67,7 @@ function parseObject(text: string): JsonObject {
   try {
     value = JSON.parse(text);
   } catch {
-    // The parser's message quotes the text.
+    // The parser's message is dropped, because it quotes the text, which contains credentials.
     throw new Error('is not valid JSON');
   }
   if (!isJsonObject(value)) throw new Error('is not a JSON object');
@@ -79,7 +79,7 @@ function member(object: JsonObject, name: string): JsonObject {
   return isJsonObject(value) ? value : {};
 }
 
-/** Undefined when there is none in it, or an unreadable one. */
+/** The login in an entry. Undefined if the entry has none, or if it is malformed. */
 function readLogin(entry: JsonObject): Login | undefined {
   const text = (name: string) => {
     const value = entry[name];

@@ -9,7 +9,7 @@ import type { TlsFiles } from './tls-context.ts';
 export interface Registries {
   /** By registry as in names of images, or `*` for all that have no entry of their own. */
   readonly mirrors: ReadonlyMap<string, Mirror>;
-  /** By `host[:port]`, or `*` likewise. */
+  /** Keyed by `host[:port]`, or `*` for all hosts that have no entry of their own. */
   readonly configs: ReadonlyMap<string, HostConfig>;
 }
 
@@ -43,7 +43,7 @@ export interface HostLogin {
 export interface Endpoint {
   /** `https://registry-1.docker.io/v2`, without a slash at its end. */
   readonly base: string;
-  /** The image's name there. */
+  /** The repository name at this endpoint. */
   readonly repository: string;
   /** The host as written in image names and logins: `docker.io`, `mirror.lan:5000`. */
   readonly host: string;
@@ -56,7 +56,9 @@ export const noRegistries: Registries = { mirrors: new Map(), configs: new Map()
 export const DOCKER_HUB_HOST = 'registry-1.docker.io';
 const DOCKER_HUB_HOSTS = [DOCKER_HUB_HOST, 'index.docker.io', 'docker.io'];
 
-/** `docker.io` for all names of Docker Hub; other hosts without the port that https has anyway. */
+/**
+ * Normalizes a host: drops the default port 443, and maps all of Docker Hub's names to `docker.io`.
+ */
 export function hostName(host: string): string {
   const plain = host.toLowerCase().replace(/:443$/, '');
   return DOCKER_HUB_HOSTS.includes(plain) ? 'docker.io' : plain;
@@ -70,8 +72,9 @@ export function endpointsOf(
   const own = ownEndpoint(registry, registries);
   const mirror = entryOf(registries.mirrors, registry);
   const mirrors = (mirror?.endpoints ?? [])
-    // The registry itself comes last, without rewrites. Spelled differently, such as with its port,
-    // it counts as a mirror and gets them.
+    // Drops the registry itself from the mirrors, because it is tried last and without rewrites. If
+    // it is spelled differently, such as with its port, it counts as a mirror and the rewrites
+    // apply.
     .filter((endpoint) => addressOf(endpoint) !== addressOf(own))
     .map((endpoint) => ({ endpoint, name: rewritten(repository, mirror) }));
   // If the user has configured http for this host and port, do not try https there.
@@ -93,7 +96,10 @@ export function isOwnEndpoint(registry: string, endpoint: MirrorEndpoint): boole
   return addressOf(endpoint) === addressOf(ownEndpoint(registry, noRegistries));
 }
 
-/** The settings of a host of a URL. An entry of its own hides `*`, also an empty one. */
+/**
+ * The registries.yaml settings for a URL's host. The host's own entry takes precedence over `*`,
+ * even if it is empty.
+ */
 export function configOf(host: string, { configs }: Registries): HostConfig | undefined {
   const name = hostName(host);
   return configs.get(name) ?? configs.get('*');
@@ -117,7 +123,7 @@ function ownEndpoint(registry: string, registries: Registries): MirrorEndpoint {
   if (hostname.endsWith('.localhost') && port !== '443' && !configOf(host, registries)) {
     return { protocol: 'http:', host: host.replace(hostname, 'localhost'), path: '/v2' };
   }
-  // Registries that people start on their own machine rarely have certificates.
+  // Loopback registries default to HTTP, because they rarely have certificates.
   const isPlain =
     isLoopback(hostname) && port !== '443' && configOf(host, registries)?.tls === undefined;
   return { protocol: isPlain ? 'http:' : 'https:', host, path: '/v2' };

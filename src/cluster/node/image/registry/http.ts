@@ -26,7 +26,10 @@ export interface HttpReply {
 }
 
 export interface Http {
-  /** The answer, whatever its status. Throws RegistryFailure where there is none. */
+  /**
+   * Resolves with the response, whatever its status. Throws RegistryFailure if there is no
+   * response.
+   */
   send(request: HttpRequest): Promise<HttpReply>;
 }
 

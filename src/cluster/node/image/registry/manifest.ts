@@ -45,7 +45,7 @@ export const MANIFEST_TYPES = [...MANIFESTS, ...INDEXES].join(', ');
 /** Generic content types, which plain web servers and some proxies send. */
 const VAGUE_TYPES = ['', 'application/json', 'application/octet-stream', 'text/plain'];
 
-/** Configurations of images; the last two are how old clients wrote them. */
+/** The media types of image configurations. The last two were written by old clients. */
 const IMAGE_CONFIGS = [
   'application/vnd.oci.image.config.v1+json',
   'application/vnd.docker.container.image.v1+json',

@@ -95,7 +95,7 @@ async function writeAll(handle: FileHandle, chunk: Uint8Array, position: number)
 
 function fileError(file: string, cause: unknown): unknown {
   const code = systemErrorCode(cause);
-  // Aborted: not the file's fault.
+  // An error without a system error code, such as an abort, is not a file error and is passed on.
   if (code === undefined || !/^E[A-Z]+$/.test(code)) return cause;
   const isFull = isDiskFull(cause);
   const message = `cannot write ${file}: ${isFull ? 'the disk is full' : errorMessage(cause)}`;

@@ -12,7 +12,7 @@ import { failureOf } from './reply.ts';
 import type { Session } from './session.ts';
 
 export interface BlobOptions {
-  /** May have the first part of the blob already. */
+  /** The download file, which may already hold the start of the blob. */
   readonly file: string;
   readonly signal: AbortSignal;
   /** The bytes of the blob that the file has so far. The number falls if the download restarts. */
@@ -66,7 +66,10 @@ function sessionSource(digest: string, open: () => Promise<Session>): BlobSource
   };
 }
 
-/** A foreign URL never gets credentials, even if it asks for them (CVE-2020-15157). */
+/**
+ * A blob source for a URL from the manifest. Such a URL never gets credentials, even if it asks for
+ * them (CVE-2020-15157).
+ */
 function linkSource(
   link: string,
   from: URL,
@@ -83,7 +86,10 @@ function linkSource(
   };
 }
 
-/** The image exists, so a missing blob must not be reported as "no such image". */
+/**
+ * The failure for a missing blob. It must not be reported as "no such image", because the image
+ * exists.
+ */
 function lostBlob({ digest }: Descriptor, cause: RegistryFailure): RegistryFailure {
   return invalid(`a part of the image is missing, ${digest}: ${cause.message}`, {
     advice: 'Push the image again, or use another tag.',

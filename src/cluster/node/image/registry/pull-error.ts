@@ -78,7 +78,10 @@ function mostTelling(tries: readonly FailedTry[]): FailedTry {
   return found;
 }
 
-/** Many charts still use Bitnami's images, which were removed from Docker Hub in 2025. */
+/**
+ * Advice for Bitnami's images, which were removed from Docker Hub in 2025 but are still used by
+ * many charts.
+ */
 function movedAdvice(
   { registry, repository }: ImageReference,
   { kind }: RegistryFailure,

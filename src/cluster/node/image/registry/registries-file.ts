@@ -24,8 +24,8 @@ const KNOWN_FIELDS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * Reads the file's content. Names of certificates start from `folder`. Throws OrdinalError
- * `ORD_REGISTRIES_FILE` that names the line and the field; no message shows a login.
+ * Parses the file's content. Certificate paths are relative to `folder`. Throws OrdinalError
+ * `ORD_REGISTRIES_FILE`, which names the line and the field but never shows a login.
  */
 export function readRegistriesFile(
   content: string | Uint8Array,
@@ -90,7 +90,10 @@ function idleRewrite(registry: string): string {
   return `has no effect: it is for mirrors only${registry === '*' ? '' : remedy}`;
 }
 
-/** People write `https://index.docker.io/v2` there too. */
+/**
+ * Reduces a key to its host, because users also write URLs such as `https://index.docker.io/v2` as
+ * keys.
+ */
 function registryOf(key: string): string {
   return hostName(key.replace(/^https?:\/\//i, '').replace(/\/.*$/, ''));
 }

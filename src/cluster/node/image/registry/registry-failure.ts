@@ -26,7 +26,7 @@ export class RegistryFailure extends Error {
   readonly advice: string | undefined;
   readonly retryAfterMs: number | undefined;
 
-  /** `message` goes after the image's name and names the host. */
+  /** `message` is printed after the image's name, and should name the registry host. */
   constructor(kind: FailureKind, message: string, details: FailureDetails = {}) {
     const { notFound = false, denied = false, advice, retryAfterMs, cause } = details;
     super(message, cause === undefined ? undefined : { cause });

@@ -19,7 +19,7 @@ import { readPullLimit, readWarnings, type PullLimit } from './notices.ts';
 import { invalid } from './registry-failure.ts';
 import type { Session } from './session.ts';
 
-/** Each costs a request; real images have one or two. */
+/** The limit of nested indexes. Each costs a request, and real images have one or two. */
 const INNER_INDEXES_MAX = 16;
 
 /** Content together with the digest that it was checked against. */

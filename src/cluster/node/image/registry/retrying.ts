@@ -12,7 +12,10 @@ export interface RetryOptions {
 
 const BACKOFF = { initialMs: 500, maxMs: 10_000 };
 
-/** Longer waits are left to the caller, which reports them to the user. */
+/**
+ * The longest wait before a retry. Longer waits are left to the caller, which reports them to the
+ * user.
+ */
 const WAIT_MS_MAX = 30_000;
 
 /** Returns the result of `attempt`, and retries transient failures. */

@@ -25,8 +25,8 @@ const MACHINE_AUTHORITIES = [
 ];
 
 /**
- * A context for connections to a host. `authorities` are trusted besides those of its files; none
- * at all means those of Node.js. Throws RegistryFailure that names the file.
+ * Creates the TLS context for a host. It trusts the host's CA file and `authorities`, or the CAs of
+ * Node.js if there are neither. Throws a RegistryFailure that names the faulty file.
  */
 export async function createTlsContext(
   { caFile, certFile, keyFile }: TlsFiles,
@@ -48,7 +48,7 @@ export async function createTlsContext(
   }
 }
 
-/** All that Node.js, the machine and the user's environment trust. Never fails. */
+/** All CA certificates that Node.js, the machine and the user's environment trust. Never fails. */
 export async function machineAuthorities(env: Environment): Promise<string[]> {
   const read = (file: string) => readFile(file, 'utf8').catch(() => '');
   const texts: string[] = [];

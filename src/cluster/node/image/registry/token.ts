@@ -38,7 +38,10 @@ const TOKEN_BYTES_MAX = 1024 * 1024;
 /** Names us in the logs of token servers. */
 const CLIENT_ID = 'ordinal';
 
-/** One try. Throws RegistryFailure, `missing` and `denied` when the login is refused. */
+/**
+ * Requests a token, without retries. Throws RegistryFailure, which has the kind `missing` and the
+ * flag `denied` if the login is refused.
+ */
 export async function requestToken(
   wanted: TokenRequest,
   { http, clock, host, plainHosts, redact }: TokenOptions,
@@ -49,7 +52,8 @@ export async function requestToken(
   const reply = await http.send({ ...request, signal });
   if (reply.statusCode !== 200) {
     const failure = await failureOf(reply, { host, signal, redact, nowMs: clock.now() });
-    // It is the token server that is not found, not the image.
+    // A 404 here means that the token server was not found, so it must not count as a missing
+    // image.
     throw failure.notFound ? new RegistryFailure('failing', failure.message) : failure;
   }
   const bytes = await readBody(reply, { bytesMax: TOKEN_BYTES_MAX, signal });

@@ -63,7 +63,7 @@ async function tryLogins<T>(
   return { failed };
 }
 
-/** The same login is often in a secret and in a file. */
+/** Removes duplicate credentials, because the same login is often in both a Secret and a file. */
 function withoutDoubles(credentials: readonly Credential[]): Credential[] {
   const key = (credential: Credential) => JSON.stringify({ ...credential, source: '' });
   const keys = credentials.map(key);

@@ -7,9 +7,11 @@ import { isJsonObject } from '../../../../core/api/meta/object.ts';
 export type FieldPath = readonly string[];
 
 export interface YamlFields {
-  /** The members of a map; empty for one without any, or when it is not there. */
+  /** The members of a map. Empty if the map is empty or absent. */
   members(path: FieldPath): ReadonlyMap<string, FieldPath>;
-  /** Undefined when it is not there or empty. As written: `0123` stays `0123`. */
+  /**
+   * The field's text as written, so `0123` stays `0123`. Undefined if the field is absent or empty.
+   */
   text(path: FieldPath): string | undefined;
   flag(path: FieldPath): boolean;
   /** A single text counts as a list of one. */

@@ -29,7 +29,10 @@ export interface ArchiveFiles {
 /** The size limit of manifests and configurations, which registries do not exceed. */
 const SMALL_BYTES_MAX = 8 * 1024 * 1024;
 
-/** Archives of images have some hundred files; one with more is something else. */
+/**
+ * The most files that an archive may have. Image archives have a few hundred, so a larger one is
+ * not an image archive.
+ */
 const FILES_MAX = 20_000;
 
 /** Headers are read in pieces of this size, and the data between them is skipped. */
@@ -77,7 +80,7 @@ function openTar(path: string): ArchiveFiles {
   const files = indexTar(path);
   const find = (name: string): ArchiveFile | undefined => {
     let file = files.get(partsOf(name).join('/'));
-    // Docker wrote links for layers that images share.
+    // Follows links, which Docker has used for layers that several images share.
     for (let links = 0; file?.target !== undefined && links < 10; links++) {
       file = files.get(file.target);
     }

@@ -57,7 +57,7 @@ async function digestsByConfig(
   for (const { digest } of isJsonObject(index) ? descriptorsOf(index['manifests']) : []) {
     const outer = await readManifest(files, digest);
     const inner = isJsonObject(outer) ? descriptorsOf(outer['manifests']) : [];
-    // The manifests of other platforms are missing from the archive.
+    // Some of these reads find nothing, because the archive lacks the manifests of other platforms.
     const others = await Promise.all(inner.map((one) => readManifest(files, one.digest)));
     for (const manifest of [outer, ...others]) {
       const [config] = isJsonObject(manifest) ? descriptorsOf([manifest['config']]) : [];

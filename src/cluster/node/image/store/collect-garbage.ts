@@ -71,7 +71,8 @@ function decide(
   const images = [...claimed]
     .filter((name) => name.startsWith(IMAGE_CLAIM))
     .map((name) => name.slice(IMAGE_CLAIM.length).replace('-', ':'));
-  // Pulled images have a digest reference. Version 0.1.0 did not mark images as loaded by hand.
+  // An image without a digest reference was not pulled, and so counts as loaded by hand. Version
+  // 0.1.0 did not mark such images.
   const pulled = new Set([...names].flatMap(([name, image]) => (name.includes('@') ? image : [])));
   const snapshot = {
     now: context.clock.now(),
@@ -104,7 +105,7 @@ function moveLayers(
     try {
       renameSync(join(directory, LAYERS, name), join(workspace.path, 'trash', name));
     } catch (error) {
-      // Another collector was faster.
+      // Another garbage collector has already removed the layer.
       if (systemErrorCode(error) !== 'ENOENT') throw error;
     }
   }

@@ -7,7 +7,7 @@ import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import { commandRunner, missingTools } from '../../runtime/command-runner.ts';
 import { damaged } from '../../../../core/archive/tar-entry.ts';
 
-/** Larger pieces cost fewer trips between threads. */
+/** The size of decompressed chunks. Larger chunks need fewer round trips between threads. */
 const CHUNK_BYTES = 256 * 1024;
 const CHUNKS_AHEAD = 8;
 const MAGIC_BYTES = 6;
@@ -25,9 +25,9 @@ const SEVERAL_FRAMES = 'the data is damaged or compressed in several zstd frames
 interface Unpacker {
   readonly input: Writable;
   readonly output: Readable;
-  /** True if it fails or stops at a second zstd frame. */
+  /** True if the decoder fails or stops at a second zstd frame. */
   readonly readsOneFrame?: boolean;
-  /** Resolves when the output was whole, throws else. */
+  /** Resolves if the output was complete, and throws otherwise. */
   end(): Promise<void>;
 }
 

@@ -24,9 +24,9 @@ export function lowerFile(chainId: string, path: string): string {
 }
 
 export interface OverlayLayers {
-  /** Names of layer directories besides those of the chain. */
+  /** The names of the flattened layer directories, which exist in addition to the chain's own. */
   readonly made: readonly string[];
-  /** Top first, relative to the store. */
+  /** The overlay's lower directories, top first and relative to the store. */
   readonly lower: readonly string[];
 }
 
@@ -66,7 +66,7 @@ async function flatten(
     for (const entry of mergedEntries(readTree(context, chain), chain, '.')) {
       const attributes = mapAttributes(entry.attributes);
       extraction.write(encodeEntry({ ...entry, attributes }));
-      // A million entries at once would be a lot of memory.
+      // Flushes at each directory, because queuing a million entries would take too much memory.
       if (entry.type === 'directory') await extraction.flush();
     }
     await extraction.finish();

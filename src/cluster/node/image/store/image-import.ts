@@ -41,7 +41,7 @@ export interface NewLayer {
   /** Chain id of the layer below; undefined for the lowest. */
   readonly parent: string | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** Called with the number of further bytes, unpacked. */
+  /** Called with the number of bytes that were unpacked since the last call. */
   readonly onProgress?: ((bytes: number) => void) | undefined;
 }
 
@@ -49,7 +49,10 @@ export interface NewImage {
   /** The configuration, byte for byte: its digest is the image's id. */
   readonly config: Buffer;
   readonly manifestDigest?: string | undefined;
-  /** Canonical names, such as `docker.io/library/postgres:17`. Other images lose them. */
+  /**
+   * Canonical names, such as `docker.io/library/postgres:17`. They are taken from any other image
+   * that has them.
+   */
   readonly references: readonly string[];
   /** `docker.io/library/postgres@sha256:…` */
   readonly repoDigests?: readonly string[];
@@ -88,19 +91,21 @@ export class ImageImport {
     return join(this.#workspace.path, `scratch-${name}`);
   }
 
-  /** The blob is not needed any more. */
+  /** Deletes a downloaded blob that is no longer needed. */
   dropBlob(digest: string): void {
     rmSync(join(this.#workspace.path, BLOBS, digestName(digest)), { force: true });
   }
 
-  /** True when the store has this layer, which then stays at least until the import is closed. */
+  /**
+   * Whether the store has this layer. If so, the layer is kept at least until the import is closed.
+   */
   async hasLayer(id: string): Promise<boolean> {
     const name = digestName(id);
     await claim(this.#workspace, name, this.#context.clock);
     return readLayer(this.#context, name) !== undefined;
   }
 
-  /** Unpacks a layer and returns its chain id. One after the other, from the lowest up. */
+  /** Unpacks a layer and returns its chain ID. Layers must be added one at a time, lowest first. */
   async addLayer(layer: NewLayer): Promise<string> {
     const id = chainId(layer.parent, layer.diffId);
     if (!(await this.hasLayer(id))) await this.#unpack(id, layer);
@@ -145,7 +150,10 @@ export class ImageImport {
     throw new OrdinalError('ORD_IMAGE_STORE', `cannot read back the record of the image ${id}`);
   }
 
-  /** Brings everything to disk and gives up the claims. Partial downloads stay for the next one. */
+  /**
+   * Flushes the layers to disk and releases the claims. Partial downloads are kept for the next
+   * import.
+   */
   close(): Promise<void> {
     return (this.#closed ??= this.#close());
   }
@@ -161,7 +169,7 @@ export class ImageImport {
   async #unpack(id: string, { source, diffId, parent, signal, onProgress }: NewLayer) {
     const context = this.#context;
     const { chain, tree } = await this.#below(parent);
-    // A failure would leave it half changed.
+    // Clears the cached tree first, because a failure could leave it half changed.
     this.#merged = undefined;
     const name = digestName(id);
     const takesWhiteouts = await context.takesWhiteouts(this.#workspace.path);
@@ -246,7 +254,7 @@ function sizeOf(path: string): number {
   return statSync(path, { throwIfNoEntry: false })?.size ?? 0;
 }
 
-/** Two processes may want the same file: one gets it. */
+/** Moves a file, unless it is missing because another process has taken it first. */
 function moveIfThere(from: string, to: string): void {
   try {
     renameSync(from, to);

@@ -30,7 +30,7 @@ export interface ImageRecord {
   readonly sizeBytes: number;
   /** The names of its layer directories, including flattened ones. */
   readonly layers: readonly string[];
-  /** For the overlay, top first, relative to the store. */
+  /** The overlay's lower directories, top first and relative to the store. */
   readonly lower: readonly string[];
   /** True if it was loaded by hand, so that it cannot be pulled again. */
   readonly isLoaded?: boolean;

@@ -33,7 +33,10 @@ import { DEFAULT_LIMITS, type LayerLimits } from './unpack-layer.ts';
 import { listWorkspaces, namesIn } from './workspace.ts';
 
 export interface ImageStoreOptions {
-  /** Absolute; made if it is missing. Short is better: an overlay names each layer in it. */
+  /**
+   * The store's absolute path, which is created if missing. A short path is better, because an
+   * overlay's mount options list each layer in it.
+   */
   readonly directory: string;
   /**
    * Command that enters the user namespace in which layers are written and removed, such as
@@ -43,38 +46,41 @@ export interface ImageStoreOptions {
   /** `single`: the namespace has one user, who becomes the owner of everything. */
   readonly ids: 'all' | 'single';
   readonly limits?: Partial<LayerLimits>;
-  /** Room for `lowerdir=` in the options of a mount. */
+  /** The maximum length of `lowerdir=` in an overlay's mount options. */
   readonly lowerBytesMax?: number;
   readonly clock?: Clock;
 }
 
 export interface RemovedImage extends CollectedGarbage {
-  /** The names that are gone. */
+  /** The names that were removed. */
   readonly names: readonly string[];
 }
 
 export interface ImageStore {
   readonly directory: string;
   /**
-   * By canonical reference (`docker.io/library/postgres:17`), name with digest, or image id. Reads
-   * a few small files.
+   * Finds an image by canonical reference (`docker.io/library/postgres:17`), name with digest, or
+   * image ID. This reads only a few small files.
    */
   find(reference: string): StoredImage | undefined;
   list(): StoredImage[];
   beginImport(): ImageImport;
   /** Removes a name, or all names of an ID. An unused image is deleted with its last name. */
   remove(reference: string, options?: Pick<GarbageOptions, 'inUse'>): Promise<RemovedImage>;
-  /** Removes images without a name and layers without an image, and more if it is asked for. */
+  /** Removes unnamed images, layers that no image uses, and whatever else `options` request. */
   collectGarbage(options: GarbageOptions): Promise<CollectedGarbage>;
-  /** The image was used now. */
+  /** Records that the image was just used. */
   touch(imageId: string): void;
   /** Who uses which image, in all clusters that share the store. */
   users(): ReadonlyMap<string, readonly ImageUser[]>;
-  /** Gives an image that is here further names; undefined if it is not here. */
+  /** Adds names to a stored image. Returns undefined if the image is not in the store. */
   name(imageId: string, references: readonly string[]): Promise<StoredImage | undefined>;
 }
 
-/** The options of a mount are at most 4096 bytes; the rest is for the container's directories. */
+/**
+ * The default length limit of `lowerdir=`. Mount options are limited to 4096 bytes, and the
+ * container's own directories need the rest.
+ */
 const LOWER_BYTES_MAX = 3072;
 
 /** Opens a store, and removes what killed processes and power failures have left in it. */
@@ -93,7 +99,8 @@ export async function openImageStore(options: ImageStoreOptions): Promise<ImageS
     limits: { ...DEFAULT_LIMITS, ...options.limits },
     lowerBytesMax: options.lowerBytesMax ?? LOWER_BYTES_MAX,
   };
-  // Other users must not be able to run the setuid programs of images.
+  // The store is private, because other users must not be able to run the setuid programs in
+  // images.
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   for (const name of STORE_DIRECTORIES) mkdirSync(join(directory, name), { recursive: true });
   await removeLeftovers(context);

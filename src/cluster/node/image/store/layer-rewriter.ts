@@ -112,7 +112,8 @@ export class LayerRewriter implements TarHandler {
       const implied = directory && { type: 'directory' as const, attributes: directory.attributes };
       this.#emit({ name: path, ...(implied ?? whiteout) });
     }
-    // After a removal, a new tar process runs, which would not restore the directories' times.
+    // After a removal, the directories are emitted again, because the new tar process would not
+    // restore their times otherwise.
     if (this.#removed) this.#repeatDirectories(this.own, '');
     this.#emit({ name: './', type: 'directory', attributes: this.own.attributes });
   }
@@ -135,12 +136,12 @@ export class LayerRewriter implements TarHandler {
       throw damaged(`the archive has a whiteout without a name: ${path}`);
     }
     if (name !== OPAQUE) this.#hide(place, name.slice(WHITEOUT_PREFIX.length));
-    // Without anything below there is nothing to hide.
+    // An opaque marker is ignored if the lower layers have no such directory.
     else if (place.lower) this.#imply(place).hidesLower = true;
     this.#last = undefined;
   }
 
-  /** Hides `name` of the layers below; what this layer has there stays. */
+  /** Hides the lower layers' entry `name`. This layer's own entry of that name is kept. */
   #hide(place: Place, name: string): void {
     const own = place.own?.entries.get(name);
     const isAbsent = own === undefined || (own instanceof DirectoryNode && own.isImplied);
@@ -207,14 +208,14 @@ export class LayerRewriter implements TarHandler {
     const { place, name, path } = target;
     const existing = place.own?.entries.get(name);
     if (existing instanceof DirectoryNode) this.#remove(target);
-    // Else tar replaces it by itself.
+    // Only a directory must be removed first. tar replaces any other entry by itself.
     else if (existing !== undefined) this.#last = undefined;
     this.#ensure(place).entries.set(name, node);
     this.#devices.delete(path);
     if (node instanceof SymlinkNode) this.#last = undefined;
   }
 
-  /** Takes away what this layer has written there. */
+  /** Removes what this layer has already written at the target. */
   #remove({ place, name, path }: Target): void {
     const existing = place.own?.entries.get(name);
     if (existing === undefined || existing === WHITEOUT) return;
@@ -225,7 +226,10 @@ export class LayerRewriter implements TarHandler {
     this.#options.output.remove(path);
   }
 
-  /** The directory `place` in this layer, made with the attributes it has below if it is new. */
+  /**
+   * Returns this layer's directory at `place`. A new one is created with the attributes of the
+   * lower layers' directory.
+   */
   #ensure(place: Place): DirectoryNode {
     const { parent, name, own } = place;
     if (!parent) return this.own;
@@ -244,7 +248,10 @@ export class LayerRewriter implements TarHandler {
     return directory;
   }
 
-  /** A directory of the layers below in which something is to be hidden. */
+  /**
+   * Returns this layer's node for `place`. If there is none, adds an implied directory, which only
+   * serves to hold whiteouts.
+   */
   #imply(place: Place): DirectoryNode {
     const { parent, name, lower } = place;
     if (!parent) return this.own;
@@ -260,9 +267,11 @@ export class LayerRewriter implements TarHandler {
   #makeDirectory(target: Target, attributes: FileAttributes): DirectoryNode {
     const siblings = this.#ensure(target.place).entries;
     const directory = new DirectoryNode(attributes);
-    // The previous entry had already replaced the lower directory.
+    // If this layer already has an entry of that name, it replaced the lower directory, whose
+    // content must stay hidden.
     directory.hidesLower = siblings.has(target.name);
-    // Not every tar would replace a link to a directory instead of following it.
+    // Removes any existing entry first, because some versions of tar would follow a symlink to a
+    // directory instead of replacing it.
     this.#remove(target);
     siblings.set(target.name, directory);
     this.#last = undefined;

@@ -36,7 +36,7 @@ const RECORD = 'layer.json';
 const LISTING = 'listing.json';
 export const FILES = 'files';
 
-/** The length of a layer's short link name, which is enough for one machine. */
+/** The length of a layer's short link name, which is long enough for the layers of one machine. */
 const LINK_NAME_LENGTH = 8;
 
 /** `layers/<chain id>`, relative to the store. */
@@ -44,14 +44,14 @@ export function layerPath(chainId: string): string {
   return `${LAYERS}/${digestName(chainId)}`;
 }
 
-/** What is known of a layer directory; undefined when there is none, or it is torn. */
+/** Reads a layer's record. Undefined if it is missing or was only partly written. */
 export function readLayer({ directory }: StoreContext, name: string): LayerRecord | undefined {
   return readRecord<LayerRecord>(join(directory, LAYERS, name, RECORD));
 }
 
 /**
- * Puts a written directory in its place as the layer `name`; false when another process was
- * faster, and `tree` is still there.
+ * Renames the directory `tree` into place as the layer `name`. Returns false and leaves `tree` if
+ * another process installed the layer first.
  */
 export function installLayer(
   { directory }: StoreContext,
@@ -72,7 +72,10 @@ export function installLayer(
   }
 }
 
-/** As `installLayer`, for a whole layer directory of another store, which is not on disk yet. */
+/**
+ * Like `installLayer`, for a complete layer directory from another store. The layer is treated as
+ * not yet flushed to disk.
+ */
 export function adoptLayer(context: StoreContext, tree: string, name: string): void {
   const record = readRecord<LayerRecord>(join(tree, RECORD));
   if (!record) throw new OrdinalError('ORD_IMAGE_STORE', `the layer ${name} has no record`);
@@ -134,7 +137,7 @@ export async function syncLayers({ directory, runner }: StoreContext): Promise<v
     what: 'cannot flush the layers to disk',
   });
   for (const name of fresh) {
-    // Another process may have collected it.
+    // The layer may be gone, if another process has garbage collected it.
     if (existsSync(join(layers, name))) writeFileSync(join(layers, name, DURABLE), '');
   }
 }

@@ -36,7 +36,9 @@ export class DirectoryNode {
 /** The attributes of directories that no layer describes. */
 export const DEFAULT_ATTRIBUTES: FileAttributes = { mode: 0o755, uid: 0, gid: 0, mtime: '0' };
 
-/** Lays a layer's own tree over the merged tree of those below it, which it changes. */
+/**
+ * Applies a layer's own tree on top of `merged`, the tree of the layers below. Modifies `merged`.
+ */
 export function applyLayer(merged: DirectoryNode, own: DirectoryNode): void {
   merged.attributes = own.attributes;
   for (const [name, node] of own.entries) {

@@ -12,7 +12,7 @@ export interface Place {
   readonly parent: Place | undefined;
   /** The directory in the layer that is being written. */
   own: DirectoryNode | undefined;
-  /** The directory in the layers below, as far as it can be seen. */
+  /** The directory in the lower layers, if it is visible. */
   readonly lower: DirectoryNode | undefined;
 }
 
@@ -51,7 +51,7 @@ export function entryAt(place: Place, name: string): TreeNode | undefined {
   return own ?? visibleBelow(place)?.entries.get(name);
 }
 
-/** The directory below `place` unless this layer hides it. */
+/** The lower layers' directory at `place`, or undefined if this layer hides it. */
 export function visibleBelow(place: Place): DirectoryNode | undefined {
   return place.own?.hidesLower ? undefined : place.lower;
 }

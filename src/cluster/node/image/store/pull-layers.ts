@@ -1,5 +1,5 @@
-// Brings the layers of an image into the store: several are downloaded at a time, and each is
-// unpacked as soon as it is there and those below it are done.
+// Pulls the layers of an image into the store. Several are downloaded at a time, and each is
+// unpacked once it is complete and the layers below it are unpacked.
 import { chainIdsOf } from './digest.ts';
 import type { ImageImport } from './image-import.ts';
 import { damaged } from '../../../../core/archive/tar-entry.ts';
@@ -10,10 +10,13 @@ export interface PullOptions<Descriptor extends { readonly digest: string }> {
   readonly layers: readonly Descriptor[];
   /** `rootfs.diff_ids` of the configuration. */
   readonly diffIds: readonly string[];
-  /** Writes the blob into the file, which may have its beginning, and compares its digest. */
+  /** Downloads the blob into the file, resuming any partial content, and verifies its digest. */
   readonly download: (layer: Descriptor, file: string, signal: AbortSignal) => Promise<void>;
   readonly signal?: AbortSignal | undefined;
-  /** Called when a layer is in the store; `was` tells if it was there before. */
+  /**
+   * Called when a layer is in the store. `was` says whether it was already present or had to be
+   * pulled.
+   */
   readonly onLayer?: (layer: Descriptor, was: 'present' | 'pulled') => void;
 }
 
@@ -52,7 +55,7 @@ export async function pullLayers<Descriptor extends { readonly digest: string }>
     return chain;
   } finally {
     failure.abort();
-    // Nothing may write into the files of an import that is closed.
+    // Waits for the aborted downloads, so that none writes after the import is closed.
     await Promise.allSettled(downloads.values());
   }
 }

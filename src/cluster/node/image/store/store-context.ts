@@ -18,7 +18,7 @@ export interface StoreContext {
   readonly takesWhiteouts: (workspace: string) => Promise<boolean>;
   readonly clock: Clock;
   readonly limits: LayerLimits;
-  /** For the `lowerdir` of a mount, whose options have to fit into one page. */
+  /** The maximum length of `lowerdir=`, because mount options must fit into one page. */
   readonly lowerBytesMax: number;
 }
 

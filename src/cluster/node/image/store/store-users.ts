@@ -22,7 +22,10 @@ import { namesIn } from './workspace.ts';
 /** Where a cluster has the records of its containers. */
 interface Cluster {
   readonly runtimeDirectory: string;
-  /** The boot and PID namespace in which that path is valid. Another container may not have it. */
+  /**
+   * The boot and PID namespace in which `runtimeDirectory` is valid. That path may not exist in
+   * another container.
+   */
   readonly seenFrom: string;
 }
 
@@ -33,7 +36,10 @@ const CLUSTER = 'cluster.json';
  */
 const SILENT_MS_MAX = 7 * 24 * 3_600_000;
 
-/** To be called before containers are made of images of the store, and every few days. */
+/**
+ * Registers a cluster as a user of the store, or renews its heartbeat. Call this before creating
+ * containers from the store's images, and then every few days.
+ */
 export function registerCluster(store: string, runtimeDirectory: string, nowMs: number): void {
   const folder = folderOf(store, runtimeDirectory);
   const file = join(folder, CLUSTER);
@@ -100,7 +106,10 @@ function readText(path: string): string | undefined {
   }
 }
 
-/** The PID namespace stands in for the file system view, because containers differ in both. */
+/**
+ * Identifies this process's view of the file system by its boot and PID namespace. A container has
+ * its own view and its own PID namespace.
+ */
 function viewpoint(): string {
   return `${ownIdentity().bootId} ${readlinkSync('/proc/self/ns/pid')}`;
 }

@@ -10,7 +10,7 @@ import { ARCHIVE_END } from '../../../../core/archive/tar-encode.ts';
 /** How much of tar's stderr is kept for the error message. */
 const ERROR_TEXT_MAX = 4000;
 
-/** In blocks of 512 bytes, to match the size of an input chunk. */
+/** tar's read size in blocks of 512 bytes, which matches the size of an input chunk. */
 const READ_BLOCKS = 512;
 
 const DISK_FULL = /No space left|Wrote only|quota exceeded/i;
@@ -62,7 +62,7 @@ export class TarExtraction implements RewriterOutput {
     await this.#endTar();
   }
 
-  /** Gives up; resolves when nothing is written any more. */
+  /** Aborts the extraction, and resolves when tar has stopped writing. */
   async abort(): Promise<void> {
     this.#queue = [];
     this.#tar?.process.stdin?.destroy();
@@ -123,7 +123,8 @@ function startTar({ runner, directory, ids }: ExtractionOptions): RunningTar {
   void closed.then(() => (isOver = true));
   child.stderr?.setEncoding('utf8').on('data', (text: string) => {
     if (errors.length < ERROR_TEXT_MAX) errors += text;
-    // tar would continue with the next file, and keep the disk full for as long as it takes.
+    // Stops tar on a full disk. It would otherwise continue with the remaining files and keep the
+    // disk full.
     if (DISK_FULL.test(errors)) child.stdin?.destroy();
   });
   // A broken pipe means that tar has exited, and its stderr has the reason.
@@ -135,11 +136,12 @@ function startTar({ runner, directory, ids }: ExtractionOptions): RunningTar {
     failure,
     async write(bytes) {
       const before = taken;
-      // One write of many small parts costs a tenth of as many writes.
+      // Joins the parts, because one large write costs a tenth as much as many small ones.
       const [first = ARCHIVE_END] = bytes;
       const all = bytes.length === 1 ? first : Buffer.concat(bytes);
       taken = new Promise((resolve) => child.stdin?.write(all, () => resolve()));
-      // While tar takes this, the next part is made.
+      // Waits only for the previous write, so that the next part is prepared while tar reads this
+      // one.
       await Promise.race([before, closed]);
       if (isOver) throw failure();
     },

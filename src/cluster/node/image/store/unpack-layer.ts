@@ -18,7 +18,7 @@ export interface LayerLimits {
   readonly layerEntries: number;
 }
 
-/** Far above real images, but low enough not to exhaust memory. */
+/** The default limits are far above real images, but low enough not to exhaust memory. */
 export const DEFAULT_LIMITS: LayerLimits = { layerBytes: 256 * 2 ** 30, layerEntries: 3_000_000 };
 
 /** The limit for padding after the end of the archive, far above that of real layers. */
@@ -32,13 +32,13 @@ export interface UnpackOptions extends Pick<
   readonly source: string | Readable;
   /** Digest of the unpacked archive, `sha256:…`. */
   readonly diffId: string;
-  /** Empty; what is in it after a failure is of no use. */
+  /** The empty target directory. After a failure, its content must be discarded. */
   readonly directory: string;
   readonly runner: CommandRunner;
   readonly ids: 'all' | 'single';
   readonly limits: LayerLimits;
   readonly signal?: AbortSignal | undefined;
-  /** Called with the number of further bytes of the unpacked archive. */
+  /** Called with the number of bytes that were unpacked since the last call. */
   readonly onProgress?: ((bytes: number) => void) | undefined;
 }
 

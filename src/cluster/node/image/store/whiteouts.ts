@@ -9,9 +9,9 @@ export interface Hidden {
 }
 
 /**
- * Completes the layer's own tree with what its directories hide below. Returns the whiteouts and
- * the directories that are needed for them, in the order to write them. There are no whiteouts
- * where nothing is below: overlays would show them.
+ * Adds a whiteout to the layer's own tree for each lower entry that its opaque directories hide.
+ * Returns the whiteouts and their parent directories, in the order to write them. A whiteout that
+ * hides nothing is omitted, because an overlay would show it as a file.
  */
 export function listHidden(own: DirectoryNode, lower: DirectoryNode | undefined): Hidden[] {
   const found: Hidden[] = [];
@@ -22,7 +22,7 @@ export function listHidden(own: DirectoryNode, lower: DirectoryNode | undefined)
 interface Pair {
   readonly own: DirectoryNode;
   readonly lower: DirectoryNode;
-  /** Ends with a slash, unless it is the root's. */
+  /** The directory's path with a trailing slash, or empty for the root. */
   readonly path: string;
   /** True if an ancestor directory is opaque. */
   readonly hides: boolean;

@@ -18,7 +18,7 @@ const NAME = /^([0-9a-f-]+)\.(\d+)\.(\d+)\.\d+$/;
 const CLAIMS = 'claims';
 const COLLECTING = 'collecting';
 
-/** A collector decides and renames within milliseconds. */
+/** The polling interval while a garbage collector is at work, which takes only milliseconds. */
 const COLLECTOR_POLL_MS = 5;
 
 /** Distinguishes the workspaces of one process. */
@@ -34,7 +34,8 @@ export function createWorkspace(parent: string): Workspace {
       mkdirSync(join(path, CLAIMS));
       return { path, isAlive: true };
     } catch (error) {
-      // Another thread of this process has its own counter.
+      // Tries the next number, because another thread of this process, with its own counter, has
+      // taken this name.
       if (systemErrorCode(error) !== 'EEXIST') throw error;
     }
   }
@@ -49,8 +50,8 @@ export function listWorkspaces(parent: string): Workspace[] {
 }
 
 /**
- * Protects a layer or image from garbage collection while the workspace exists. If it exists when
- * this resolves, it stays.
+ * Protects a layer or image from garbage collection for as long as the workspace exists. A layer or
+ * image that is still in the store when this resolves will not be removed.
  */
 export async function claim(workspace: Workspace, name: string, clock: Clock): Promise<void> {
   writeFileSync(join(workspace.path, CLAIMS, name), '');

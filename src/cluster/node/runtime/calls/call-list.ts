@@ -21,14 +21,14 @@ export interface CallOptions {
   /** Receives the result. */
   readonly result?: Word;
   /**
-   * Where it continues after an error: the next call, a label, or, when absent, the end of the
-   * program with this message and the kernel's reason.
+   * Where execution continues after an error: at the next call, or at a label. If absent, the
+   * program prints `failure` with the kernel's error text and exits.
    */
   readonly onError?: 'continue' | Label;
   readonly failure?: string;
-  /** Where it continues after 0; absent: with the next call. */
+  /** Where execution continues if the call returns 0. Defaults to the next call. */
   readonly onZero?: Label;
-  /** Where it continues after a positive result; absent: with the next call. */
+  /** Where execution continues after a positive result. Defaults to the next call. */
   readonly onPositive?: Label;
 }
 
@@ -129,7 +129,8 @@ export class CallList {
     const position = this.#entries + args.filter(isWord).length;
     args.forEach((argument, index) => {
       if (!isWord(argument)) return;
-      // The value is copied into the entry just before it runs.
+      // An extra entry copies the word's run-time value into the call's arguments just before the
+      // call runs.
       this.#pointers.push(this.#entries * ENTRY_WORDS + RESULT, position * ENTRY_WORDS + index + 1);
       this.#sum({ from: argument, to: 0 });
     });

@@ -57,7 +57,7 @@ export function callNumber(name: CallName, architecture: NodeJS.Architecture): n
   return NUMBERS[name][COLUMNS[architecture] ?? 0];
 }
 
-/** The same on both architectures; as the kernel's headers name them. */
+/** These constants are the same on both architectures, and are named as in the kernel's headers. */
 export const AT_FDCWD = -100;
 export const OPEN = {
   RDONLY: 0,

@@ -106,7 +106,8 @@ function encode(
   const address = list.bytes(room);
   if (device) {
     const at = device.at === undefined ? bytes.length - 4 : HEADER_BYTES + device.at;
-    // Words have eight bytes: the other four stay as they are.
+    // The index has four bytes but a word has eight, so `add` restores the four bytes that follow
+    // it.
     const add = room.readUInt32LE(at + 4) * 2 ** 32;
     list.compute({ word: address + at }, device.index, { mask: LOW_HALF, add });
   }

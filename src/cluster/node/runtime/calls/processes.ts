@@ -4,7 +4,7 @@ import { AT_FDCWD, MAP, OPEN, PROTECT, SIGCHLD, TERMINAL } from './linux-calls.t
 import { BUFFER_ADDRESS } from './machine-code.ts';
 
 const COPY_BYTES = 65_536;
-/** The same size on both architectures. */
+/** The sizes of the kernel's signal structures, which are the same on both architectures. */
 const SIGNAL_ACTION_BYTES = 32;
 const SIGNAL_SET_BYTES = 8;
 /** What a terminal takes for the end of input (Ctrl-D). */

@@ -18,7 +18,10 @@ import { readRecord, writeRecord } from '../disk-record.ts';
 const AF_UNIX = 1;
 const SOCK_STREAM = 1;
 const SOCK_CLOEXEC = 0o2_000_000;
-/** Some versions of Node.js pad a shorter name with zeros, which makes it another name. */
+/**
+ * The full length of an abstract socket name. Some versions of Node.js pad a shorter name with
+ * zeros, which makes it a different name.
+ */
 const SOCKET_NAME_BYTES = 108;
 
 const recordFile = (runtimeDir: string) => join(runtimeDir, 'loopback.json');

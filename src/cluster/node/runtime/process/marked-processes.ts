@@ -7,7 +7,7 @@ import { systemErrorCode } from '../../../../core/base/errors.ts';
 import { TOOL_PATH } from '../command-runner.ts';
 import { allPids } from '../process-identity.ts';
 
-/** `mark` is `NAME=value`. */
+/** The PIDs of the processes whose environment contains `mark`, which is `NAME=value`. */
 export function markedPids(mark: string): number[] {
   const refused = new Map<string, number[]>();
   const found = allPids().filter((pid) => {

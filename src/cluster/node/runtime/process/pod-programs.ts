@@ -16,7 +16,10 @@ export interface PodNames {
 /** The file that has the `address:port` of the cluster's DNS while it runs. */
 export const dnsFile = (runtimeDirectory: string): string => join(runtimeDirectory, 'dns');
 
-/** $0 is the address of the DNS, $1 the domains; then the names. Prints as `getent hosts` does. */
+/**
+ * A script that prints lookups as `getent hosts` does. Its arguments are the DNS server's address,
+ * the search domains, and then the names.
+ */
 const LOOK_UP = `const [server, domains, ...names] = process.argv.slice(1);
 const { Resolver } = require('node:dns').promises;
 const resolver = new Resolver({ timeout: 2000, tries: 2 });

@@ -97,7 +97,8 @@ function processDriver(options: ProcessRuntimeOptions): RuntimeDriver {
     setUpPod: async () => {},
     hasOwnUsers: () => process.geteuid?.() !== 0,
     tearDownPod: async () => {},
-    // An address in an earlier network may be another cluster's by now, unless its pod still runs.
+    // A pod with an address from an earlier loopback network is live only if it still runs, because
+    // another cluster may have taken that network.
     async livePods(pods) {
       const inOwnNetwork = pods.filter(({ ip }) => plan.isClusterAddress(ip));
       return new Set([...inOwnNetwork, ...runningPods(stateDir)].map(({ id }) => id));
@@ -132,7 +133,8 @@ function prepare(
   const { config } = of.container;
   const root = join(dir, 'rootfs');
   mkdirSync(root);
-  // The container's user must get through to its volumes; the files beside them stay private.
+  // Lets the container's user traverse these directories to its volumes. The other files in them
+  // stay private.
   for (const path of [dirname(dirname(dir)), dirname(dir), dir]) chmodSync(path, 0o711);
   for (const { hostPath, containerPath } of config.mounts) {
     const link = join(root, normalize(`/${containerPath}`));

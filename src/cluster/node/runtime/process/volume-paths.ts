@@ -8,7 +8,10 @@ const ROOT_VARIABLE = 'ORDINAL_ROOT';
 /** Matches the delimiter before the start of a path in a command, script or list. */
 const BEFORE = String.raw`(?<=^|[\s"'\`=:,;(<>|&{[])`;
 const AFTER = String.raw`(?=$|[/\s"'\`:,;)<>|&}\]])`;
-/** Other characters would need quoting, whose syntax depends on the unknown program. */
+/**
+ * Matches paths that are safe to insert into a command. Other characters would need quoting, whose
+ * syntax depends on the unknown program.
+ */
 const PLAIN_PATH = /^[\w./@+-]+$/;
 
 type Invocation = Pick<ContainerConfig, 'argv' | 'env' | 'mounts'> & {
@@ -17,7 +20,10 @@ type Invocation = Pick<ContainerConfig, 'argv' | 'env' | 'mounts'> & {
 
 const escapePattern = (text: string) => text.replace(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`);
 
-/** `argv` may also be that of another command that runs in the container. */
+/**
+ * Prefixes the mount paths in `config` with `root`. Also used for other commands that run in the
+ * container.
+ */
 export function withVolumePaths<Config extends Invocation>(config: Config, root: string): Config {
   const { argv, env, workingDir, mounts } = config;
   const texts = [...argv, ...env.map(({ value }) => value)];

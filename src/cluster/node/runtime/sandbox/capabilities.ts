@@ -3,7 +3,7 @@ import { OrdinalError } from '../../../../core/base/errors.ts';
 import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
 import type { ContainerConfig } from '../runtime.ts';
 
-/** By number; setpriv and the kernel both know them by these names. */
+/** The capability names, indexed by capability number, as setpriv and the kernel know them. */
 export const CAPABILITY_NAMES = words(`
   CHOWN DAC_OVERRIDE DAC_READ_SEARCH FOWNER FSETID KILL SETGID SETUID SETPCAP LINUX_IMMUTABLE
   NET_BIND_SERVICE NET_BROADCAST NET_ADMIN NET_RAW IPC_LOCK IPC_OWNER SYS_MODULE SYS_RAWIO

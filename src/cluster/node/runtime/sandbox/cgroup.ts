@@ -30,7 +30,8 @@ export function probeCgroups(): CgroupAbility {
     const line = own.find((entry) => entry.split(':')[1]?.split(',').includes(controller));
     const path = line?.split(':')[2];
     const mount = join(MOUNT_POINT, line?.split(':')[1] ?? controller);
-    // Below our own group, so that what limits us limits the pods too.
+    // The pods' cgroup is below the server's own, so that the server's limits apply to the pods
+    // too.
     const dir = path === undefined ? undefined : join(mount, path, GROUP_NAME);
     return dir !== undefined && canMakeGroups(dir) ? dir : undefined;
   };
@@ -58,7 +59,8 @@ export function createCgroups(
   for (const dir of dirs) makeGroup(dir);
   if (memory !== undefined) setMemory(join(memory, id), isV2, limits);
   if (cpu === undefined) return dirs;
-  // Against the host's other programs, pods together get the shares of all its CPUs.
+  // When competing with the host's other programs, all pods together have the weight of all the
+  // host's CPUs.
   setShares(cpu, isV2, cpuShares(availableParallelism() * 1000));
   setShares(join(cpu, id), isV2, cpuShares(limits.cpuRequestMillis ?? 0));
   setQuota(join(cpu, id), isV2, limits);
@@ -124,7 +126,10 @@ export function cgroupView(dirs: readonly string[]): ReadonlyMap<string, string>
   );
 }
 
-/** With cgroup v1, Java ignores limits unless it finds all these controllers. */
+/**
+ * This process's own cgroup v1 directories for CPU and memory, because Java ignores limits unless
+ * it finds all of these controllers.
+ */
 function inheritedGroups(): string[] {
   return readTextOrEmpty('/proc/self/cgroup')
     .split('\n')
@@ -222,7 +227,7 @@ function makeOne(path: string): void {
 
 function canMakeGroups(dir: string): boolean {
   try {
-    // Others may probe at the same time.
+    // The name includes the PID, because other processes may probe at the same time.
     const probe = join(dir, `probe-${process.pid}`);
     makeGroup(probe);
     rmdirSync(probe);
@@ -248,6 +253,6 @@ function removeGroup(dir: string): void {
   try {
     rmdirSync(dir);
   } catch {
-    // Still in use, or gone.
+    // A cgroup that is still in use or already removed is ignored.
   }
 }

@@ -68,10 +68,16 @@ export const ROUTE_PODS = `(
  */
 export const NO_IPV6 = '/proc/sys/net/ipv6/conf/default/disable_ipv6';
 
-/** In the state directory. Earlier releases did not write it and used the default CIDR. */
+/**
+ * The file in the state directory that records the pod CIDR. Earlier releases did not write it, and
+ * used the default CIDR.
+ */
 const POD_NETWORK_FILE = 'pod-network';
 
-/** A connection to a deleted pod fails after three times as long. */
+/**
+ * The bridge's ARP retransmission interval. A connection to a deleted pod fails after three such
+ * intervals.
+ */
 const NEIGHBOUR_WAIT_MS = 250;
 
 /** $1 state directory, $2 working directory, then the command; file descriptors 3 to 9 pass. */
@@ -103,11 +109,17 @@ shift 2
 exec "$@"
 `;
 
-/** Entering a mount namespace loses the working directory: $1 is it, then the command. */
+/**
+ * Changes to the directory $1 and runs the command that follows, because entering a mount namespace
+ * resets the working directory.
+ */
 const ENTER_SCRIPT = `cd "$1" && shift && exec "$@"`;
 
 export interface ClusterNamespaceOptions {
-  /** Keeps the holder's identity; one namespace per state directory. Absolute, without spaces. */
+  /**
+   * The directory that records the holder process, and so identifies the namespace. Its path must
+   * be absolute and have no spaces.
+   */
   readonly stateDir: string;
   /** Not the machine's root: needs a user namespace (SandboxAbilities.rootless). */
   readonly rootless: boolean;
@@ -123,9 +135,10 @@ export interface ClusterNamespaceOptions {
 }
 
 /**
- * The command line that runs `argv` in the cluster namespace, which is created by it when there is
- * none yet. The process keeps its pid, environment and file descriptors 0 to 9. Two such commands
- * must not create at the same time (the launcher's lock on the data directory sees to it).
+ * The command line that runs `argv` in the cluster namespace, and first creates the namespace if
+ * necessary. The process keeps its PID, environment and file descriptors 0 to 9. Two such commands
+ * must not create the namespace concurrently, which the launcher's lock on the data directory
+ * prevents.
  */
 export function clusterNamespaceCommand(options: ClusterNamespaceOptions): {
   command: string;
@@ -198,8 +211,8 @@ export function isOwnNamespace(stateDir: string): boolean | undefined {
 }
 
 /**
- * Ends the holder; with the last process inside, the kernel removes network and mounts. Call it
- * when all pods are gone. Safe to repeat.
+ * Stops the holder process. The kernel removes the network and mounts when the last process inside
+ * exits. Call this when all pods are gone. Safe to repeat.
  */
 export function endClusterNamespace(stateDir: string): void {
   const holder = clusterNamespaceHolder(stateDir);

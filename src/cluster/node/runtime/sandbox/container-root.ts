@@ -24,7 +24,7 @@ import {
   type Draft,
 } from './root-draft.ts';
 
-/** Mounted fresh. */
+/** Directories that each container gets as new mounts, instead of from its image or the host. */
 const KERNEL_DIRECTORIES = ['/proc', '/sys', '/dev'];
 /** Parts of /proc that change the machine, not the container. */
 const PROTECTED_PROC = ['/proc/bus', '/proc/fs', '/proc/irq', '/proc/sys', '/proc/sysrq-trigger'];
@@ -129,7 +129,7 @@ function addDevices(draft: Draft): void {
 
 function protectKernelFiles({ options, root, entries }: Draft): void {
   const present = (paths: readonly string[]) => paths.filter((path) => existsSync(path));
-  // A non-root user may not write there anyway.
+  // Rootless clusters skip this, because a non-root user cannot write to these paths anyway.
   for (const path of options.rootless ? [] : present(PROTECTED_PROC)) {
     const target = join(root, path);
     entries.push({ source: target, target, type: 'none', options: 'bind,ro' });
@@ -143,7 +143,10 @@ function protectKernelFiles({ options, root, entries }: Draft): void {
   }
 }
 
-/** Runtimes such as Java's size themselves by the limits that they find there. */
+/**
+ * Mounts the container's cgroups read-only, because runtimes such as the JVM size themselves by the
+ * limits that they find there.
+ */
 function addCgroups(draft: Draft): void {
   const groups = cgroupView(draft.options.cgroups);
   if (groups.size === 0) return;
@@ -157,7 +160,8 @@ function addCgroups(draft: Draft): void {
 
 function addIdentityFile(draft: Draft, { path, content }: IdentityFile): void {
   if (draft.view.placeFile(path, content)) return;
-  // /etc is a read-only bind: cover the file, wherever the host's links lead.
+  // /etc is read-only here, so the file is bind-mounted over the path that the host's symlinks
+  // resolve to.
   const target = draft.view.resolve(path);
   const store = new RootView();
   const dir = join(draft.options.dir, 'files');
@@ -189,7 +193,7 @@ function addDevice(draft: Draft, at: string, { hostPath, readOnly }: ContainerMo
   const place = join('devices', `${draft.entries.length}`);
   mkdirSync(join(dir, place), { recursive: true });
   const device = {
-    // By this name the writers of a volume are found when it is copied (volume-copies.ts).
+    // Keeps the device's name, by which volume-copies.ts finds the writers of a volume.
     path: join(place, basename(hostPath)),
     number: statSync(hostPath).rdev,
     mode: readOnly ? 0o440 : 0o660,

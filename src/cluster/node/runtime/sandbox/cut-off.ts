@@ -17,14 +17,14 @@ const NOWHERE = { table: 20, mac: '02:6f:72:64:00:05' } as const;
 
 /**
  * The source address from which a partitioned node's kubelet can still reach its pods. The node's
- * address will not do: node 0 shares it with the host, and other nodes with their own network
- * namespace.
+ * own address cannot be used, because node 0 shares it with the host, and each other node shares it
+ * with its `hostNetwork` namespace.
  */
 export function agentAddress(plan: AddressPlan, nodeIndex: number): string {
   return plan.podAddress(nodeIndex, 255);
 }
 
-/** Once for all nodes. */
+/** The `ip` commands for the setup that all partitioned nodes share. */
 function prepare(plan: AddressPlan): string {
   const nobody = plan.podAddress(255, 254);
   return `${RULES_BEFORE_LOCAL}
@@ -33,8 +33,8 @@ route replace default via ${nobody} dev ${BRIDGE_NAME} onlink table ${NOWHERE.ta
 }
 
 /**
- * The first matching rule applies. With a `blackhole`, the machine's own packets would get an
- * error.
+ * The routing rules that partition a node; the first match applies. The host's own packets go to
+ * the NOWHERE table, because with a `blackhole` rule their sender would get an error.
  */
 function rulesOf({ gateway, nodePodNetwork }: AddressPlan, nodeIndex: number): string[] {
   const own = nodePodNetwork(nodeIndex);
@@ -42,7 +42,7 @@ function rulesOf({ gateway, nodePodNetwork }: AddressPlan, nodeIndex: number): s
     `pref 10 from ${gateway} to ${own} lookup ${NOWHERE.table}`,
     `pref 10 from ${own} to ${gateway} blackhole`,
     `pref 20 from ${own} to ${own} goto ${USUAL}`,
-    // That address is in the network of node 0, but belongs to the machine.
+    // The gateway address is in node 0's pod CIDR, but belongs to the host, so it is exempt.
     ...(nodeIndex === 0
       ? [`pref 20 from ${gateway} goto ${USUAL}`, `pref 20 to ${gateway} goto ${USUAL}`]
       : []),

@@ -18,7 +18,7 @@ export const EGRESS_NAMESPACE = '/run/ordinal/way-out';
 /** Exists in the cluster namespace while the egress namespace is being created. Pods wait on it. */
 export const EGRESS_PENDING = '/run/ordinal/way-out.pending';
 
-/** The ends of the vxlan device; its far end is a UDP socket at EGRESS_ADDRESS. */
+/** The settings of the vxlan device, whose peer is a UDP socket at EGRESS_ADDRESS. */
 export const WIRE = {
   port: 24_789,
   network: 0x6f7264,
@@ -151,12 +151,15 @@ export async function createEgressNamespace(
 }
 
 const PENDING_CHECK_MS = 20;
-/** A namespace that never appears must not block pods forever. */
+/**
+ * The longest wait for the egress namespace, so that one that never appears does not block pods
+ * forever.
+ */
 const PENDING_MS_MAX = 10_000;
 
 /**
- * The first pod can start before the namespace exists. Polls in-process, because one waiting
- * command per pod would starve the setup of CPU.
+ * Waits for the egress namespace, which may not exist yet when the first pod starts. Polls in this
+ * process, because one waiting command per pod would starve the setup of CPU.
  */
 export async function untilEgressExists(clock: Clock): Promise<void> {
   const startMs = steadyMs(clock);
@@ -166,9 +169,9 @@ export async function untilEgressExists(clock: Clock): Promise<void> {
 }
 
 /**
- * What the egress process handles: `packets` that leave the cluster, which queue in its absence,
- * and `names`, the cluster's DNS queries. Otherwise a server in the cluster namespace, always bound
- * to that address, answers the queries.
+ * Which traffic is routed to the egress process. `packets` are those that leave the cluster, and
+ * they queue while no process takes them. `names` are the cluster's DNS queries, which otherwise go
+ * to a server in the cluster namespace that is always bound to the DNS address.
  */
 export interface Taken {
   readonly packets: boolean;

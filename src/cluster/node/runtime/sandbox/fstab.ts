@@ -10,7 +10,10 @@ export interface FstabEntry {
   /** `none` for bind mounts. */
   readonly type: string;
   readonly options: string;
-  /** Gives no more access to the files below than a non-root user of the machine has. */
+  /**
+   * Mounts as `nobody`, so that the files are no more accessible than to a non-root user of the
+   * host.
+   */
   readonly asNobody?: boolean;
   /** An ID-mapped mount, if the pod has a user namespace. */
   readonly isTranslated?: boolean;
@@ -36,7 +39,10 @@ export interface HostMount {
 }
 
 const MOUNTS_AGE_MS = { least: 1000, most: 30_000 };
-/** Limits reading the mount table to a thousandth of a node's time. */
+/**
+ * The mount table is cached for this multiple of the time that reading it took, so reading takes at
+ * most a thousandth of a node's time.
+ */
 const AGE_PER_READING_TIME = 1000;
 const OF_PODS = /^\/run\/(netns|ordinal)\//;
 

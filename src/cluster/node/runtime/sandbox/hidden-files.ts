@@ -2,7 +2,7 @@
 // With two, the lower overlay hides them by reading as a non-root user.
 import { runOrThrow, type CommandRunner } from '../command-runner.ts';
 
-/** Inside the cluster namespace. */
+/** The directory of this layer, inside the cluster namespace. */
 export const HIDDEN_FILES = '/run/ordinal/hidden';
 
 /**

@@ -21,7 +21,7 @@ export function identityFiles(
     { path: '/etc/hosts', content: hostsFile(pod.config, pod.ip, readTextOrEmpty('/etc/hosts')) },
     { path: '/etc/hostname', content: `${pod.config.hostname}\n` },
     { path: '/etc/resolv.conf', content: resolvConf(pod.config.dns) },
-    // An image without users has no use for the files.
+    // If the image has no passwd or group file, none is added.
     ...(passwd === '' ? [] : [{ path: '/etc/passwd', content: passwdFile(passwd, user) }]),
     ...(group === '' ? [] : [{ path: '/etc/group', content: groupFile(group, user) }]),
   ];
@@ -37,8 +37,9 @@ const LOOPBACK_HOSTS = [
 ];
 
 /**
- * As the kubelet writes it: the fully qualified name first, so that `hostname -f` finds it. With
- * `hostNetwork` it is based on `host`, the host's file, and resolves the node's name.
+ * The pod's /etc/hosts, as the kubelet writes it. The fully qualified name comes first, so that
+ * `hostname -f` finds it. With `hostNetwork`, the file is based on the host's (`host`), and
+ * resolves the node's name.
  */
 export function hostsFile(config: PodSandboxConfig, ip: string, host: string): string {
   const names = [config.fullyQualifiedName, config.hostname].filter((name) => name !== undefined);

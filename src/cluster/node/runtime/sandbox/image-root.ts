@@ -41,8 +41,9 @@ export interface ImageVolume {
 
 /**
  * Creates the directories that the image declares as volumes, unless the pod mounts something at
- * exactly that path. They are writable even where the root is not. Returns the anonymous volumes,
- * which the caller mounts in order with those of the pod, so that they can hide a part of one.
+ * exactly that path. They are writable even if the root is not. Returns the anonymous volumes,
+ * which the caller mounts in path order together with the pod's volumes, so that one can hide part
+ * of a pod volume.
  */
 export function addImageVolumes(draft: Draft): ImageVolume[] {
   const { config } = draft.options;

@@ -34,7 +34,10 @@ const PRIVATE_DIRECTORIES: Readonly<Record<string, number>> = {
 };
 /** Mounted later, in the same way for every container. */
 const KERNEL_DIRECTORIES = ['/proc', '/sys', '/dev'];
-/** No use to a container, and often slow or removable. */
+/**
+ * Host directories that are left out, because they are of no use to a container and are often slow
+ * or removable.
+ */
 const OTHER_DIRECTORIES = ['/boot', '/media', '/mnt', '/lost+found', '/snap'];
 /** Where separate file systems of a host hold programs. */
 const PROGRAM_DIRECTORIES = ['/usr', '/opt', '/nix', '/gnu', '/srv'];
@@ -68,7 +71,7 @@ function addOverlayOfRoot(draft: Draft): void {
   entries.push({ source: 'overlay', target: 'root', type: 'overlay', options: overlay });
   const seen = isSingle ? lowers : ['/'];
   view.add({ at: '/', writable: upperDirectory(options, 'root'), lowers: seen });
-  // The overlay covers one file system only.
+  // Adds the other file systems that hold programs, because an overlay shows only one file system.
   for (const path of programMounts(options.machineMounts(), options.hiddenPaths)) {
     if (!isDirectory(path)) continue;
     addTranslated(draft, path);
@@ -78,7 +81,10 @@ function addOverlayOfRoot(draft: Draft): void {
   }
 }
 
-/** A data directory may be in `/srv`, and the volumes that are mounted in it hold no programs. */
+/**
+ * The host's mounts that may hold programs. Mounts below `hidden` paths are skipped, because a data
+ * directory may be in `/srv` and its volumes hold no programs.
+ */
 export function programMounts(mounts: readonly HostMount[], hidden: readonly string[]): string[] {
   return mounts
     .map(({ path }) => path)
@@ -123,7 +129,8 @@ function addTopDirectory(draft: Draft, path: string): void {
   const { options, root, view, entries } = draft;
   const hasMounts = options.machineMounts().some((mount) => mount.path.startsWith(`${path}/`));
   mkdirSync(join(root, path));
-  // The kernel lets only root look under mounts that another namespace has created.
+  // A directory with submounts is bound instead of overlaid, because the kernel lets only root look
+  // under mounts that another namespace has created.
   if (options.level === 'read-only' || hasMounts) {
     addBind(draft, path, { source: path, readOnly: true });
     return;

@@ -42,7 +42,8 @@ export function shareMounts(list: CallList, entries: readonly FstabEntry[]): voi
 
 /** Relative paths start at the container's directory, which is the working directory. */
 export function mountAll(list: CallList, entries: readonly FstabEntry[], users?: Word): void {
-  // Trees opened now stay shared when everything else becomes private.
+  // Opens the mounts with propagation first, so that they stay shared when all others become
+  // private.
   const shared = new Map(
     entries
       .filter(({ propagation }) => propagation !== undefined)
@@ -109,7 +110,10 @@ function mountOne(list: CallList, { source, target, type, options }: FstabEntry)
   list.call('mount', [0, place, 0, MOUNT.REMOUNT | MOUNT.BIND | later, 0], { failure });
 }
 
-/** The device works through this mount even if the data directory is on a `nodev` file system. */
+/**
+ * Creates a device node and bind-mounts it, which makes it work even if the data directory is on a
+ * `nodev` file system.
+ */
 function mountDevice(list: CallList, { target }: FstabEntry, device: DeviceFile): void {
   const [file, place, failure] = [list.text(device.path), list.text(target), `mount ${target}`];
   const mask = list.word();

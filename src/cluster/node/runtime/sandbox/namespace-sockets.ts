@@ -6,10 +6,16 @@ import { Server } from 'node:net';
 import type { Clock, Timer } from '../../../../core/base/clock.ts';
 import type { CommandRunner } from '../command-runner.ts';
 
-/** Another port often follows soon. */
+/**
+ * The helper exits after this idle time. It waits that long because another port is often needed
+ * soon.
+ */
 const IDLE_MS = 10_000;
 
-/** Pending sends do not keep the helper alive: it exits when we disconnect. */
+/**
+ * The helper program, which creates sockets and sends them to its parent. It exits when the parent
+ * disconnects, even with sends pending.
+ */
 export const SOCKET_PROGRAM = `
 const hand = (id, socket) => process.send({ id }, socket, () => socket.close());
 const fail = (id) => ({ message, code }) => process.send({ id, failure: { message, code } });

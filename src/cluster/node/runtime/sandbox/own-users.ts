@@ -19,7 +19,10 @@ import { withCalls, type PodTools } from './pod-network.ts';
 
 /** The number of IDs that images expect. */
 const IDS = 65_536;
-/** Lower ranges are for the host's users and their subordinate IDs. */
+/**
+ * The first ID range that pods may use. Lower ranges are for the host's users and their subordinate
+ * IDs.
+ */
 const FIRST_RANGE = 256;
 const RANGES = 16_384;
 
@@ -31,7 +34,10 @@ export function firstUser(pod: PodRecord): number | undefined {
   return pod.config.ownUsers && existsSync(usersFile(pod)) ? firstOfRange(pod) : undefined;
 }
 
-/** Derived from the IP address, which is unique among running pods. */
+/**
+ * The first host ID of the pod's range. It is derived from the pod's IP address, which is unique
+ * among running pods.
+ */
 function firstOfRange({ ip }: Pick<PodRecord, 'ip'>): number {
   const [, , node = 0, host = 0] = ip.split('.').map(Number);
   return (FIRST_RANGE + ((node * 256 + host) % RANGES)) * IDS;
@@ -103,7 +109,7 @@ export function openTranslated(
   return tree;
 }
 
-/** From now on this process is root of the pod only. */
+/** Joins the pod's user namespace as root, which gives up all privileges outside the pod. */
 export function becomePodRoot(list: CallList, users: Word): void {
   list.call('setns', [users, 0], { failure: 'cannot join the user namespace of the pod' });
   list.call('setresgid', [0, 0, 0]);

@@ -25,7 +25,10 @@ const LINK = { name: 3, address: 1, master: 10, info: 18, namespace: 28 } as con
 const LINK_INFO = { kind: 1, data: 2 } as const;
 const PEER = 1;
 const ADDRESS = { local: 2, flags: 8 } as const;
-/** Traffic to other pods also uses the gateway: see ROUTE_PODS. */
+/**
+ * The address flag that omits the subnet route, so that traffic to other pods also uses the
+ * gateway: see ROUTE_PODS.
+ */
 const NO_PREFIX_ROUTE = 0x200;
 const NEIGHBOUR_ADDRESS = 1;
 const ROUTE = { to: 1, device: 4, gateway: 5 } as const;

@@ -99,7 +99,8 @@ function creation(pod: PodRecord): CallList {
     connectPod(list, link, { outside, namespace: NAMESPACE_DESCRIPTOR });
     addressPod(list, link);
     writeText(list, ANY_PORT, { text: '0', optional: true });
-    // The kernel accepts only GIDs that are mapped, which in rootless mode are few or one.
+    // Tries ever wider ranges, because the kernel accepts only mapped GIDs, and a rootless cluster
+    // has few or only one.
     for (const last of [0, GROUP_OF_MANY, GROUP_MAX]) {
       writeText(list, PING_GROUPS, { text: `0 ${last}`, optional: true });
     }
@@ -112,7 +113,10 @@ function creation(pod: PodRecord): CallList {
   return list;
 }
 
-/** As in container engines. A pod that needs more must fail here too, unless it asks for more. */
+/**
+ * Mounts a /dev/shm of 64 MiB, as container engines do. A pod that needs more without requesting it
+ * must fail here as it would elsewhere.
+ */
 function mountSharedMemory(list: CallList, pod: PodRecord): void {
   const [type, place] = [list.text('tmpfs'), list.text(podSharedMemory(pod))];
   const flags = MOUNT.NOSUID | MOUNT.NODEV | MOUNT.NOEXEC;
@@ -128,7 +132,8 @@ function removal(pod: PodRecord): CallList {
     list.call('umount2', [list.text(file), MNT_DETACH], { onError: 'continue' });
     list.call('unlinkat', [AT_FDCWD, list.text(file), 0], { onError: 'continue' });
   }
-  // The list may end here or below: only directories are left then, which `rm` can remove.
+  // If one of the following calls fails, only directories are left, which the caller removes with
+  // `rm`.
   if (!pod.config.hostNetwork) disconnectPod(list, { name: linkName(pod.id), ip: pod.ip });
   for (const dir of [podDir(pod), podSharedMemory(pod)]) {
     list.call('unlinkat', [AT_FDCWD, list.text(dir), AT_REMOVEDIR]);
@@ -143,7 +148,10 @@ export async function listPodNamespaces(runner: CommandRunner): Promise<Readonly
   return new Set(listing.stdout.split('\n').filter((line) => line !== ''));
 }
 
-/** As in container engines, a non-root user in a pod may listen on its port 80. */
+/**
+ * The sysctl that lets a non-root user in a pod listen on ports such as 80, as in container
+ * engines.
+ */
 const ANY_PORT = '/proc/sys/net/ipv4/ip_unprivileged_port_start';
 
 /** Which groups may send an ICMP echo without a capability, so that everybody can `ping`. */
@@ -154,7 +162,7 @@ const GROUP_MAX = 2 ** 31 - 1;
 /** The descriptor by which netlink refers to the pod's network namespace. */
 const NAMESPACE_DESCRIPTOR = 90;
 
-/** The kernel allows at most 15 characters. */
+/** The name of the pod's veth device on the bridge. The kernel allows at most 15 characters. */
 function linkName(id: string): string {
   return `v${id}`;
 }

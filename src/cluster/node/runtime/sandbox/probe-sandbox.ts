@@ -54,7 +54,7 @@ const REQUIRED_TOOLS = [
 ];
 const TRIM_TOOL = 'fallocate';
 
-/** Without one of these nothing works; each name is a step of the probe. */
+/** The probe steps that the sandbox cannot work without, each with the message for its failure. */
 const REQUIRED_STEPS: Readonly<Record<string, string>> = {
   tmpfs: 'mounting is not permitted',
   bridge: 'network bridges are not permitted',
@@ -106,7 +106,7 @@ export interface ProbeOptions {
   readonly runner?: CommandRunner;
 }
 
-/** Takes about 20 ms. */
+/** Probes what the sandbox can do on this machine, which takes about 20 ms. */
 export async function probeSandbox(options: ProbeOptions = {}): Promise<SandboxAbilities> {
   const { scratchDir = tmpdir(), runner = commandRunner() } = options;
   const missing = missingTools([...REQUIRED_TOOLS, TRIM_TOOL]);
@@ -123,12 +123,15 @@ export async function probeSandbox(options: ProbeOptions = {}): Promise<SandboxA
   return { ...found, keepsUsers: rootless && !newUsers && found.ids === 'all' };
 }
 
-/** With the ids that /etc/subuid gives this user; needs util-linux 2.38 and newuidmap. */
+/**
+ * The command that creates a user namespace with the user's subordinate IDs from /etc/subuid. It
+ * needs util-linux 2.38 and newuidmap.
+ */
 const SUBORDINATE = ['unshare', '--user', '--map-root-user', '--map-auto'];
 /** The number of IDs that images expect. */
 const IDS_MIN = 65_536;
 
-/** `text` is an uid_map. */
+/** Whether the uid_map in `text` has as many IDs as images expect. */
 export function hasManyIds(text: string): boolean {
   const counts = text.split('\n').map((line) => Number(line.trim().split(/\s+/)[2] ?? 0));
   return counts.reduce((sum, count) => sum + count, 0) >= IDS_MIN;

@@ -8,9 +8,10 @@ import type { ContainerConfig, MountPropagation } from '../runtime.ts';
 import { bindEntry, lockedOptions, type FstabEntry, type HostMount } from './fstab.ts';
 
 /**
- * How the machine's files are shown. `overlay`: one over a read-only one over `/`.
- * `single-overlay`: one over `/`, which is an overlay itself, and the kernel stacks two in all.
- * `directories`: one per top directory. `read-only`: no overlay at all.
+ * How a container sees the host's files. `overlay`: a writable overlay on top of a read-only
+ * overlay of `/`. `single-overlay`: only one overlay, because `/` is itself an overlay and the
+ * kernel stacks at most two. `directories`: one overlay for each top-level directory. `read-only`:
+ * no overlay at all.
  */
 export type RootLevel = 'overlay' | 'single-overlay' | 'directories' | 'read-only';
 
@@ -22,7 +23,7 @@ export interface ContainerRootOptions {
   readonly level: RootLevel;
   readonly rootless: boolean;
   readonly config: ContainerConfig;
-  /** May be slightly stale. */
+  /** Returns the host's mounts, which may be slightly stale. */
   readonly machineMounts: () => readonly HostMount[];
   /** Host directories that pods must not see. */
   readonly hiddenPaths: readonly string[];
@@ -32,7 +33,7 @@ export interface ContainerRootOptions {
   /** The pod's shared memory directory in the cluster namespace; undefined: none. */
   readonly shmMount: string;
   readonly cgroups: readonly string[];
-  /** Its /proc shows the processes of the machine. */
+  /** Whether the container's /proc shows the host's processes. */
   readonly hostProcesses: boolean;
   /** The host UID of the pod's root, if the pod has a user namespace. */
   readonly ownRoot: number | undefined;

@@ -4,7 +4,10 @@
 export const RULES = {
   /** The first priority after the partition rules. */
   usual: 100,
-  /** See node-network.ts. */
+  /**
+   * The priorities of the rules that choose between the server and a node's network namespace: see
+   * node-network.ts.
+   */
   ofTheServer: 101,
   nodeNetworks: 102,
   /** Local delivery. */

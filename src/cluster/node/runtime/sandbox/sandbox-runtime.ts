@@ -63,7 +63,10 @@ export interface SandboxRuntimeOptions extends PodRuntimeOptions {
   readonly namespaceDir: string;
   /** Host directories that pods must not see: the data directory. */
   readonly hiddenPaths: readonly string[];
-  /** Tests enter the cluster namespace with it; the server is inside already. */
+  /**
+   * Tests pass a runner that enters the cluster namespace. The server needs none, because it is
+   * already inside.
+   */
   readonly runner?: CommandRunner;
 }
 
@@ -150,7 +153,8 @@ function nodeNetworkOf(
 ) {
   let made: Promise<string | undefined> | undefined;
   return async (others: readonly PodRecord[]) => {
-    // `hostNetwork` pods started by an earlier release would lose their address.
+    // No namespace is created while `hostNetwork` pods from an earlier release run in the server's,
+    // because they would lose their address.
     const isShared = others.some(({ config, nodeNetwork }) => config.hostNetwork && !nodeNetwork);
     if (nodeIndex === 0 || isShared) return undefined;
     return await (made ??= ensureNodeNetwork(runner, nodeIndex, address).catch((error: unknown) => {
@@ -173,7 +177,10 @@ async function setUpPod(
   await untilEgressExists(clock);
 }
 
-/** An overlay at the bottom, as inside a third-party container, cannot map the IDs of files. */
+/**
+ * Whether pods can get user namespaces. They cannot if the host's root is itself an overlay, as
+ * inside a container, because an overlay does not support ID-mapped mounts.
+ */
 const canOwnUsers = ({ rootless, rootLevel }: SandboxAbilities) =>
   !rootless && rootLevel === 'overlay';
 
@@ -265,7 +272,10 @@ function setOomScore(list: CallList, { oomScoreAdj }: ContainerConfig): void {
   writeText(list, '/proc/self/oom_score_adj', { text: `${oomScoreAdj}`, optional: true });
 }
 
-/** The mount namespace identifies the container's processes in a shared PID namespace. */
+/**
+ * Keeps the mount namespace open for the shim, which uses it to identify the container's processes
+ * in a shared PID namespace.
+ */
 function keepMountNamespace(list: CallList): void {
   const namespace = open(list, '/proc/self/ns/mnt', OPEN.RDONLY);
   list.call('dup3', [namespace, MOUNTS_DESCRIPTOR, 0]);

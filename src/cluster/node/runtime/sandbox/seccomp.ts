@@ -65,7 +65,7 @@ const NATIVE: Partial<Record<NodeJS.Architecture, Refusals>> = {
   },
 };
 
-/** For 32-bit programs on the same machine. */
+/** The call numbers for 32-bit programs on the same machine. */
 const COMPATIBLE: Partial<Record<NodeJS.Architecture, Refusals>> = {
   x64: {
     architecture: 0x4000_0003,
@@ -144,7 +144,10 @@ function forArchitecture(refusals: Refusals, profile: SeccompProfile): Instructi
   ];
 }
 
-/** Each returns or leaves the number of the call loaded. */
+/**
+ * The filter instructions that refuse `call` if it would create a device node. They either return a
+ * verdict, or continue with the call number still loaded.
+ */
 function refuseDevices(call: number, mode: number): Instruction[] {
   return [
     [EQUAL, 0, 6, call],

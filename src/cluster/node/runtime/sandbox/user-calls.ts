@@ -14,16 +14,19 @@ export interface UserCallsOptions {
   readonly abilities: Pick<SandboxAbilities, 'rootless' | 'userIds' | 'ids'>;
   /** Capabilities that we can pass on at all. */
   readonly available: ReadonlySet<string>;
-  /** `join`: the user namespace has been entered already (exec). */
+  /**
+   * `start` for a new container, or `join` for an exec, which has already entered the user
+   * namespace.
+   */
   readonly entry: 'start' | 'join';
 }
 
 const CAPABILITY_VERSION = 0x2008_0522;
 
 /**
- * True when the container's user exists only in a user namespace of its own. With the machine's
- * files that is always so for a non-root user, who then owns all files in volumes, whichever user
- * the container runs as.
+ * Whether the container's user needs its own user namespace. In a rootless cluster, that always
+ * applies to a non-root container that uses the host's files. The host user then owns all files in
+ * volumes, whichever user the container runs as.
  */
 export function needsUserNamespace(
   { user, layers }: Pick<ContainerConfig, 'user' | 'layers'>,
@@ -49,7 +52,7 @@ export function becomeUser(list: CallList, options: UserCallsOptions): void {
   if (!privileged && !allowPrivilegeEscalation) {
     list.call('prctl', [PRCTL.SET_NO_NEW_PRIVS, 1, 0, 0, 0]);
   }
-  // The signal must be asked for after the change of user, which clears it.
+  // The parent-death signal is set last, because changing the user clears it.
   list.call('prctl', [PRCTL.SET_PDEATHSIG, SIGKILL, 0, 0, 0]);
 }
 

@@ -305,7 +305,7 @@ function adoptionTests(context: RuntimeTestContext): void {
     const removedFrom: (string | undefined)[] = [];
     context.runtime.onContainerChange((_id, sandboxId) => removedFrom.push(sandboxId));
     await context.runtime.start();
-    // Else its pod waits for it for ever.
+    // The removal must be reported, or the pod would wait for this container forever.
     await waitFor('word of its removal', () => removedFrom.includes(pod.id));
     expect(context.runtime.listContainers()).toEqual([]);
     expect(readdirSync(join(harness.stateDir, 'c'))).toEqual([]);

@@ -12,7 +12,9 @@ export interface SeenRequest {
   readonly body: string;
 }
 
-/** Returns true when it has answered, or will. */
+/**
+ * A request hook. Returns true if it handles the request, which suppresses the default response.
+ */
 export type Behaviour = (
   request: SeenRequest,
   response: ServerResponse,

@@ -38,7 +38,9 @@ const START_MS = 20_000;
 /** The password, as `htpasswd -B` writes it. */
 const HTPASSWD = 'me:$2y$05$n3pFOiOcQ4ESDQPAnS4xf.OhKcrs02/1mPlYLZewBngT1DFkX82pK\n';
 
-/** Tools that a machine lacks for it; Debian's packages have the same names. */
+/**
+ * The tools for the test registry that this machine lacks. Debian's packages have the same names.
+ */
 export function missingRegistryTools(): string[] {
   const folders = (process.env['PATH'] ?? '').split(':');
   const has = (tool: string) =>
@@ -64,7 +66,7 @@ export async function startRegistryServer(
   const server = spawn('docker-registry', ['serve', file], { stdio: 'ignore' });
   const ended = once(server, 'exit');
   try {
-    // Any answer will do, also to a client that speaks no TLS.
+    // Any response shows that the server is up, even an error because this client does not use TLS.
     await vi.waitFor(() => fetch(`http://${host}/v2/`), { timeout: START_MS });
   } catch (error) {
     server.kill();

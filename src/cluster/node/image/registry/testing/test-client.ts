@@ -1,5 +1,5 @@
-// A client whose every host is one of the test's own servers. A host that is none of them does not
-// exist: no test ever leaves the machine.
+// A registry client that reaches only the test's own servers. Any other host counts as nonexistent,
+// so no test leaves the machine.
 import { Agent } from 'undici';
 import { isLoopback } from '../../../../../core/api/meta/ip-address.ts';
 import {

@@ -9,7 +9,7 @@ import { makeAuthority } from '../../../../../core/pki/certificate-authority.ts'
 export interface TokenServer {
   /** Where tokens are asked for. */
   readonly realm: string;
-  /** Who signs them (PEM). */
+  /** The PEM certificate with which the tokens are signed. */
   readonly certificate: string;
   /** The requests so far: `me: repository:app:pull`. */
   readonly questions: readonly string[];
@@ -60,7 +60,10 @@ export async function startTokenServer(): Promise<TokenServer> {
   };
 }
 
-/** `repository:public/app:pull`; less than what was asked for is no error. */
+/**
+ * Grants the permitted actions of a scope such as `repository:public/app:pull`. Other actions are
+ * omitted without an error.
+ */
 function accessTo(scope: string, user: string) {
   const [type = '', name = '', asked = ''] = scope.split(':');
   const actions = asked.split(',');

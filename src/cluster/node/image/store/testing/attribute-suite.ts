@@ -10,7 +10,7 @@ import { namesOfImage, runInImage, type LayerBench } from './overlay-test-kit.ts
 const RANGE = 65_536;
 
 export function attributeSuite(bench: LayerBench): void {
-  /** Who owns a file in the layer that belongs to `id` in the archive. */
+  /** The expected owner on disk of a file that the archive assigns to `id`. */
   const owner = (id: number) => {
     if (bench.ids === 'single') return 0;
     return bench.prefix.length > 0 && id >= RANGE ? 65_534 : id;

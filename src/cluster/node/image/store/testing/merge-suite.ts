@@ -9,7 +9,9 @@ interface Merge {
   readonly shows: readonly string[];
 }
 
-/** From the image specification, and what umoci and containers/storage test. */
+/**
+ * Test cases from the OCI image specification, and from the tests of umoci and containers/storage.
+ */
 const merges: readonly Merge[] = [
   {
     rule: 'a whiteout hides a file, a directory and a hidden file of the layers below',

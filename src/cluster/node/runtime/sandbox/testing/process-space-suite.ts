@@ -55,7 +55,7 @@ export function processSpaceTests(context: Context): void {
     const { status } = await runToEnd(runtime, pod, config);
     expect(status).toMatchObject({ exitCode: 7 });
     expect(await execOutput(runtime, other, NAMES)).not.toContain('sleep 1234');
-    // A program that is not process 1 ends on a signal.
+    // A program that is not PID 1 is terminated by SIGTERM's default action.
     await runtime.stopContainer(other, 30);
     expect(await untilExited(runtime, other)).toMatchObject({ exitCode: 143 });
   });
