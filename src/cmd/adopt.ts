@@ -30,7 +30,10 @@ export async function adopt(set: string, options: ClusterOptions): Promise<void>
   if (warning !== undefined) onWarning(warning);
 }
 
-/** Helm would recreate the set with its old kind, and that set could not create its pods. */
+/**
+ * The warning for a set that Helm manages. Helm would recreate the set with its old kind, and that
+ * set could not create its pods.
+ */
 export function helmWarning(set: AnySet, from: AdoptOptions['from']): string | undefined {
   const { apiVersion, kind, metadata } = set;
   const release = helmReleaseOf(set);

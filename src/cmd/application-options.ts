@@ -3,7 +3,10 @@ import type { Command } from 'commander';
 import { DEFAULT_VERSION } from '../core/api/emulated-version.ts';
 import { nonEmpty, repeatable } from './options.ts';
 
-/** Their values are `ApplicationFlags`. Options that are added next join their group. */
+/**
+ * Adds the options whose values are `ApplicationFlags`. Options that the caller adds next appear in
+ * the same help group.
+ */
 export function addApplicationOptions(command: Command): Command {
   command
     .optionsGroup('The application:')

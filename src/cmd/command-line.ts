@@ -24,13 +24,14 @@ export async function runCommandLine(
   for (const command of commands) program.addCommand(command);
   for (const command of hidden) program.addCommand(command, { hidden: true });
   for (const command of [program, ...program.commands]) command.showHelpAfterError('(see --help)');
-  // Otherwise the program takes `--version` from anywhere in the command line.
+  // If the command has its own `--version`, options must be positional. Otherwise Commander would
+  // treat it as the program's `--version`.
   const called = commands.find((command) => command.name() === process.argv[2]);
   if (called?.options.some(({ long }) => long === '--version')) program.enablePositionalOptions();
 
   addExamples(program);
-  // Every command ends by process.exit(). Until then it runs, though it only waits on timers, which
-  // do not keep the process alive by themselves (base/clock.ts).
+  // Keeps the process alive until the command calls process.exit(). A command may wait only on
+  // timers, which do not do that by themselves (base/clock.ts).
   setInterval(() => {}, 2 ** 30);
   tolerateUnreadOutput();
   try {
@@ -51,7 +52,10 @@ export function errorText(error: unknown): string {
   return `ordinal: ${errorMessage(error)}${hint}${code}\n`;
 }
 
-/** Commander finds words that are spelt alike, not those that mean the same. */
+/**
+ * Rejects a command of another tool with a hint to Ordinal's equivalent. Commander itself suggests
+ * only similar spellings.
+ */
 function assertKnown(program: Command, typed: string): void {
   const isKnown = program.commands.some(
     (command) => command.name() === typed || command.aliases().includes(typed),

@@ -25,7 +25,7 @@ export interface DfOptions extends ClusterOptions {
 export interface ClaimFill extends Usage {
   readonly namespace: string;
   readonly claim: string;
-  /** The requested size if no pod has the volume mounted. */
+  /** The volume's capacity, or the requested size if no pod has it mounted. */
   readonly capacityBytes: number;
   /** The volume shares a file system with others, so only the shared free space is known. */
   readonly sharesFileSystem?: true;

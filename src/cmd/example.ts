@@ -5,10 +5,10 @@ import { fileURLToPath } from 'node:url';
 import { OrdinalError } from '../core/base/errors.ts';
 import { textTable } from './text-table.ts';
 
-/** Beside the folder of the bundle. */
+/** The examples folder, which is next to the bundle's folder. */
 const FOLDER = fileURLToPath(new URL('../examples', import.meta.url));
 const ENDING = '.yaml';
-/** The examples in subfolders that stand alone. */
+/** The examples in subfolders that can be used on their own, and so are listed too. */
 const NESTED = ['check/redis.yaml'];
 
 /** Prints the named example, or lists all examples. */

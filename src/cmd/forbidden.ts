@@ -2,7 +2,10 @@
 import { isForbidden } from '../core/api/meta/status-error.ts';
 import { errorMessage, OrdinalError } from '../core/base/errors.ts';
 
-/** Admission answers with the same status, and more permissions would not help there. */
+/**
+ * Matches an RBAC denial. Admission rejections are also Forbidden, but more permissions would not
+ * help with them.
+ */
 const RBAC_DENIAL = / cannot \w+ resource "/;
 
 /** Throws OrdinalError `ORD_FORBIDDEN` for a Forbidden error, and any other error unchanged. */

@@ -1,4 +1,4 @@
-// `ordinal link`: makes, lists and removes links, by the APIs of the two clusters alone.
+// `ordinal link`: creates, lists and removes links, using only the APIs of the two clusters.
 import { isLoopback } from '../core/api/meta/ip-address.ts';
 import type { LinkScope } from '../core/api/multicluster/link-scope.ts';
 import type { TunnelAddress } from '../core/api/multicluster/link-tunnel.ts';

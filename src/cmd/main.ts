@@ -46,7 +46,7 @@ import { upCommand } from './commands/up.ts';
 import { watchCommand } from './commands/watch.ts';
 import { whyCommand } from './commands/why.ts';
 
-/** In the order and the groups of `ordinal --help`. */
+/** The commands, in the order and the groups of `ordinal --help`. */
 export function visibleCommands(host?: ProgramHost): Command[] {
   const groups = {
     'Run StatefulSets on the embedded cluster:': [

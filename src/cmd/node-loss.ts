@@ -4,7 +4,10 @@ import { controllerOf, nameOf } from '../core/api/meta/object.ts';
 import { pods } from '../core/api/resources.ts';
 import type { Client } from '../core/client/client.ts';
 
-/** The default of `--node-monitor-grace-period`; only the server knows if it has another. */
+/**
+ * The default of `--node-monitor-grace-period`. Only the server knows whether it uses another
+ * value.
+ */
 const SILENCE_S = 50;
 /** The toleration that admission adds to pods that specify none. */
 const TOLERATION_S = 300;

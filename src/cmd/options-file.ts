@@ -16,7 +16,7 @@ import { warn } from './until-interrupted.ts';
 
 export interface OptionsFile extends Acceptances {
   readonly file: string;
-  /** The workloads over HTTP of `check`, which reads them itself. */
+  /** The `http` key, which defines the HTTP workloads of `check`. That command parses it itself. */
   readonly http: Json;
 }
 
@@ -31,7 +31,10 @@ const PATHS = new Set([
   'saveHistory',
   'fromHistory',
 ]);
-/** These may also name a remote chart or a command. */
+/**
+ * Options that count as paths only if the file exists, because they may also name a remote chart or
+ * a command.
+ */
 const MAYBE_PATHS = new Set(['chart', 'previous', 'setup']);
 const LISTS = new Set([
   'filename',
@@ -50,10 +53,16 @@ const LISTS = new Set([
 ]);
 /** These have the form `KEY=FILE`. */
 const FILE_SETTINGS = new Set(['setFile', 'previousSetFile']);
-/** A file of a repository must not lead to a user's cluster, allow programs, or choose the base. */
+/**
+ * Options that only the command line may set. A file in a repository must not select the user's
+ * cluster, allow programs to run, or choose the base commit.
+ */
 const ONLY_AS_FLAG = new Set(['context', 'kubeconfig', 'allowClusterScoped', 'allowExec', 'since']);
 const VERSIONS = new Set(['version', 'previousVersion', 'kubeVersion']);
-/** A flag replaces its whole group in the file, and a key in a section its group at the top. */
+/**
+ * Groups of mutually exclusive options. A flag overrides its whole group in the file, and a key in
+ * a command's section overrides its group at the top level.
+ */
 const ALTERNATIVES = [
   ['filename', 'kustomize', 'chart', 'app'],
   ['workload', 'write'],
@@ -66,11 +75,14 @@ type Entry = [key: string, value: Json];
 
 interface Reading {
   /**
-   * The command with which this one shares the options at the top. `audit` and `plan` have none and
-   * do not use those options, because the `namespace` of a chart must not narrow an audit.
+   * The command with which this one shares the file's top-level options. `audit` and `plan` have no
+   * partner and ignore those options, because the `namespace` of a chart must not narrow an audit.
    */
   readonly partner?: Command | undefined;
-  /** The file at the root of a repository, which cannot name another input. */
+  /**
+   * The path of the options file at the root of a repository. Such a file may not specify another
+   * input.
+   */
   readonly ofRepository?: string | undefined;
 }
 
@@ -108,7 +120,10 @@ function isForOthers([key, value]: Entry, command: Command, partner: Command | u
   return other !== undefined && (!own || (offers(other) && !offers(own)));
 }
 
-/** The command line takes precedence over the first level, and that over the next. */
+/**
+ * Sets options from `levels`. The command line takes precedence, and then each level over the later
+ * ones.
+ */
 function setOptions(
   command: Command,
   levels: readonly Entry[][],
@@ -128,7 +143,8 @@ function setOptions(
       const name = option.attributeName();
       if (ONLY_AS_FLAG.has(name)) throw invalid(`${key} must be given on the command line`);
       const group = [name, ...ALTERNATIVES.filter((names) => names.includes(name)).flat()];
-      // --since asks for the repository, whatever input the file names.
+      // `--since` selects the repository as the input, so it overrides any input that the file
+      // names.
       if (name !== 'app' && group.includes('app')) group.push('since');
       if (value === null || group.some(isTaken)) continue;
       if (ofRepository !== undefined && group.includes('app')) {
@@ -160,7 +176,7 @@ function parse(option: Option, value: Json, folder: string): unknown {
   }
   const items = Array.isArray(value) && LISTS.has(name) ? value : [value];
   return items.reduce<unknown>((earlier, item) => {
-    // YAML reads the version 1.10 as the number 1.1.
+    // Versions must be quoted, because YAML reads 1.10 as the number 1.1.
     if (typeof item === 'object' || (VERSIONS.has(name) && typeof item !== 'string')) {
       throw new Error('must be text; put it in quotes');
     }

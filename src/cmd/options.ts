@@ -16,7 +16,10 @@ export function wholeNumber(max: number) {
   };
 }
 
-/** Milliseconds of a duration as Go writes it, or with days: `1m30s`, `7d`; not zero. */
+/**
+ * Parses a non-zero duration into milliseconds. Accepts Go's format and days, such as `1m30s` or
+ * `7d`.
+ */
 export function duration(text: string): number {
   const ms =
     goDurationMs(text.replace(/^(\d+(?:\.\d+)?)d/, (_, days: string) => `${Number(days) * 24}h`)) ??
@@ -30,14 +33,14 @@ export function durationOption(flag: string, description: string, value: string)
   return option.argParser(duration).default(duration(value), value);
 }
 
-/** `--plan` is its earlier name. */
+/** Adds `--dry-run`, and its earlier name `--plan` as a hidden alias. */
 export function addDryRunOption(command: Command, description: string): Command {
   return command
     .option('--dry-run', description)
     .addOption(new Option('--plan').implies({ dryRun: true }).hideHelp());
 }
 
-/** For the commands that reach volumes through helper pods. */
+/** Adds the options of commands that reach volumes through helper pods. */
 export function addHelperOptions(command: Command): Command {
   const image =
     'image of the helper pods that read and write volumes; it needs GNU tar, or restic for that format';

@@ -1,6 +1,9 @@
 // Prints text that comes from a backup.
 
-/** A backup may come from elsewhere, so its texts must not control the terminal. */
+/**
+ * Prints text with control characters replaced, because a backup may come from anywhere and must
+ * not control the terminal.
+ */
 export const printUntrusted = (text: string): void =>
   void process.stdout.write(text.replaceAll(/[^\P{Cc}\n\t]/gu, '?'));
 
@@ -11,5 +14,8 @@ export interface OutputOption {
 export const printJson = (value: unknown): void =>
   printUntrusted(`${JSON.stringify(value, null, 2)}\n`);
 
-/** `process.exit` drops what a pipe has not taken yet. */
+/**
+ * Resolves when stdout is flushed, because `process.exit` drops output that a pipe has not read
+ * yet.
+ */
 export const outputWritten = () => new Promise((resolve) => process.stdout.write('', resolve));

@@ -10,7 +10,10 @@ export const programs = {
   'image-program': () => import('../cluster/host/image/image-program.ts'),
 };
 
-/** The commands that users wait for most do not load the options of all others. */
+/**
+ * Runs the CLI. The commands whose startup time matters most are loaded alone, without the options
+ * of all others.
+ */
 async function ordinal(host: ProgramHost): Promise<void> {
   const { runCommandLine } = await import('./command-line.ts');
   switch (process.argv[2]) {

@@ -33,7 +33,8 @@ export function progressLine(
     const elapsedMs = nowMs - transfer.startMs;
     const bytesPerMs =
       elapsedMs < ESTIMATE_AFTER_MS ? 0 : (progress.bytes - transfer.startBytes) / elapsedMs;
-    // A line that wraps could not be cleared. The numbers are at its end.
+    // Keeps the end of a long line, where the numbers are, because a line that wraps could not be
+    // cleared.
     terminal.write(
       CLEAR_LINE + formatProgress(progress, bytesPerMs).slice(1 - (terminal.columns || 80)),
     );

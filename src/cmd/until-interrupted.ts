@@ -6,7 +6,8 @@ export function untilInterrupted(): AbortSignal {
   const action = 'its work is incomplete; run the same command again';
   const interrupt = () =>
     controller.abort(new OrdinalError('ORD_INTERRUPTED', 'interrupted', { action }));
-  // When a terminal is closed, both the shell and the kernel may send SIGHUP.
+  // A second SIGHUP does not end the process, because both the shell and the kernel may send one
+  // when a terminal is closed.
   process.once('SIGINT', interrupt).once('SIGTERM', interrupt).on('SIGHUP', interrupt);
   return controller.signal;
 }

@@ -11,7 +11,10 @@ import { printJson, printUntrusted as print } from '../print-untrusted.ts';
 import type { RestoreCommandOptions } from './restore.ts';
 import { withSource } from './source-options.ts';
 
-/** The option may be added to the interrupted command, so the first operand may be its source. */
+/**
+ * Aborts interrupted restores. Users may append `--abort` to their restore command, so `first` is
+ * either the backup location or a set.
+ */
 export async function abort(
   first: string,
   second: string | undefined,

@@ -36,7 +36,7 @@ export async function extract(
   else print(`extracted ${counted(files, 'file')} of ${backup} to ${to}\n`);
 }
 
-/** A volume may have millions of files, so each is printed at once. */
+/** Prints the files of a backup as they are read, because a volume may have millions. */
 export async function printFiles(from: string, set: string | undefined, options: FileOptions) {
   const source = sourceOf(from, set, options);
   const files = await openFiles({ ...source, isListing: true }, newWork());

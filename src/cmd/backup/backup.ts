@@ -33,7 +33,10 @@ export interface BackupCommandOptions
 
 /** The backup was stored, but it lacks something that could not be read. */
 const PARTIAL_EXIT_CODE = 3;
-/** The default retention keeps about 14 backups, so a bucket then holds 70 GB. */
+/**
+ * The backup size from which restic is recommended. The default retention keeps about 14 backups,
+ * so a bucket of full copies then holds 70 GB.
+ */
 const PLAIN_BYTES_MAX = 5e9;
 
 /** Returns the exit code. */

@@ -20,7 +20,7 @@ export type EarlierOptions = RestoreCommandOptions &
     readonly extractTo?: string;
   };
 
-/** What `ordinal restore` does with these options. */
+/** Chooses the function that `ordinal restore` runs for these options. */
 export function commandFor(options: EarlierOptions) {
   const { extractTo: to } = options;
   refuseStrayOptions(options);

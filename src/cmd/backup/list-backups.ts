@@ -152,7 +152,10 @@ function printNamespaces(namespaces: readonly ReturnType<typeof namespaceSummary
 
 type Holds = ReadonlyMap<string, readonly Break[]>;
 
-/** Prints the holds of the listed backups, and of other backups that precede a break in them. */
+/**
+ * Prints the holds on the listed backups, and on other backups that are held because of a break
+ * before a listed one.
+ */
 function printHolds(
   backups: readonly ListedBackup[],
   held: Holds,

@@ -1,4 +1,4 @@
-// Looks for the values of the chart that follow the advice of `ordinal check`.
+// Searches for the chart values that would implement the advice of `ordinal check`.
 import {
   keyOfChange,
   withSettings,
@@ -11,7 +11,10 @@ import { findSettings } from '../../tools/lint/render/find-settings.ts';
 import { word } from '../../core/shell/printed-commands.ts';
 import { showMilestone, showProgress } from './progress.ts';
 
-/** It never throws, because the report must be printed also after Ctrl-C. */
+/**
+ * Finds the chart settings that make the wanted changes. Never throws, because the report must be
+ * printed even after Ctrl-C.
+ */
 export async function settingsFor(
   source: ApplicationSource,
   changes: readonly WantedChange[],

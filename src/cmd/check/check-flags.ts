@@ -59,11 +59,15 @@ const NOT_REPEATED = [
 ];
 const DURATIONS = ['max-downtime', 'max-loss', 'timeout', 'outage'];
 
-/** The flags of the command line. Those of the options file are read from it again. */
+/**
+ * The command-line flags for repeating this run, with secrets hidden. Options from the options file
+ * are omitted, because the file is read again.
+ */
 export function repeatedWords(command: Command, hide: (text: string) => string): string[] {
   const valueOf = (name: string, text: string) => {
     if (name === 'password') return '***';
-    // A password such as "redis" must not garble the name of a chart or a file.
+    // Secrets are hidden only in values and commands, so that a password such as "redis" does not
+    // garble the name of a chart or file.
     if (/^(previous-)?set(-string)?$/.test(name))
       return text.replaceAll(/(?<==)(?:\\.|[^,\\])*/gs, hide);
     return /^(write|read|setup|post-install|after-restart)$/.test(name)

@@ -67,7 +67,7 @@ interface Invocation {
 /** Returns the exit code. */
 export async function check(command: Command): Promise<number> {
   const signal = untilInterrupted();
-  // Every wait in each of the clusters listens to this signal.
+  // Lifts the listener limit, because every wait in every cluster listens to this signal.
   setMaxListeners(0, signal);
   let folder: ReturnType<typeof tiedFolder> | undefined;
   try {
@@ -99,7 +99,10 @@ export async function check(command: Command): Promise<number> {
   }
 }
 
-/** The limits of this command line replace those with which the history was recorded. */
+/**
+ * Judges a saved history again. Limits on this command line replace those that it was recorded
+ * with.
+ */
 function judgeAgain(path: string, flags: CheckFlags, limits: Limits): number {
   const record = readRecord(path);
   const given = Object.fromEntries(
@@ -168,7 +171,8 @@ async function run(invocation: Invocation): Promise<number> {
   let found: Explored | undefined;
   const checking = runCheck(source, options, onHistory, (failure) => (found = failure));
   const outcome = await checking.catch(async (error: unknown) => {
-    // CI must not show the report of an earlier run, and a timeout must not hide a failure.
+    // A report is produced even after an error, so that CI does not show the report of an earlier
+    // run. It includes any failure that was found, so that a timeout does not hide it.
     if (found) finished.push(found.history);
     const cause = errorMessage(tools.signal.aborted ? tools.signal.reason : error);
     const skip = { cause, isError: true, isInterrupted: tools.signal.aborted };
@@ -216,7 +220,8 @@ async function printFindings(
   { flags, tools, accepted, secrets }: Invocation,
   sources: Sources,
 ): Promise<Pick<LintReport, 'findings' | 'applications'>> {
-  // A chart may need a cluster to be rendered, and installing it names any other fault.
+  // A lint error is only a warning: a chart may need a cluster to be rendered, and any real fault
+  // is reported when it is installed.
   const found = await lintSources(sources, tools, accepted).catch((error: unknown) => {
     tools.signal.throwIfAborted();
     showProgress('');
@@ -241,7 +246,10 @@ async function printFindings(
   return report;
 }
 
-/** It also saves the schedule that a search has found, because the command needs the file. */
+/**
+ * Returns a function that builds the command for repeating a run. Also saves the failing schedule
+ * that `--explore` found, because that command needs the file.
+ */
 function rerunOf({ command, flags, secrets }: Invocation, { exploration }: CheckRecord) {
   const words = repeatedWords(command, hiding(secrets));
   const { seed = flags.seed ?? 0, failure } = exploration ?? {};

@@ -8,7 +8,10 @@ import { IS_LINUX } from '../../cluster/host/process/known-process.ts';
 import type { CheckFlags } from './check-flags.ts';
 import { ownCluster } from './own-cluster.ts';
 
-/** An application that takes longer to start may need the whole machine. */
+/**
+ * An application that takes longer than this to start may need the whole machine, so it gets only
+ * one cluster.
+ */
 const QUICK_START_MS = 20_000;
 const CLUSTER_BYTES_MIN = 2 ** 30;
 const SCENARIO_CLUSTERS_MAX = 4;
@@ -45,13 +48,13 @@ export async function clusterSourceOf(
 }
 
 /**
- * The returned function is called when the first cluster runs, so it can see how much memory that
- * takes.
+ * Returns a function that computes how many clusters run in parallel. Call that function once the
+ * first cluster runs, so that it can measure the cluster's memory use.
  */
 export function clusterCounter(flags: CheckFlags): (firstStartMs: number) => number {
   const freeAtFirst = freemem();
   return (firstStartMs) => {
-    // Two installations would share their cluster-scoped objects.
+    // Only one runs at a time, because two installations would share their cluster-scoped objects.
     if (flags.allowClusterScoped) return 1;
     if (flags.parallel !== undefined) return flags.parallel;
     if (flags.context !== undefined || flags.in !== undefined || !IS_LINUX) return 1;
@@ -59,7 +62,7 @@ export function clusterCounter(flags: CheckFlags): (firstStartMs: number) => num
     const free = Math.min(freemem(), process.constrainedMemory() || Infinity);
     const fitting = Math.min(availableParallelism(), 1 + Math.floor(free / bytes));
     if (flags.explore !== undefined) return fitting;
-    // Other clusters would lengthen the downtime that is to be judged.
+    // With `--max-downtime`, parallel clusters would lengthen the downtime that is being measured.
     const isAlone = flags.maxDowntime !== undefined || firstStartMs > QUICK_START_MS;
     return isAlone ? 1 : Math.min(fitting, SCENARIO_CLUSTERS_MAX);
   };

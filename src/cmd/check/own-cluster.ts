@@ -92,7 +92,8 @@ async function clusterScoped(
     if (!isNamespaced) shared.push(object);
     else if (namespaceOf(object) !== namespace) {
       const message = `${labelOf(object)} names the namespace ${namespaceOf(object)}, and --context touches only its own`;
-      // Rendered manifests may address their real namespace, so they are not moved to another.
+      // The object is not moved to the test namespace, because rendered manifests may refer to
+      // their real namespace.
       throw inputError(message, app ? 'leave out --context' : 'remove metadata.namespace');
     }
   }

@@ -30,7 +30,7 @@ export function printReport(
   { output, junit, html }: CheckFlags,
   { applications, isComplete }: Circumstances,
 ): void {
-  // The timelines are long, so they are only in the page.
+  // The timelines are long, so they appear only in the HTML report.
   const scenarios = report.scenarios.map((scenario) => ({ ...scenario, timeline: undefined }));
   if (output === 'json') printJson({ ...report, scenarios, applications });
   else
@@ -41,7 +41,10 @@ export function printReport(
   if (html !== undefined) writeFileSync(html, htmlReport(report));
 }
 
-/** After an error before the first scenario, a table would only repeat that error. */
+/**
+ * Whether to print the table. After an error before the first scenario, it would only repeat that
+ * error.
+ */
 const hasTable = ({ scenarios }: CheckReport) =>
   scenarios.some(({ isError, isInterrupted }) => isInterrupted || !isError);
 
@@ -51,7 +54,10 @@ function paint(colour: Parameters<typeof styleText>[0], text: string): string {
   return process.stdout.isTTY && process.stdout.hasColors() ? styleText(colour, text) : text;
 }
 
-/** Each row has the colour of its evidence, unless it has failed or was skipped. */
+/**
+ * Formats the summary table. A failed row is red, a skipped row is plain, and other rows are
+ * coloured by what the scenario verified.
+ */
 function tableOf(report: CheckReport): string {
   const [headings, ...rows] = textTable(summaryRows(report)).split('\n');
   const painted = rows.map((row, index) => {

@@ -3,7 +3,9 @@ import { terminalLine } from '../../core/base/terminal-text.ts';
 import type { ScenarioResult } from '../../tools/check/plan/report.ts';
 
 const CLEAR_LINE = '\r\u001b[K';
-/** A log gets a line only for a step that takes so long that it could be taken for a hang. */
+/**
+ * Without a terminal, a step is logged only after this long, when it could be mistaken for a hang.
+ */
 const SLOW_STEP_MS = 20_000;
 
 let reminder: NodeJS.Timeout | undefined;
@@ -14,7 +16,7 @@ export function showProgress(text: string): void {
   const { stderr } = process;
   const line = terminalLine(text);
   clearInterval(reminder);
-  // A line that wraps could not be cleared.
+  // The line is cut to the terminal's width, because a line that wraps could not be cleared.
   if (stderr.isTTY) stderr.write(CLEAR_LINE + line.slice(0, (stderr.columns || 80) - 1));
   else if (line && !hasBegun) stderr.write(`${line}\n`);
   else if (line)
@@ -22,7 +24,7 @@ export function showProgress(text: string): void {
   hasBegun ||= line !== '';
 }
 
-/** Waits are reported rarely, so a CI log gets every line. */
+/** Shows what the check is waiting for. This is called rarely, so a CI log gets every line. */
 export function showWait(text: string): void {
   if (process.stderr.isTTY) return showProgress(text);
   reminder?.refresh();

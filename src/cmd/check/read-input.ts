@@ -82,7 +82,10 @@ export async function setupOf(
     .install;
 }
 
-/** A report that cannot be written should not be found out after the scenarios have run. */
+/**
+ * Checks that the report can be written, so that the user does not find out only after the
+ * scenarios have run.
+ */
 export function assertWritable(file: string): void {
   try {
     accessSync(existsSync(file) ? file : dirname(file), constants.W_OK);

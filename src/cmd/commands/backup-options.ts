@@ -78,7 +78,7 @@ export function addVerificationOptions(command: Command): Command {
   return addRetentionOptions(command, 'if the backup passes');
 }
 
-/** `when` begins each description. */
+/** Adds the `--keep` options. `when` is the phrase that begins each option's description. */
 export function addRetentionOptions(command: Command, when: string): Command {
   command.option(
     '--keep <n>',

@@ -101,7 +101,10 @@ export function addSubcommands(parent: Command, except: BackupVerb | undefined):
   }
 }
 
-/** `backup list sts/db` still takes a backup if `list` is an existing folder of backups. */
+/**
+ * Returns the first operand if it is both a subcommand's name and a backup folder. For example,
+ * `backup list sts/db` still takes a backup if `list` is an existing folder of backups.
+ */
 export function folderNamedLikeVerb(words: readonly string[]): BackupVerb | undefined {
   const { verb, operands: [, next] = [] } = readBackupArguments(words) ?? {};
   if (!verb || !statSync(verb, { throwIfNoEntry: false })?.isDirectory()) return undefined;
@@ -111,7 +114,7 @@ export function folderNamedLikeVerb(words: readonly string[]): BackupVerb | unde
   return names.some(isBackupName) || (names.length === 0 && next !== undefined) ? verb : undefined;
 }
 
-/** For the subcommands that need no cluster. */
+/** Adds the arguments that select backups, for the subcommands that need no cluster. */
 const addSelection = (command: Command, source: string) =>
   command
     .argument('<source>', source)
@@ -141,11 +144,15 @@ function run<Options extends object>(load: () => Promise<Implementation<Options>
   };
 }
 
-/** Commander gives `backup` its options wherever they stand, also after a subcommand. */
+/**
+ * Rejects options of `backup` that the subcommand does not have. Commander accepts them anywhere,
+ * even after a subcommand.
+ */
 function refuseOptionsOfParent(command: Command): void {
   for (const option of command.parent?.options ?? []) {
     const isGiven = command.parent?.getOptionValueSource(option.attributeName()) === 'cli';
-    // Scripts pass these to every command. They are harmless unless backups are deleted.
+    // `--kubeconfig` and `--context` are tolerated, because scripts pass them to every command.
+    // `prune` still rejects them, because it deletes backups.
     const isHarmless = /^(kubeconfig|context)$/.test(option.name()) && command.name() !== 'prune';
     if (isGiven && !isHarmless && !command.options.some(({ long }) => long === option.long))
       command.error(`error: unknown option '${option.long}'`);

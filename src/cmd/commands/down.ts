@@ -15,7 +15,8 @@ export function downCommand(): Command {
       const { down } = await import('../../cluster/host/lifecycle/down.ts');
       const { wasRunning, isWiped } = await down({ ...options, ...resolvePlace(options) });
       const state = wasRunning ? 'stopped' : 'was not running';
-      // Without its name, the line would seem to be about the default cluster.
+      // Names a cluster that was not running, because the message would otherwise seem to be about
+      // the default cluster.
       const subject =
         wasRunning || options.name === undefined ? 'ordinal' : `the cluster ${options.name}`;
       process.stdout.write(`${subject} ${state}${isWiped ? '; its data was deleted' : ''}\n`);

@@ -25,7 +25,10 @@ export function imageCommand(): Command {
   return command.addCommand(controller().showHelpAfterError('(see --help)'));
 }
 
-/** Does not return if the cluster is in a container. */
+/**
+ * If the cluster is in a container, runs the `image` command there and exits. Otherwise does
+ * nothing.
+ */
 async function runInContainer(options: PlaceOptions, words: readonly string[]): Promise<void> {
   const container = await import('../../cluster/host/container/run-in-container.ts');
   await container.runInContainer(resolvePlace(options).dataDir, ['image', ...words]);

@@ -13,7 +13,10 @@ import {
 
 type Options = Omit<BackupSchedule, 'target' | 'set' | 'flags'> & Readonly<Record<string, unknown>>;
 
-/** A backup that was taken by hand, or shortly before an incident, outlives the next runs. */
+/**
+ * Keeps all recent backups, so that one taken by hand or shortly before an incident survives the
+ * next scheduled runs.
+ */
 const KEEP_RECENT = '--keep-within=48h';
 const DEFAULT_RETENTION = ['--keep-daily=7', '--keep-weekly=4', '--keep-monthly=6'];
 
@@ -121,7 +124,7 @@ function addPodOptions(command: Command): Command {
 async function objectsFor(target: string, set: string | undefined, options: Options) {
   const { backupScheduleObjects } = await import('../../operator/integrations/backup-schedule.ts');
   const { parseLocation } = await import('../../tools/backup/restic/location.ts');
-  // A wrong location is refused now, and not by the first Job.
+  // Parses the location now, so that an invalid one is rejected here instead of by the first Job.
   const resticImage = isRestic(target) && parseLocation(target) ? options.resticImage : undefined;
   const derived = { resticImage, maxAgeMs: duration(options.maxAge), flags: flagsOf(options) };
   return backupScheduleObjects({ ...options, target, set, ...derived });

@@ -70,7 +70,9 @@ function url(text: string): string {
   throw new InvalidArgumentError('must be https://HOST:PORT');
 }
 
-/** Separated by commas; the option may be repeated. */
+/**
+ * Parses a comma-separated list of names, and adds them to those from earlier uses of the option.
+ */
 function names(text: string, earlier: readonly string[] = []): string[] {
   const given = text.split(',').map((name) => name.trim());
   if (given.every((name) => /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(name))) {

@@ -2,7 +2,7 @@
 import { Command } from 'commander';
 import { OrdinalError } from '../../core/base/errors.ts';
 
-/** Far more than the compressed 1 MiB that Helm can store as a release. */
+/** The input limit, which is far above the 1 MiB (compressed) that Helm can store as a release. */
 const INPUT_BYTES_MAX = 32 * 1024 * 1024;
 
 export function postRenderCommand(): Command {

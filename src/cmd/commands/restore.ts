@@ -24,7 +24,7 @@ import {
   excludeNamespaceOption,
 } from './backup-options.ts';
 
-/** As in Kubernetes: an int32. */
+/** The largest ordinal, which is an int32 in Kubernetes. */
 const ORDINAL_MAX = 2 ** 31 - 1;
 const RESTORE_OPTIONS = [
   'ordinal',
@@ -133,7 +133,9 @@ function addRestoreOptions(command: Command): void {
     .addOption(minReadyOption());
 }
 
-/** The subcommands of `ordinal backup` were once options of this command. */
+/**
+ * The legacy options of `ordinal restore`, which have since become subcommands of `ordinal backup`.
+ */
 function earlierOptions(): Option[] {
   const modes = [
     ...['--list', '--release-hold', '--verify', '--list-files'].map((flag) => new Option(flag)),

@@ -195,7 +195,7 @@ function ingressOptions(): Option[] {
       .choices(['all', 'none'])
       .default('all')
       .env('ORDINAL_REGISTRY_ACCESS'),
-    // For the `up` in a container.
+    // Hidden options that the host's `up` passes to the `up` in a container.
     new Option('--layout <json>').argParser((text): unknown => JSON.parse(text)).hideHelp(),
     new Option('--taken-ports <list>').argParser((text) => text.split(',').map(Number)).hideHelp(),
   ];

@@ -62,7 +62,10 @@ export async function controller(
   return await untilStopped(running);
 }
 
-/** The operators have their own copy of the library, and recognise only its errors. */
+/**
+ * The exports of the operators' bundle. Its own copy of the library must be used, because the
+ * operators recognise only that copy's errors.
+ */
 interface Bundle {
   readonly createOperator: typeof createOperator;
   readonly openCluster: typeof openCluster;

@@ -1,4 +1,5 @@
-// `ordinal ui`: serves the page for a cluster, prints its link, and ends with Ctrl-C.
+// `ordinal ui`: serves the dashboard for a cluster and prints its link, until the user presses
+// Ctrl-C.
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { systemClock } from '../../core/base/clock.ts';
@@ -22,8 +23,8 @@ export interface PageOptions {
 export interface UiOptions extends ClusterOptions, PageOptions {}
 
 /**
- * Resolves when it was interrupted; `place` is the route that the links open. Throws OrdinalError,
- * and StatusError for a user whom the cluster does not know.
+ * Serves the dashboard until it is interrupted. `place` is the route that the printed links open.
+ * Throws OrdinalError, or StatusError if the cluster does not know the user.
  */
 export async function servePage(
   options: UiOptions,
@@ -44,8 +45,8 @@ export async function servePage(
     readFile: readPageFile,
   });
   const invite = () => `${server.invite()}${place}`;
-  // The link is printed early: loading the rest and the first request take twice as long as startup
-  // so far.
+  // Prints the link early, because loading the dashboard code and its first request take twice as
+  // long as the startup so far.
   let link = (await isListening(cluster.connection)) ? printLink(invite) : undefined;
   const { startDashboard } = await import('../../tools/dashboard/dashboard.ts');
   const starting = startDashboard({
@@ -61,7 +62,8 @@ export async function servePage(
   const dashboard = await Promise.race([starting, interrupted]);
   if (!dashboard) return;
   link ??= printLink(invite);
-  // A job in the background would be stopped for reading its terminal.
+  // Only a foreground job reads stdin, because a background job would be suspended for reading the
+  // terminal.
   const takesEnter = process.stdin.isTTY && isInForeground();
   const again = takesEnter ? ' Press Enter for a new link.' : '';
   process.stderr.write(`The link works only once.${again} Press Ctrl-C to stop the dashboard.\n`);

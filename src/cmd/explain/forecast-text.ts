@@ -24,8 +24,8 @@ function formatForecast(forecast: Forecast): string {
   const lines = [`${object.toLowerCase()}${place} ${CHANGES[change]}`];
   lines.push(...fields.slice(0, FIELDS_MAX).map((field) => `  ${fieldText(field, immutable)}`));
   if (fields.length > FIELDS_MAX) lines.push(`  and ${fields.length - FIELDS_MAX} more fields`);
-  // Marking the immutable fields is clearer than the server's message, unless that lists several
-  // causes.
+  // The server's message is omitted if the immutable fields are marked, which is clearer, unless
+  // the message lists several causes.
   const isTold = immutable.length > 0 && refusal?.includes('[') !== true;
   if (refusal !== undefined && !isTold) lines.push(`  ${refusal}`);
   if (forecast.untried !== undefined)

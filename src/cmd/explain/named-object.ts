@@ -34,7 +34,10 @@ export function objectOf(words: readonly string[]): WhyOptions['object'] | strin
   );
 }
 
-/** `cassandra/shop`, `cassandra shop`, `cassandras`; undefined: no custom kind is named. */
+/**
+ * Resolves arguments such as `cassandra/shop`, `cassandra shop` or `cassandras` to a custom
+ * resource. Undefined if they name no custom kind.
+ */
 export async function customOf(
   words: readonly string[],
   open: () => Client,
@@ -44,7 +47,8 @@ export async function customOf(
   if (name !== undefined && !NAME.test(name)) return undefined;
   // If the cluster is unreachable, the word is treated as unknown.
   const resource = await (async () => findCustomKind(open(), type))().catch(() => undefined);
-  // A single word is the name of an object first: a StatefulSet may well be called cassandra.
+  // A single word means a kind only in its plural form, because a StatefulSet may well be called
+  // `cassandra`.
   if (!resource || (name === undefined && type !== resource.resource)) return undefined;
   return name === undefined ? { resource } : { resource, name };
 }

@@ -28,7 +28,7 @@ interface Setting {
   readonly options: ForecastOptions;
 }
 
-/** The forecast's own commands are for kubectl apply. */
+/** Replaces the forecast's workaround, whose commands are for `kubectl apply` and not for Helm. */
 const SEE_FINDINGS = { how: 'follow the commands of the finding upgrade-rejected', commands: [] };
 const REUSES_VALUES =
   'this previews `helm upgrade --reset-then-reuse-values`; without that flag, --set and --values make Helm forget the installed values';

@@ -45,7 +45,10 @@ const foresee: NonNullable<Foresight['foresee']> = (wanted, live) => {
   return operators[wanted.kind.toLowerCase()]?.foresee?.(wanted, live);
 };
 
-/** Resolves with the exit code: 0 nothing would change, 2 something would, 1 it is not valid. */
+/**
+ * Resolves with the exit code: 0 if nothing would change, 2 if something would, and 1 if the
+ * manifests are invalid.
+ */
 export async function plan(command: Command): Promise<number> {
   const file = applyOptionsFile(command);
   if (file) warn(`using the options in ${file.file}`);
@@ -85,9 +88,11 @@ async function planOf(flags: PlanCommandOptions, accepted: readonly Acceptance[]
   if (!manifests)
     return { ...(await planRelease(flags, { cluster, accepted, options })), namespace };
   const forecasts = await forecast(client, manifests, options);
-  // No finding may advise deleting anything for manifests that the server will not take.
+  // Skips the lint rules for invalid manifests, so that no finding advises deleting anything for a
+  // change that the server would reject.
   if (forecasts.some(isInvalid)) return { forecasts, leaving: [], result: undefined, namespace };
-  // The forecast and the exit code do not depend on the rules.
+  // A lint error is only a warning, because the forecast and the exit code do not depend on the
+  // rules.
   const result = await lintApply(manifests, { cluster, accepted }).catch((error: unknown) => {
     const problem = `the rules of \`ordinal lint\` were not applied: ${errorMessage(error)}`;
     warn(terminalLine(problem));
@@ -100,13 +105,16 @@ async function planOf(flags: PlanCommandOptions, accepted: readonly Acceptance[]
   return { forecasts, leaving: [], result: shown, namespace };
 }
 
-/** kubectl cannot read the standard input again, and reads a folder in its own way. */
+/**
+ * The input file for suggested kubectl commands, if it is a single regular file. kubectl cannot
+ * reread stdin, and reads a folder differently.
+ */
 function onlyFileOf({ filename: [file, ...others] = [] }: PlanCommandOptions) {
   const isFile = file && statSync(file, { throwIfNoEntry: false })?.isFile();
   return isFile && others.length === 0 ? file : undefined;
 }
 
-/** Undefined for the upgrade of a release. */
+/** Reads the manifests of `-f` or `-k`. Undefined for the upgrade of a Helm release. */
 async function manifestsOf(flags: PlanCommandOptions) {
   const { filename, kustomize, release, chart } = flags;
   const inputs = [filename, kustomize].filter(Boolean).length;
@@ -128,7 +136,10 @@ async function built(kustomization: string) {
   return await buildKustomization(kustomization, tools).finally(() => folder.remove());
 }
 
-/** The output stays a list of objects. A finding about a hook adds an entry. */
+/**
+ * Attaches each finding to its object's entry, so that the output stays a list of objects. An
+ * object without an entry, such as a hook, gets a new one.
+ */
 function withFindings(
   entries: readonly (Forecast | Leaving)[],
   all: readonly WrittenFinding[],

@@ -1,4 +1,4 @@
-// `ordinal why`: says what objects wait for, once or with every change.
+// `ordinal why`: explains what objects are waiting for, once or after every change.
 import { stringify } from 'yaml';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { isNotFound } from '../../core/api/meta/status-error.ts';
@@ -25,7 +25,10 @@ export interface WhyCommandOptions extends ClusterOptions {
   readonly output: 'text' | 'json' | 'yaml';
 }
 
-/** `words`: `sts/web`, `sts web`, `web`, `deployments`, or nothing for all that is wrong. */
+/**
+ * `words` name what to explain, such as `sts/web`, `sts web`, `web` or `deployments`. Without any,
+ * everything that is unhealthy is explained.
+ */
 export async function why(words: readonly string[], options: WhyCommandOptions): Promise<void> {
   const custom = await customOf(words, () => openCluster(options).client);
   const named = custom ? undefined : objectOf(words);
@@ -54,7 +57,10 @@ export async function why(words: readonly string[], options: WhyCommandOptions):
   if (options.watch) await repeat(show, { client, namespace: place.namespace, kind: resource });
 }
 
-/** A misspelt namespace would look like one in which all is well. */
+/**
+ * Throws if the namespace does not exist, because a misspelt namespace would otherwise look
+ * healthy.
+ */
 async function assertNamespace(client: Client, name: string): Promise<void> {
   await client
     .resource(namespaces)
@@ -71,7 +77,10 @@ const OTHER_KINDS = {
   OrdinalSet: { kind: 'StatefulSet', noun: 'a StatefulSet', short: 'sts' },
 } as const;
 
-/** After `ordinal adopt`, people still type the previous kind. */
+/**
+ * Rethrows a NotFound error, with a hint if a set of the other kind has that name. After `ordinal
+ * adopt`, users often still type the previous kind.
+ */
 async function withOtherKind(
   error: unknown,
   client: Client,
@@ -117,7 +126,8 @@ function printer<T>(
   { read, text }: { read: () => Promise<T>; text: (answer: T) => string },
 ): () => Promise<void> {
   const printed = (answer: T) => {
-    // A stream has a line for each state, as `kubectl get --watch -o json` has an object.
+    // With `--watch`, each state is one line of JSON, just as `kubectl get --watch -o json` prints
+    // one object for each.
     if (output === 'json') return `${JSON.stringify(answer, null, watch ? 0 : 2)}\n`;
     return output === 'yaml' ? `${watch ? '---\n' : ''}${stringify(answer)}` : text(answer);
   };

@@ -66,7 +66,7 @@ export interface FoundImage {
   readonly reference: string;
 }
 
-/** By a name, or the beginning of an id. Throws OrdinalError `ORD_NO_IMAGE`. */
+/** Finds an image by its name or a prefix of its ID. Throws OrdinalError `ORD_NO_IMAGE`. */
 export function findImage(images: readonly StoredImage[], text: string): FoundImage {
   const digits = text.replace(/^sha256:/, '');
   const byId = /^[0-9a-f]{4,64}$/.test(digits)

@@ -68,7 +68,7 @@ export async function learnInTerminal({ step, runtime }: LearnOptions): Promise<
 /** The conventional exit code after Ctrl-C. */
 const INTERRUPTED = 130;
 
-/** False: the learner has quit. */
+/** Runs the lesson. Returns false if the learner quits. */
 async function teach(lesson: Lesson, progress: Progress, signal: AbortSignal): Promise<boolean> {
   const say = (text: string) => (signal.aborted ? undefined : write(text));
   const learner = createLearner({ input: process.stdin, write: say, clock: systemClock });

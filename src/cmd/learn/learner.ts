@@ -19,9 +19,13 @@ interface LearnerOptions {
   readonly clock: Clock;
 }
 
-/** A script gives a line for each question, and is not asked to continue. */
+/**
+ * Creates the reader of answers. Piped input gives one line for each question, and is never asked
+ * to continue.
+ */
 export function createLearner({ input, write, clock }: LearnerOptions): Learner {
-  // The terminal itself edits the line, and makes a signal of Ctrl-C.
+  // Readline's terminal mode is off, so that the terminal itself edits the line and turns Ctrl-C
+  // into a signal.
   const lines = createInterface({ input, terminal: false })[Symbol.asyncIterator]();
   let isPerson = input.isTTY === true;
   let isSilent = false;
@@ -37,7 +41,7 @@ export function createLearner({ input, write, clock }: LearnerOptions): Learner 
     isSilent = line === null;
     if (line === null) return undefined;
     pending = undefined;
-    // Ctrl-D: the rest runs by itself.
+    // After Ctrl-D, the rest of the lesson runs without waiting for input.
     isPerson &&= line !== undefined;
     return line;
   }

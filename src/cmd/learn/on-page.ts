@@ -1,11 +1,14 @@
-// `ordinal learn`: the lesson in a browser, on the page of `ordinal ui`.
+// `ordinal learn`: the lesson in a browser, in the dashboard of `ordinal ui`.
 import { shellWord } from '../../core/base/pure/shell-words.ts';
 import { servePage, type PageOptions } from '../dashboard/serve-dashboard.ts';
 import type { LearnOptions } from './in-terminal.ts';
 import { startLessonCluster } from '../../tools/lesson/lesson-cluster.ts';
 import { typed } from './lesson-text.ts';
 
-/** Resolves when it was interrupted, and its cluster is gone. Throws as `ordinal up` does. */
+/**
+ * Serves the lesson until it is interrupted, and resolves once its cluster is deleted. Throws the
+ * errors of `ordinal up`.
+ */
 export async function learnOnPage(options: LearnOptions & PageOptions): Promise<void> {
   const { step, runtime, port, open } = options;
   const running = await startLessonCluster(runtime);

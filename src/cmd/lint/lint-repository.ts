@@ -13,7 +13,7 @@ export interface RepositoryInvocation {
   readonly options: OptionsFile | undefined;
 }
 
-/** More names than these would hide the report. */
+/** The most unread files to name in the warning, because a longer list would bury the report. */
 const UNREAD_MAX = 5;
 
 export async function lintRepository(

@@ -108,7 +108,10 @@ async function ofInput(flags: LintFlags, options: OptionsFile | undefined, tools
   };
 }
 
-/** Adds the line of an invalid value, unless it is in the previous version. */
+/**
+ * Adds the file and line of an invalid value to the error, unless that value is in the previous
+ * version's manifests.
+ */
 function withPlace(error: unknown, flags: LintFlags): unknown {
   if (!(error instanceof InvalidManifestError) || error.isOfPrevious) return error;
   const place = fieldFinder(flags)(error.invalid);

@@ -18,7 +18,10 @@ import type { Preview } from '../../tools/move/preview.ts';
 import type { MoveRequest } from '../../tools/move/situation.ts';
 import { textTable } from '../text-table.ts';
 
-/** A plan changes nothing, so it can't measure the bandwidth between the clusters. */
+/**
+ * The bandwidth that estimates assume. A dry run changes nothing, so it cannot measure the
+ * bandwidth between the clusters.
+ */
 export const ASSUMED_BYTES_PER_SECOND = 50_000_000;
 
 function timeText(seconds: number): string {

@@ -100,7 +100,8 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
     },
   });
   const left = arrival.left && (await readSide(request.from, arrival.left));
-  // The current context may have the live set, now or by the time that the command is pasted.
+  // The printed commands name their context, because the current context may have the live set, now
+  // or by the time the user pastes them.
   print(arrivalText(request, left, isBack ? other : { ...options, ...(context && { context }) }));
   if (arrival.losses) throw lossOf(arrival.losses);
 }

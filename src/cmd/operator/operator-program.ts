@@ -22,8 +22,8 @@ import { CHART_FOLDER, writeNewFolder } from '../../operator/scaffold/new-folder
 import { projectFiles } from '../../operator/scaffold/project-files.ts';
 
 /**
- * All that the main file of an operator does: the commands `run`, `manifests`, `chart` and `image`.
- * Ends the process.
+ * The entry point of an operator: runs its `run`, `manifests`, `chart` or `image` command, and then
+ * exits the process.
  */
 export async function runOperator(operator: OperatorDefinition): Promise<never> {
   const program = new Command(operator.name)

@@ -1,5 +1,5 @@
-// `ordinal status` of a cluster in a container: what the server in it says, with the addresses
-// that it has on this machine.
+// `ordinal status` for a cluster in a container: the inner server's status, with the addresses that
+// it has on the host.
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { ContainerRecord } from '../../cluster/host/container/container-record.ts';
 import { lookAt } from '../../cluster/host/container/container-state.ts';

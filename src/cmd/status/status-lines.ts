@@ -1,4 +1,5 @@
-// What `ordinal status` says of the objects in a cluster, wherever that runs.
+// The lines that `ordinal status` prints about a cluster's objects, whether or not it runs in a
+// container.
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import type { Counts } from '../../cluster/host/container/inner-status.ts';
 import type { ListedLink } from '../../cluster/multicluster/link/list-links.ts';

@@ -37,7 +37,10 @@ function describeNodes({ ready }: Announcement): string {
   return `${count}, ${container ? `in ${engine} as ${container}` : `DNS at 127.0.0.1:${dnsPort}`}`;
 }
 
-/** Scripts look for `setKubeconfig`, so it is printed even where a person does not need it. */
+/**
+ * The lines that explain how to reach the cluster. `setKubeconfig` is always printed, because
+ * scripts look for it.
+ */
 function describeAccess({ context }: Announcement, setKubeconfig: string): string[] {
   const hasKubectl = isInPath('kubectl');
   const missing = hasKubectl ? [] : WITHOUT_KUBECTL.map((line) => `  ${line}`);
