@@ -24,7 +24,7 @@ import { groupOfReference, isCustom } from './plan/operators.ts';
 import { gapOf, readUsage, type Reading } from './read-usage.ts';
 
 export interface Scope {
-  /** Absent: all. */
+  /** The namespace to examine. If absent, all namespaces are examined. */
   readonly namespace?: string | undefined;
   /** The namespace to examine if the user may not list across all namespaces. */
   readonly ownNamespace: string;
@@ -157,7 +157,10 @@ async function servedKinds(client: Client, wanted: readonly string[], gaps: Gap[
   return served;
 }
 
-/** The object of an operator may belong to another one, and that one to a third. */
+/**
+ * How many levels of owners are read. An operator's custom resource may be owned by another, and
+ * that by a third.
+ */
 const OWNER_DEPTH_MAX = 3;
 
 interface Lister {
@@ -166,8 +169,9 @@ interface Lister {
 }
 
 /**
- * Adds the custom resources to which PVCs and sets belong. One that cannot be read is no gap: it
- * is still named as what deletes the data, only without its own deployer.
+ * Adds the custom resources to which PVCs and sets belong. An unreadable one is not reported as a
+ * gap: findings still name it as the object whose deletion deletes the data, and only omit what
+ * deployed it.
  */
 async function readOwners(objects: Map<string, KubernetesObject[]>, { client, list }: Lister) {
   let owned = [CLAIMS, 'statefulsets.apps'].flatMap((name) => objects.get(name) ?? []);
@@ -193,10 +197,12 @@ async function readOwners(objects: Map<string, KubernetesObject[]>, { client, li
   }
 }
 
-/** Few databases have more members. */
+/** Nodes are counted only up to this number, because few databases have more members. */
 const COUNTED_NODES_MAX = 10;
 
-/** Only advice depends on the count, so a refusal is no gap. */
+/**
+ * Counts the nodes. Only advice depends on the count, so a denied request is not reported as a gap.
+ */
 async function countNodes({ client, signal }: Reading): Promise<number | undefined> {
   const list = await client
     .resource(nodes)

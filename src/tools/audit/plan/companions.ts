@@ -17,7 +17,7 @@ function hasDatabaseFiles({ name, mountPath, readOnly }: VolumeMount): boolean {
   return TRANSACTION_LOG.test(words) || !ACCESSORIES.test(words);
 }
 
-/** For the volume of a running database. */
+/** Whether the running database on this volume also keeps files on another PVC. */
 export function hasCompanion({ claim, pods }: Volume): boolean {
   const names = pods.flatMap(({ spec }) => {
     const { containers = [], volumes = [], restartPolicy = 'Always' } = spec ?? {};

@@ -19,7 +19,10 @@ export const podSpecOf = (user: KubernetesObject) =>
     fieldOf(user, 'spec.template.spec') ??
     fieldOf(user, 'spec')) as PodSpec;
 
-/** The containers that mount the volume, except those of Jobs, which only visit the data. */
+/**
+ * The containers that mount the volume. Those of Jobs are left out, because they only access the
+ * data temporarily.
+ */
 function serversOn({ claim, pods, workloads, set }: Volume): Container[] {
   const name = nameOf(claim);
   const users = workloads.filter(({ kind }) => kind !== 'CronJob');
@@ -91,7 +94,8 @@ export function holdingFinder(volumes: readonly Volume[]): (volume: Volume) => H
     const isStopped =
       !isUsed(volume) && (isHibernated || (operated !== undefined && members === 0));
     const contents = serversOn(volume).map(contentOf);
-    // The first container is the server. A cache beside an application says nothing of its files.
+    // Unless a container is a database, the first container decides: a cache that runs beside an
+    // application does not make the application's files a cache.
     const known =
       isHibernated || contents.includes('database')
         ? 'database'

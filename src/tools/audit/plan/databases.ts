@@ -22,7 +22,7 @@ import { isActive, type Volume } from './volume.ts';
 
 export interface Store extends Server {
   readonly offPvc: readonly Directory[];
-  /** If the database has such directories: a sentence on the CronJob that seems to dump it. */
+  /** If `offPvc` is not empty: a sentence about the CronJob that seems to dump the database. */
   readonly dump: string | undefined;
 }
 
@@ -51,10 +51,16 @@ export const manifestsOf = (inventory: Inventory, volumes: readonly Volume[]) =>
 
 const isUnowned = ({ metadata }: Pod) => !metadata.ownerReferences?.length;
 
-/** Other objects stand for their pods, or these are no servers of the user. */
+/**
+ * The controllers whose pods are not examined individually: either their workload is examined
+ * instead, or the pods are not servers that the user runs.
+ */
 const USUAL_CONTROLLERS = /^(ReplicaSet|StatefulSet|OrdinalSet|DaemonSet|Job|Node)$/;
 
-/** One pod for each object of an operator, such as a StrimziPodSet, whose database has no PVC. */
+/**
+ * Finds the databases without a PVC whose pods an operator creates directly. Returns one pod for
+ * each owner, such as a StrimziPodSet.
+ */
 function operatedPodsOf(inventory: Inventory): Pod[] {
   const byController = new Map<string, Pod>();
   for (const pod of listOf<Pod>(inventory, 'pods')) {
@@ -69,7 +75,7 @@ function operatedPodsOf(inventory: Inventory): Pod[] {
   return [...byController.values()];
 }
 
-/** Decoding these fields would take most of the time. */
+/** Drops `status` and `managedFields`, because decoding them would take most of the time. */
 function asManifest(object: KubernetesObject & { status?: unknown }): KubernetesObject {
   const { status: _status, ...rest } = object;
   const { managedFields: _managedFields, ...metadata } = object.metadata;
@@ -112,7 +118,7 @@ export function inlineVolumesOf(facts: {
     const storage = INLINE_STORAGE.find((kind) => kind === one.storage);
     if (!storage) continue;
     const place = source ?? volume ?? '';
-    // Only a share is the same volume for several workloads.
+    // Only an NFS share counts as one volume across several workloads.
     const key = `${storage === 'nfs' ? workload.namespace : identityOf(workload.object)} ${place}`;
     const known = found.get(key);
     if (!known) found.set(key, { storage, place, workloads: [workload], use, dump });

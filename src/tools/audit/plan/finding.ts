@@ -55,13 +55,16 @@ export interface Facts {
   readonly stores: readonly Store[];
   readonly search: Search;
   readonly nowMs: number;
-  /** Absent: the schedule of each backup decides. */
+  /** The maximum age of a backup. If absent, it is derived from each backup's schedule. */
   readonly maxAgeMs?: number | undefined;
 }
 
 export interface AuditFinding extends Pick<Problem, 'severity' | 'object' | 'message' | 'steps'> {
   readonly rule: AuditRuleName;
-  /** Accepting the finding for one of these counts too: the PVCs of a set come and go. */
+  /**
+   * The finding is also accepted if the user has accepted it for one of these objects, because the
+   * PVCs of a set come and go.
+   */
   readonly related?: readonly KubernetesObject[];
   /** The finding is about data that can usually be lost. Such findings are merged. */
   readonly isOfExpendable?: boolean;

@@ -11,9 +11,12 @@ export interface Gap {
 }
 
 export interface Inventory {
-  /** By resource. One that the cluster does not serve, or that is among the gaps, is absent. */
+  /**
+   * The objects by resource name. A resource is absent if the cluster does not serve it, or if it
+   * is listed in `gaps`.
+   */
   readonly objects: ReadonlyMap<string, readonly KubernetesObject[]>;
-  /** By the `NAMESPACE/NAME` of a PVC. */
+  /** The volume usage, by the `NAMESPACE/NAME` of the PVC. */
   readonly usage: ReadonlyMap<string, Usage>;
   readonly restores?: readonly UnfinishedRestore[];
   /** Absent if the cluster has many nodes, or if they could not be read. */
@@ -43,13 +46,19 @@ export const RULE_RESOURCES = [
 
 type RuleResource = (typeof RULE_RESOURCES)[number] | 'persistentvolumeclaims' | 'namespaces';
 
-/** For a rule, which would get an empty list for a resource that is never read. */
+/**
+ * Lists objects for a rule. It accepts only the resources that are read for rules, because any
+ * other would silently yield an empty list.
+ */
 export const listOf = <T extends KubernetesObject>(
   inventory: Inventory,
   ...resources: readonly RuleResource[]
 ) => objectsOf<T>(inventory, ...resources);
 
-/** For a source of backups, which declares its own resources. */
+/**
+ * Lists the objects of any resource. It is for backup sources, which declare the resources that
+ * they need.
+ */
 export const objectsOf = <T extends KubernetesObject>(
   { objects }: Inventory,
   ...resources: readonly string[]

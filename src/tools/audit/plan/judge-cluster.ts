@@ -83,7 +83,10 @@ export function judgeCluster(inventory: Inventory, criteria: Criteria): Judgemen
   return { facts, findings: withExpendableFolded(withDatabasesFolded(findings, facts)) };
 }
 
-/** By severity and rule. Within a rule, databases come first, and what is expendable last. */
+/**
+ * Ranks findings by severity and then by rule. Within a rule, databases come first and expendable
+ * data last.
+ */
 function ranker({ volumes, stores }: Facts): (finding: AuditFinding) => number {
   const databases = new Set([
     ...volumes.flatMap(({ claim, content }) => (content === 'database' ? claim : [])),

@@ -1,11 +1,17 @@
 // How old a backup may be.
 
-/** A daily backup may take two hours longer than the one before. */
+/**
+ * The default maximum age: one day, plus two hours in case a daily backup takes longer than the
+ * previous one.
+ */
 export const MAX_AGE_HOURS = 26;
 
 const HOUR_MS = 3_600_000;
 export const USUAL_AGE_MS = MAX_AGE_HOURS * HOUR_MS;
-/** A rarer schedule does not make an older backup recent. */
+/**
+ * Caps a schedule's interval, so that a very rare schedule cannot make an old backup count as
+ * recent.
+ */
 const INTERVAL_MS_MAX = 31 * 24 * HOUR_MS;
 
 /** `given` is the user's limit, and `intervalMs` the longest time between two scheduled runs. */

@@ -35,7 +35,9 @@ export function objectFinder({ objects }: Inventory): FindObject {
   return (reference, namespace) => byKey.get(keyOf(reference, namespace));
 }
 
-/** Returns the databases that a PVC or its set names. */
+/**
+ * Returns a function that finds the operator-managed databases to which a PVC or its set belongs.
+ */
 export function operatorFinder(inventory: Inventory) {
   const find = objectFinder(inventory);
   return (claim: KubernetesObject, set: KubernetesObject | undefined): Operated[] => {

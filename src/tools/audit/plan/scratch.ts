@@ -4,12 +4,16 @@ import { SCRATCH_LABEL } from '../../../core/api/ordinal/restore-marks.ts';
 import type { AuditFinding, Facts } from './finding.ts';
 import { createdMsOf, listOf } from './inventory.ts';
 
-/** No verification takes longer, so older data was left behind or is no copy. */
+/**
+ * The maximum age of a temporary copy. No verification takes longer, so older data is a leftover or
+ * not a copy at all.
+ */
 const COPY_MS_MAX = 24 * 3_600_000;
 
 /**
- * Returns why a finding needs no action. Anybody may have set the label, so it only accepts
- * findings, which stay in the report, and it does not count in a namespace with older data.
+ * Returns a function that gives the reason for accepting a finding about a temporary copy. Anybody
+ * can set the scratch label, so such findings stay in the report as accepted, and the label is
+ * ignored in a namespace that has older data.
  */
 export function scratchAcceptor({ inventory, volumes, nowMs }: Facts) {
   const isOld = (object: KubernetesObject) => nowMs - createdMsOf(object) > COPY_MS_MAX;

@@ -93,7 +93,11 @@ export const isUsed = ({ pods, workloads }: Volume) => pods.length + workloads.l
 
 export const isBound = ({ claim }: Volume) => claim.status?.phase === 'Bound';
 
-/** A prepared PersistentVolume is older than its data, and a PVC may have waited for its volume. */
+/**
+ * When the volume's data began to exist: the later creation time of the PVC and its
+ * PersistentVolume. A pre-provisioned PersistentVolume is older than its data, and a PVC may have
+ * waited for its volume.
+ */
 export const dataSinceMsOf = ({ claim, persistent }: Volume) =>
   Math.max(createdMsOf(claim), persistent ? createdMsOf(persistent) : 0);
 

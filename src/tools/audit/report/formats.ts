@@ -27,7 +27,7 @@ export function auditSarif(report: AuditReport): string {
   return sarifLog({
     tool: 'ordinal audit',
     rules: AUDIT_RULES,
-    // An object of a cluster has no file, so its path stands for one.
+    // Objects in a cluster have no file, so `NAMESPACE/KIND/NAME` serves as the file name.
     findings: [...findings, ...accepted].map((one) => ({
       ...one,
       file: [one.namespace ?? [], one.object].flat().join('/'),

@@ -31,9 +31,11 @@ export interface AuditView {
 
 export interface Limits {
   readonly rows: number;
-  /** Rows without a finding are shown only up to this length of the table. */
+  /** Rows without a finding are added only until the table has this many rows. */
   readonly soundRows: number;
-  /** For warnings. There may be as many errors of a rule as rows. */
+  /**
+   * The maximum number of warning groups per rule. Groups of errors are limited by `rows` instead.
+   */
   readonly groupsOfRule: number;
   /** How to see the rest. */
   readonly hint: string;

@@ -1,4 +1,4 @@
-// Makes the report of a judgement, with commands for the user's shell and cluster.
+// Turns the findings into a report, with commands for the user's shell and cluster.
 import type { PersistentVolume } from '../../../core/api/generated/types.ts';
 import {
   isTerminating,
@@ -35,7 +35,8 @@ export function writeReport({ facts, findings }: Judgement, writing: Writing): A
   const { inventory, search, nowMs } = facts;
   const open = findings.filter(({ accepted }) => accepted === undefined);
   const volumes = rowsOf(facts, open);
-  // Writing a step looks at the PATH, and the members of a set have the same steps.
+  // Steps are cached, because formatting one searches the PATH, and the members of a set have the
+  // same steps.
   const written = new Map<string, WrittenStep>();
   const write = ({ how, commands = [] }: AuditFinding['steps'][number]) => {
     const key = JSON.stringify([how, commands]);

@@ -10,7 +10,10 @@ export interface CentralTool {
   readonly name: string;
   /** The tool's controller updates the objects of this resource. */
   readonly resource: string;
-  /** The namespaces that its installers use. They count unless the tool is found elsewhere. */
+  /**
+   * The namespaces that the tool's installers use by default. They count as the tool's own unless
+   * RBAC shows that it runs elsewhere.
+   */
   readonly usualNamespaces: readonly string[];
 }
 
@@ -22,7 +25,10 @@ const unusualNamespaces = ({ resource, usualNamespaces }: CentralTool, inventory
 export const resourcesToLocate = (tool: CentralTool, inventory: Inventory) =>
   unusualNamespaces(tool, inventory).length > 0 ? CLUSTER_RBAC : [];
 
-/** Returns why an object of the tool does not count where it is. */
+/**
+ * Returns a function that explains why an object outside the tool's own namespace does not count as
+ * a backup.
+ */
 export function placeChecker(tool: CentralTool, inventory: Inventory) {
   const needed = [
     ['update', tool.resource],

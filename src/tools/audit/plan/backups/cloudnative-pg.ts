@@ -1,4 +1,4 @@
-// A base backup of a CloudNativePG Cluster has the data of all its instances, also of later ones.
+// A base backup of a CloudNativePG Cluster covers all its instances, including those added later.
 // It can be restored only with the WAL that the Cluster archives.
 import {
   keyOf,
@@ -43,7 +43,7 @@ export const cloudNativePg: BackupSource = {
     for (const backup of objectsOf(inventory, BACKUPS)) {
       bases.add(namespaceOf(backup), fieldOf(backup, 'spec.cluster.name'), baseOf(backup));
     }
-    // The data outlives a deleted Backup object.
+    // A backup's data outlives its Backup object, so the Cluster's status is read as well.
     for (const cluster of clusters.values()) {
       const atMs = timeOf(
         fieldOf(cluster, 'status.lastSuccessfulBackupByMethod.barmanObjectStore'),
@@ -65,7 +65,8 @@ export const cloudNativePg: BackupSource = {
       const scheduled = intervalOf(...schedules.of(namespace, name));
       return bases.of(namespace, name).map(({ atMs, isSnapshot, isCold, isEdited }): Trace => {
         if (failure && !isCold) return failure;
-        // The condition is also true for a Cluster with only snapshots, which has no archive.
+        // The archiving condition is also true for a Cluster that only takes snapshots and has no
+        // WAL archive.
         const isContinuous = isArchiving && !isSnapshot;
         const intervalMs = scheduled ?? (isContinuous ? WEEK_MS : undefined);
         const copy = {

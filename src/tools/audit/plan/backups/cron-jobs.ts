@@ -143,7 +143,10 @@ function taskOf(cronJob: CronJob, scripts: ReadonlyMap<string, ConfigMap>): Task
   return dumps.length > 0 || COPIES_FILES.test(programs) ? { cronJob, text, dumps } : undefined;
 }
 
-/** The databases that the task names, or else all of that type in its namespace. */
+/**
+ * Returns the volumes of the databases that the task names. If it names none, returns all
+ * candidates in the CronJob's namespace.
+ */
 function dumpedBy(
   { cronJob, text, dumps }: Task,
   candidates: readonly Volume[],

@@ -4,8 +4,9 @@ import { fieldOf } from '../../../lint/plan/effect/fields.ts';
 import { timeOf } from '../inventory.ts';
 
 /**
- * True if the field provably has had its value since then. The API server records only when a
- * manager last changed any of its fields, so false does not prove an edit of this one.
+ * True if the field at `path` has provably not changed since `sinceMs`. The API server records only
+ * when a field manager last changed any of its fields, so false does not prove that this field was
+ * edited.
  */
 export function isUnchangedSince(
   { metadata }: KubernetesObject,

@@ -69,7 +69,10 @@ export interface Search {
   readonly unreadable: readonly string[];
 }
 
-/** A source that is read on demand is named only if it was, because it covers only its volumes. */
+/**
+ * Lists which backup tools were searched, unreadable or not installed. A tool whose objects are
+ * read on demand is listed only if they were read, because it covers only its own volumes.
+ */
 export function searchOf(inventory: Inventory): Search {
   const isServed = (resource: string) => inventory.objects.has(resource);
   const states = BACKUP_SOURCES.map((source) => {
@@ -91,7 +94,7 @@ export function searchOf(inventory: Inventory): Search {
 
 interface Criteria {
   readonly nowMs: number;
-  /** Absent: the schedule of each backup decides. */
+  /** The maximum age of a backup. If absent, it is derived from each backup's schedule. */
   readonly maxAgeMs?: number | undefined;
 }
 

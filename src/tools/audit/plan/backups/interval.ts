@@ -4,7 +4,10 @@ import { goDurationMs } from '../../../../core/api/meta/go-duration.ts';
 
 const MINUTE_MS = 60_000;
 export const DAY_MS = 24 * 60 * MINUTE_MS;
-/** Two years have every length of a month, and two runs of a yearly schedule. */
+/**
+ * The days on which a schedule is evaluated. Two years include every month length, and two runs of
+ * a yearly schedule.
+ */
 const DAYS = Array.from({ length: 731 }, (_, day) => new Date(day * DAY_MS));
 
 /**
@@ -19,7 +22,7 @@ export function intervalOf(...schedules: readonly unknown[]): number | undefined
   return known.length > 0 ? Math.min(...known) : undefined;
 }
 
-/** Many volumes have the same schedule. */
+/** Caches the interval of each schedule, because many volumes share a schedule. */
 const INTERVALS = new Map<string, number | undefined>();
 
 function longestPause(schedule: string): number | undefined {

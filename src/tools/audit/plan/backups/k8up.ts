@@ -32,7 +32,8 @@ export const k8up: BackupSource = {
         unconfirmed: /^(local:)?\//.test(repository) ? IN_FOLDER : undefined,
       });
       for (const path of textsAt(snapshot, 'spec.paths')) {
-        // The folder can be configured. The output of a backup command is a file at the root.
+        // The PVC's name is the last segment, because the parent folder is configurable. A file at
+        // the root is the output of a backup command, and is skipped.
         const name = /^\/.+\/([^/]+)$/.exec(path)?.[1];
         if (name === undefined) continue;
         traces.add(namespaceOf(snapshot), name, found);

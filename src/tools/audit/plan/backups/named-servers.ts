@@ -17,8 +17,9 @@ const USUAL_ENDING =
   /^(-(rw|ro|r|any|primary|secondary|master|leader|active|repl|replicas?|read|write|headless|hl|ha|svc|service|client|internal|lb|pooler|pgbouncer|haproxy|proxysql|pxc|mongos|rs\d|postgres(ql)?|mysql|mariadb|mongo(db)?|app|superuser|secrets?|credentials|\d+))*$/;
 
 /**
- * `text` is of a CronJob in the namespace `own`. Undefined if it names none of the servers, and
- * empty if its host only begins like one, as db-two begins like db.
+ * Returns the servers that `text`, the settings of a CronJob in the namespace `own`, refers to.
+ * Undefined if it mentions none of them. Empty if its host only starts with a server's name, as
+ * `db-two` starts with `db`.
  */
 export function namedServers(
   text: string,

@@ -10,7 +10,10 @@ const SNAPSHOTS = 'volumesnapshots.snapshot.storage.k8s.io';
 /** The disks of AWS, Google Cloud and Azure. Their snapshots outlive the disk. */
 const APART =
   /^(ebs\.csi\.(aws|eks\.amazonaws)\.com|pd\.csi\.storage\.gke\.io|disk\.csi\.azure\.com)$/;
-/** With the disks of other clouds, that depends on the provider and on the snapshot's class. */
+/**
+ * The drivers of other clouds, where it depends on the provider and the VolumeSnapshotClass whether
+ * a snapshot outlives the disk.
+ */
 const PERHAPS_APART =
   /digitalocean|alibabacloud|oraclecloud|scaleway|exoscale|cinder|ibm\.io|^filestore\./;
 
@@ -46,7 +49,8 @@ export const volumeSnapshots: BackupSource = {
   index(inventory) {
     const traces = new Traces();
     for (const snapshot of objectsOf(inventory, SNAPSHOTS)) {
-      // The Backup of CloudNativePG tells whether its snapshots can be restored.
+      // CloudNativePG's snapshots are skipped here, because only its Backup object shows whether
+      // they can be restored.
       const isOfOperator = snapshot.metadata.labels?.['cnpg.io/cluster'] !== undefined;
       if (fieldOf(snapshot, 'status.readyToUse') !== true || isOfOperator) continue;
       const name = fieldOf(snapshot, 'spec.source.persistentVolumeClaimName');

@@ -8,9 +8,12 @@ export interface Copy {
   readonly atMs: number;
   /** When the run began, if that was earlier. A volume that came later is not in the copy. */
   readonly startMs?: number | undefined;
-  /** For a copy of more than the volume, such as a whole database: when that was created. */
+  /**
+   * If the copy covers more than the volume, such as a whole database: the creation time of that
+   * database.
+   */
   readonly dataSinceMs?: number | undefined;
-  /** The schedule that took it, and the PVC that has it, if those are known. */
+  /** The CronJob that took the copy and the PVC that stores it, if they are known. */
   readonly cronJob?: CronJob;
   readonly target?: Volume | undefined;
   /** The longest time between two runs of its schedule. */
@@ -22,8 +25,8 @@ export interface Copy {
   /** The files were read one by one from the volume in use, and no hook prepared them. */
   readonly isOfLiveFiles?: boolean;
   /**
-   * The copy is a snapshot that neither a group nor a hook ties to those of the pod's other
-   * volumes.
+   * The copy is a snapshot that was taken independently of the pod's other volumes, without a group
+   * snapshot or a hook to keep them consistent.
    */
   readonly isSeparateSnapshot?: boolean;
   /** Why the copy is not certain to be a backup of the volume, as a whole sentence. */
@@ -41,7 +44,8 @@ export interface Doubt {
   /** The backups are known to be unusable. This sentence tells how to repair that. */
   readonly repair?: string;
   /**
-   * The copy is one of several snapshots that must match. One good restore does not prove the next.
+   * The copy is one of several separate snapshots that must be consistent with each other, so one
+   * successful restore does not prove that the next will work.
    */
   readonly isSplit?: boolean;
   /** A schedule that names the volume, and only lacks a successful run. */
@@ -53,7 +57,10 @@ export type Trace = Copy | Doubt | { readonly isTarget: true };
 
 export interface BackupSource {
   readonly name: string;
-  /** Empty if only the marks of a volume show that its objects are needed. */
+  /**
+   * The API resources to read for this tool. Empty if they are read only when a volume is marked as
+   * the tool's.
+   */
   readonly resources: readonly string[];
   /** The tool's objects are in its own namespace, and not beside the PVCs. */
   readonly isCentral?: true;

@@ -35,7 +35,9 @@ export const volsync: BackupSource = {
   },
 };
 
-/** A mover mounts these besides the source, to reach a repository in a folder. */
+/**
+ * The PVCs that a mover mounts besides the source PVC, in order to reach a repository in a folder.
+ */
 const moverClaimsOf = (source: KubernetesObject) =>
   ARCHIVERS.flatMap((mover) => listAt(source, `spec.${mover}.moverVolumes`)).flatMap(
     (one) => fieldOf(one, 'volumeSource.persistentVolumeClaim.claimName') ?? [],
@@ -53,7 +55,7 @@ function traceOf(source: KubernetesObject): Trace {
   }
   const atMs = timeOf(fieldOf(source, 'status.lastSyncTime'));
   if (atMs === undefined) return doubt('has never succeeded');
-  // The mover for restic reports success then.
+  // The restic mover reports success for an empty volume, although it stores nothing.
   const isEmpty = /Directory is empty/.test(
     String(fieldOf(source, 'status.latestMoverStatus.logs')),
   );

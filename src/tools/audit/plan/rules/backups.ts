@@ -22,7 +22,10 @@ export const backups: AuditRule = (facts) =>
     .filter((volume) => !volume.backups.copies.some(({ isRecent }) => isRecent))
     .map((volume) => withExclusion(findingOf(volume, facts), volume));
 
-/** The mark for one tool does not excuse a broken or late backup by another. */
+/**
+ * Lowers an error to a warning if the volume was excluded from backups on purpose. An exclusion
+ * from one tool does not excuse a broken or late backup by another tool.
+ */
 function withExclusion(finding: AuditFinding, volume: AuditedVolume): AuditFinding {
   const { last, repairs } = volume.backups;
   const { mark } = exclusionsOf(volume).find(({ by }) => !last || last.by === by) ?? {};

@@ -6,7 +6,9 @@ import { hasPvc } from '../../../lint/plan/data-directories.ts';
 import { inlineVolumesOf, type Store } from '../databases.ts';
 import type { AuditRule } from '../finding.ts';
 
-/** The rule data-not-on-pvc reports an emptyDir. */
+/**
+ * Reports data on a hostPath or an NFS share. An emptyDir is left to the rule `data-not-on-pvc`.
+ */
 export const filesOnNodes: AuditRule = (facts) =>
   inlineVolumesOf(facts).flatMap(
     ({ storage, place, workloads, dump, use = 'Its pods can write' }) => {

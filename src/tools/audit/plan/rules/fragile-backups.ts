@@ -1,4 +1,5 @@
-// Finds recent backups that will not go on, or that would be deleted together with the data.
+// Finds volumes whose backups are recent but will not continue, or would be deleted together with
+// the data.
 import { keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { append } from '../../../../core/base/pure/lists.ts';
 import { kubectlNear } from '../../../lint/plan/commands.ts';
@@ -37,7 +38,10 @@ const goesWithClaim = ({ persistent }: Volume) =>
 
 export const backupsBesideData: AuditRule = (facts) => {
   const byClaim = new Map(facts.volumes.map((volume) => [volume.claim, volume]));
-  /** Empty if a recent copy of the volume outlives its namespace. */
+  /**
+   * The backup PVCs that would be deleted with the volume's namespace. Empty if any recent copy
+   * would survive that deletion.
+   */
   const targetsBeside = (volume: AuditedVolume) => {
     const isBeside = ({ target }: Copy) =>
       target && namespaceOf(target.claim) === namespaceOf(volume.claim) && goesWithClaim(target);

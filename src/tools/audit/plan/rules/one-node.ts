@@ -25,7 +25,7 @@ export const membersOnOneNode: AuditRule = ({ inventory, volumes }) => {
   const byOwner = new Map<string, Pod[]>();
   for (const pod of listOf<Pod>(inventory, 'pods')) {
     const owner = controllerOf(pod);
-    // The pods of these kinds are no members with data of their own.
+    // Pods of these kinds are not replicas that each have their own data.
     if (!owner || /^(ReplicaSet|Job|DaemonSet|Node)$/.test(owner.kind)) continue;
     if (isActive(pod) && pod.spec?.nodeName && isOfStore(pod)) append(byOwner, owner.uid, pod);
   }

@@ -1,4 +1,4 @@
-// Applies the standing rules of `lint` to the objects of a cluster.
+// Applies the standing rules of `lint`, which need no change to judge, to the objects of a cluster.
 import { contentOf } from '../../../catalog/plan/contents.ts';
 import { changeOf } from '../../../lint/plan/change.ts';
 import { outlivesPod } from '../../../lint/plan/data-directories.ts';

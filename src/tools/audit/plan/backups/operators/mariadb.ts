@@ -38,7 +38,10 @@ export const mariaDb = operatorSource({
   },
 });
 
-/** The condition is true for a failed Job too, and is about the last one only. */
+/**
+ * Reads the result of a Backup's last run from its `Complete` condition, which is also true after a
+ * failed Job.
+ */
 function runOf(backup: KubernetesObject): Copy | Doubt {
   const { status, reason, lastTransitionTime } = conditionOf(backup, 'Complete') ?? {};
   const atMs = timeOf(lastTransitionTime);

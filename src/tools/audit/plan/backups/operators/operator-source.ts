@@ -1,5 +1,5 @@
-// What the backups of operators have in common: they are of a whole database, and their objects
-// are read only if a PVC has the operator's marks.
+// Shared code for the backups that operators take. Such a backup covers a whole database, and its
+// objects are read only if a PVC is marked as belonging to that operator.
 import { keyOf, namespaceOf } from '../../../../../core/api/meta/object.ts';
 import {
   isOperatorRepository,

@@ -18,11 +18,16 @@ export interface BackupCall {
   readonly pod: PodSpec;
   readonly container: Container;
   readonly target: string;
-  /** The namespace and the subject may be `EVERYTHING`. A subject is as in `statefulset/db`. */
+  /**
+   * What the command backs up. The subject has the form `statefulset/db`, and either field may be
+   * `EVERYTHING`.
+   */
   readonly namespace: string;
   readonly subject: string;
   readonly excludedNamespaces: readonly string[];
-  /** The command has a kubeconfig, and so need not work on the cluster in which it runs. */
+  /**
+   * The command is given a kubeconfig, so it may back up another cluster than the one it runs in.
+   */
   readonly hasKubeconfig: boolean;
   /** The command records on its CronJob which PVCs it has stored. */
   readonly isRecorded: boolean;
@@ -30,7 +35,10 @@ export interface BackupCall {
   readonly quiesces: boolean;
 }
 
-/** The calls whose failure fails the pod. That of a sidecar does not. */
+/**
+ * Returns the pod's calls of `ordinal backup`. Sidecars are skipped, because their failure does not
+ * fail the pod.
+ */
 export const backupCallsOf = (pod: PodSpec | undefined, namespace: string): BackupCall[] =>
   pod
     ? [...(pod.initContainers ?? []), ...pod.containers]

@@ -52,7 +52,7 @@ export const ordinalSchedules: BackupSource = {
         return { doubt: `${labelOf(cronJob)} excludes its namespace.` };
       const outcome = run.outcomeOf?.(uidOf(volume.claim)) ?? run.outcome;
       const ofAccess = doubtOfAccess(run, namespaceOf(volume.claim));
-      // A run does not help if the schedule cannot read the volume.
+      // Do not suggest running the CronJob if it cannot read the volume anyway.
       if ('doubt' in outcome) return ofAccess ? { ...outcome, untried: undefined } : outcome;
       const claim = targetVolumeOf(run)?.persistentVolumeClaim;
       const target = claim && byKey.get(`${namespaceOf(cronJob)}/${claim.claimName}`);
@@ -109,8 +109,9 @@ function schedulesIn(inventory: Inventory) {
 }
 
 /**
- * Returns why a run cannot have read the volumes of a namespace. Its arguments and its success
- * prove nothing outside its own namespace, because the image may be any program.
+ * Returns a function that explains why a run may have had no access to the volumes of a namespace.
+ * Outside the CronJob's own namespace, its arguments and its success prove nothing, because the
+ * image may contain any program.
  */
 function accessChecker(inventory: Inventory) {
   const known = new Map<string, ReturnType<typeof permissionsOf>>();

@@ -1,4 +1,5 @@
-// The names by which `ordinal backup` reaches a volume, and whether they did so at an earlier time.
+// Lists the subjects of `ordinal backup`, such as `statefulset/db`, that include a volume, and
+// checks whether they already included it when an earlier backup ran.
 import { releaseNameOf, releaseNamespaceOf } from '../../../../../core/api/meta/helm-release.ts';
 import {
   controllerOf,
@@ -21,7 +22,7 @@ const VOLUMES = 'spec.template.spec.volumes';
 
 export interface Subject {
   readonly name: string;
-  /** Present if the subject has the volume only because this workload mounts it. */
+  /** Set if the subject includes the volume only because this workload mounts it. */
   readonly through?: KubernetesObject;
 }
 
@@ -34,7 +35,10 @@ export function subjectsOf({ claim, workloads, set }: Volume): Subject[] {
   return [...[EVERYTHING, ...releasesOf(claim)].map((name) => ({ name })), ...ofWorkloads];
 }
 
-/** The backup of an operator's object has the volumes of its sets, but not of its Deployments. */
+/**
+ * Returns the custom resource that controls a set, as a subject. A backup of a custom resource
+ * includes the volumes of its sets, but not those of its Deployments.
+ */
 function operatorOf(workload: KubernetesObject): string[] {
   const owner = /^(Stateful|Ordinal)Set$/.test(workload.kind) && controllerOf(workload);
   return owner ? [`${owner.kind.toLowerCase()}/${owner.name}`] : [];

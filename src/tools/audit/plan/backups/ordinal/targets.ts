@@ -17,7 +17,7 @@ const SOME_NODE = 'a node';
 
 const isBucket = (target: string) => target.startsWith('s3://') || isRestic(target);
 
-/** The volume of the pod that has the target. */
+/** Returns the pod's volume that contains the backup's target folder. */
 export function targetVolumeOf({ pod, container, target }: BackupCall): PodVolume | undefined {
   if (isBucket(target)) return undefined;
   const folder = (path: string) => `/${path}/`.replaceAll(/\/(\.?\/)+/g, '/');
@@ -28,7 +28,10 @@ export function targetVolumeOf({ pod, container, target }: BackupCall): PodVolum
   return pod.volumes?.find(({ name }) => name === innermost?.name);
 }
 
-/** Why the run has left no copy apart from the volume. `volumes` are by `NAMESPACE/NAME`. */
+/**
+ * Explains why the run's target does not hold a copy that would survive the loss of `volume`.
+ * `volumes` is keyed by `NAMESPACE/NAME`.
+ */
 export function doubtOfTarget(
   run: Run & { readonly atMs: number },
   volume: Volume,
@@ -54,14 +57,14 @@ export function doubtOfTarget(
 }
 
 interface OnClaim {
-  /** Such as `cronjob/nightly writes to`. */
+  /** The start of the message, such as `cronjob/nightly writes to`. */
   readonly writes: string;
   readonly name: string;
   readonly target: Volume | undefined;
   readonly atMs: number;
 }
 
-/** Why a backup on a PVC is no copy apart from the volume. */
+/** Explains why a backup that was written to a PVC may not survive the loss of `volume`. */
 export function doubtOfClaim(
   { writes, name, target, atMs }: OnClaim,
   volume: Volume,

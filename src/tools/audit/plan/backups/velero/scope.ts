@@ -11,7 +11,10 @@ import type { Volume } from '../../volume.ts';
 
 export const EXCLUDE = 'velero.io/exclude-from-backup';
 const CLAIMS = /^(\*|persistentvolumeclaims?|pvc)$/i;
-/** Velero adds the PVCs of the pods that it stores. */
+/**
+ * The resource names that make a Backup include PVCs. Pods are among them, because Velero adds the
+ * PVCs of the pods that it stores.
+ */
 const BRINGS_CLAIMS = /^(\*|persistentvolumeclaims?|pvc|pods?|po)$/i;
 const VOLUMES = /^(persistentvolumes?|pv)$/i;
 

@@ -1,5 +1,6 @@
-// Velero copies a volume's data with a PodVolumeBackup or a DataUpload. A Backup that has neither
-// for a volume has stored its objects, and perhaps a snapshot, of which it keeps only a count.
+// Velero copies a volume's data with a PodVolumeBackup or a DataUpload. If a Backup has neither for
+// a volume, it has stored only the API objects and perhaps a snapshot. A Backup records how many
+// snapshots it took, but not of which volumes.
 import {
   keyOf,
   nameOf,
@@ -124,7 +125,10 @@ const countOf = ({ object }: Backup, what: 'Attempted' | 'Completed') =>
   Number(fieldOf(object, `status.volumeSnapshots${what}`) ?? 0) +
   Number(fieldOf(object, `status.csiVolumeSnapshots${what}`) ?? 0);
 
-/** Returns the snapshots of a cloud's disk, from the newest to the first that is certain. */
+/**
+ * Returns a function that lists Velero's snapshots of a cloud disk, newest first, up to the first
+ * Backup that certainly includes the disk.
+ */
 function snapshotFinder(
   backups: readonly Backup[],
   volumes: readonly Volume[],
