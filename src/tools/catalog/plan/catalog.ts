@@ -99,7 +99,7 @@ export function entryOf(container: HasImage): Database | undefined {
   return ENTRIES.get(container);
 }
 
-/** Most rules of `lint` ask about every container. */
+/** Caches `entryOf`, because most rules of `lint` call it for every container. */
 const ENTRIES = new WeakMap<HasImage, Database | undefined>();
 
 function findIn(entries: readonly Database[], { image }: HasImage): Database | undefined {
@@ -131,7 +131,10 @@ export function serverOf(container: HasImage): { protocol: Protocol | undefined 
   );
 }
 
-/** The database that a workload of `ordinal check` was made for. Others may speak its protocol. */
+/**
+ * The database that each workload of `ordinal check` was written for. Other databases may speak the
+ * same protocol.
+ */
 export const DATABASE_OF_WORKLOAD: Readonly<Record<WorkloadName, Database>> = {
   postgres: POSTGRESQL,
   mysql: MYSQL,

@@ -10,8 +10,8 @@ export interface Database {
   /** Matches `OWNER/NAME`, for images whose name alone says too little. */
   readonly repository?: RegExp;
   /**
-   * Matches `OWNER/NAME` of the images of its makers, and of those that are built on them. Docker's
-   * official images, and those whose owner has the name of the image, need no entry.
+   * Matches `OWNER/NAME` of the images from the database's makers, and of images built on those.
+   * Docker's official images, and images whose owner and name are equal, need no pattern.
    */
   readonly official?: RegExp;
   readonly versions?: Versions;
@@ -53,13 +53,14 @@ export interface Versions {
   /** From this version on, a series has one more number. */
   readonly longerFrom?: string;
   /**
-   * Which later series open the files: none, only the next one after a preparation, only the next
-   * one, or any. No earlier series does.
+   * Which later release series can open a series' data files: `none`, only the next one after a
+   * preparation (`prepared`), only the `next` one, or `any`. An earlier series never can.
    */
   readonly opens: 'none' | 'prepared' | 'next' | 'any';
   /**
-   * The series that an upgrade cannot skip, in their order, where they are not simply counted. A
-   * series after these and after `latest` gets a warning, because further ones may lie between.
+   * The release series that an upgrade cannot skip, in order, if they are not simply consecutive
+   * numbers. An upgrade to a series beyond this list and beyond `latest` gets a warning, because
+   * unknown series may lie in between.
    */
   readonly series?: readonly string[];
   /** By major version, the oldest version whose files it opens. */
@@ -67,7 +68,8 @@ export interface Versions {
   /** The versions within a series that have changed the format of the files. */
   readonly formats?: readonly string[];
   /**
-   * The database refuses the files of any version that is later in its first two or three numbers.
+   * The database refuses files that a later version has written. The value is how many numbers of
+   * the versions are compared.
    */
   readonly refusesLater?: 2 | 3;
   /** Like `refusesLater`, where the refusal depends on the release or on the state of the data. */
@@ -105,7 +107,9 @@ export interface Files {
   readonly owner?: { readonly user: number; readonly onAlpine?: number };
   /** The database refuses files of another user, and a directory that its group can write. */
   readonly mustOwn?: true;
-  /** Why other families cannot use the files of this one, and a setting that makes up for it. */
+  /**
+   * By image family: why other families cannot use its files, and the setting with which they can.
+   */
   readonly boundTo?: Partial<Record<Family, { readonly why: string; readonly unless: RegExp }>>;
   /** What happens to the files when the C library changes between glibc and Alpine's musl. */
   readonly onOtherLibc?: string;
@@ -137,8 +141,8 @@ export interface WayToPersist {
 
 export interface Members {
   /**
-   * The database needs a majority of the members that it has stored. A pattern matches the settings
-   * of those sets whose members vote.
+   * The database needs a majority of the members in its stored membership. If this is a pattern,
+   * only the members of sets whose settings match it vote.
    */
   readonly quorum?: true | RegExp;
   /** Each member has a part of the data. */
@@ -156,7 +160,7 @@ export interface Protocol {
   readonly portName: RegExp;
   /** Matches a command that starts a server. */
   readonly command?: RegExp;
-  /** Matches `NAME:TAG` of the images of its database that do not speak it. */
+  /** Matches `NAME:TAG` of the database's images that do not speak this protocol. */
   readonly notIn?: RegExp;
   /** Matches the path at which only such a server mounts its volume. */
   readonly dataPath?: RegExp;
@@ -166,7 +170,10 @@ export interface Protocol {
   readonly users: readonly string[];
   /** Matches the name of a setting that has the password without being named like one. */
   readonly passwordSetting?: RegExp;
-  /** No server accepts writes without a password, and only `passwordSetting` can have it. */
+  /**
+   * The server always requires a password for writes, and only a setting that matches
+   * `passwordSetting` can hold it.
+   */
   readonly needsPassword?: true;
   /** The login of a server that was not configured. */
   readonly defaultLogin?: { readonly user: string; readonly password?: string };

@@ -77,7 +77,10 @@ export const EPHEMERAL_RESOURCES: readonly EphemeralResource[] = [
   },
 ];
 
-/** `why` follows "because". Undefined if it has a PVC, or if its kind is not known. */
+/**
+ * Describes a custom resource whose store runs without a PVC. `why` is a clause that can follow
+ * "because". Undefined if the store has a PVC, or if the kind is unknown.
+ */
 export function ephemeralStorageOf(object: KubernetesObject) {
   const type = `${object.kind}.${object.apiVersion.split('/')[0]}`;
   const row = EPHEMERAL_RESOURCES.find(({ kinds }) => kinds.includes(type));

@@ -12,7 +12,9 @@ const FAMILIES: readonly (readonly [Family, RegExp])[] = [
   ['Crunchy Data', /\/crunchy-/],
 ];
 
-/** Undefined for an image that may be a copy of any family's. */
+/**
+ * Returns the image's family. Undefined for an unknown image, which may be a copy from any family.
+ */
 export function familyOf(image: string | undefined, { official }: Database): Family | undefined {
   const { owner, name, tag } = parseImage(image);
   const [family] = FAMILIES.find(([, pattern]) => pattern.test(`${owner}/${name}:${tag}`)) ?? [];

@@ -14,9 +14,12 @@ const HIDDEN = '***';
 const LENGTH_MIN = 3;
 /** A value of a Secret that is as long as this is hidden whatever its key is. */
 const ALWAYS_HIDDEN_LENGTH = 16;
-/** A report shows no longer text in one piece. */
+/** The maximum length of a secret. A report never shows a longer text in one piece. */
 const LENGTH_MAX = 4096;
-/** Larger values are data or programs. */
+/**
+ * The maximum length of a value that is searched for embedded passwords. Larger values are data or
+ * programs.
+ */
 const SEARCHED_LENGTH_MAX = 16 * LENGTH_MAX;
 
 const SWITCH = /^(true|false|null|)$/;
@@ -109,7 +112,10 @@ export function secretsInSecrets(secrets: readonly Secret[]): string[] {
   });
 }
 
-/** A shorter text, such as a port or a size, is in a configuration file by chance. */
+/**
+ * The minimum length of a value that is matched as part of a Secret. A shorter text, such as a port
+ * or a size, may occur in a configuration file by chance.
+ */
 const PART_LENGTH_MIN = 6;
 
 /** Makes a test for whether a chart has put a value into one of its Secrets. */

@@ -1,4 +1,5 @@
-// A workload over HTTP, as data. The catalog and the options file of `ordinal check` have these.
+// Describes an HTTP workload as data. Such descriptions come from the catalog and from the options
+// file of `ordinal check`.
 
 /** `$ID`, `$USER` and `$PASSWORD` are replaced in the path, the body and the headers. */
 export interface HttpStep {

@@ -35,7 +35,10 @@ export const COMPANION = anyWord(
     'reloader sidecar agent init curator manager mirror-?maker2? cruise-control',
 );
 
-/** These words name a server's role in a container's name, but another program in an image's. */
+/**
+ * Words that mark a program other than the server when they occur in an image name. In a container
+ * name, they only describe the server's role.
+ */
 export const CLIENT_IMAGE = anyWord('clients? meta k8s');
 
 /** Programs outside the catalog that listen on the port of a database without being one. */

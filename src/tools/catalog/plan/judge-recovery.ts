@@ -36,7 +36,10 @@ export const soundsLikeAction = (object: KubernetesObject) =>
   OTHER_ACTIONS.kind.test(object.kind) &&
   !OTHER_ACTIONS.schedules.some((path) => isMatch(object, { path }));
 
-/** A known action counts in any state: one that was running during the backup has ended since. */
+/**
+ * Whether the object is a one-time action that has already run. An action of a known kind counts in
+ * any state, because one that was running during the backup has ended since.
+ */
 export function isPastAction(object: KubernetesObject): boolean {
   if (soundsLikeAction(object)) return Object.keys(keptStatusOf(object)!).length > 0;
   return (recoveryOf(object)?.actions ?? []).some(
@@ -48,8 +51,9 @@ export function isPastAction(object: KubernetesObject): boolean {
 }
 
 /**
- * What a backup stores of the status: what the operator needs back, or the proof that an unknown
- * action has ended. It is never a sign of health. Undefined for the kinds that need nothing.
+ * Returns the part of the status that a backup stores: the fields that the operator needs after a
+ * restore, or the proof that an action of an unknown kind has ended. It never includes health
+ * information. Undefined for kinds that need no status.
  */
 export function keptStatusOf(object: KubernetesObject): JsonObject | undefined {
   if (soundsLikeAction(object)) {

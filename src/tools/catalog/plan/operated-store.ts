@@ -25,7 +25,10 @@ export function operatedStoreOf({ apiVersion, kind }: KubernetesObject): Operate
   return BY_KIND.get(type) ?? (database && { database });
 }
 
-/** The values at a path, by paths that name their items, such as `spec.instances[one].replicas`. */
+/**
+ * Returns the values at `path`, keyed by concrete paths in which list items are named, such as
+ * `spec.instances[one].replicas`.
+ */
 export function fieldsAt(object: KubernetesObject, path: FieldPath): Map<string, Json> {
   let found: [path: string, value: Json][] = [['', object as unknown as Json]];
   for (const step of path.split('.')) {

@@ -7,7 +7,7 @@ export interface BackupKind {
   readonly resource: string;
   /** The field with the name of the database. */
   readonly clusterField: string;
-  /** The value of `status.state`. The time is in `status.completed`. */
+  /** The value of `status.state` for a successful backup. Its time is in `status.completed`. */
   readonly success: string;
   /** The list in the database's object whose items have a `schedule`. */
   readonly schedules?: string;
@@ -160,7 +160,10 @@ export function operatorLinksOf({ metadata }: KubernetesObject): OperatorLink[] 
 export const isDetached = ({ metadata }: KubernetesObject) =>
   metadata.annotations?.['cnpg.io/pvcStatus'] === 'detached';
 
-/** `kubectl cnpg hibernate` of earlier versions deletes the Cluster, and keeps it on the PVC. */
+/**
+ * Whether the PVC stores a hibernated Cluster. Earlier versions of `kubectl cnpg hibernate` delete
+ * the Cluster, and keep its manifest in an annotation of the PVC.
+ */
 export const holdsHibernatedCluster = ({ metadata }: KubernetesObject) =>
   metadata.annotations?.['cnpg.io/hibernateClusterManifest'] !== undefined;
 

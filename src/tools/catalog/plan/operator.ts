@@ -7,7 +7,7 @@
 export type FieldPath = string;
 
 export interface Reaction {
-  /** An error where the upgrade fails, or the database stops or loses data. */
+  /** `error` if the upgrade fails, or if the database stops or loses data. */
   readonly severity: 'error' | 'warning';
   /** A phrase that follows the name of the operator, as in "CloudNativePG rejects that". */
   readonly effect: string;
@@ -34,7 +34,10 @@ export interface Operator {
   readonly kind: string;
   /** The fields with the version, or with an image. The first one that is set counts. */
   readonly version?: readonly FieldPath[];
-  /** Absent: it only replaces the image, and the database decides. */
+  /**
+   * What the operator does on an upgrade. If absent, it only replaces the image, and the outcome
+   * depends on the database.
+   */
   readonly onUpgrade?: Reaction;
   /** The operator rejects an upgrade to a major version before this one. */
   readonly oldestUpgradeTarget?: string;
@@ -48,7 +51,10 @@ export interface Operator {
   readonly changes: readonly FieldRule[];
   /** Whether the PVCs are deleted with the custom resource. */
   readonly deletesClaims: boolean | { readonly if: Condition } | { readonly unless: Condition };
-  /** What its Services and Secrets add to its name. After a final dash, anything may follow. */
+  /**
+   * The suffixes that the operator adds to the resource's name for its Services and Secrets. A
+   * suffix that ends with a dash may be followed by anything.
+   */
   readonly endings: readonly string[];
 }
 

@@ -123,7 +123,8 @@ export const RECOVERIES: readonly Recovery[] = [
     name: 'Percona for PostgreSQL',
     groups: ['pgv2.percona.com', 'upstream.pgv2.percona.com', 'pg.percona.com'],
     actions: [{ kinds: ['PerconaPGBackup', 'PerconaPGRestore', 'PerconaPGUpgrade', 'PGUpgrade'] }],
-    // The operator overwrites the field that pauses its PostgresCluster, which has the status.
+    // The status is in the underlying PostgresCluster, which a restore cannot pause, because the
+    // operator overwrites the field that pauses it.
     stores: [
       {
         ...percona('PerconaPGCluster'),

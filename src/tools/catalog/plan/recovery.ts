@@ -34,13 +34,16 @@ export interface Store {
   readonly identity?: { readonly name: string; readonly source: string };
   /** Fields that ask for a one-time action, which runs again unless the status comes back. */
   readonly requests?: readonly Path[];
-  /** The operator reads the status of this kind as soon as it sees the store. */
+  /**
+   * The kind to restore before the store, because the operator reads its status as soon as it sees
+   * the store.
+   */
   readonly after?: string;
   /** Until this holds, the operator recognizes restored PVCs by their lack of an owner. */
   readonly adoptsClaimsUntil?: Match;
 }
 
-/** How users stop the pods of an operator where a restore cannot. */
+/** The commands with which users stop an operator's pods when a restore cannot stop them itself. */
 export interface ManualStop {
   /** The label of the pods whose value replaces NAME in the commands. */
   readonly label: string;

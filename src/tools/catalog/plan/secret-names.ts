@@ -29,17 +29,26 @@ export const mayBeLogin = (name: string) =>
 
 const ANY_WORD = new RegExp(`${PASSWORD}|${TOKEN}|auth`, 'i');
 
-/** The widest test, for a key of a Secret. */
+/**
+ * Whether the name has any word that suggests a secret. This broadest test is for the keys of a
+ * Secret.
+ */
 export const mentionsSecret = (name: string) => ANY_WORD.test(name);
 
-/** These name a Secret, one of its keys, or a label. */
+/** Matches the names of values that only refer to a Secret, to one of its keys, or to a label. */
 const REFERENCE = /existing|pullsecret|secretkeys|(password|topology|label|public)keys?$/;
 /** Generic keys, for which the parent key decides. */
 const NEUTRAL = /^(value|data|plain|text|\d*)$/;
-/** Whatever is in these is secret, except for the name of a Secret. */
+/**
+ * Matches parent keys whose children are all secret, except for a child that holds the name of a
+ * Secret.
+ */
 const HOLDER = /(passwords|tokens|secrets|secretenv)$/;
 
-/** For the path of a chart's value, such as `auth.rootPassword`, or a single name. */
+/**
+ * Whether the value at this path is a secret. The path is that of a chart's value, such as
+ * `auth.rootPassword`, or a single name.
+ */
 export function isSecretPath(path: readonly string[]): boolean {
   const names = path.map((name) => name.toLowerCase().replaceAll(/[^a-z\d]/g, ''));
   const [name = '', parent = ''] = names.filter((one) => !NEUTRAL.test(one)).toReversed();

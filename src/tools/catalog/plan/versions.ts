@@ -50,7 +50,10 @@ function digitsOf({ digits, longerBefore = 0, longerFrom }: Versions, version: V
   return isLate || (version[0] ?? 0) < longerBefore ? digits + 1 : digits;
 }
 
-/** The series of both versions, by the stricter of their two ways to count. */
+/**
+ * Returns the release series of both versions. If their series have different lengths, `from` is
+ * cut to the longer one.
+ */
 function seriesOf(versions: Versions, from: Version, to: Version): [Version, Version] {
   const digits = digitsOf(versions, to);
   return [from.slice(0, Math.max(digitsOf(versions, from), digits)), to.slice(0, digits)];
@@ -110,7 +113,8 @@ function judgeReleases(versions: Versions, from: Version, to: Version): Verdict 
   if (skipped !== undefined) {
     return { kind: 'skip', effect: `skips ${skipped} and ${CANNOT_OPEN}`, isCertain: true };
   }
-  // The releases between two series need no more than the series before them.
+  // Only an upgrade to a listed series needs a preparation. A release between two listed series is
+  // treated like the earlier series.
   if (opens === 'prepared' && series?.includes(next.join('.'))) {
     const effect = 'opens the existing data only if it was prepared';
     return { kind: 'unprepared', effect, isCertain: true };
@@ -146,7 +150,8 @@ function judgeDowngrade(versions: Versions, from: Version, to: Version): Verdict
 
 function skippedSeries({ series }: Versions, from: Version, to: Version): Version | undefined {
   const following = [...from.slice(0, -1), (from.at(-1) ?? 0) + 1];
-  // The last minor version of a major version is unknown.
+  // Across major versions, a skipped series cannot be found by counting, because the last minor
+  // version is unknown.
   const counted = from.length === 1 || from[0] === to[0] ? [following] : [];
   return (series?.map(parseVersion) ?? counted).find(
     (stop) => compareVersions(from, stop) < 0 && compareVersions(stop, to) < 0,
@@ -204,7 +209,10 @@ export function judgeImages(old: Side, next: Side): ImageVerdict | undefined {
   };
 }
 
-/** The patterns of an entry miss a version when its project begins to count in another way. */
+/**
+ * Warns if the tags begin with different numbers although the catalog cannot read their versions.
+ * That happens when a project changes its versioning scheme.
+ */
 function judgeUnreadTags(old: Side, next: Side): ImageVerdict | undefined {
   const [from, to] = [parseImage(old.image), parseImage(next.image)];
   const [first, second] = [from, to].map(({ tag }) => /^v?(\d{1,4})(\.\d|-|$)/.exec(tag)?.[1]);

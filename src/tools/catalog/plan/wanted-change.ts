@@ -1,5 +1,5 @@
-// A change of the manifests that advice recommends. For a chart, the value that makes it is then
-// looked for by experiment.
+// A change to the manifests that advice recommends. For a chart, the value that produces this
+// change is then found by rendering candidates.
 
 export type Wish =
   | {
@@ -12,7 +12,7 @@ export type Wish =
         | 'startup-probe'
         | 'interrupt-hook';
     }
-  /** With `path`, that file must come to be on a PVC. */
+  /** With `path`, the change must put that file on a PVC. */
   | { readonly change: 'persistence'; readonly path?: string | undefined }
   | { readonly change: 'replicas' | 'user'; readonly value: number };
 

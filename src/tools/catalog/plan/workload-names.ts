@@ -1,7 +1,10 @@
 // The protocols that `ordinal check` speaks. The command line imports this file, so it has no
 // imports.
 
-/** One driver serves these, with requests from the catalog, or for `http` from the user. */
+/**
+ * The workloads that share the HTTP driver. Their requests come from the catalog, or from the user
+ * for `http`.
+ */
 const HTTP_WORKLOAD_NAMES = [
   'registry',
   'influxdb',

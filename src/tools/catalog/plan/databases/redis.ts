@@ -51,7 +51,7 @@ export const REDIS = {
   mayBeCache: true,
   persistence: {
     ways: [
-      // An empty argument leaves nothing before the next option.
+      // `--save` with an empty argument is followed directly by the next option, or by nothing.
       { option: 'save', off: /^(""|''|--|$)/ },
       { option: 'appendonly', off: /^["']?no\b/, isOffByDefault: true },
     ],

@@ -5,7 +5,7 @@ export const VAULT: Database = {
   name: 'Vault',
   image: /^(vault(-enterprise)?|openbao)$/,
   backends: {
-    // In HCL or in JSON.
+    // The configuration may be written in HCL or in JSON.
     setting: /\b(?:storage|backend)(?:\s+"?|"\s*:[\s[]*\{\s*")(\w+)"?[\s:]*[{[]/g,
     directory:
       /\b(?:storage|backend)(?:\s+"?|"\s*:[\s[]*\{\s*")(?:file|raft)"?[\s:[]*\{(?:[^{}]|\{[^{}]*\})*?\bpath"?\s*[=:]\s*"(\/[\w./-]*)"/g,
