@@ -19,10 +19,11 @@ export interface CheckOptions {
   readonly workload: WorkloadChoice;
   readonly limits: Limits;
   /**
-   * The limit of the first start and of each recovery. Default: it follows from the first start.
+   * The time limit of the first start and of each recovery. By default, the limit of a recovery is
+   * derived from how long the first start took.
    */
   readonly timeoutMs?: number | undefined;
-  /** How long a node stays away. Default: until the application has reacted. */
+  /** How long a node stays down. By default, it stays down until the application has reacted. */
   readonly outageMs?: number | undefined;
   /** The containers may run the programs of this machine instead of their images. */
   readonly allowsHostPrograms?: boolean | undefined;

@@ -8,7 +8,10 @@ import type { Driver, Session } from './driver.ts';
 import { describe, kindOf, open, openForWriting, within } from './sessions.ts';
 import { Writer } from './writer.ts';
 
-/** The first topic or index of a cluster takes much longer than a write. */
+/**
+ * The time limit of the first write, which is long because creating a cluster's first topic or
+ * index is slow.
+ */
 const FIRST_WRITE_MS_MAX = 15_000;
 const ROLE_MS_MAX = 2000;
 const READ_MS_MAX = 60_000;
@@ -81,7 +84,10 @@ async function read(driver: Driver, asking: Asking, one: MemberAddress): Promise
   ).catch((error: unknown) => [{ ...known, error: describe(error) }]);
 }
 
-/** A login counts only if it may write. It writes 0, which is not an ID. */
+/**
+ * Finds a login that is allowed to write. It tests each login by writing 0, which is not a valid
+ * ID.
+ */
 async function logIn(driver: Driver, request: LoginRequest): Promise<LoginAnswer> {
   const failures: Extract<LoginAnswer, { error: string }>[] = [];
   for (const [transport, tls] of request.transports.entries()) {

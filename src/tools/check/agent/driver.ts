@@ -21,7 +21,10 @@ export interface Session {
   write(id: number): Promise<void>;
   /** Reports each stored ID. A missing table, topic or bucket has none. */
   read(add: (id: number) => void): Promise<void>;
-  /** The request of the last read and its answer, where the user may have got them wrong. */
+  /**
+   * Describes the last read request and its response. It is for requests that the user has written,
+   * which may be wrong.
+   */
   describeRead?(): string | undefined;
 }
 

@@ -5,7 +5,10 @@ import { errorMessage } from '../../../core/base/errors.ts';
 import type { Access, Address, Route } from '../plan/workloads/agent-messages.ts';
 import { Failure, type Driver, type FailureKind, type Session, type Target } from './driver.ts';
 
-/** A server that is gone does not answer, and the next attempt may reach its successor. */
+/**
+ * The time limit for connecting. It is short because a deleted server never answers, while the next
+ * attempt may reach its replacement.
+ */
 const CONNECT_MS_MAX = 2000;
 const MESSAGE_LENGTH_MAX = 300;
 

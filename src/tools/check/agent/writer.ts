@@ -13,7 +13,10 @@ const RETRY_MS = 100;
 const TICK_MS = 20;
 /** Writes that are overdue by more than this are skipped. */
 const BACKLOG_MS_MAX = 250;
-/** A connection outlives the endpoints of its Service, so only a new one shows their absence. */
+/**
+ * How long a connection through a Service is used before it is renewed. An open connection keeps
+ * working when the Service loses its endpoints, so only a new connection reveals that.
+ */
 const SERVICE_SESSION_MS = 2000;
 
 const clock = foregroundClock;

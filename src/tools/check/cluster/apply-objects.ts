@@ -25,7 +25,10 @@ interface Place {
   readonly signal: AbortSignal;
 }
 
-/** Deleting a Namespace or CRD would delete all its objects, which no uninstallation does. */
+/**
+ * Whether the object is a Namespace or a CRD. Uninstalling leaves these in place, because deleting
+ * one would delete all its objects.
+ */
 export const isContainer = ({ kind }: KubernetesObject): boolean =>
   kind === 'Namespace' || kind === 'CustomResourceDefinition';
 

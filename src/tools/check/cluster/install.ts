@@ -23,7 +23,10 @@ import {
 import type { Preparation } from './installers.ts';
 
 const POLL_MS = 200;
-/** A hook must be blocked at two polls in a row, because a rollout may still free its volume. */
+/**
+ * The interval between checks for blocked hooks. A hook must be blocked twice in a row, because a
+ * rollout may still free its volume.
+ */
 const HOOK_POLL_MS = 10_000;
 
 /** Runs `work` while the StorageClasses that it asks for are provided. */

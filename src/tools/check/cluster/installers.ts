@@ -21,14 +21,17 @@ import { runShell, toolsFor } from './user-commands.ts';
 /** `timeoutMs` limits each hook of a chart. Helm's default is five minutes. */
 type TimedTools = Tools & { readonly timeoutMs?: number | undefined };
 
-/** Returns the message if it is rejected. */
+/**
+ * A step that changes the cluster, such as an installation. Returns the error message if the change
+ * is rejected.
+ */
 export type Preparation = (
   cluster: CheckedCluster,
   tools: TimedTools,
 ) => Promise<string | undefined>;
 
 export interface Installer {
-  /** Upgrades the application if it exists. */
+  /** Installs the application, or upgrades it if it is already installed. */
   readonly install: Preparation;
   readonly uninstall: Preparation;
 }

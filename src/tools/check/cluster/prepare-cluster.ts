@@ -19,17 +19,28 @@ import { runShell, toolsFor } from './user-commands.ts';
 
 /** The limit for each pod of a first start, besides image pulls and the pod's own probes. */
 const FIRST_START_MS = 120_000;
-/** A recovery may take this long, and three times the first start. */
+/**
+ * The default time limit of a recovery is this plus three times the duration of the first start.
+ */
 const RECOVERY_MS = 60_000;
-/** After this long, and twice the first start, a new installation is the quicker way. */
+/**
+ * A copy of the checkpoint gets this long, plus twice the duration of the first start, to become
+ * ready. Beyond that, a new installation is faster.
+ */
 const COPY_START_MS = 10_000;
 const FIRST_WRITE_MS = 30_000;
 const SETTLE_MS = 1000;
-/** A container runs before its server listens. A command that came too early is repeated. */
+/**
+ * How long a failing `--post-install` command is retried, because a container runs before its
+ * server listens.
+ */
 const LISTENING_MS_MAX = 60_000;
 /** The retry period for a server whose ports are unknown. */
 const UNKNOWN_PORTS_MS = 10_000;
-/** The statuses in a checkpoint say that the pods are ready until their nodes report otherwise. */
+/**
+ * How long a copy of the checkpoint must stay ready. Its saved pod statuses show ready until the
+ * nodes report the real state.
+ */
 const COPY_SETTLE_MS = 600;
 
 export interface Prepared extends Traffic {
@@ -190,7 +201,8 @@ export class Preparer {
     this.#options.onProgress?.('saving a checkpoint');
     try {
       const start = await this.#source.save(original.cluster);
-      // The first scenario may change what the original expects.
+      // The application is copied, because the first scenario may change the original's expected
+      // members.
       this.#checkpoint = { start, original: original.in(original.cluster) };
     } catch (error) {
       this.#options.signal.throwIfAborted();

@@ -15,7 +15,10 @@ import type { Workload } from '../workload/workload.ts';
 
 /** The workloads run this long before the first fault, besides the window of `--max-loss`. */
 const WARM_UP_MS = 700;
-/** A replica may still be making its first copy. */
+/**
+ * How long to wait for all members to have the first writes, because a replica may still be in its
+ * initial sync.
+ */
 const FIRST_SYNC_MS_MAX = 15_000;
 
 export interface Traffic {
@@ -50,7 +53,8 @@ export async function startTraffic(
   });
   try {
     const isNamed = (choice.workload ?? choice.commands) !== undefined;
-    // One password may be meant for only one of several databases.
+    // A given password may be meant for only one of several databases, so it counts as wrong only
+    // if no workload could start.
     const isPasswordUseless =
       (choice.password ?? choice.passwordSecret) !== undefined && workloads.length === 0;
     const wanted = refused.find(

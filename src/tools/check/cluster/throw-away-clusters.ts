@@ -11,7 +11,9 @@ import type { CheckedCluster, ClusterSource } from '../checked-cluster.ts';
 import { provideStorageClasses, useCloudDisks } from './cloud-storage.ts';
 
 export interface ThrowAwayOptions {
-  /** For the application. The clients of workloads get one more. */
+  /**
+   * The number of nodes for the application. One more node is added for the clients of workloads.
+   */
   readonly nodes: number;
   /** More options of `ordinal up`. */
   readonly upOptions: readonly string[];
@@ -21,7 +23,7 @@ export interface ThrowAwayOptions {
   readonly signal: AbortSignal;
 }
 
-/** Kubernetes' own timers would make each scenario take minutes. */
+/** Shortened timers, because with Kubernetes' defaults each scenario would take minutes. */
 const TIMERS = [
   '--node-monitor-period=500ms',
   '--node-monitor-grace-period=4s',

@@ -7,7 +7,10 @@ import type { CheckedCluster } from '../checked-cluster.ts';
 /** A command that hangs must not hang the check. */
 const COMMAND_MINUTES_MAX = 15;
 
-/** Without the variables that would lead helm, kubectl or ordinal to a cluster of the user. */
+/**
+ * Points helm, kubectl and ordinal at the checked cluster, and removes the environment variables
+ * that could lead them to one of the user's clusters.
+ */
 export function toolsFor(cluster: CheckedCluster, { environment, signal }: Tools): Tools {
   const leadsElsewhere = /^(HELM_(KUBE|NAMESPACE|DRIVER)|KUBERNETES_|ORDINAL_)/;
   const own = Object.entries(environment).filter(([name]) => !leadsElsewhere.test(name));

@@ -19,7 +19,10 @@ import type { Run } from '../run/run.ts';
 import { breakAll, type Fault } from './fault.ts';
 import { kill } from './processes.ts';
 
-/** Small writes first use up the blocks that their files already have. */
+/**
+ * How long to wait for a member to notice the full volume. Small writes succeed until the blocks
+ * that their files already have are used up.
+ */
 const NOTICE_MS_MAX = 6000;
 const FULL_MS = 2000;
 const GROWTH = '1Gi';
@@ -39,7 +42,8 @@ export const diskFull: Fault = async (run, { members, names, begin }) => {
   const fullMs = systemClock.now();
   const isNoticed = async () =>
     (await Promise.all(members.map(({ pod }) => hasFailed(run, pod, fullMs)))).some(Boolean);
-  // A member that has reserved its space, or writes little, needs more when it starts.
+  // A member that has preallocated its space, or writes little, does not notice the full volume. It
+  // is killed, because starting needs more space.
   if (!(await run.until(isNoticed, run.setting.workloads.length > 0 ? NOTICE_MS_MAX : 0))) {
     begin(`kill ${names}, which has not needed more space`, after);
     await kill(run, members);

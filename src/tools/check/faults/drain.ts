@@ -16,7 +16,10 @@ import { recover } from '../run/recover.ts';
 import type { Run } from '../run/run.ts';
 import type { Fault } from './fault.ts';
 
-/** How long a budget may refuse while everything is ready. Its status may be out of date. */
+/**
+ * How long a PDB may refuse an eviction while all pods are ready, because its status may be out of
+ * date.
+ */
 const BLOCKED_MS_MAX = 8000;
 
 export async function cordon(run: Run, name: string, unschedulable: boolean): Promise<void> {

@@ -53,5 +53,8 @@ export async function breakAll(
   });
 }
 
-/** The application cannot have this fault, but it may have the other faults of the schedule. */
+/**
+ * Thrown if a fault does not apply to this application. The schedule's other faults may still
+ * apply.
+ */
 export class NotApplicable extends Error {}

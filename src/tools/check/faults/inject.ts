@@ -82,7 +82,10 @@ export async function inject(run: Run, step: Injection): Promise<ActiveFault | u
   });
 }
 
-/** What a target of this kind can name, because a saved schedule may have been edited. */
+/**
+ * Lists the valid choices for this kind of target, for an error message. A saved schedule may have
+ * been edited to name one that does not exist.
+ */
 function choicesFor(run: Run, subject: Subject, target: Target): string {
   const listed = (names: readonly string[]) => [...new Set(names)].join(', ') || 'none';
   if ('node' in target) {

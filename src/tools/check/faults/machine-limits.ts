@@ -13,7 +13,10 @@ export function lackOfDisks({ application }: Run, problem: string): Skipped {
   );
 }
 
-/** For a problem that pods have when they run as plain processes. */
+/**
+ * Returns the error that skips a run because of `problem`. If pods run as plain processes for lack
+ * of root, it says how to get a sandbox instead.
+ */
 export async function lackOfSandbox(run: Run, problem: string): Promise<Skipped> {
   const isForRoot = run.application.cluster.isRootless && (await runsPlainProcesses(run.client));
   return new Skipped(

@@ -27,7 +27,8 @@ export const powerLoss: Fault = async (run, { nodes: names, begin }) => {
 };
 
 export const partition: Fault = async (run, { nodes: names, members, begin }) => {
-  // A leader that has lost its peers must still get requests.
+  // A client is started on the partitioned node, so that a leader that has lost its peers still
+  // gets requests.
   const [node = ''] = names;
   const groups = members.map(({ group }) => group);
   const affected = run.setting.workloads.filter(({ database }) =>

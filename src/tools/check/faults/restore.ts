@@ -85,7 +85,8 @@ async function deleteApplication(run: Run): Promise<void> {
         .delete(namespacedName(object), { propagationPolicy: 'Background' })
         .catch(ignoring(isNotFound));
     }
-    // PVCs outlast their pods, so once they are gone no pod can rewrite the remaining kinds.
+    // A PVC is removed only after its pods, so once the PVCs are gone, no pod can recreate objects
+    // of the remaining kinds.
     if (kind.kind === persistentVolumeClaims.kind) {
       await run.confirm(
         'the PVCs could not be deleted',

@@ -10,7 +10,10 @@ import { patchSpec } from './upgrade.ts';
 
 /** What operators call the number of members. */
 const SIZE_FIELDS = ['replicas', 'members', 'instances', 'size', 'nodes'];
-/** The smaller group may have lost its quorum, so it does not have to become ready. */
+/**
+ * How long to wait for the scaled-down group. It may have lost its quorum, so it is not required to
+ * become ready.
+ */
 const SMALLER_MS_MAX = 10_000;
 
 export const scaleDown: Fault = async (run, { groups: [group], step, begin }) => {
@@ -40,14 +43,16 @@ export const scaleDown: Fault = async (run, { groups: [group], step, begin }) =>
     run.step(`scale ${object} to ${replicas}`);
     await resize(replicas);
     if (!controller) application.expected.set(object, group);
-    // An operator needs a moment to pass the number on. The recovery reports a missing member.
+    // An operator needs a moment to pass the replica count on to its set. If a member is still
+    // missing afterwards, the recovery step reports that.
     await run.until(async () =>
       (await application.read()).groups.some(
         (one) => one.object === object && one.replicas >= replicas,
       ),
     );
   };
-  // While other faults overlap, the controller may have to wait.
+  // Do not wait for the scale-down if other faults overlap with it, because they may block the
+  // controller.
   if (step.atMs !== undefined) return { heal };
   const graceMs = Math.min(
     1000 * (group.podSpec.terminationGracePeriodSeconds ?? 30),

@@ -13,7 +13,9 @@ import { cordon } from './drain.ts';
 import type { Fault } from './fault.ts';
 
 const KILLED = 137;
-/** How a stateless pod stops does not endanger data. */
+/**
+ * Stateless pods get a short grace period, because the way in which they stop cannot endanger data.
+ */
 const STATELESS_GRACE_SECONDS = 2;
 /** The log of a pod that does not stop is read this long before the pod is killed. */
 const LAST_LOOK_MS = 1000;

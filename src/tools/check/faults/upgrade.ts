@@ -90,7 +90,7 @@ async function comparePasswords(run: Run, before: readonly Secret[], members: Po
   return changed.length > 0;
 }
 
-/** The members then use whatever an upgrade has changed. */
+/** Restarts all members in turn, so that they pick up whatever an upgrade has changed. */
 export const rollingRestart: Fault = async (run, { groups, step, begin }) => {
   // While other faults overlap, the controller decides when to continue.
   const waits = step.atMs === undefined;

@@ -25,8 +25,8 @@ async function replace(
   { pod }: Member,
   snapshots?: ReadonlyMap<string, string>,
 ): Promise<void> {
-  // A member whose disk fails has no time to hand over. Where it cannot be frozen, it gets a
-  // second.
+  // The member is frozen, because a real disk failure leaves it no time to hand over. Where
+  // freezing is not possible, it gets a grace period of one second.
   if (run.application.cluster.namespace === undefined)
     await breakAll(run, [podTarget(pod)], 'freeze').catch(() => {});
   const replacements = claimsOf(pod).map((claim) => ({ claim, snapshot: snapshots?.get(claim) }));

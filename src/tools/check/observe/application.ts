@@ -40,7 +40,10 @@ export const APPLICATION_KINDS = [
   resources.leases,
 ] as unknown as readonly ResourceDefinition[];
 
-/** A pod is known by its group, because the pods of what `--setup` installed may be replaced. */
+/**
+ * A key for an object. A controlled pod is identified by its group, so that it is still recognized
+ * as installed by `--setup` after it has been replaced.
+ */
 function identityOf(object: KubernetesObject): string {
   const isMember = object.kind === 'Pod' && controllerOf(object);
   return isMember
@@ -65,7 +68,10 @@ export class Application {
   readonly cluster: CheckedCluster;
   readonly client: Client;
   readonly installation: Installation;
-  /** The pods that an operator creates directly have no object that says how many there must be. */
+  /**
+   * The expected groups of pods that an operator creates directly. They are remembered here,
+   * because no object specifies their replica count.
+   */
   readonly expected = new Map<string, PodGroup>();
   /** The container starts for which `--after-restart` has succeeded. */
   readonly initialized = new Set<string>();
@@ -87,7 +93,7 @@ export class Application {
     return copy;
   }
 
-  /** An application that consists of whatever is created from now on. */
+  /** Returns a new Application that consists of the objects created from now on. */
   async next(): Promise<Application> {
     const objects = [
       ...(await this.#listAll(APPLICATION_KINDS)),

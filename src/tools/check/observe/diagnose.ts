@@ -21,7 +21,7 @@ async function explain(application: Application): Promise<string> {
   const { client, selection } = application;
   const explanations = await why(client, { ...selection, clock: systemClock, withOthers: true });
   const state = await application.read();
-  // The restarts of members that are ready again are those that the scenario has caused.
+  // If all members are ready again, their restarts were caused by the scenario and explain nothing.
   const isReady = whatIsNotReady(state).length === 0;
   // The node of the clients is cordoned on purpose.
   const own = explanations.filter(

@@ -13,7 +13,10 @@ import { withStillTables } from '../plan/sqlite-rows.ts';
 import type { Member } from '../plan/subject.ts';
 import type { Application } from './application.ts';
 
-/** A table that changes within this time is one that the application works on. */
+/**
+ * The time between two listings. A table that changes within it is being written by the
+ * application, so its rows are not recorded.
+ */
 const STILL_MS = 1000;
 
 /**
@@ -85,7 +88,8 @@ async function readFiles({ client, cluster }: Application, pod: Pod) {
   const request = { method: 'GET', path, query: { stored: 'true' } } as const;
   const answer = await client.transport.request(request).catch(() => {});
   const { containers } = (answer ?? {}) as Partial<WrittenFiles>;
-  // Only running containers are listed, and the files of the others are not lost.
+  // The node lists only running containers. An incomplete listing is discarded, because the files
+  // of the other containers would look lost.
   return containers && containers.length >= (pod.spec?.containers.length ?? 0)
     ? containers
     : undefined;

@@ -9,7 +9,10 @@ import { mainContainerOf } from '../plan/application-state.ts';
 import { isProbed, targetsOf } from '../plan/layout.ts';
 import type { Application } from './application.ts';
 
-/** A forwarded connection is refused only after it has been opened. */
+/**
+ * How long a forwarded connection must stay open to count as accepted. Port forwarding opens it
+ * first, and reports a refusal afterwards.
+ */
 const REFUSAL_MS = 250;
 
 async function isListening({ cluster }: Application, pod: Pod, port: number): Promise<boolean> {

@@ -13,9 +13,12 @@ interface SqliteReport {
   readonly rows?: Record<string, { readonly count: number; readonly digests: string[] }>;
 }
 
-/** The digests are saved with each history. */
+/** The maximum number of row digests per table, because they are saved with each history. */
 const DIGESTS_MAX = 1000;
-/** Applications touch such columns whenever they start. */
+/**
+ * Matches timestamp columns. They are left out of the digests, because applications update them at
+ * every start.
+ */
 const TIME_COLUMN = /(^|_)(at|on|ts)$|[a-z]At$|[tT]ime|[dD]ate|[mM]odified|[eE]xpir|^(last|next)/;
 
 /** `parts` are the main file and its journals in base64, by suffix. They are put below `folder`. */

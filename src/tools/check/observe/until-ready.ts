@@ -37,7 +37,10 @@ export interface ReadyWait {
   readonly timeoutMs: number;
   /** How long it must stay ready. A container without a probe is ready before it can fail. */
   readonly settleMs: number;
-  /** Allows for the pods' own probes, and ends early even with `--timeout`. */
+  /**
+   * For a first start, the limit is extended by the time that the pods' probes allow, and stuck
+   * pods end the wait early even with `--timeout`.
+   */
   readonly isFirstStart?: boolean;
   /** What is not ready. Default: see `whatIsNotReady`, and there must be members. */
   readonly waitsOf?: (state: ApplicationState) => string[];
@@ -122,7 +125,10 @@ export async function untilReady(
   }
 }
 
-/** A pod that starts at once is not worth a list of all events. */
+/**
+ * Events are listed only for pods that take longer than this to start, because listing all events
+ * is expensive.
+ */
 const SLOW_START_MS = 3000;
 
 async function isPulling(application: Application, { pods }: ApplicationState): Promise<boolean> {

@@ -172,8 +172,9 @@ export function volumeHolderOf(pod: Pod, pods: readonly Pod[]): Pod | undefined 
 }
 
 /**
- * Whether nothing is still starting: each pod that is not ready fails again and again. On a user's
- * own cluster, a pod may wait minutes for an autoscaler to add a node, or for a disk to move.
+ * Whether every pod that is not ready keeps failing or cannot be placed, so that waiting longer is
+ * useless. On a user's own cluster, placement does not count, because a pod may wait minutes for an
+ * autoscaler to add a node, or for a disk to move.
  */
 export function isStuck({ pods }: ApplicationState, { isOwnCluster = false } = {}): boolean {
   const fails = (pod: Pod) =>

@@ -29,7 +29,9 @@ export interface PodFiles {
   readonly transientDirectories?: readonly string[] | undefined;
   /** See `namesPath`. */
   readonly namesMount: boolean;
-  /** Nothing else suggests that the pod keeps data, so only the name of a file can. */
+  /**
+   * Nothing suggests that the pod keeps data, so a file counts as data only if its name says so.
+   */
   readonly isStateless?: boolean;
   /** Patterns in which `*` matches any text. A folder stands for everything below it. */
   readonly notData: readonly string[];
@@ -44,7 +46,10 @@ export function namesPath(settings: readonly string[], paths: readonly string[])
 /** Files that a program removes when it stops, or writes again when it starts. */
 const TRANSIENT =
   /\.(pid|lock|sock|tmp|swp|old|bak|opts)$|-(wal|shm|journal)$|\/\.?(pid|lock|ready|started|healthy)$/i;
-/** A few empty files are markers, which come and go. More of them are data. */
+/**
+ * Up to this many empty files are taken for temporary markers. If there are more, they count as
+ * data.
+ */
 const MARKERS_MAX = 10;
 
 /** Returns how to find the mount that has a file. */
@@ -53,7 +58,10 @@ export function mountFinder(mounts: readonly ClaimMount[]) {
   return (file: string) => deepestFirst.find(({ path }) => `${file}/`.startsWith(`${path}/`));
 }
 
-/** The files on PVCs that must outlast a fault. Where a PVC is mounted says nothing about them. */
+/**
+ * Returns the files on PVCs that must survive a fault. A file is judged by its path within the
+ * volume, not by the mount path.
+ */
 export function storedFiles(
   { files = [], mounts }: Pick<MemberFiles, 'files' | 'mounts'>,
   notData: readonly string[] = [],
@@ -62,7 +70,8 @@ export function storedFiles(
   const isStored = ({ storage, path }: WrittenFile) => {
     const mount = storage === 'claim' ? mountOf(path) : undefined;
     if (!mount || TRANSIENT.test(path) || excluded.some((one) => one.test(path))) return false;
-    // A chart that divides a PVC names the part for its logs or temporary files.
+    // If a chart divides a PVC among several mounts, the `subPath` shows which part holds logs or
+    // temporary files.
     const isDivided = mounts.some((other) => other !== mount && other.claim === mount.claim);
     const inner = `${isDivided ? mount.subPath : ''}${path.slice(mount.path.length)}`;
     return !DISPOSABLE.test(inner);
@@ -85,7 +94,8 @@ export function dataOutsideClaims(pod: PodFiles): WrittenFile[] {
   const excluded = pod.notData.map(patternOf);
   const isData = (file: WrittenFile) => {
     const { path, storage } = file;
-    // The data on a PVC is incomplete without these, even if their emptyDir was chosen on purpose.
+    // Files in a database's data or log directory count even on a deliberately chosen emptyDir,
+    // because the data on the PVC is incomplete without them.
     const isInDirectory = pod.transientDirectories?.some((folder) => isBelow(path, folder));
     if (isInDirectory && file.size > 0 && !NOT_DATA_FILE.test(path)) return true;
     if (WRITE_AHEAD_LOG.test(path) && usesClaims && !/cache|te?mp/i.test(path)) return true;
@@ -94,7 +104,7 @@ export function dataOutsideClaims(pod: PodFiles): WrittenFile[] {
     if (!couldBeData(file, pod.startedMs)) return false;
     if (pod.isStateless) return DATA_NAME.test(path);
     if (!usesClaims) return true;
-    // An emptyDir beside a PVC that is in use was chosen to be temporary.
+    // A pod that uses its PVC is assumed to have chosen an emptyDir for temporary files on purpose.
     if (storage === 'emptyDir') return false;
     const hidesClaim = pod.claimPaths.some((mount) => path.startsWith(`${mount}/`));
     return hidesClaim || DATABASE_FILE.test(path) || DATA_NAME.test(path);

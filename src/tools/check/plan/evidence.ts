@@ -16,7 +16,10 @@ export function excuseFor({ comparesFiles, limits }: History, store: string): st
   return acceptanceOf(limits, 'nothing-verified', store)?.reason;
 }
 
-/** Files are flushed before the first fault, so a power loss can take only later writes. */
+/**
+ * Whether only a workload's writes can prove anything in this run. That is so if all faults are
+ * power losses: files are flushed before the first fault, so only later writes can be lost.
+ */
 function needsWrites(history: History): boolean {
   const faults = faultsOf(history);
   return faults.length > 0 && faults.every(({ fault }) => fault === 'power-loss');

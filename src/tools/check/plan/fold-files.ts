@@ -3,7 +3,10 @@ import type { WrittenFile } from '../../../core/api/ordinal/written-files.ts';
 import { storedFiles } from './data-files.ts';
 import { filesAt, type History, type HistoryEvent, type MemberFiles } from './history.ts';
 
-/** The rules also learn from unchanged files, for example that not all files were replaced. */
+/**
+ * The number of unchanged files that stay listed. The rules need some, for example to see that not
+ * all files were replaced.
+ */
 const LISTED_UNCHANGED_MAX = 2000;
 /** A restore may keep the time of a file only to the second. */
 const SAME_TIME_MS = 1000;
@@ -31,7 +34,10 @@ export function foldUnchangedFiles(history: History): History {
   return { ...history, events: history.events.map(fold) };
 }
 
-/** A restore makes new volumes by design. */
+/**
+ * A key for a member and its mounts. It ignores the volume names in `restore`, which creates new
+ * volumes by design.
+ */
 const placesOf = ({ name }: History, { member, mounts }: MemberFiles) =>
   JSON.stringify([
     member,

@@ -97,7 +97,7 @@ interface Events {
   'logged-errors': { member: string; group: string; lines: readonly string[] };
   /** The successor of a deleted pod is ready. The `lines` of its log show a crash recovery. */
   started: { member: string; group: string; wasLeader: boolean; lines: readonly string[] };
-  /** The PVCs of which snapshots were taken, with the names of those. */
+  /** Snapshots were taken. `byClaim` maps each PVC's name to the name of its snapshot. */
   snapshots: { byClaim: Readonly<Record<string, string>> };
   /** A file of the member was damaged, so it may refuse to start. */
   damaged: { member: string };
@@ -111,8 +111,9 @@ interface Events {
   'write-check': { database: string; fromMs: number; outcome: 'ok' | 'none' | 'brief' };
   writes: { database: string; runs: readonly WriteRun[] };
   /**
-   * The final reads were made after the last write, and repeated while members caught up. Those
-   * before the first fault were repeated while a member lacked one of the `awaited` IDs.
+   * The IDs that each member returned. Final reads follow the last write, and are repeated while
+   * members catch up. Reads before the first fault are repeated while a member lacks one of the
+   * `awaited` IDs.
    */
   reads: { database: string; members: readonly MemberRead[]; isFinal: boolean; awaited?: Ids };
   /** `claims` are the PVCs that exist. */

@@ -21,7 +21,10 @@ import {
   type WriteOutcome,
 } from './write-outcome.ts';
 
-/** The log of the server says nothing about the other reasons. */
+/**
+ * The failure reasons whose evidence includes the server's log. For the other reasons, the log is
+ * irrelevant.
+ */
 const WITH_LOG = new Set([
   'not-ready',
   'writes-fail',
@@ -83,7 +86,8 @@ function failureOf(history: History, finding: Finding, withLog: boolean): Failur
   const earlier = eventsOf(history, 'logged-errors').find(({ group }) => group === object);
   const ofDeleted = earlier?.lines.map((line) => `log of the deleted ${earlier.member}: ${line}`);
   const evidence = [...finding.evidence, ...(withLog ? [...(ofDeleted ?? []), ...log] : [])];
-  // This finding can end a run while its pods are still starting, which is no part of the cause.
+  // `password-regenerated` can end a run while the pods are still starting. Their state is
+  // unrelated to the cause, so the output of `ordinal why` is omitted.
   const isAboutPods = finding.reason !== 'password-regenerated';
   return { ...finding, evidence, why: isAboutPods ? why : '', ...advise(finding, history) };
 }
@@ -111,7 +115,8 @@ function timelineOf(history: History, outcomes: readonly WriteOutcome[]): Timeli
           : ([['failed', [run]]] as const);
       return parts.flatMap(([outcome, own]) =>
         own.map(({ startMs, endMs, member }) => {
-          // An acknowledged write may have waited through a downtime.
+          // An acknowledged write may have been pending throughout a downtime, so only its last 100
+          // ms are drawn.
           const fromMs = outcome === 'failed' ? startMs : Math.max(startMs, endMs - 100);
           return { atMs: Math.max(fromMs, 0), endMs: Math.max(endMs, 0), outcome, member };
         }),

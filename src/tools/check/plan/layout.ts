@@ -46,7 +46,10 @@ export const imagesOf = ({ podSpec }: PodGroup): string[] => [
   ...new Set(podSpec.containers.map(({ image = '' }) => image)),
 ];
 
-/** Stores, sets and databases. An application that has none of them is a target as a whole. */
+/**
+ * The groups at which faults are aimed: stores, sets and databases. If the application has none of
+ * these, all its groups are targets.
+ */
 export function targetsOf({ groups }: Subject, databases: readonly Database[] = []): PodGroup[] {
   const running = groups.filter(({ replicas }) => replicas > 0);
   const served = new Set(databases.flatMap((database) => database.groups));

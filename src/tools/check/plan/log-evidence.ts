@@ -2,11 +2,14 @@
 
 const LAST_LINES = 4;
 const ERROR_LINES = 4;
-/** A level in words, or the single letter of etcd. */
+/** Matches an error level in a log line, as a word or as etcd's single letter. */
 const ERROR = /\b(error|fatal|panic|exception)\b| [EC] \| /i;
 /** A level in a log of JSON objects. MongoDB has single letters. */
 const ERROR_LEVEL = /^(error|fatal|panic|E|F)$/i;
-/** MongoDB logs each connection, also those of the check, and so do some servers over HTTP. */
+/**
+ * Matches log lines about connections, which are noise. MongoDB and some HTTP servers log every
+ * connection, including those of the check.
+ */
 const CONNECTION = /"s":"I", +"c":"(NETWORK|ACCESS|CONNPOOL|-)"|\/ordinal-check-probe/;
 
 interface Line {

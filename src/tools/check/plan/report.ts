@@ -65,7 +65,7 @@ export interface Finding {
   readonly database?: string;
   /** The affected object, such as `statefulset/db`, if `database` does not identify it. */
   readonly object?: string;
-  /** No fault has caused it. */
+  /** The problem existed before the first fault. */
   readonly isOlderThanFaults?: true;
 }
 

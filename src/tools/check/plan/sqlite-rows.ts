@@ -1,11 +1,14 @@
-// Compares the rows of SQLite tables. Applications change some tables when they start, so only a
-// change that looks like a loss is one.
+// Compares the rows of SQLite tables. Applications change some tables when they start, so a change
+// is reported only if it looks like data loss.
 import type { MemberFiles, SqliteState, TableRows } from './history.ts';
 
 /** Tables whose rows expire or are consumed. */
 const TRANSIENT_TABLE =
   /(^|[^a-z])(session|lock|cache|queue|job|task|token|te?mp|log|lease|event|heartbeat|nonce)s?($|[^a-z])/;
-/** A start may well rewrite this many rows of a small table, such as a counter and a process ID. */
+/**
+ * Up to this many changed rows are tolerated, because an application may rewrite a few rows at each
+ * start, such as a counter and a process ID.
+ */
 const REWRITTEN_ROWS_MAX = 2;
 
 const isTransient = (table: string) =>
@@ -45,7 +48,8 @@ export function tableChanges(old: SqliteState, now: SqliteState): TableChange[] 
       const [known, present] = [new Set(before.digests), new Set(after.digests)];
       const differing = before.digests.filter((digest) => !present.has(digest)).length;
       const fewer = before.count - after.count;
-      // Where only the first rows have digests, later ones move up and look new.
+      // In a large table only the first rows have digests. After a deletion, later rows move into
+      // that range, and must not be taken for new rows.
       const moved = before.count > before.digests.length ? Math.max(fewer, 0) : 0;
       const hasNewRows = after.digests.filter((digest) => !known.has(digest)).length > moved;
       const isMost = differing > REWRITTEN_ROWS_MAX && 2 * differing > before.digests.length;

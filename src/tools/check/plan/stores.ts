@@ -49,7 +49,8 @@ export interface JudgedRun {
 export function checkedStores(runs: readonly JudgedRun[]): CheckedStore[] {
   const begun = runs.filter(({ history }) => history.layout.groups.length > 0);
   const main = begun.find(({ history }) => !history.isFromPrevious) ?? begun[0];
-  // A store that only the previous version has is shown if it is why `upgrade` has not passed.
+  // A store that exists only in the previous version is listed if it is the reason why `upgrade`
+  // has not passed.
   const lacking = begun.flatMap(({ history, result }) =>
     storesOf(history.layout).filter(({ object }) =>
       result.stores.some((one) => one.store === object && !isPassing(one)),
@@ -76,13 +77,15 @@ function storeOf(group: GroupLayout, all: readonly JudgedRun[]): CheckedStore {
     const evidence = run.result.stores.find(({ store }) => store === object);
     return evidence ? { ...run, ...evidence } : [];
   });
-  // What the other scenarios have verified stays true.
+  // Scenarios that lacked the writes to test this store are left out, so that they do not lower
+  // what the other scenarios have verified.
   const untested = judged.filter(
     ({ lacksWrites, result }) => lacksWrites && result.result !== 'failed',
   );
   const runs =
     untested.length < judged.length ? judged.filter((one) => !untested.includes(one)) : judged;
-  // A failure may have ended a run before its comparison, so those count only if there is no other.
+  // A failure may have ended a run before its data was compared, so failed runs count only if all
+  // runs have failed.
   const completed = runs.filter(({ result }) => result.result !== 'failed');
   const strongest = EVIDENCE.findLast((kind) => runs.some((one) => one.verified === kind));
   const verified = completed.length > 0 ? weakestOf(completed) : (strongest ?? 'nothing');

@@ -35,7 +35,7 @@ export interface PodGroup {
   readonly isStore: boolean;
   /** The set or Deployment. Pods that an operator creates directly have none. */
   readonly controller?: AnySet | Deployment;
-  /** Manifests have no members. */
+  /** Empty if the group was computed from manifests. */
   readonly members: readonly Member[];
 }
 
@@ -77,7 +77,11 @@ function isController(object: KubernetesObject): object is AnySet | Deployment {
   return (isSet(object) || object.kind === 'Deployment') && template?.spec !== undefined;
 }
 
-/** Pods of Jobs end by design, and nothing would create a pod without a controller again. */
+/**
+ * Whether the pod counts as a member. Pods of Jobs do not, because they end by design, nor do pods
+ * without a controller, because nothing would recreate them. Pods of DaemonSets and terminated pods
+ * are excluded too.
+ */
 export function isMember(pod: Pod): boolean {
   const { kind } = controllerOf(pod) ?? {};
   return kind !== undefined && kind !== 'Job' && kind !== 'DaemonSet' && !isTerminal(pod);

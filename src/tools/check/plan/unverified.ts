@@ -71,7 +71,7 @@ export const gapOfWrites = (history: History, store: string): EvidenceGap => ({
   nextStep: stepToWrites(history, store),
 });
 
-/** For a store of which the run has verified nothing. */
+/** Explains why the run has verified nothing of a store. */
 export function gapOf(history: History, store: string): EvidenceGap {
   const early = earlyGapOf(history, store);
   if (early) return early;

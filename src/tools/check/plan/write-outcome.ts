@@ -67,10 +67,10 @@ export function runsWith(runs: readonly WriteRun[], ids: Ids): WriteRun[] {
   });
 }
 
-/** A fault takes effect a moment after the check has asked for it. */
+/** The maximum delay between requesting a fault and its taking effect. */
 const INJECTION_MS = 2000;
 
-/** A longer time between two writes is an outage. */
+/** The longest pause between two writes that does not count as an outage. */
 const UNBROKEN_MS = 300;
 
 /** Joins the runs that follow each other, so that overlapping faults do not divide one loss. */
@@ -89,9 +89,12 @@ function joinedRuns(runs: readonly WriteRun[]): WriteRun[] {
 export interface Loss {
   readonly runs: readonly WriteRun[];
   readonly count: number;
-  /** The first fault before which every write is lost, if there is one. */
+  /** The first fault for which all earlier writes were lost, if there is one. */
   readonly allBefore?: { readonly fault: EventOf<'step'>; readonly count: number } | undefined;
-  /** If the lost writes are the last ones before faults: the longest such time, and its fault. */
+  /**
+   * Set if only the last writes before faults were lost: the longest such period, and the fault
+   * that ended it.
+   */
   readonly window?: { readonly fault: EventOf<'step'>; readonly ms: number } | undefined;
 }
 
@@ -120,7 +123,10 @@ export function lossOf(history: History, { runs, final }: WriteOutcome): Loss | 
   };
 }
 
-/** The times of writes are known to a tenth of a second, and a flush takes a moment too. */
+/**
+ * The tolerance on `--max-loss`. Write times are known only to a tenth of a second, and a flush
+ * takes a moment too.
+ */
 const LOSS_MARGIN_MS = 250;
 
 export function isAcceptedLoss({ limits }: History, { allBefore, window }: Loss): boolean {

@@ -47,7 +47,10 @@ function gapText({ stores }: ScenarioResult): string {
     : `no data of ${names} was compared`;
 }
 
-/** A scenario can pass although the manifests show a danger. */
+/**
+ * The lint findings as lines. They are shown because the manifests may have a risk although every
+ * scenario passes.
+ */
 export const findingLines = ({ findings = [] }: CheckReport): string[] =>
   findings.map(({ severity, object, rule, message }) =>
     terminalLine(`lint ${severity}: ${object} [${rule}]: ${message}`),
@@ -79,7 +82,8 @@ function acceptanceLines({ scenarios, stores, hasWorkload }: CheckReport): strin
     (store) => `{ rule: nothing-verified, object: ${store}, reason: Its data may be lost. }`,
   );
   if (entries.length === 0) return [];
-  // --workload none applies to every store, so it would also hide a loss that the check can find.
+  // `--workload none` is suggested only if no store is compared. It applies to every store, so it
+  // would otherwise hide a loss that the check can find.
   const comparesAny =
     hasWorkload ||
     [...stores, ...scenarios.flatMap((one) => one.stores)].some(

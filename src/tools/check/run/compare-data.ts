@@ -9,9 +9,15 @@ import { acknowledgedOf, compareReads } from '../plan/write-outcome.ts';
 import type { Workload } from '../workload/workload.ts';
 import type { Run } from './run.ts';
 
-/** A restarted member may accept writes until it notices that it cannot reach its peers. */
+/**
+ * How long writes must keep succeeding, because a restarted member may accept writes until it
+ * notices that it cannot reach its peers.
+ */
 const WRITABLE_MS = 2000;
-/** How long a member may make no progress: a leader, and one that lagged before any fault. */
+/**
+ * How long to wait without progress for a leader, and for a member that already lagged before the
+ * first fault.
+ */
 const LEADER_TIMEOUT_MS = 2000;
 const SHORT_TIMEOUT_MS = 10_000;
 /** The limit for other members, once the run has failed regardless of their progress. */

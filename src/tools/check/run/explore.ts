@@ -20,7 +20,10 @@ export interface Explored {
   readonly exploration: Exploration;
 }
 
-/** Timing is not deterministic, so one pass does not show that a step is needed. */
+/**
+ * How often a shorter schedule is tried. Timing is not deterministic, so a single passing run does
+ * not prove that the removed step is needed.
+ */
 const SHRINK_TRIES = 2;
 const REPETITIONS = 4;
 /** The search gives up after this many consecutive skipped runs. */
@@ -101,7 +104,9 @@ async function shrink(runner: Runner, { schedule }: History, reason: FailureReas
   return (await runAll(runner, candidates, isFailure)).find(isFailure);
 }
 
-/** Begins no further schedule once one of them is `isEnough`. */
+/**
+ * Runs the schedules in parallel, and starts no further one once `isEnough` is true for a history.
+ */
 async function runAll(
   runner: Runner,
   schedules: readonly Schedule[],

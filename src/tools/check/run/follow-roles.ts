@@ -6,7 +6,10 @@ import type { Workload } from '../workload/workload.ts';
 import type { Run } from './run.ts';
 
 const ROLES_MS = 700;
-/** Each poll logs in to every member, which can cost them more CPU than the writes do. */
+/**
+ * The interval between polls while nothing changes. Each poll logs in to every member, which can
+ * cost the members more CPU than the writes do.
+ */
 const QUIET_ROLES_MS = 5000;
 
 export async function readRoles(run: Run, workload: Workload): Promise<void> {

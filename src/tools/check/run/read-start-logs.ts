@@ -7,7 +7,10 @@ import { wasLeader } from '../plan/run-state.ts';
 import { isSet, type Member } from '../plan/subject.ts';
 import type { Run } from './run.ts';
 
-/** A server recovers before it does anything else. */
+/**
+ * How much of the start of a log is read. That is enough, because crash recovery is the first thing
+ * that a server does.
+ */
 const START_BYTES = 512 * 1024;
 const LOG_MS_MAX = 5000;
 const LINE_LENGTH_MAX = 300;

@@ -11,13 +11,19 @@ import { Stopped, type Run } from './run.ts';
 const STEP_SETTLE_MS = 400;
 /** A client whose writes fail for this long after a recovery starts again. */
 const RECONNECT_MS = 3000;
-/** A member that rejoins after a damaged file has usually done so by then. */
+/**
+ * How long to wait for a member with a damaged file. If it can rejoin at all, it has usually done
+ * so by then.
+ */
 const DAMAGED_MS_MAX = 20_000;
 
-/** Ends the faults of a run, whose data is then compared. */
+/** Thrown to skip the remaining faults of a run. Its data is still compared. */
 export class FaultsEnded extends Error {}
 
-/** A member that has refused to start does not have to be ready, and neither has its owner. */
+/**
+ * Lists what is not ready. A member that has refused to start on damaged data is exempt, and so is
+ * its owner.
+ */
 function waitsOf(run: Run, state: ApplicationState): string[] {
   const excused = excusedIn(run);
   if (excused.length === 0) return usualWaits(state);
@@ -71,7 +77,8 @@ export async function recover(run: Run): Promise<void> {
     workloads.map(async (workload) => {
       const fromMs = systemClock.now();
       if (await run.untilWritten(workload, fromMs, Math.min(RECONNECT_MS, timeoutMs))) return true;
-      // The Service or the password may have changed, and an application would be restarted then.
+      // The Service or the password may have changed. A real application would then be restarted,
+      // so the client reconnects.
       await workload.reconnect();
       if (await run.untilWritten(workload, fromMs)) return true;
       run.record({ kind: 'writes-overdue', database: workload.database.name });

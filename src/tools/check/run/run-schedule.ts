@@ -31,7 +31,10 @@ const SETTLE_MS = 1000;
 const UNPROBED_SETTLE_MS = 4000;
 /** How long a member stays away if the others do not take over its writes. */
 const FAILOVER_MS_MAX = 20_000;
-/** A write that was in flight when the member went away says nothing about a failover. */
+/**
+ * Writes in this period after a member went down do not prove a failover, because they may already
+ * have been in flight.
+ */
 const IN_FLIGHT_MS = 1000;
 
 /** `onGaps` gets, before the first fault, the stores of which nothing can be verified. */
@@ -109,7 +112,8 @@ async function finish(run: Run): Promise<void> {
   const isProbed = layout.groups.every(
     ({ isTarget, hasReadinessProbe }) => hasReadinessProbe || !isTarget,
   );
-  // The comparison takes longer than the time for which the members must stay ready.
+  // With workloads, no settling time is needed, because comparing their data takes longer than that
+  // anyway.
   const settleMs = workloads.length > 0 ? 0 : isProbed ? SETTLE_MS : UNPROBED_SETTLE_MS;
   const results = await Promise.allSettled(workloads.map((workload) => compareData(run, workload)));
   for (const result of results) if (result.status === 'rejected') throw result.reason;
@@ -182,7 +186,10 @@ class Execution {
     );
   }
 
-  /** What is read now must not disappear later. The next fault also needs the present roles. */
+  /**
+   * Reads the members, so that a write that is visible now and vanishes later is detected. Also
+   * refreshes the roles, which the next fault needs.
+   */
   async #read(workload: Workload): Promise<void> {
     const { name: database, workload: protocol } = workload.database;
     if (protocol === 'commands') return;

@@ -65,8 +65,8 @@ export class Run {
 
   record(event: NewEvent): void {
     this.#events.push({ ...event, atMs: systemClock.now() });
-    // Only `restart` records this: it must observe the ignored SIGTERM itself, and may run in
-    // parallel.
+    // Only `restart` adds to `deafGroups`. If a parallel scenario did, `restart` would cut the
+    // grace period short and could not observe the ignored SIGTERM itself.
     if (event.kind === 'stopped' && event.isDeaf && this.setting.name === 'restart')
       this.setting.deafGroups.add(event.group);
     if (event.kind === 'step')
@@ -96,7 +96,7 @@ export class Run {
     const peers = [...this.#present.values()].filter((one) => groupOf(one) === groupOf(pod));
     const name = this.application.nameOf(pod, peers);
     const state = isGone ? 'absent' : stateOf(pod);
-    // The successor of a Deployment's pod may have its name before it is gone.
+    // A Deployment's new pod may take over the member name before the old pod is gone.
     const isReplaced = peers.some(
       (one) =>
         uidOf(one) !== uid &&
@@ -104,7 +104,8 @@ export class Run {
         this.application.nameOf(one, peers) === name,
     );
     if (state === 'terminating' && this.setting.deafGroups.has(groupOf(pod))) {
-      // If this fails, the run only takes longer.
+      // The pod ignores SIGTERM, so its grace period is cut short. If that request fails, the run
+      // only takes longer.
       if ((pod.metadata.deletionGracePeriodSeconds ?? 0) > 1)
         this.deletePod(pod, 1).catch(() => {});
     }
@@ -130,7 +131,10 @@ export class Run {
     return true;
   }
 
-  /** A fault that has had no effect must not pass for one that was survived. */
+  /**
+   * Waits until a fault has taken effect, and throws otherwise, so that an ineffective fault does
+   * not count as survived.
+   */
   async confirm(
     effect: string,
     look: () => Promise<boolean> | boolean,

@@ -56,8 +56,8 @@ export class Runner {
   }
 
   /**
-   * Runs `lane` as often at a time as the machine allows. The others begin when the first one has
-   * its cluster, and all have ended when this returns.
+   * Runs as many copies of `lane` in parallel as the machine allows. The other copies start once
+   * the first has its cluster, and all have ended when this returns.
    */
   async inLanes(lane: () => Promise<void>): Promise<void> {
     const first = lane();

@@ -12,10 +12,16 @@ import type { AnswerOf, RequestOf } from '../plan/workloads/agent-messages.ts';
 import { containerOf, deleteClientPod, whyGone } from './client-pod.ts';
 import type { WorkloadSetting } from './workload.ts';
 
-/** A node that has just returned needs a moment until it forwards ports. */
+/**
+ * How long to keep trying to reach the agent, because a node that has just come back needs a moment
+ * until it forwards ports.
+ */
 const REACH_MS_MAX = 20_000;
 const RETRY_MS = 50;
-/** These exceed the agent's own time limits, so they only end a connection that has gone silent. */
+/**
+ * The time limits of slow calls. They exceed the agent's own limits, so they only end a connection
+ * that has gone silent.
+ */
 const CALL_MS_MAX: Partial<Record<keyof AgentCalls, number>> = { logIn: 120_000, read: 70_000 };
 const USUAL_CALL_MS_MAX = 10_000;
 

@@ -18,7 +18,8 @@ const IDS_PER_CLIENT = 1_000_000;
 const READ_MS_MAX = 60_000;
 const READ_BYTES_MAX = 64 * 2 ** 20;
 /**
- * A write may hang for 10 seconds, and a node that has just returned needs a moment to serve logs.
+ * How long to wait for the write loop to pause. A write may hang for 10 seconds, and a node that
+ * has just come back needs a moment to serve logs.
  */
 const PAUSE_MS_MAX = 30_000;
 const RETRY_MS = 100;

@@ -21,9 +21,12 @@ import type { Workload } from './workload.ts';
 const COLLECT_MS = 100;
 /** While writes fail, the members' addresses are looked up this often. */
 const REROUTE_MS = 500;
-/** Each client has its own range of IDs, which lasts for two days. */
+/** Each client has its own range of IDs, which is large enough for two days of writing. */
 const IDS_PER_CLIENT = 100_000_000;
-/** Such a number in the answer to a user's request is more likely a time than an ID. */
+/**
+ * In the response to a user-defined request, a number of this size is more likely a timestamp than
+ * an ID.
+ */
 const FOREIGN_NUMBER_MIN = 1_000_000_000;
 
 export interface LoggedIn {
@@ -31,7 +34,7 @@ export interface LoggedIn {
   readonly agent: AgentClient;
   readonly credentials: Credentials;
   readonly access: Access & { readonly login: Credentials['logins'][number] };
-  /** The part of the usual rate at which it writes. */
+  /** The fraction of the usual write rate at which this workload writes. */
   readonly share: number;
   /** The server's position among the independent servers of a group. */
   readonly index: number;
@@ -81,7 +84,8 @@ export class ProtocolWorkload implements Workload {
   }
 
   async start(): Promise<void> {
-    // The IDs of an earlier workload in the same data would hide the loss of new ones.
+    // New IDs start above those already stored, because IDs left by an earlier workload would hide
+    // the loss of new ones.
     const reads = await this.#agent.call('read', this.#asking);
     const lastIds = reads.map((read) => ('ids' in read ? (read.ids.at(-1)?.[1] ?? 0) : 0));
     const plausible = lastIds.filter((id) => !this.#readsAnyNumber || id < FOREIGN_NUMBER_MIN);
@@ -178,7 +182,10 @@ export class ProtocolWorkload implements Workload {
     this.#service = chooseService(this.#site, await this.#agent.call('roles', this.#asking));
   }
 
-  /** If the server rejects a changed password, the writes use it all the same, and so show that. */
+  /**
+   * Switches to the credentials that the Secrets have now. A changed password is used even if the
+   * server rejects it, so that the failing writes reveal the problem.
+   */
   async #renewAccess(): Promise<void> {
     const { subject, servers } = this.#site;
     const credentials = findCredentials(subject, servers, this.#setting.choice);

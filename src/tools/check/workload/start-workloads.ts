@@ -25,10 +25,16 @@ import { ProtocolWorkload } from './protocol-workload.ts';
 import { agentSettingOf, startAgent, type AgentSetting } from './start-agent.ts';
 import type { StartedWorkloads, Workload, WorkloadSetting } from './workload.ts';
 
-/** A server may create its users just after it has become ready. */
+/**
+ * How long a denied login is retried, because a server may create its users just after it has
+ * become ready.
+ */
 const DENIED_MS_MAX = 3000;
 const POLL_MS = 25;
-/** The read command may ask a replica that lags. */
+/**
+ * How long to wait for the first write to become readable, because the read command may ask a
+ * replica that lags.
+ */
 const CATCH_UP_MS = 10_000;
 
 type Outcome = Workload | StartedWorkloads['refused'][number];

@@ -1,4 +1,4 @@
-// Any server over HTTP: the requests that store and list the IDs come as data.
+// The driver for any HTTP server. The requests that store and list the IDs are passed in as data.
 import { canBeHidden, redact } from '../../../catalog/plan/hide-secrets.ts';
 import { secretsInRequests } from '../../../catalog/plan/http-secrets.ts';
 import type { HttpStep, HttpWorkload } from '../../../catalog/plan/http-workload.ts';
@@ -43,7 +43,10 @@ function requester(target: Target, http: HttpWorkload) {
   };
 }
 
-/** Credentials are hidden here, because a part of one is not recognized once the text is cut. */
+/**
+ * Describes a response for an error message. Credentials are redacted now, because a credential
+ * would no longer be recognized once truncation has cut it.
+ */
 function answerText({ http, login }: Target, step: HttpStep, { status, body }: HttpAnswer): string {
   const { user, password } = login;
   const own = password === undefined ? [] : [`${user}:${password}`, password].filter(canBeHidden);
@@ -93,7 +96,7 @@ export const driver: Driver = {
       },
       async write(id) {
         const answer = await send(http.write, id);
-        // Each login writes 0 again.
+        // A conflict is expected for 0, because every login test writes 0 again.
         if (id !== 0 || answer.status !== CONFLICT) expectSuccess(target, http.write, answer);
       },
       async read(add) {

@@ -173,7 +173,8 @@ export const driver: Driver = {
       async prepare() {
         if (hasTopic) return;
         const controller = await connection.brokerOf(controllerId);
-        // Not every version of Node.js can decompress what a broker may choose.
+        // The broker must not compress the records, because not every version of Node.js can
+        // decompress every format.
         const configs = [{ name: 'compression.type', value: 'producer' }];
         await controller.sendRequest(API.CREATE_TOPICS, {
           topics: [{ name, numPartitions: 1, replicationFactor: brokers.length, configs }],

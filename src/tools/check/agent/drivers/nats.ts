@@ -10,8 +10,8 @@ const REPLICAS_MAX = 5;
 const PAGE_MESSAGES = 5000;
 const PLACEMENTS_MAX = 60;
 /**
- * The first messages are padded, so that the stream outgrows its first file of 8 MB as real ones
- * do. A server recovers its last file in another way than the earlier ones.
+ * The first messages are padded so that the stream outgrows its first 8 MB file, as real streams
+ * do. This matters because a server recovers its last file differently from earlier files.
  */
 const PADDED = { messages: 600, bytes: 16_000, everyIds: 1_000_000 };
 

@@ -35,7 +35,7 @@ export const driver: Driver = {
         await client.query('CREATE TABLE IF NOT EXISTS ordinal_check (id bigint, padding text)');
       },
       async write(id) {
-        // With the padding, the table soon needs a new block, so that writes notice a full volume.
+        // The padding makes the table need a new block soon, so that writes fail on a full volume.
         await client.query(`INSERT INTO ordinal_check VALUES (${id}, repeat('x', 200))`);
       },
       async read(add) {

@@ -14,7 +14,8 @@ function failureOf({ status, body }: HttpAnswer): Error {
 }
 
 export const driver: Driver = {
-  // Each object is a file on the server, and the check flushes and compares those too.
+  // The rate is low because each object is a file on the server, which the check also flushes and
+  // compares.
   writesPerSecond: 25,
   concurrency: 8,
   async connect(target) {

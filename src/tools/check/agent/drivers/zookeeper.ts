@@ -57,7 +57,8 @@ export const driver: Driver = {
   writesPerSecond: USUAL_RATE,
   concurrency: 16,
   async connect(target) {
-    // The library retries silently, so this command also reports why a server cannot be reached.
+    // The `srvr` command also reveals why a server is unreachable, whereas the library would retry
+    // silently.
     const probe = dial(target);
     probe.write('srvr');
     const status = await text(probe);

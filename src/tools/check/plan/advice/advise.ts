@@ -7,7 +7,10 @@ import { advising, databaseIn, groupOfFinding, type Advice, type Adviser } from 
 import { lossAdvice } from './loss-advice.ts';
 import { startAdvice } from './start-advice.ts';
 
-/** For most reasons, the finding itself is the cause. */
+/**
+ * The advisers by failure reason. Most reasons need none, because the finding itself states the
+ * cause.
+ */
 const ADVICE: Partial<Record<FailureReason, Adviser>> = {
   'not-ready': startAdvice,
   'writes-fail': startAdvice,

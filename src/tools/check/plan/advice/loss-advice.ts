@@ -64,7 +64,10 @@ function misplacedData(history: History, database: DatabaseLayout): Advice | und
   );
 }
 
-/** Many servers log a denied access that does no harm, so the PVC must also lack the writes. */
+/**
+ * Advice for a server that may not write to its volume. A permission error in the log is often
+ * harmless, so the PVC must also lack the writes.
+ */
 function unwritableVolume(history: History, database: DatabaseLayout, outcome: WriteOutcome) {
   const denied = eventsOf(history, 'logged-errors').find(
     ({ group, lines }) =>
@@ -101,7 +104,8 @@ function unsavedData(history: History, database: DatabaseLayout, { runs }: Write
   const firstMs = runs.find(({ outcome }) => outcome === 'acknowledged')?.endMs ?? 0;
   const { roles = {} } =
     eventsOf(history, 'roles').find((event) => event.database === database.name) ?? {};
-  // A follower writes a file when it copies the leader, even if neither has a journal.
+  // Followers are ignored, because they write a file when they copy the leader, even if the
+  // database keeps no journal.
   const members = membersOf(history, database).filter(({ member }) => roles[member] !== 'follower');
   if (members.length === 0 || listedMs - firstMs < 2 * JOURNAL_MS) return undefined;
   const isWriting = ({ files }: (typeof members)[number]) =>
@@ -171,7 +175,8 @@ function limitedList({ workload }: DatabaseLayout, { runs, final }: WriteOutcome
   const [read] = final?.readable ?? [];
   if (workload !== 'http' || !final || !read) return undefined;
   const kept = commonTo(read.ids, acknowledgedOf(runs));
-  // A fault interrupts the writes where its loss ends. A limit cuts between two that succeeded.
+  // A page limit separates two consecutive acknowledged IDs. After a real loss, failed writes would
+  // lie between the lost IDs and the kept ones.
   const isNewest = (final.lost.at(-1)?.[1] ?? NaN) + 1 === kept[0]?.[0];
   const isOldest = (kept.at(-1)?.[1] ?? NaN) + 1 === final.lost[0]?.[0];
   if (!isNewest && !isOldest) return undefined;

@@ -36,7 +36,7 @@ const CAUSES: readonly Cause[] = [
   ...loggedBy('owner'),
   ...loggedBy('mode').map((cause): Cause => ({ ...cause, wish: { change: 'fs-group-policy' } })),
   {
-    // A startup probe that has not succeeded yet has not killed anything.
+    // A failing startup probe matches only once it has killed the container.
     sign: /liveness probe|killed because its startup probe/i,
     advice:
       'A probe kills the container before it has recovered. Add a startupProbe that allows for the longest recovery, so that the livenessProbe begins only after it.',
@@ -81,7 +81,7 @@ const CAUSES: readonly Cause[] = [
     advice:
       'The fault has left a file half written. Write files under a temporary name, sync them, and then rename them, or let the server repair them when it starts.',
   },
-  // Members log these during any election, so they come last.
+  // Quorum errors come last, because members log them during any election.
   ...loggedBy('quorum').map((cause) => ({ ...cause, after: ['upgrade', 'scale-down'] })),
 ];
 

@@ -12,7 +12,8 @@ const isWithin = (inner: string, outer: string) =>
 
 export const dataLeftBehind: Rule = (history) => {
   const byGroup = new Map<string, Finding>();
-  // A database that has all its writes has moved them, wherever its files are.
+  // A database that still has all its writes has migrated its data, wherever its files are now, so
+  // it is skipped.
   const changes = fileChanges(history).filter(({ isVerified }) => !isVerified);
   for (const change of changes) {
     const finding = leftBehind(history, change);
@@ -47,7 +48,7 @@ function abandonedMount(
   const { claim, volume, subPath } = mount;
   const { member, group } = change.before;
   const mounts = members.flatMap((one) => one.mounts);
-  // A restore makes new volumes by design.
+  // A restore creates new volumes by design, so mounts are then compared by PVC name.
   const isSame = (one: ClaimMount) =>
     history.name === 'restore' ? one.claim === claim : one.volume === volume;
   const same = mounts.filter(isSame);

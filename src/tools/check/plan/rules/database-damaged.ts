@@ -16,7 +16,7 @@ function verdictOn(history: History, change: FileChange, old: SqliteState): Verd
   const key = stored.find(({ path }) => path === old.path)?.key;
   const path = present.find((file) => file.key === key)?.path;
   const now = after.flatMap(({ sqlite }) => sqlite).find((one) => one.path === path);
-  // A database that is gone is a lost file.
+  // A database file that is gone is reported by `files-lost` instead.
   if (!now || old.error !== undefined) return NOT_APPLIED;
   // A migration may rewrite any row.
   const tables = history.isFromPrevious ? [] : tableChanges(old, now);

@@ -19,10 +19,13 @@ import {
 /** An election, or a client that connects again, takes about this long. */
 const FAILOVER_MS = 2000;
 
-/** A single server is down while it restarts, but seldom longer, or for long once it is ready. */
+/**
+ * The downtime of a single server above which a note is added: during a whole restart, and while
+ * its pod is ready.
+ */
 const [RESTART_MS, WHILE_READY_MS] = [30_000, 10_000];
 
-/** No application could stay available through these. */
+/** The scenarios in which no application could stay available. */
 const OUTAGES: readonly RunName[] = [
   'stop-all',
   'disk-full',
@@ -59,7 +62,10 @@ function verdictOn(history: History, database: string, gap: Gap): Verdict {
   return { findings: [{ reason: 'downtime', database, message, evidence }], compared };
 }
 
-/** In the other faults, the check itself decides how long a single server stays away. */
+/**
+ * The faults in which a single server's downtime depends on the server. In the other faults, the
+ * check itself decides how long it stays down.
+ */
 const RESTARTS = new Set(['restart', 'crash', 'rolling-restart', 'upgrade', 'drain']);
 
 function longOutage(history: History, database: string, { fromMs, toMs }: Gap) {

@@ -6,9 +6,15 @@ import type { Compared, Finding } from '../report.ts';
 import { leftBehind } from './data-left-behind.ts';
 import { firstFew, type Rule } from './rule.ts';
 
-/** A program with fewer files may well replace them all, by renaming new ones. */
+/**
+ * The minimum number of files for reporting that all were replaced. A program with fewer files may
+ * legitimately replace them all, by renaming new files over them.
+ */
 const REPLACED_FILES_MIN = 4;
-/** These are emptied when their content has been written elsewhere. */
+/**
+ * Matches journals and similar files, which programs empty once the content has been written
+ * elsewhere.
+ */
 const JOURNAL = /wal|journal|aof|commit|queue|lock/i;
 
 /** Returns one key for all files of a series, such as `wal/00000012` or `index/_a1.cfs`. */
@@ -32,7 +38,8 @@ export const filesLost: Rule = (history) => {
       { what: 'files', store: before.group, count: storedCountOf(change) },
       { what: 'bytes', store: before.group, count: bytes },
     );
-    // A replica that copies its leader replaces its files, and lost writes are reported as such.
+    // Replaced files are no failure for a follower, which replaces them when it copies its leader,
+    // or for a database that was read, whose losses are reported as lost writes.
     const mayReplace = change.wasRead || wasFollower(history, change.before.member);
     const finding =
       missingFiles(history, change) ?? (mayReplace ? undefined : replacedFiles(history, change));
@@ -62,7 +69,8 @@ function missingFiles(history: History, change: FileChange): Finding | undefined
     const wasRenamed = createdMs !== undefined && moved.has(`${createdMs}:${size}`);
     return wasRenamed || series.has(seriesOf(key)) ? [] : [`${path} is missing`];
   });
-  // A new version may remove files that it no longer needs, and a database has its own evidence.
+  // Up to half of the files may be missing after an upgrade, which may remove obsolete files, or
+  // for a database, whose writes are verified directly.
   const hasWorkload = history.layout.databases.some(({ groups }) => groups.includes(before.group));
   const total = storedCountOf(change);
   const tolerated = history.isFromPrevious || hasWorkload ? total / 2 : 0;

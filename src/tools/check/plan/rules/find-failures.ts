@@ -19,7 +19,7 @@ import { uncleanShutdown } from './unclean-shutdown.ts';
 import { vanishedWrites } from './vanished-writes.ts';
 import { writesFail } from './writes-fail.ts';
 
-/** Causes come before their effects. */
+/** The rule for each failure reason, ordered so that causes are reported before their effects. */
 const REPORTED_BY: Record<FailureReason, Rule> = {
   'separate-servers': separateServers,
   'data-outside-pvc': dataOutsidePvc,

@@ -6,7 +6,10 @@ import type { FaultName } from '../schedules/schedule.ts';
 
 export interface Verdict {
   readonly findings: readonly Finding[];
-  /** What the rule has looked at, whatever it has found. A pass rests on nothing else. */
+  /**
+   * What the rule has compared, regardless of its findings. This is the only evidence on which a
+   * scenario can pass.
+   */
   readonly compared: readonly Compared[];
   /** What the user should know although it is no failure. */
   readonly notes?: readonly string[];
@@ -24,7 +27,7 @@ export function joined(verdicts: readonly Verdict[]): Required<Verdict> {
   };
 }
 
-/** The same entry for each group of a database. */
+/** Returns a copy of `entry` for each pod group of the database. */
 export function comparedIn(
   { layout }: History,
   database: string,

@@ -23,7 +23,8 @@ function verdictOn(history: History, databases: readonly DatabaseLayout[]): Verd
   const firstReads = eventsOf(history, 'reads').filter(
     ({ database, awaited }) => awaited?.length && databases.some(({ name }) => name === database),
   );
-  // A follower knows of a leader, so it is behind rather than unrelated.
+  // Followers are left out: one that lacks writes is lagging behind its leader, and is not an
+  // independent server.
   const servers = firstReads
     .flatMap(({ members }) => members)
     .filter((read) => 'ids' in read)

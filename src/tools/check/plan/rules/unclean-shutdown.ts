@@ -26,7 +26,8 @@ function verdictOn(store: string, starts: readonly EventOf<'started'>[]): Verdic
   if (recovered.length === 0) return { findings: [], compared };
   const names = recovered.map(({ member }) => member).join(', ');
   const message = `${names} did a crash recovery after a graceful stop, so the server was killed instead of being shut down.`;
-  // Replicas log no recovery in some databases, so the leader alone is enough.
+  // In some databases replicas never log a recovery, so a recovery of the leader alone counts as a
+  // failure.
   const isRegular =
     recovered.length === starts.length || recovered.some(({ wasLeader }) => wasLeader);
   if (!isRegular) return { findings: [], compared, notes: [message] };

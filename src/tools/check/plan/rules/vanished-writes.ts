@@ -8,8 +8,8 @@ import { comparedIn, joined, NOT_APPLIED, ofDatabase, type Rule, type Verdict } 
 export const vanishedWrites: Rule = (history) =>
   joined(
     writeOutcomes(history).map(({ database, runs, final }): Verdict => {
-      // Skipped if acknowledged writes were lost, which matters more, and for a read command, which
-      // may print any number.
+      // The rule is skipped if acknowledged writes were lost, because that failure matters more. It
+      // is also skipped for a `--read` command, which may print any number.
       const { workload } = history.layout.databases.find(({ name }) => name === database) ?? {};
       if (!final?.readable.length || final.lost.length > 0 || workload === 'commands')
         return NOT_APPLIED;

@@ -5,8 +5,9 @@ interface Traits {
   /** The fault touches only the application's namespace, so it also runs with `--context`. */
   readonly isWithinNamespace: boolean;
   /**
-   * The files that it destroys are not reported as `files-lost`. `old-writes` means files too, but
-   * the loss depends on a file's size or a snapshot's age, so `--max-loss` does not accept it.
+   * What the fault destroys on purpose. Such files are not reported as `files-lost`. `old-writes`
+   * destroys files too, but how much is lost depends on a file's size or a snapshot's age, so
+   * `--max-loss` does not accept that loss.
    */
   readonly destroys: 'nothing' | 'files' | 'old-writes';
 }

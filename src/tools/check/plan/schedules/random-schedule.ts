@@ -50,8 +50,9 @@ export function randomSchedule({ databases }: Layout, draw: Draw): Injection[] {
 }
 
 /**
- * One member falls behind. As it returns, a second one restarts and a third one goes away, so the
- * first two must decide what was written. Independent times would rarely line up like that.
+ * Builds a three-step pattern: one member falls behind, and as it returns, a second restarts and a
+ * third becomes unreachable. The first two must then agree on what was written. Independently drawn
+ * times would rarely line up like that.
  */
 function relay(dice: Dice): TimedFault[] {
   const [first, second, third] = dice.pick<readonly [Role, Role, Role]>([
@@ -80,8 +81,8 @@ function scattered(dice: Dice): TimedFault[] {
       dice.pick<Role>(['leader', 'leader', 'follower', 'minority', 'all']),
     ),
   );
-  // Only a minority loses power: the scenario `power-loss` covers the rest, and a search would
-  // find nothing else in an application that fails it.
+  // Only a minority of the members loses power. The scenario `power-loss` covers the loss of all,
+  // and in an application that fails that scenario, a search would keep finding the same failure.
   const more = dice.pick<FaultName | undefined>([
     'power-loss',
     'power-loss',

@@ -17,7 +17,10 @@ const inject = (fault: FaultName, target?: Target): Step => ({
 });
 const [REACT, HEAL, RECOVER] = [{ do: 'react' }, { do: 'heal' }, { do: 'recover' }] as const;
 const OUTAGE = [REACT, HEAL, RECOVER];
-/** The volumes were flushed when their files were listed, and writes since then are at stake. */
+/**
+ * Lets the workload write before a power loss. The volumes were flushed when their files were
+ * listed, so only later writes can be lost.
+ */
 const WRITE: Step = { do: 'wait', ms: 1500 };
 
 const targetGroups = ({ groups }: Layout) => groups.filter(({ isTarget }) => isTarget);
@@ -81,7 +84,8 @@ const PLANS: Readonly<Record<ScenarioName, (given: Circumstances) => Plan>> = {
   drain: ({ layout }) => nodesOf(layout).flatMap((node) => [inject('drain', node), HEAL, RECOVER]),
   'node-loss': ({ layout }) => {
     const nodes = nodesOf(layout);
-    // A single failure may happen to come just after a periodic flush.
+    // A single node loses power twice, because one failure may happen to come just after a periodic
+    // flush and lose nothing.
     const repeated = layout.databases.length > 0 && nodes.length === 1 ? [nodes, nodes] : [nodes];
     const outages = repeated.flat().flatMap((node) => [inject('power-loss', node), ...OUTAGE]);
     return withWrites(layout, outages);
@@ -106,7 +110,8 @@ const PLANS: Readonly<Record<ScenarioName, (given: Circumstances) => Plan>> = {
   restore: () => [inject('restore'), RECOVER],
   'power-loss': ({ layout }) => {
     const failure = withWrites(layout, [inject('power-loss'), HEAL, RECOVER]);
-    // One member that has just flushed saves all writes, so a single failure may miss a loss.
+    // The power fails twice, because one failure may lose nothing: if any member has just flushed,
+    // all writes survive.
     return layout.databases.length > 0 ? [...failure, ...failure] : failure;
   },
   'empty-disk': ({ layout }) =>
@@ -137,7 +142,8 @@ const PLANS: Readonly<Record<ScenarioName, (given: Circumstances) => Plan>> = {
         ]),
       ),
     );
-    // A clean stop shortens the journal, which in production no longer has the old data either.
+    // The members are restarted first. A clean stop truncates the journal, so that, as in
+    // production, old data can no longer be repaired from it.
     return 'skip' in damages ? damages : [inject('rolling-restart'), RECOVER, ...damages];
   },
 };

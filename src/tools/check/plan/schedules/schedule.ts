@@ -33,7 +33,7 @@ const ROLES = {
 } as const;
 
 export type Target =
-  /** A follower is one that the fewest earlier faults have hit. */
+  /** For the role `follower`, the follower that the fewest earlier faults have hit is chosen. */
   | { readonly role: keyof typeof ROLES; readonly database?: string }
   /** Without `index`, all members of the group. */
   | { readonly group: string; readonly index?: number }

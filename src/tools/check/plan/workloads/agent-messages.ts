@@ -69,7 +69,10 @@ export interface Writing {
   readonly access: Access;
   /** An agent that has written before continues with its next ID. */
   readonly firstId: number;
-  /** The part of the usual rate, so that many independent servers cost no more CPU than one. */
+  /**
+   * The fraction of the usual write rate, chosen so that many independent servers cost no more CPU
+   * than one.
+   */
   readonly share: number;
 }
 

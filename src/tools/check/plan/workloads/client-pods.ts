@@ -37,7 +37,7 @@ function clientPod(place: ClientPlace, spec: PodSpec): Pod {
     metadata: { name, namespace, labels: CLIENT_LABELS },
     spec: {
       ...(node !== undefined && { nodeName: node }),
-      // A restart would use the same IDs again.
+      // A restarted client would write the same IDs again.
       restartPolicy: 'Never',
       terminationGracePeriodSeconds: 1,
       tolerations: [{ operator: 'Exists' }],
@@ -146,7 +146,10 @@ export function commandPod(place: ClientPlace, client: CommandClient): Pod {
   });
 }
 
-/** Policies only add to each other, so these isolate no pod that was not isolated before. */
+/**
+ * Builds the NetworkPolicies that let the clients through the existing ones. Policies are additive,
+ * and the new ones isolate no pod that was not isolated before.
+ */
 export function clientPolicies(existing: readonly NetworkPolicy[]): NetworkPolicy[] {
   const isOurs = ({ metadata }: NetworkPolicy) =>
     Object.keys(CLIENT_LABELS).every((key) => metadata.labels?.[key]);

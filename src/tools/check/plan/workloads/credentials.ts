@@ -25,7 +25,10 @@ export interface Credentials {
   readonly http?: HttpWorkload | undefined;
 }
 
-/** Each wrong login costs a round trip, and some servers delay their answer. */
+/**
+ * The maximum number of logins to try. Each wrong login costs a round trip, and some servers delay
+ * their answer.
+ */
 const LOGINS_MAX = 24;
 const CERTIFICATES_MAX = 3;
 export const NO_PASSWORD = 'no password';
@@ -69,7 +72,10 @@ export function findCredentials(
   };
 }
 
-/** The logins that may replace an earlier one. Another user's login would hide a wrong password. */
+/**
+ * The logins that may replace an earlier one. They are for the same user if possible, because
+ * another user's login would hide a wrong password.
+ */
 export function loginsLike(
   earlier: SourcedLogin,
   { logins }: Credentials,
@@ -113,7 +119,8 @@ function passwordsIn(settings: readonly Setting[]): Setting[] {
   const isPassword = ({ name, value, secret }: Setting) => {
     if (NOT_A_PASSWORD.test(name) || value === '' || value?.trim().includes('\n')) return false;
     if (secret !== undefined) return mayBeLogin(name) || !(USER.test(name) || DATABASE.test(name));
-    // Scripts and templates refer to a password that is defined elsewhere.
+    // A value that looks like a variable, a template, a path, an option or a switch is not the
+    // password itself.
     return (
       mayBeLogin(name) && !/^([$`/<{%]|--[a-z-]+( |$)|(yes|no|true|false)$)/i.test(value ?? '')
     );
@@ -193,7 +200,10 @@ function loginsWith(passwords: readonly Setting[], { server, settings, given }: 
   return logins.filter(isFirst).slice(0, LOGINS_MAX);
 }
 
-/** A shell drops the line break at the end of a file, and a list of passwords has commas. */
+/**
+ * The forms in which a server may have read a password: trimmed, because a shell drops a file's
+ * final line break, unchanged, or as the first item of a comma-separated list.
+ */
 function spellingsOf({ name, value }: Setting): string[] {
   if (value === undefined) return [];
   return [value.trim(), value, ...(/passwords$/i.test(name) ? value.split(',').slice(0, 1) : [])];

@@ -10,11 +10,17 @@ export interface CustomResourceStore {
   readonly workload: WorkloadName | 'files';
 }
 
-/** These are no databases but keep data too, by default on an emptyDir. It matches `KIND.GROUP`. */
+/**
+ * Matches `KIND.GROUP` of monitoring resources. They are not databases, but they keep data too, by
+ * default on an emptyDir.
+ */
 const OF_MONITORING =
   /^(Prometheus|Alertmanager|ThanosRuler)\.monitoring\.|^(Grafana|V[MLT](Single|Cluster)|VMAlertmanager|VMDistributed)\./;
 
-/** These kinds describe volumes or pods without being a store, or are stores by their pods. */
+/**
+ * Matches the kinds to skip: they describe volumes or pods without being a store, or are already
+ * recognized as stores from their pods.
+ */
 const OTHER_KINDS = /^(OrdinalSet|KafkaNodePool)\.|^\w*(Backup|Restore|Snapshot|Template)\w*\./;
 const BUILT_IN_GROUP = /^[^.]*$|\.k8s\.io$/;
 const STORAGE_FIELD = /^(volumeClaimTemplates?|\w*VolumeClaim(Spec|Template)?|pvc|storageSize)$/i;

@@ -109,7 +109,8 @@ function findServers(subject: Subject, workload: WorkloadName | undefined): Serv
   const groups = runningGroups(subject);
   const detected = groups.flatMap((group) => findServer(subject, group) ?? []);
   if (!workload) return detected;
-  // A server of another protocol may hide this one in the same pod.
+  // Detection finds one server per group, so a server of another protocol in the same pod may hide
+  // the requested one. In that case the search is repeated for that protocol.
   const sure = detected.filter((server) => server.workload === workload);
   if (sure.length > 0) return sure;
   const likely = groups.flatMap((group) => findServer(subject, group, workload) ?? []);
@@ -152,7 +153,8 @@ export function httpProblemOf(subject: Subject, { http = [] }: WorkloadChoice): 
 }
 
 /**
- * Each list is one database. It begins with a store, and with the primary if the names identify it.
+ * Groups the servers into databases. In each list, a store comes first, preferably the primary if
+ * the names identify it.
  */
 function joinRelated(subject: Subject, servers: readonly Server[]): [Server, ...Server[]][] {
   const rank = ({ group }: Server) =>

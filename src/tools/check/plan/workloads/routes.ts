@@ -83,7 +83,8 @@ export function chooseService(
     const server = site.servers.find(({ group }) => group.object === first?.group);
     const isOwn = ({ name }: Member) => members.some((member) => member.name === name);
     if (!server || !selected.every((member) => isOwn(member) && accepts(member))) return [];
-    // A Service for one pod leads to the leader only by chance, and so does a set's own.
+    // A Service that is pinned to one pod, by its name or index, reaches the leader only by chance.
+    // The same holds for a set's governing Service.
     const isPinned = Object.keys(service.spec?.selector ?? {}).some((key) =>
       /pod-(name|index)/.test(key),
     );

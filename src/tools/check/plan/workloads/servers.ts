@@ -88,7 +88,8 @@ function evidenceFor({ container, ports, workload }: Candidate, isNamed: boolean
   const hasImage = database?.protocol?.name === workload;
   const speaksOther = !database?.protocol || (database.protocol.http !== undefined && !hasImage);
   const isLookalike = database ? speaksOther : LOOKALIKE.test(image);
-  // Some servers over HTTP are named like the companion of a database.
+  // The images of some HTTP servers have names that look like a database's companion or proxy, so
+  // known HTTP servers are exempt from this test.
   const isOtherProgram =
     !(hasImage && protocol.http) && (COMPANION.test(image) || PROXY.test(image));
   if (isOtherProgram || (isLookalike && !isNamed)) return 0;

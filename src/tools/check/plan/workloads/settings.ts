@@ -6,7 +6,10 @@ import type { PodGroup, Subject } from '../subject.ts';
 
 export interface Setting {
   readonly name: string;
-  /** Manifests lack the Secrets that an operator or a hook creates. */
+  /**
+   * Undefined if the value is unknown, for example because the manifests lack a Secret that an
+   * operator or a hook creates.
+   */
   readonly value: string | undefined;
   /** Where it comes from, in words. */
   readonly source: string;
@@ -31,7 +34,9 @@ interface Reference {
 
 type Lookup = (reference: Reference) => Setting[];
 
-/** Larger files are data or programs. */
+/**
+ * The maximum length of a file that is searched for settings. Larger files are data or programs.
+ */
 const FILE_LENGTH_MAX = 100_000;
 
 /** The values of a Secret or a ConfigMap. */

@@ -8,7 +8,10 @@ export interface Site extends ServedDatabase {
   readonly subject: Subject;
 }
 
-/** An upgrade may rename a set. The database is then the one of the same protocol that is new. */
+/**
+ * Finds the database `earlier` in a newer state of the application. If an upgrade has renamed its
+ * set, the new database with the same protocol is taken.
+ */
 export function siteIn(subject: Subject, earlier: Site, choice: WorkloadChoice): Site {
   const { database } = earlier;
   const candidates = findServedDatabases(subject, choice).filter(
@@ -23,8 +26,8 @@ export function siteIn(subject: Subject, earlier: Site, choice: WorkloadChoice):
     candidates.find((one) => isAmong(one, own)) ??
     candidates.find((one) => !isAmong(one, earlier.subject.groups));
   if (found) return { ...found, database, subject };
-  // The database is scaled to zero or deleted. The earlier subject stays, so that a successor
-  // counts as new.
+  // The database was scaled to zero or deleted. The earlier subject is kept, so that a set that
+  // replaces it later is recognized as new.
   const [first, ...others] = earlier.servers;
   const emptied = (server: typeof first) => ({
     ...server,
