@@ -40,7 +40,7 @@ export async function startDashboard(options: DashboardOptions): Promise<Pick<Pa
   const sessionOf = (name: string) => {
     const session = sessions.get(name) ?? start(name);
     sessions.set(name, session);
-    // The next page tries again.
+    // A failed session is forgotten, so that the next page that connects tries again.
     session.catch(() => sessions.delete(name));
     return session;
   };

@@ -79,7 +79,10 @@ const scale: Maker = ({ object, workload }, value) => {
   };
 };
 
-/** `kubectl rollout` knows built-in kinds only. `value` is the time. */
+/**
+ * Restarts a workload. An OrdinalSet is patched with the time in `value`, because `kubectl rollout`
+ * supports only built-in kinds.
+ */
 const restart: Maker = ({ object, workload }, value) => {
   const isByHand = workload?.set?.spec?.updateStrategy?.type === 'OnDelete';
   return {
@@ -94,7 +97,10 @@ const restart: Maker = ({ object, workload }, value) => {
   };
 };
 
-/** `value` is the number of a revision; without it, the one before. */
+/**
+ * Rolls back to the revision whose number is `value`, or to the previous revision if `value` is
+ * empty.
+ */
 const undo: Maker = ({ object, workload }, value) => {
   const note = 'The pods get the earlier template, as in an update. The data is not rolled back.';
   const words = ['rollout', 'undo', ...wordsFor(object)];

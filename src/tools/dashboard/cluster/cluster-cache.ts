@@ -20,7 +20,10 @@ import { WatchedKind, type WatchOptions } from './watched-kind.ts';
 const POLL_MS = 50;
 const PING_MS = 2000;
 const PING_TIMEOUT_MS = 10_000;
-/** CRDs may be installed and permissions granted while the dashboard is open. */
+/**
+ * How often unwatched resources are tried again, in pings. CRDs may be installed and permissions
+ * granted while the dashboard is open.
+ */
 const PINGS_BETWEEN_RETRIES = 15;
 
 function watchedKinds(options: WatchOptions) {

@@ -4,11 +4,11 @@ import { keyOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { readCrashLogs } from '../../explain/read-logs.ts';
 
-/** A thousand pods may crash at once. */
+/** Limits concurrent log requests, because a thousand pods may crash at once. */
 const READS_AT_ONCE_MAX = 4;
 
 export class CrashLogs {
-  /** By `logKey`. */
+  /** The log texts, by `logKey`. */
   readonly logs = new Map<string, string>();
   readonly #read = new Map<string, { readonly crash: string; keys: readonly string[] }>();
   readonly #client: Client;

@@ -20,7 +20,8 @@ const SENTENCES_MAX = 100;
 /** Bounds the memory, because new Jobs keep appearing. */
 const WORKLOADS_MAX = 2000;
 /**
- * The planner is asked at each change which member is next, which takes too long for a larger set.
+ * The largest set for which ordering waits are recorded. They need a run of the planner at each
+ * change, which takes too long for a larger set.
  */
 const TURNS_MEMBERS_MAX = 50;
 

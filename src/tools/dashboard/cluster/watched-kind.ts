@@ -28,8 +28,8 @@ export interface Change<T> {
 type Listener<T> = (change: Change<T>) => void;
 
 /**
- * An informer that can be started again with the objects that it has: after an outage its back-off
- * would let the page wait for up to a minute.
+ * An informer that can be restarted without losing its cached objects. Without a restart, its
+ * back-off after an outage would keep the page waiting for up to a minute.
  */
 export class WatchedKind<T extends KubernetesObject> {
   readonly resource: ResourceDefinition<T>;

@@ -38,7 +38,7 @@ export const refOf = (object: KubernetesObject): Ref => ({
 
 export const refKey = ({ kind, namespace, name }: Ref): string => `${kind}/${namespace}/${name}`;
 
-/** The workload that a pod is shown with: itself, if no kind that we know owns it. */
+/** The workload under which a pod is shown. That is the pod itself if no known kind owns it. */
 export function workloadRefOf(cache: ClusterCache, object: KubernetesObject): Ref {
   const namespace = namespaceOf(object);
   const owner = controllerOf(object);

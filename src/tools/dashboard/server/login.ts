@@ -31,8 +31,9 @@ export class Login {
   redeem(token: string): string | undefined {
     if (this.#token === undefined || !isSame(token, this.#token)) return undefined;
     this.#token = undefined;
-    // The browser comes from a local file, so it would not send a Strict cookie after the redirect.
-    // Requests for pages change nothing, and the socket checks the origin.
+    // The cookie is Lax, because the browser arrives from a local file and would not send a Strict
+    // cookie after the redirect. That is safe: page requests change nothing, and the WebSocket
+    // checks the origin.
     return `${COOKIE}=${this.#session}; Path=${this.path}; HttpOnly; SameSite=Lax`;
   }
 

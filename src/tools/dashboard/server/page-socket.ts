@@ -13,7 +13,10 @@ interface Open {
 
 type AnyHandler = (params: unknown, channel: Channel<unknown, unknown>) => Promise<void>;
 
-/** Several manifests of the largest size that a server takes. */
+/**
+ * The maximum size of a message: enough for several manifests of the largest size that an API
+ * server accepts.
+ */
 const MESSAGE_BYTES_MAX = 16 * 2 ** 20;
 
 /** `handlersOf` gets the context that the page has asked for, if any, and must not throw. */

@@ -32,7 +32,10 @@ export interface ActionTools {
   readonly isOneNamespace: boolean;
   readonly programs: Programs;
   readonly write: WriteStep;
-  /** Belongs to the process, so a backup continues when its page is closed. */
+  /**
+   * The signal of the dashboard's process, not of a page, so that a backup continues when its page
+   * is closed.
+   */
   readonly signal: AbortSignal;
 }
 

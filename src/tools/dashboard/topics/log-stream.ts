@@ -51,7 +51,7 @@ export async function streamLogs(sources: LogSources, channel: Channel<LogBatch>
     for (const run of current.values()) {
       if (begun.has(run.key)) continue;
       begun.add(run.key);
-      // A log that could not be read is asked for again, though its container has ended.
+      // A log that could not be read is requested again, even if its container has ended.
       const goesOn = () =>
         current.has(run.key) &&
         (current.get(run.key)?.status.state?.running !== undefined || notes.has(run.key));
@@ -122,7 +122,10 @@ async function follow({ key, pod, status }: Run, following: Following): Promise<
 /** Matches terminal colour and cursor sequences. */
 const ESCAPES = new RegExp(`${String.fromCodePoint(27)}\\[[0-9;?]*[ -/]*[@-~]|\r`, 'g');
 
-/** Kubelets write the time in their own zone, and some leave zeros out. */
+/**
+ * Splits the timestamp off a log line and normalizes it. Kubelets write it in their own time zone,
+ * and some omit trailing zeros.
+ */
 function splitLine(line: string): { time?: string; text: string } {
   const [stamp = '', second, fraction = '', zone] =
     /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(Z|[+-]\d\d:\d\d) ?/.exec(line) ?? [];

@@ -48,14 +48,16 @@ export class Overview {
     const { cache } = state;
     const { pods, revisions, replicaSets, nodes, claims, services } = cache.kinds;
     const touch = (object: KubernetesObject) => {
-      // With no page open, the sweep for the next page catches up.
+      // While no page is open, changes are ignored. The sweep that runs when a page connects
+      // catches up.
       if (!this.#isLookedAt() || !cache.hasSynced) return;
       const refs = [workloadRefOf(cache, object), refOf(object)];
 
       for (const ref of refs) this.#stale.set(refKey(ref), ref);
     };
     const onChange = ({ object, before, isGone }: Change<KubernetesObject>) => {
-      // When an owner comes or goes, its pods may have had rows of their own, or need them now.
+      // Pods without a known owner have rows of their own, so creating or deleting an owner can add
+      // or remove such rows.
       if (object.kind !== 'Pod' && (isGone || !before)) this.#isDisturbed = true;
       touch(object);
       // The object's previous version may have had another owner.

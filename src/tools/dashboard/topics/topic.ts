@@ -24,12 +24,18 @@ export interface Changes {
 }
 
 const PAUSE_MS = 40;
-/** Explanations change with time alone, too: a back-off ends, a controller is found silent. */
+/**
+ * How often a view is refreshed while no object changes. Explanations also change with time, for
+ * example when a back-off ends or a controller's reaction becomes overdue.
+ */
 const QUIET_MS = 3000;
 /** Limits each view to a fifth of the process's time. */
 const PAUSE_FACTOR = 4;
 
-/** Calls `look` now and after changes, until the signal; `look` returns how long to pause. */
+/**
+ * Calls `look` now and after each change, until the signal aborts. `look` returns how long to pause
+ * before the next call.
+ */
 export async function repeat(
   changes: Changes,
   signal: AbortSignal,

@@ -28,7 +28,10 @@ const LISTED_MAX = 200;
 type Names = 'cluster' | 'rows' | 'meters' | 'workload' | 'film' | 'figures' | 'events';
 type Lists = 'volumes' | 'snapshots' | 'services' | 'nodes';
 
-/** Many clusters lack these kinds, and so grant no permission for them. */
+/**
+ * The kinds whose unreadability is not reported, because many clusters lack them and so grant no
+ * permission for them.
+ */
 const OPTIONAL_KINDS = ['OrdinalSet', 'VolumeSnapshot'];
 
 export function viewTopics(

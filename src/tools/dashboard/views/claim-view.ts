@@ -34,7 +34,10 @@ export function claimView(claim: PersistentVolumeClaim, usage: Usage): ClaimView
   };
 }
 
-/** A few minutes of metrics cannot predict anything further away. */
+/**
+ * The furthest forecast of a full volume. A few minutes of metrics cannot predict anything beyond
+ * that.
+ */
 const FORECAST_MS_MAX = 30 * 86_400_000;
 /** The number of increases needed to estimate a growth rate. */
 const RISES_MIN = 3;

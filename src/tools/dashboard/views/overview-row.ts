@@ -28,7 +28,7 @@ export function overviewRow(workload: Workload, usage: Usage): Row {
   return { ...ref, ...counts, line: summary, sinceMs: isWell ? lastMs : undefined };
 }
 
-/** If there are too many to show, those with problems are included. */
+/** Selects the cards for a row. If there are too many, those with problems are preferred. */
 function shown(boxes: readonly ReplicaCard[]): readonly ReplicaCard[] {
   if (boxes.length <= MINIS_MAX) return boxes;
   const rank = ({ tone }: ReplicaCard) => ['bad', 'wait', 'ok', 'rest'].indexOf(tone);

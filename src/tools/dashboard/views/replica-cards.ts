@@ -27,7 +27,10 @@ export interface ReplicaCard {
 /** A range of removed ordinals can be huge, so only its first few get a card. */
 const GAP_BOXES_MAX = 3;
 
-/** By ordinal: members, terminating members, offline members with their PVCs, and gaps. */
+/**
+ * Returns one card per ordinal: for members, terminating members, offline members with their PVCs,
+ * and gaps.
+ */
 export function replicaCardsOf(
   set: AnySet,
   workload: Workload,

@@ -71,7 +71,8 @@ function ownership(
         };
   }
   if (ordinal < 0 || !parent.includes('-')) return { isLeft: true, whose: 'no pod uses it' };
-  // The name is TEMPLATE-SET-N, and both may have dashes: a label often tells the set.
+  // The PVC is named TEMPLATE-SET-N. TEMPLATE and SET may both contain dashes, but a label often
+  // has the set's name.
   const labelled = Object.values(claim.metadata.labels ?? {}).find((value) =>
     parent.endsWith(`-${value}`),
   );

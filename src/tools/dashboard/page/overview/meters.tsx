@@ -1,4 +1,4 @@
-// The cluster in four metrics.
+// The overview's four meters, which summarize the cluster.
 import type { Meter } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
 import { linkTo } from '../place.ts';

@@ -17,7 +17,10 @@ function found(rows: readonly Row[], text: string): readonly Row[] {
   });
 }
 
-/** Below a longer list, the meters would be out of sight. */
+/**
+ * The longest list below which the meters are placed. Below a longer one, they would be out of
+ * sight.
+ */
 const SHORT_LIST_MAX = 8;
 
 export function OverviewPage() {

@@ -64,7 +64,10 @@ export function PlanPage() {
   );
 }
 
-/** As kubectl reads files: UTF-16 by its byte order mark, which PowerShell writes, else UTF-8. */
+/**
+ * Decodes a file as kubectl does: as UTF-16 if it has that byte order mark, which PowerShell
+ * writes, and otherwise as UTF-8.
+ */
 async function readManifestFile(file: File): Promise<string> {
   if (file.size > FILE_BYTES_MAX) throw new Error(`${file.name} is too large for a manifest.`);
   const bytes = new Uint8Array(await file.arrayBuffer());

@@ -11,7 +11,10 @@ import { colourOf } from './logs.tsx';
 const HEIGHT_PX = 170;
 const POWERS_OF_TWO = Array.from({ length: 56 }, (_, power) => 2 ** power);
 const DASHES = [[], [7, 3], [2, 3]];
-/** A limit further above the usage is not drawn, because it would flatten the chart. */
+/**
+ * A limit is not drawn if it exceeds the usage by more than this factor, because it would flatten
+ * the chart.
+ */
 const LIMIT_DRAWN_FACTOR = 20;
 
 export function Figures({ target }: { target: Ref }) {

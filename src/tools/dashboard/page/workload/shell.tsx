@@ -14,7 +14,8 @@ export function Shell({ view, first }: { view: WorkloadView; first: string | und
   const initial = choices.find((choice) => choice.startsWith(`${first}/`)) ?? choices[0] ?? '';
   const [chosen, setChosen] = useState(initial);
   const [round, setRound] = useState(0);
-  // A later effect could undo what the user has chosen in the meantime.
+  // A layout effect is used, because an ordinary effect runs later and could undo what the user has
+  // chosen in the meantime.
   useLayoutEffect(() => setChosen(initial), [first]);
   const [name = '', container = ''] = chosen.split('/');
   const target = { kind: 'Pod', namespace: view.namespace, name };
@@ -86,7 +87,7 @@ function attach(
       onEnd(error === undefined ? 'The shell has ended.' : `The shell has ended: ${error}`),
   });
   terminal.onData((keys) => shell.input({ keys }));
-  // Tab belongs to the shell.
+  // The shell needs Tab for completion, so F2 moves the focus out of the terminal.
   terminal.attachCustomKeyEventHandler(({ key }) => {
     if (key === 'F2') document.querySelector<HTMLElement>('#container')?.focus();
     return key !== 'F2';

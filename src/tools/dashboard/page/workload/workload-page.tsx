@@ -26,7 +26,8 @@ export function WorkloadPage({ target, tab }: { target: Ref; tab: string | undef
   );
   const member = view?.members.find(({ name }) => name === chosen);
   const choose = (name: string) => {
-    // The page stays the same, even if the problem moves to a member on another page.
+    // Pins the current page of members, which would otherwise follow the problem to a member on
+    // another page.
     setFrom(view?.page.from);
     setChosen(name === chosen ? undefined : name);
   };
@@ -112,7 +113,7 @@ function Pager({ page, onTurn }: { page: WorkloadView['page']; onTurn: (from: nu
 
 const TABS = ['Rollout', 'Logs', 'Shell', 'Events', 'Metrics', 'YAML'];
 
-/** Below many replica cards, a tab would open out of sight. */
+/** Scrolls the tabs into view, because below many replica cards a tab would open out of sight. */
 function bringUp(tabs: HTMLElement): void {
   if (tabs.getBoundingClientRect().top > innerHeight * 0.6) {
     tabs.scrollIntoView({ block: 'center' });
