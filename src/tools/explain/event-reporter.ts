@@ -119,7 +119,8 @@ export class EventReporter {
     }
     this.#reportTurns(facts.sets ?? []);
     for (const [key, clusterEvent] of explainAll(facts).flatMap((one) => [...describeWaits(one)])) {
-      // At the first poll, all caches are equally fresh.
+      // A problem found by the first poll is reported at once, because no cache lags behind another
+      // yet.
       const unseen = { seen: this.#looks === 1 ? POLLS_TO_REPORT - 1 : 0, lastLook: 0 };
       const { seen, lastLook } = this.#waits.get(key) ?? unseen;
       const counts = seen >= POLLS_TO_REPORT || lastLook === this.#looks - 1;

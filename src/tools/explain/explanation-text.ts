@@ -55,7 +55,7 @@ function reasonLines(reason: Reason, nowMs: number, indent: string): string[] {
     `→ ${how}`,
     ...commands.map((command) => `  ${command}`),
   ]);
-  // A single line may be in the message already.
+  // A single log line is not printed again if the message already quotes it.
   const isTold = lastLines.length === 1 && message.includes(lastLines[0]?.trim() ?? '');
   const said = isTold ? [] : lastLines.map((line) => `│ ${line}`);
   return [`${message}${when}`, ...said, ...lines].map((line) => `${indent}${line}`);
@@ -73,7 +73,10 @@ const UNITS = [
   ['s', 1000],
 ] as const;
 
-/** `45s`, `2m40s`, `3h5m`, `12d`: two units, one when that is ten or more. */
+/**
+ * Formats a duration as `45s`, `2m40s`, `3h5m` or `12d`. The second unit is omitted once the first
+ * reaches ten.
+ */
 export function durationText(ms: number): string {
   const at = UNITS.findIndex(([, size]) => ms >= size);
   const [unit, size] = UNITS[at] ?? ['s', 1000];

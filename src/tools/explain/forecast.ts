@@ -47,7 +47,10 @@ export interface ForecastOptions {
   readonly namespace: string;
   /** Formats a suggested step. By default, commands target kubectl's current context. */
   readonly writeStep?: WriteStep;
-  /** The earlier manifest of an object, for a tool that keeps it elsewhere than kubectl does. */
+  /**
+   * Returns the previously applied manifest of an object, for tools that do not record it in
+   * kubectl's annotation.
+   */
   readonly appliedOf?: (manifest: KubernetesObject) => KubernetesObject | undefined;
   /**
    * Predicts how a custom resource's operator would react. Returns undefined if that is unknown.
@@ -148,7 +151,8 @@ async function forecastOne(
     ...(refusal === undefined ? {} : { refusal }),
     ...(untried === undefined ? {} : { untried }),
   };
-  // Only an object that the server has accepted has its defaults.
+  // The operator's reaction is predicted only if the dry run succeeded, because only then does the
+  // object have its defaults.
   const isTaken = (refusal ?? untried) === undefined && known.change !== 'none';
   const foreseen = isTaken ? foresee?.(wanted, live) : undefined;
   if (foreseen) return { ...known, ...foreseen, ...(foreseen.refusal && { change: 'refused' }) };
@@ -188,7 +192,10 @@ async function forecastOne(
   return obstacle === refusal ? known : { ...known, notes: [note] };
 }
 
-/** For a Deployment or another workload whose pods the change stops. */
+/**
+ * Warns about terminating PVCs that disappear when the change stops the pods of a Deployment or a
+ * similar workload.
+ */
 async function notesOnClaims(
   client: Client,
   live: KubernetesObject,
@@ -209,7 +216,10 @@ async function notesOnClaims(
   );
 }
 
-/** A set of the other kind with the same name has the pods that this one would need. */
+/**
+ * Warns if a set of the other kind (StatefulSet or OrdinalSet) with the same name already owns the
+ * pods that `set` would need.
+ */
 export function notesOnNamesake(
   set: AnySet,
   pods: readonly Pod[],

@@ -12,7 +12,7 @@ import type { VolumeFill } from './plan/facts.ts';
 
 /** Limits the requests, because each stats summary covers all pods of its node. */
 const NODES_MAX = 10;
-/** A node that is lost does not answer. */
+/** The time limit of a request, because an unreachable node never answers. */
 const TIMEOUT_MS = 2000;
 
 /**

@@ -8,9 +8,9 @@ import { LOOP } from './plan/explain-crash.ts';
 import { logKey } from './plan/facts.ts';
 import { withoutGoStackTraces } from './plan/go-stack-trace.ts';
 
-/** When many containers crash, most of their logs are alike. */
+/** The maximum number of logs to read. When many containers crash, most of their logs are alike. */
 const LOGS_MAX = 20;
-/** A node that is lost does not answer. */
+/** The time limit of a request, because an unreachable node never answers. */
 const TIMEOUT_MS = 5000;
 const LINES = 20;
 /** Extra lines to read, because stack traces are removed. */

@@ -119,7 +119,7 @@ export async function tryCreate(
   manifest: KubernetesObject,
   { client, path }: Pick<Target, 'client' | 'path'>,
 ): Promise<string | undefined> {
-  // kubectl drops the version too.
+  // kubectl also drops `resourceVersion` when it creates an object.
   const body = { ...manifest, metadata: { ...manifest.metadata, resourceVersion: undefined } };
   try {
     await client.transport.request({ method: 'POST', path, query: DRY_RUN, body });
@@ -127,7 +127,8 @@ export async function tryCreate(
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
     const message = errorMessage(error);
-    // The existing object is in the way only until it is deleted.
+    // A name conflict or an exceeded quota is caused by the existing object, and ends when that is
+    // deleted.
     return isAlreadyExists(error) || message.includes('exceeded quota') ? undefined : message;
   }
 }
@@ -157,7 +158,10 @@ function merge(live: KubernetesObject, patch: JsonObject, type: string | undefin
   return applyMergePatch(object, patch) as JsonObject;
 }
 
-/** Custom resources may have names of built-in kinds. */
+/**
+ * Decides by the API group, because a custom resource may have the same kind name as a built-in
+ * one.
+ */
 const isBuiltin = ({ apiVersion }: KubernetesObject) =>
   !apiVersion.includes('.') || /^[a-z.]*k8s\.io\//.test(apiVersion);
 

@@ -19,7 +19,7 @@ interface Context {
   readonly write: WriteStep;
 }
 
-/** The spec asks for these waits. */
+/** The waits that the spec asks for, which are therefore not problems. */
 const INTENDED = new Set(['Paused', 'Partition', 'OnDelete']);
 
 /** Empty if the rollout is complete, is making progress, or is held as the spec asks. */
@@ -42,7 +42,8 @@ async function obstacleOf(set: AnySet, { client, clock }: Context): Promise<stri
   const { replicas = 0, updatedReplicas = 0, availableReplicas = 0 } = set.status ?? {};
   const counts = [replicas, updatedReplicas, availableReplicas];
   const isScalingDown = findCondition(set.status?.conditions, 'Ready')?.reason === 'ScalingDown';
-  // A plan of many healthy sets should not list the pods for each of them.
+  // A set whose status looks complete is not examined, so that a plan of many healthy sets does not
+  // list the pods of each.
   if (counts.every((one) => one === count) && !set.status?.leavingMembers && !isScalingDown)
     return undefined;
   const kind = set.kind === 'OrdinalSet' ? 'OrdinalSet' : 'StatefulSet';

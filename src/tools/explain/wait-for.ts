@@ -72,7 +72,7 @@ async function describe(
   return lines.length > 0 ? lines.join('\n  ') : 'no condition or event explains why';
 }
 
-/** A custom resource usually waits for the sets that it owns. */
+/** Describes the sets that a custom resource owns, because those are usually what it waits for. */
 async function describeOwnedSets(client: Client, owner: KubernetesObject): Promise<string[]> {
   const { namespace = '' } = owner.metadata;
   const texts: string[] = [];

@@ -29,9 +29,9 @@ const SHARE = 0.1;
 const ANSWER_MS = 10_000;
 
 /**
- * Resolves after `signal`, when everything is reported. Throws where it can't begin: StatusError if
- * pods may not be read, and what the transport throws. Later a lost connection is reported and
- * retried.
+ * Reports events until `signal` aborts, and resolves once all are reported. At the start it throws
+ * StatusError if pods may not be read, or the transport's error. A connection that is lost later is
+ * reported and retried.
  */
 export async function watch(client: Client, options: WatchOptions): Promise<void> {
   const { clock, signal } = options;

@@ -59,12 +59,18 @@ export function unfinalizeCommand(object: KubernetesObject): Command {
 /** A placeholder for the user's manifest file. */
 export const MANIFEST = 'MANIFEST';
 
-/** Most manifests name no namespace, and kubectl would then use that of the context. */
+/**
+ * The command that applies the user's manifest. It passes `-n`, because most manifests name no
+ * namespace, and kubectl would then use the context's.
+ */
 export function applyCommand(object: KubernetesObject): Command {
   return kubectlWords('apply', '-f', MANIFEST, '-n', namespaceOf(object));
 }
 
-/** kubectl cannot roll out a custom kind. */
+/**
+ * A rollout command. It uses `ordinal` for an OrdinalSet, because `kubectl rollout` does not
+ * support custom kinds.
+ */
 export function rolloutCommand(verb: string, set: KubernetesObject, ...rest: string[]): Command {
   const program = set.kind === 'StatefulSet' ? 'kubectl' : 'ordinal';
   return { program, args: ['rollout', verb, ...wordsFor(set), ...rest] };

@@ -29,7 +29,9 @@ export function isClaimOfSet(set: AnySet, claim: string): boolean {
   return ordinal >= 0 && (prefixes ?? []).includes(parent);
 }
 
-/** Names the retained volumes that had a PVC of such a name, and says how to get one back. */
+/**
+ * Names the retained volumes whose deleted PVC matches `isMeant`, and says how to get each back.
+ */
 export function notesOnReleased(
   namespace: string,
   isMeant: (claim: string) => boolean,

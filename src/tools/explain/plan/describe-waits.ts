@@ -32,7 +32,7 @@ const TURNS: Partial<Record<GateName, { next: 'first' | 'last'; what: string; un
 export function describeTurns(set: AnySet, facts: Facts): Map<string, ClusterEvent> {
   const told = new Map<string, ClusterEvent>();
   const isInvalid = faultsOf(set).length > 0;
-  // The pods of other clusters would look as if they were missing.
+  // Multi-cluster sets are skipped, because their pods in other clusters would look missing.
   if (isInvalid || isDivided(set) || set.metadata.deletionTimestamp !== undefined) return told;
   const snapshot = snapshotOf(set, facts);
   const going = new Set(snapshot.pods.filter(isTerminating).map(ordinalOf));

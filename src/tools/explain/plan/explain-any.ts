@@ -104,7 +104,8 @@ export function explainNamespace(facts: Facts): Explained[] {
       .map((object) => ROWS[kind].explain(object, facts));
   const cronJobs = new Set(facts.cronJobs?.map(uidOf));
   const used = new Set(facts.pods.flatMap((pod) => claimNames(pod)));
-  // The reasons of their pods are reported with the workloads.
+  // Reasons about pods are dropped from Services and Ingresses, because they are reported with the
+  // workloads.
   const ways = [...all('Service'), ...all('Ingress')].map((one) => ({
     ...one,
     waits: one.waits.filter(({ about }) => !about?.startsWith('Pod/')),
@@ -125,7 +126,10 @@ export function explainNamespace(facts: Facts): Explained[] {
   return [...all('StatefulSet'), ...all('OrdinalSet'), ...rest.filter(isUnwell)];
 }
 
-/** The pods of backups and restores are never ready, and a Job that is only a lock has none. */
+/**
+ * Whether the Job is a healthy helper of a backup or restore. Such a Job's pods are never ready by
+ * design, and a Job that only serves as a lock has no pods.
+ */
 function isSoundHelper(job: Job, { pods }: Facts): boolean {
   const { parallelism, template } = job.spec ?? {};
   const gates = template?.spec?.readinessGates ?? [];

@@ -143,7 +143,10 @@ function explainUnknownClass(claim: PersistentVolumeClaim, facts: Facts): Reason
   });
 }
 
-/** A StatefulSet would create the PVC again at once, so it must be gone first. */
+/**
+ * The commands that recreate a PVC. A StatefulSet is deleted first, without its pods, because it
+ * would immediately recreate the PVC from its old template.
+ */
 function recreationOf(claim: PersistentVolumeClaim, { pods }: Facts): Command[] {
   const user = pods.find((pod) => claimNames(pod).includes(nameOf(claim)));
   const isOfTemplate = user !== undefined && nameOf(claim).endsWith(`-${nameOf(user)}`);
@@ -177,7 +180,8 @@ function explainDeletion(claim: PersistentVolumeClaim, { pods }: Facts): Reason 
 }
 
 /**
- * The last chance to keep the data: when the pod ends, the PVC is deleted, and its volume with it.
+ * Explains a terminating PVC that pods still use. This is the last chance to keep the data: when
+ * the pods end, the PVC is deleted, and its volume with it.
  */
 function explainUse(claim: PersistentVolumeClaim, users: readonly Pod[]): Reason {
   const name = claim.spec?.volumeName ?? '';
@@ -232,7 +236,10 @@ function explainGrowth(claim: PersistentVolumeClaim, facts: Facts): Reason | und
   });
 }
 
-/** Kubernetes lets a request be lowered only to more than the PVC has. */
+/**
+ * Explains a rejected expansion. The suggested size is just above the current capacity, because
+ * Kubernetes does not allow lowering the request any further.
+ */
 function explainRefusedGrowth(
   claim: PersistentVolumeClaim,
   { message, lastTransitionTime }: PersistentVolumeClaimCondition,

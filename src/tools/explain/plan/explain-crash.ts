@@ -13,7 +13,10 @@ import { logKey, type Facts } from './facts.ts';
 import { kubectl, logsCommand } from './command.ts';
 import { makeReason, type Reason } from './reason.ts';
 
-/** The most that a kubelet keeps of a probe's output. Only a line of a log can be longer. */
+/**
+ * The length at which a line is cut. A kubelet keeps this much of a probe's output, so only log
+ * lines can be longer.
+ */
 const MESSAGE_MAX = 10_240;
 
 /** The kubelet's termination reasons for a process that never started. */
@@ -36,11 +39,17 @@ export function explainCrash(pod: Pod, status: ContainerStatus, facts: Facts): R
   });
 }
 
-/** Such a container has an exit code, but did not fail by itself. */
+/**
+ * Whether the container was lost together with its node. It then has an exit code, but did not fail
+ * by itself.
+ */
 export const wasLostWithNode = ({ reason = '' }: ContainerStateTerminated) =>
   reason.endsWith('Unknown');
 
-/** Between two crashes a container runs, and without a probe it is ready, too. */
+/**
+ * The thresholds at which a running container counts as crash-looping. It runs between two crashes,
+ * and without a probe it is even ready then.
+ */
 export const LOOP = { restartsMin: 2, runsMs: 30_000 };
 
 export function explainCrashLoops(pod: Pod, facts: Facts): Reason[] {
@@ -84,7 +93,7 @@ export function howItEnded(pod: Pod, status: ContainerStatus, facts: Facts): str
   return `exited with code ${exitCode ?? '?'}${said && `: ${shortened(said)}`}`;
 }
 
-/** The cause is usually a few lines above the end of the log. */
+/** How many log lines are shown. The cause is usually a few lines above the end of the log. */
 const LAST_LINES = 8;
 
 /**
@@ -111,8 +120,8 @@ function cut(line: string): string {
 /** Log patterns that point to a cause outside the program, each with its remedy. */
 const OUTSIDE: readonly [RegExp, (suspects: () => string[]) => string][] = [
   [
-    // Errors rarely name the exhausted limit. Pods may open a million files but few inotify
-    // instances.
+    // These errors rarely name the exhausted limit. It is most likely inotify's, because a pod may
+    // open a million files but only a few inotify instances.
     /inotify|too many open files|EMFILE|file watchers reached/i,
     () =>
       'the inotify limits of its node are too low: run `sudo sysctl ' +

@@ -64,7 +64,10 @@ export function explainCreation(snapshot: Snapshot, creation: Creation, facts: F
   return (isObserved(set) ? explainSilence(snapshot) : undefined) ?? aboutToCome(set);
 }
 
-/** Deleting the pod would only disrupt its other owner, which would recreate it. */
+/**
+ * Explains that another owner has the pod's name. Deleting the pod is not suggested, because that
+ * would only disrupt the other owner, which would recreate it.
+ */
 function explainCollision(set: AnySet, { kind, name }: OwnerReference): Reason {
   return makeReason('NameTaken', {
     message: `the pod with this name belongs to ${kind.toLowerCase()}/${name}`,

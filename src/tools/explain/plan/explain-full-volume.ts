@@ -14,8 +14,8 @@ import { canGrow } from './workarounds.ts';
 
 const MIB = 2 ** 20;
 /**
- * Writes fail before the last block is used. The byte limit exists because 2% of a large volume is
- * still plenty.
+ * The free space below which a volume counts as full, because writes fail before the last block is
+ * used. The byte limit exists because 2% of a large volume is still plenty.
  */
 const FULL = { share: 0.02, bytes: 16 * MIB, inodes: 16 };
 

@@ -69,7 +69,10 @@ export function tellOwedLeave(snapshot: Snapshot, ordinal: number) {
   };
 }
 
-/** Many databases refuse to start on the data of a member that has left. */
+/**
+ * Explains a failing member that has returned on its old data after it left the application's
+ * cluster. Many databases refuse to start on such data.
+ */
 export function explainOldData(pod: Pod, snapshot: Snapshot): Reason[] {
   const { set, nowMs } = snapshot;
   const ordinal = ordinalOf(pod);
@@ -124,7 +127,10 @@ export function tellLeaving(set: AnySet, pod: Pod) {
   };
 }
 
-/** For leaving members that `waits` do not explain: they have no pod, or wait for another thing. */
+/**
+ * Notes on the leaving members that `waits` do not explain, because they have no pod or wait for
+ * something else.
+ */
 export function notesOnLeaving(snapshot: Snapshot, waits: readonly Wait[]): string[] {
   const { set } = snapshot;
   const isExplained = (pod: Pod) =>

@@ -1,4 +1,5 @@
-// A set that `ordinal move` is moving, or has left behind. Its spec alone would look complete.
+// Explains a set that `ordinal move` is moving or has moved away. From its spec alone, such a set
+// would look healthy.
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import {
   annotationOf,

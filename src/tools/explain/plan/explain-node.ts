@@ -100,7 +100,10 @@ export function explainEviction(pod: Pod, facts: Facts): Reason | undefined {
   });
 }
 
-/** Deleting a working pod would bypass the budget, and cause the outage that it prevents. */
+/**
+ * The remedy for an eviction that a PDB blocks. It never suggests deleting a working pod, which
+ * would bypass the PDB and cause the outage that it prevents.
+ */
 function remedyOfBudget(pod: Pod, budget: PodDisruptionBudget, { pods }: Facts) {
   if (!isUp(pod)) {
     return {
@@ -117,7 +120,8 @@ function remedyOfBudget(pod: Pod, budget: PodDisruptionBudget, { pods }: Facts) 
       return {
         opens: `${never}; change that in ${manager.kind.toLowerCase()}/${manager.name}, which manages it`,
       };
-    // Without a controller, Kubernetes cannot tell how many pods are missing.
+    // `maxUnavailable` works only for pods with a controller, because Kubernetes cannot otherwise
+    // tell how many pods are missing.
     const spec = owner
       ? { minAvailable: null, maxUnavailable: 1 }
       : { minAvailable: expectedPods - 1, maxUnavailable: null };

@@ -10,7 +10,7 @@ import type { Facts } from './facts.ts';
 import { probeFailure } from './failed-probe.ts';
 import type { MemberReport, Reason, Step } from './reason.ts';
 
-/** Most init containers that wait for nothing have finished by then. */
+/** An init container that runs longer than this is probably waiting for something. */
 const INIT_MS = 10_000;
 
 /**
@@ -47,7 +47,10 @@ export function explainPeers(
   return { waits: [{ reason: 'PeersUnresolvable', message, opens, byItself: false }], notes: [] };
 }
 
-/** `db-1.peers`, `db-$i.peers` or `peers.shop.svc`. */
+/**
+ * Matches the DNS names of a set's members or Service, such as `db-1.peers`, `db-$i.peers` or
+ * `peers.shop.svc`.
+ */
 function namePattern(set: AnySet, service: Service): RegExp {
   const [own, domain] = [nameOf(set), nameOf(service)].map((name) => name.replaceAll('.', '\\.'));
   return new RegExp(`${own}-[^\\s."]{1,40}\\.${domain}\\b|\\b${domain}\\.[^\\s."]{1,80}\\.svc\\b`);

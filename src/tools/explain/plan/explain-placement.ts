@@ -158,8 +158,8 @@ function explainNodes(pod: Pod, facts: Facts): Reason {
 }
 
 /**
- * The scheduler names only the first obstacle of each node. Removing a taint or a cordon is of no
- * use on a node that the pod's volume or selector rules out, so that is named instead.
+ * Replaces a taint or cordon as a node's obstacle if the pod's volume or selector also rules the
+ * node out. The scheduler names only the first obstacle, and removing that one would not help.
  */
 function lastingCauses(pod: Pod, unfit: readonly UnfitNode[], view: ClusterView): UnfitNode[] {
   const spec = { containers: [], ...pod.spec, tolerations: [{ operator: 'Exists' }] };

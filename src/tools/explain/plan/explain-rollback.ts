@@ -15,15 +15,23 @@ import type { Facts } from './facts.ts';
 import type { Reason, Step } from './reason.ts';
 import { needsDeletion } from './replacement.ts';
 
-/** The longest back-off is five minutes, so a pod with fewer crashes has worked for a time. */
+/**
+ * A pod that has never worked crashes at least this often, because the longest back-off is five
+ * minutes. A pod with fewer crashes has worked for a while.
+ */
 const CRASH_PERIOD_MS = 360_000;
-/** A set creates a pod right after its new PVC. */
+/**
+ * A PVC that is older than its pod by less than this counts as new, because a set creates the pod
+ * right after the PVC.
+ */
 const CREATION_MS = 2000;
 
 const createdMs = ({ metadata }: KubernetesObject) => parseTime(metadata.creationTimestamp) ?? NaN;
 const isCrash = ({ reason }: Reason) => ['ContainerCrashes', 'ContainerRestarts'].includes(reason);
 
-/** Replaces the advice for the crash. Undefined unless it has followed a rollback. */
+/**
+ * Replaces the advice for a crash that followed a rollback. Returns undefined for any other crash.
+ */
 export function explainRollback(
   pod: Pod,
   reasons: readonly Reason[],
@@ -74,7 +82,9 @@ function newerVersion(pod: Pod, container: string, { set, revisions }: Snapshot)
   return { revision, name };
 }
 
-/** 0 unless both are versions of one image. */
+/**
+ * Compares the versions in two image tags. Returns 0 unless both are versions of the same image.
+ */
 function compareTags(left: string | undefined, right: string | undefined): number {
   const [one, other] = [parseImage(left), parseImage(right)];
   const [a, b] = [one, other].map(({ tag }) => /^v?(\d+(\.\d+)*)/.exec(tag)?.[1]);

@@ -18,7 +18,10 @@ import { makeReason, type Reason, type Step } from './reason.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { paceOf } from './restarts.ts';
 
-/** `isQuiet`: nothing else is wrong. Many sets name a Service that they never use. */
+/**
+ * Explains a missing governing Service. Many sets name a Service that they never use, so it is
+ * reported only if another Service selects the pods, or if nothing else is wrong (`isQuiet`).
+ */
 export function explainSetService(set: AnySet, facts: Facts, isQuiet: boolean): Reason | undefined {
   const wanted = set.spec?.serviceName ?? '';
   const { services } = facts;
@@ -51,7 +54,10 @@ function creationOf(service: string, set: AnySet): Command[] {
   ];
 }
 
-/** A pod gets its DNS name when it is created. */
+/**
+ * The step that corrects `serviceName`. It includes a restart, because a pod gets its DNS name only
+ * when it is created.
+ */
 function correctionOf(set: AnySet, serviceName: string, { pods }: Facts): Step {
   const isFixed = set.kind === 'StatefulSet';
   const change = isFixed

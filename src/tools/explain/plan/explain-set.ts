@@ -47,7 +47,7 @@ import {
 } from './reason.ts';
 import { explainReplacement, isStuck } from './replacement.ts';
 
-/** All members with what they wait for; pure. */
+/** Explains what each member of a set waits for. The function is pure. */
 export function explainSet(set: AnySet, facts: Facts): ExplainedSet {
   return withHelmRemedies(set, explainMembers(set, facts));
 }
@@ -107,7 +107,10 @@ function explainMembers(set: AnySet, facts: Facts): ExplainedSet {
   };
 }
 
-/** The members have the cause, so the failure of the rollout as a whole is only a note. */
+/**
+ * Reports an exceeded progress deadline. It is only a note, because the members' reasons name the
+ * cause.
+ */
 function notesOnFailure(set: AnySet): string[] {
   const progress = findCondition(set.status?.conditions, 'Progressing');
   if (progress?.reason !== 'ProgressDeadlineExceeded') return [];
@@ -178,7 +181,7 @@ function gatesByOrdinal(snapshot: Snapshot, { waits }: Plan, facts: Facts): Map<
     if (!reason) continue;
     const { first, last } = rangeOf(wait);
     for (let ordinal = first; ordinal <= last; ordinal++) {
-      // A set that waits for itself is explained in replacement.ts.
+      // A pod whose update waits for that same pod is explained in replacement.ts.
       const isItself = wait.waitsFor.object === podObject(podNameOf(snapshot.set, ordinal));
       if (isItself && !isOfOne(wait.gate)) continue;
       found.set(ordinal, [...(found.get(ordinal) ?? []), reason]);

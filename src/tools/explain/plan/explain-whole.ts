@@ -42,7 +42,7 @@ export function explainWhole(snapshot: Snapshot, { refusal, stages }: Plan): Rea
     ];
   }
   const failedSync = findCondition(set.status?.conditions, SYNC_FAILED);
-  // Why a pod is refused is explained with the member.
+  // If the sync fails because a pod is rejected, that is explained with the member instead.
   const isOfMember = stages.some(({ step }) => step === 'replicas') && isObserved(set);
   if (failedSync && !isOfMember) return [explainFailedSync(set, failedSync)];
   const silence = isObserved(set) ? undefined : explainSilence(snapshot);
@@ -52,7 +52,7 @@ export function explainWhole(snapshot: Snapshot, { refusal, stages }: Plan): Rea
   return [...undone, ...explainUnknownFields(set)];
 }
 
-/** OS-206. */
+/** Reports unknown fields in `overrides`, which may have no effect (OS-206). */
 function explainUnknownFields(set: AnySet): Reason[] {
   const unknown = unknownOverrideFields(set);
   if (unknown.length === 0) return [];
@@ -65,7 +65,7 @@ function explainUnknownFields(set: AnySet): Reason[] {
   ];
 }
 
-/** OS-105. */
+/** Reports that the controller keeps failing to reconcile the set (OS-105). */
 function explainFailedSync(set: AnySet, { message, lastTransitionTime }: AnySetCondition): Reason {
   return makeReason(SYNC_FAILED, {
     message: `the controller keeps failing to reconcile the set: ${message}`,

@@ -31,7 +31,10 @@ export function probeFailure(pod: Pod, probe: ProbeName, facts: Facts): string |
     .join('; ');
 }
 
-/** The times of a container are rounded to seconds, and a program needs a moment to stop. */
+/**
+ * The tolerance when comparing a run's duration with a probe's. Container times are rounded to
+ * seconds, and a program needs a moment to stop.
+ */
 const STOP_SECONDS = 3;
 
 /** Whether a run ended just when this probe would stop it, if it failed from the start. */

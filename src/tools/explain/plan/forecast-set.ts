@@ -99,7 +99,7 @@ export function forecastSet(
   const known = isCreated ? withOrphans(live, facts, losesPods(immutable)) : facts;
   const steps =
     live && immutable.length > 0 ? workaroundFor(live, { changes: immutable, facts }) : [];
-  // Pods that are deleted with their set still provide timings.
+  // Timings come from all current `members`, including pods that would be deleted with their set.
   const snapshot = snapshotOf(next, known);
   const rollout = unforeseen(next) ?? rolloutOf(snapshot, members, known);
   const lacking = podsLackingVolumes({ set: next, pods: membersOf(next, known.pods) });
@@ -131,7 +131,10 @@ function releasedBy({ steps }: Rollout, { pods, claims = [], volumes }: Facts): 
     });
 }
 
-/** The forecast plans once for every change of every pod, which takes minutes beyond this. */
+/**
+ * The largest set that gets a forecast. The planner runs once for every change of every pod, which
+ * takes minutes for a larger set.
+ */
 const FORESEEN_MEMBERS_MAX = 5000;
 
 function obstacleOf(set: AnySet): string | undefined {
@@ -241,7 +244,8 @@ function rolloutOf(snapshot: Snapshot, known: readonly Pod[], facts: Facts): Rol
       ...stuckAtLeaving(snapshot, seen.waits),
       ...[...seen.unplaced].map(homeless),
       ...revertStep(set, reverts),
-      // A pod that reverts does not keep its template.
+      // If pods revert to an older revision, the step saying that the partition keeps their
+      // template would be wrong, so it is omitted.
       ...seen.waits
         .filter(({ gate }) => gate !== 'Partition' || reverts.size === 0)
         .flatMap((wait) => heldBack(snapshot, wait)),

@@ -87,8 +87,8 @@ const withoutOutage = (missing: string) => ({
 });
 
 /**
- * Below the partition, a pod is recreated from `currentRevision`. An update with `OnDelete` does
- * not advance that, so the pod may already be newer.
+ * Finds pods that would revert to an older template when they restart. Below the partition, a pod
+ * is recreated from `currentRevision`, which an update with `OnDelete` does not advance.
  */
 export function explainReverts(snapshot: Snapshot): [number, Reason][] {
   const { set, revisions } = snapshot;

@@ -9,7 +9,10 @@ import { kubectl } from './command.ts';
 import type { Facts } from './facts.ts';
 import { paceOf, restartsInTurn, type Restart } from './restarts.ts';
 
-/** A kubelet that can expand a mounted file system does so at the next sync of the pod. */
+/**
+ * How long an online expansion may take. A kubelet that can expand a mounted file system does so at
+ * the next sync of the pod.
+ */
 const ONLINE_MS_MAX = 120_000;
 
 export interface PendingResize extends Restart {
@@ -34,7 +37,7 @@ export function pendingResize(
   const [user] = users;
   if (!user) return undefined;
   const set = sets.find((one) => isControlledBy(user, one));
-  // OS-410.
+  // OS-410: an OrdinalSet restarts its members by itself if the expansion needs it.
   if (set?.kind === 'OrdinalSet' && nameOf(claim).endsWith(`-${nameOf(user)}`)) {
     const opens = `wait; if the file system needs a restart, the set restarts its members ${paceOf(set)}`;
     return { opens, commands: [], byItself: true };

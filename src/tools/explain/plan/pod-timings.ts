@@ -33,8 +33,8 @@ export function timingsOf(pods: readonly Pod[], graceSeconds: number, facts: Fac
 }
 
 /**
- * False if a container has restarted or the node was down. Other pods may still have been unready
- * for a while.
+ * Whether the pod's Ready time may still date from its start. False if a container has restarted or
+ * the node was down, although other pods may have been unready in between too.
  */
 const isSinceItsStart =
   ({ nodes = [] }: Facts) =>

@@ -69,7 +69,7 @@ function hasNewTemplate(pod: Pod, { set, revisions }: Snapshot): boolean {
   return revisionOf(pod) !== nameOf(revisionForNewPod(set, ordinalOf(pod), revisions));
 }
 
-/** Updates that wait, by snapshot: a set may have a thousand broken pods. */
+/** Caches the waiting updates of each snapshot, because a set may have a thousand broken pods. */
 const heldUpdates = new WeakMap<Snapshot, readonly Wait[]>();
 const nextSnapshots = new WeakMap<Snapshot, Snapshot>();
 

@@ -13,8 +13,8 @@ export interface Restart {
 }
 
 /**
- * Returns the advice for each of the members that need a restart. `first` is the one whose turn it
- * is, so that one answer has one deletion of a working pod at most.
+ * Returns a function that gives the advice for a member that needs a restart. Only `first` is told
+ * to restart now, so that one explanation suggests deleting at most one working pod.
  */
 export function restartsInTurn(
   { set, pods }: { readonly set: AnySet; readonly pods: readonly Pod[] },

@@ -92,7 +92,8 @@ export function simulateRollout(snapshot: Snapshot, surroundings: Surroundings):
   const { broken } = surroundings;
   const world = new World(snapshot, surroundings);
   for (const pod of snapshot.pods) if (!broken.has(nameOf(pod))) world.expect(pod);
-  // Each round is a sync or a change of a pod, and a pod changes a few times.
+  // Bounds the simulation. Each round is one sync or one change of a pod, and each pod changes only
+  // a few times.
   const roundsMax =
     ROUNDS_MIN + ROUNDS_PER_POD * (desiredOrdinals(snapshot.set).count + snapshot.pods.length);
   for (let round = 0; round < roundsMax; round++) {

@@ -26,7 +26,10 @@ const NOT_SELECTED = "node(s) didn't match Pod's node affinity/selector";
 export const TOLERABLE: readonly string[] = [CORDONED, TAINTED];
 export const LASTING: readonly string[] = [NOT_SELECTED, UNREACHABLE];
 
-/** Such a label says what a node is, such as its name or zone, and must not be set at will. */
+/**
+ * Matches labels that state a fact about a node, such as its name or zone. Users must not be
+ * advised to set them.
+ */
 const OWN_LABEL = /^((topology|node|beta)\.)?kubernetes\.io\//;
 
 /** Whether the only obstacle is a cordon on the node with the pod's volume, as after a drain. */

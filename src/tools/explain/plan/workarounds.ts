@@ -81,7 +81,8 @@ export function replacementSteps(set: AnySet, lacking: readonly Pod[]): Step[] {
   const [first, last] = [lacking[0], lacking.at(-1)];
   if (!first || !last) return [];
   const pod = [`pod/${nameOf(set)}-$i`, '-n', namespaceOf(set)];
-  // The next pod must not be deleted merely because this one is slow.
+  // The timeout is long, so that the loop does not delete the next pod merely because this one is
+  // slow.
   const waitFor = (what: string) => kubectlWords('wait', ...pod, `--for=${what}`, '--timeout=24h');
   const deletion = {
     ...kubectlWords('delete', ...pod),
@@ -95,8 +96,9 @@ export function replacementSteps(set: AnySet, lacking: readonly Pod[]): Step[] {
 }
 
 /**
- * An update with `OnDelete` leaves `currentRevision` as it was, and a partition recreates pods from
- * that. If all pods are updated, a moment of `RollingUpdate` advances it.
+ * Returns a step that advances `currentRevision`, which an update with `OnDelete` leaves unchanged
+ * and from which a partition recreates pods. If all pods are updated, briefly switching to
+ * `RollingUpdate` advances it.
  */
 export function catchUpStep(live: AnySet, wanted: AnySet, pods: readonly Pod[]): Step | undefined {
   const { currentRevision, updateRevision } = live.status ?? {};

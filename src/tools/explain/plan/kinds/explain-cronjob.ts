@@ -49,7 +49,10 @@ function dueOf(cronJob: CronJob, nowMs: number): DueTime | undefined {
   }
 }
 
-/** A failed Job is fixed in the CronJob's template, for the next run. */
+/**
+ * Explains a Job of the CronJob. The remedy for a failed Job is to correct the CronJob's template
+ * for the next run.
+ */
 function explainRun(cronJob: CronJob, job: Job, facts: Facts): Reason[] {
   const name = nameOf(cronJob);
   const again = ['job', `${name}-again`, `--from=cronjob/${name}`, '-n', namespaceOf(cronJob)];

@@ -62,7 +62,8 @@ function notReady(object: KubernetesObject, condition: Partial<Condition>, facts
   const { conditions = [] } = (object as { status?: Status }).status ?? {};
   const isStalled = conditions.some(({ type, status }) => type === 'Stalled' && status === 'True');
   const byItself = !isStalled && !isWarnedOf && !/Invalid|Fail|Error/.test(reason);
-  // The message has the operator's own remedy, which is rarely an edit of this object.
+  // An edit is suggested only for an invalid object. Otherwise the operator's message has its own
+  // remedy, which is rarely an edit of this object.
   const isInvalid = reason.includes('Invalid');
   return makeReason(reason, {
     message: message || reason,

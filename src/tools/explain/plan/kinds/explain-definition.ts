@@ -15,7 +15,10 @@ import {
   type Reason,
 } from '../reason.ts';
 
-/** The facts have Services and pods of the namespace of its conversion webhook, or no Services. */
+/**
+ * Explains a CRD. `facts` must have either the Services and pods of its conversion webhook's
+ * namespace, or no Services at all.
+ */
 export function explainDefinition(definition: CustomResourceDefinition, facts: Facts): Explained {
   const { spec, status } = definition;
   const served = spec.versions.filter((version) => version.served).map(({ name }) => name);

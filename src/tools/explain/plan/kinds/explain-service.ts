@@ -125,7 +125,10 @@ function explainNoPod(service: Service, facts: Facts): Reason {
   );
 }
 
-/** A Service for one member must not be pointed at another while that member is missing. */
+/**
+ * Explains a Service that selects one specific member, which is missing. Changing the selector is
+ * not suggested, because that would point the Service at another member.
+ */
 function explainNoMember(service: Service, facts: Facts, nothing: string): Reason | undefined {
   const selector = service.spec?.selector ?? {};
   const { [POD_NAME_LABEL]: podName, [POD_INDEX_LABEL]: index, ...shared } = selector;
@@ -144,11 +147,14 @@ function explainNoMember(service: Service, facts: Facts, nothing: string): Reaso
   });
 }
 
-/** A label of this kind is set at run time, by the members or by their operator. */
+/** Matches role labels, which the members or their operator set at run time. */
 const ROLE = /(?<![a-z])(role|leader|master|primary|active|standby)(?![a-z])/i;
 const STANDARD_LABEL = /^(app|name|component|release|app\.kubernetes\.io\/.*)$/;
 
-/** Without its role label, the selector would send the leader's traffic to the other members. */
+/**
+ * Explains a Service whose role label no pod has. Removing the label from the selector is not
+ * suggested, because the leader's traffic would then go to the other members.
+ */
 function explainNoRole(service: Service, { pods }: Facts, nothing: string): Reason | undefined {
   const labels = Object.entries(service.spec?.selector ?? {});
   const roles = labels.filter(
