@@ -125,7 +125,7 @@ export class Bench {
     if (!isDone) throw new Error(`${where} could not write its note: ${said}`);
   }
 
-  /** Undefined: there is no note. */
+  /** Reads the note in a pod. Returns undefined if there is no note. */
   async read(where: string): Promise<string | undefined> {
     const { isDone, said } = await this.#exec(where, ['cat', NOTE]);
     // Errors of a plain process show the volume's host path, which is replaced by the mount path.

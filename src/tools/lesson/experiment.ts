@@ -6,7 +6,10 @@ export interface LessonStep {
   readonly experiments: readonly Experiment[];
 }
 
-/** Shown in the order of its fields; it runs between the guess and the answer. */
+/**
+ * One experiment of the lesson. Its fields are shown in this order, and it runs after the learner
+ * has guessed and before the answer is revealed.
+ */
 export interface Experiment {
   readonly id: string;
   /** The terms that this experiment introduces. */

@@ -48,7 +48,9 @@ const RESOURCES: readonly ResourceDefinition[] = [
   persistentVolumeClaims,
 ];
 const POLL_MS = 50;
-/** Everything takes a second or two, unless the machine is very busy. */
+/**
+ * The time limit of each wait. Every step takes a second or two, unless the machine is very busy.
+ */
 const TIMEOUT_MS = 120_000;
 
 const namespace = NAMESPACE;
@@ -65,7 +67,10 @@ export class Stage {
     this.#signal = signal;
   }
 
-  /** Throws OrdinalError `ORD_LESSON_STUCK`, and the reason of the signal. */
+  /**
+   * Waits until `isSo` is true. Throws OrdinalError `ORD_LESSON_STUCK` on a timeout, or the
+   * signal's reason if it aborts.
+   */
   async until(what: string, isSo: () => Promise<boolean> | boolean): Promise<void> {
     const endMs = steadyMs(this.clock) + TIMEOUT_MS;
     for (;;) {
@@ -80,7 +85,7 @@ export class Stage {
     }
   }
 
-  /** `target`: `statefulset/db`. */
+  /** Resolves a target such as `statefulset/db` to its API resource and name. */
   find(target: string) {
     const [type = '', name = ''] = target.split('/');
     const resource = RESOURCES.find((one) => isNamed(one, type.toLowerCase()));
@@ -167,7 +172,8 @@ export class Stage {
       await this.#clear(nameOf(workload));
     }
     await this.apply(file);
-    // On a node that was off a moment ago, pods are said to be ready before they run again.
+    // The command is retried, because on a node that was just off, pods are reported as ready
+    // before they run again.
     await this.until('the notes are wiped', async () => {
       const running = await this.settled(targetOf(workload));
       const wipes = running.map((pod) => this.exec(nameOf(pod), ['rm', '-f', NOTE]));
