@@ -1,4 +1,5 @@
-// Ends a run, and lets its caller look up the line of the invalid value.
+// The error that ends a run at an invalid manifest. It has the details with which the caller looks
+// up the line of the invalid value.
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { InvalidManifest } from './plan/invalid-manifest.ts';
 

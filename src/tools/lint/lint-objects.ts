@@ -29,7 +29,10 @@ export function lintObjects(renders: Renders, accepted: readonly Acceptance[] = 
   return { findings: findProblems(change, accepted), examined: examinedOf(change), change };
 }
 
-/** What `lookup` finds after the installation of `current`, before the server's defaults. */
+/**
+ * The objects that Helm's `lookup` finds after `current` is installed, without the API server's
+ * defaults.
+ */
 export function objectsAfterInstallation(renders: Renders): KubernetesObject[] {
   const version = { application: applicationOf(renders.current), crds: renders.crds ?? [] };
   return installedObjects(deployerOf(renders), version);

@@ -14,7 +14,10 @@ export interface WorkflowEvent {
   readonly before?: string;
 }
 
-/** For a server that does not answer. The whole history of a large repository takes minutes. */
+/**
+ * The time limit of a git command, in case the server does not answer. It is long because fetching
+ * a large repository's history takes minutes.
+ */
 const GIT_TIMEOUT_MS = 600_000;
 
 function git(...args: string[]): string {
@@ -30,12 +33,15 @@ function git(...args: string[]): string {
 
 function fetched(commit: string): string {
   if (spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`]).status === 0) return commit;
-  // A depth would make a complete clone shallow.
+  // `--depth` is passed only for a shallow clone, because it would make a complete clone shallow.
   git('fetch', '--quiet', '--no-tags', ...(isShallow() ? ['--depth=1'] : []), 'origin', commit);
   return commit;
 }
 
-/** For the repair of a base that cannot be built. Returns whether there is more history now. */
+/**
+ * Fetches more history, which is needed if the change repairs a base that cannot be built. Returns
+ * whether more history was fetched.
+ */
 export function fetchHistory(base: string): boolean {
   const args = ['fetch', '--quiet', '--no-tags', `--depth=${HISTORY_COMMITS_MAX + 1}`, 'origin'];
   return isShallow() && spawnSync('git', [...args, base], { timeout: GIT_TIMEOUT_MS }).status === 0;
@@ -43,18 +49,19 @@ export function fetchHistory(base: string): boolean {
 
 const isShallow = () => git('rev-parse', '--is-shallow-repository') === 'true';
 
-/** Undefined leaves the choice to `ordinal lint`. */
+/** Returns the commit to compare with, or undefined to let `ordinal lint` choose it. */
 export function baseRevision(event: WorkflowEvent): string | undefined {
   if (!event.pull_request) {
     const commit = event.merge_group?.base_sha ?? event.before;
-    // A new branch comes from a commit of zeros.
+    // For a new branch, the previous commit is all zeros.
     return commit !== undefined && /[^0]/.test(commit) ? fetched(commit) : undefined;
   }
   const { base, head } = event.pull_request;
-  // A shallow clone hides the parents from all commands but this one.
+  // `cat-file` is used because other git commands hide a commit's parents in a shallow clone.
   const [header = ''] = git('cat-file', 'commit', 'HEAD').split('\n\n');
   const [first, second] = header.match(/(?<=^parent )\w+/gm) ?? [];
-  // GitHub's merge commit may have a newer base than the event names.
+  // The first parent of GitHub's merge commit is preferred, because it may be newer than the base
+  // that the event names.
   if (first !== undefined && second === head.sha) return fetched(first);
   if (spawnSync('git', ['merge-base', '--is-ancestor', head.sha, 'HEAD']).status !== 0) {
     throw new Error(

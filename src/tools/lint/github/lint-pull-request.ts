@@ -12,7 +12,7 @@ import { annotationsOf, asPlainText, workflowCommand } from './workflow-commands
 
 interface Step {
   readonly environment: NodeJS.ProcessEnv;
-  /** The file of the command. */
+  /** The path of the `ordinal` program. */
   readonly ordinal: string;
   readonly print: (text: string) => void;
 }

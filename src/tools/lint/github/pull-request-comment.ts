@@ -63,7 +63,7 @@ async function findComment(target: CommentTarget, marker: string): Promise<Comme
   }
   const ofBot = marked.find(({ user }) => user?.type === 'Bot');
   if (ofBot || marked.length === 0) return ofBot;
-  // The token of a workflow belongs to no user, and is refused here.
+  // This request is refused for a workflow's token, which belongs to no user.
   const self = (await request(target, 'GET /user').catch(() => undefined)) as Comment['user'];
   return self ? marked.find(({ user }) => user?.login === self.login) : undefined;
 }

@@ -19,7 +19,10 @@ export function workflowCommand(
   return `::${[name, list.join(',')].join(' ').trim()}::${escaped(message)}\n`;
 }
 
-/** Text from a pull request may have lines that the runner would take for commands. */
+/**
+ * Disables workflow commands around the text, because text from a pull request may have lines that
+ * the runner would execute.
+ */
 export function asPlainText(text: string): string {
   const token = randomUUID();
   return `::stop-commands::${token}\n${text.trimEnd()}\n::${token}::\n`;

@@ -41,7 +41,10 @@ export const accepts = (entry: Target, { rule, object, from, severity }: Found) 
 export const isAudited = (rule: RuleName) =>
   TRAITS[rule].isStanding || rule === 'pvc-deleted-on-uninstall';
 
-/** An entry for such a rule is needed for every change of its application, and not just for one. */
+/**
+ * Whether the rule's findings recur, so that an `accept` entry is needed for every change of the
+ * application and not just for one.
+ */
 export const recurs = (rule: RuleName) =>
   isAudited(rule) || /^(secret-needs-lookup|secret-regenerated|value-ignored)$/.test(rule);
 
@@ -52,12 +55,16 @@ interface Run {
   readonly isUpgrade: boolean;
 }
 
-/** The entries that accept nothing, although a run on one chart or on manifests could need them. */
+/**
+ * Returns the `accept` entries that match no finding, among those that could apply to this run on a
+ * single chart or on manifests.
+ */
 export function unusedEntries(accepted: readonly Acceptance[], run: Run): Acceptance[] {
   return accepted.filter((entry) => {
     const { rule, object, application } = entry;
     if (application !== undefined || run.findings.some((one) => accepts(entry, one))) return false;
-    // Its object is probably mistyped.
+    // The rule has an open finding that the entry does not match, so the entry's `object` is
+    // probably mistyped.
     if (run.findings.some((one) => one.rule === rule && one.accepted === undefined)) return true;
     if (!isAudited(rule)) return run.isUpgrade;
     return object !== undefined && run.objects.some((one) => isAbout(entry, one));

@@ -22,7 +22,10 @@ export interface Application {
   readonly malformed: ReadonlyMap<KubernetesObject, DecodeError>;
 }
 
-/** Several steps need the same render, and decoding it takes longer than most rules do. */
+/**
+ * Caches decoded renders, because several steps need the same one, and decoding takes longer than
+ * most rules do.
+ */
 const DECODED = new WeakMap<readonly KubernetesObject[], Application>();
 
 export function applicationOf(rendered: readonly KubernetesObject[]): Application {
@@ -41,7 +44,7 @@ function indexed(rendered: readonly KubernetesObject[]): Application {
       objects.set(identityOf(object), decoded(object));
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
-      // A hook may never run.
+      // A malformed hook is not reported, because the hook may never run.
       if (!isHook(object)) malformed.set(object, error);
     }
   }
@@ -97,7 +100,10 @@ function withQuorumOf({ spec }: AnySet, set: AnySet): AnySet {
   return isValid && set.spec ? { ...set, spec: { ...set.spec, minAvailable } } : set;
 }
 
-/** A hook is recreated when it is needed, and is not deleted when it leaves the chart. */
+/**
+ * Whether the object is a Helm or Argo CD hook. A hook is recreated when it is needed, and is not
+ * deleted when it is removed from the chart.
+ */
 export function isHook(object: KubernetesObject): boolean {
   const ofArgo = object.metadata.annotations?.['argocd.argoproj.io/hook'];
   return hookEventsOf(object).length > 0 || ofArgo !== undefined;

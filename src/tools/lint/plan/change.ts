@@ -24,7 +24,10 @@ export interface Change {
   readonly applied: Application;
   readonly after: Application;
   readonly deployer: Deployer;
-  /** What the deployer does to each object, once the user has got past its refusals. */
+  /**
+   * What the deployer does to each object, assuming that the user has worked around anything that
+   * is rejected.
+   */
   readonly effect: Effect;
   /** The effect of a rollback after the upgrade. */
   readonly rollback: () => Effect;

@@ -10,7 +10,7 @@ import { identityOf, listText } from './object-names.ts';
 import { successionsOf } from './successors.ts';
 
 export interface ChangingCredential extends Credential {
-  /** Where the installed application has it. */
+  /** The object and key that hold this credential in the installed application. */
   readonly installed: { readonly holder: KubernetesObject; readonly key: string };
   /** Two renders of the same chart give different values. */
   readonly isGenerated: boolean;
@@ -60,8 +60,9 @@ export function changingCredentials(change: Change): ChangingCredential[][] {
 }
 
 /**
- * A client may be pointed to the Secret that its database has always had. Then only that Secret's
- * own value can change. A database that is pointed to another Secret does get another password.
+ * Returns a function that finds the database's existing credential for a client that is switched to
+ * the Secret which its database has always used. Only a change of that Secret's value then counts.
+ * A database that is switched to another Secret does get another password, so it has no match.
  */
 function finderOfUsed(installed: Application) {
   const placeOf = ({ holder, key }: Credential) => `${identityOf(holder)} ${key}`;

@@ -1,4 +1,5 @@
-// Finds the workloads that are configured to connect to a database, and that stay.
+// Finds the workloads that are configured to connect to a database, and that still exist after the
+// upgrade.
 import type { Secret, Service } from '../../../core/api/generated/types.ts';
 import { matches, selectorFromMap } from '../../../core/api/meta/labels.ts';
 import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';

@@ -21,8 +21,9 @@ export function keepCommands(
   others: Readonly<Record<string, string>> = {},
 ): Command[] {
   const { annotations = {} } = applied.objects.get(identityOf(object))?.metadata ?? {};
-  // An annotation of the old manifest belongs to the deployer, whose server-side apply of the new
-  // one removes it. Setting the same value again would not change its owner.
+  // An annotation from the old manifest is owned by the deployer, whose server-side apply of the
+  // new manifest would remove it. It is therefore removed and set again, because setting the same
+  // value would not change its field manager.
   const owned = Object.keys(deployer.keepingAnnotations).filter((key) => key in annotations);
   const removals = owned.map((key) =>
     kubectlNear(object, 'annotate', fullLabelOf(object), `${key}-`),
@@ -33,7 +34,10 @@ export function keepCommands(
   ];
 }
 
-/** Several operators have a kind of the same name, such as Cluster. */
+/**
+ * Names an object with its API group, because several operators have kinds of the same name, such
+ * as Cluster.
+ */
 function fullLabelOf(object: KubernetesObject): string {
   const group = isBuiltIn(object) ? '' : `.${object.apiVersion.split('/')[0]}`;
   return labelOf(object).replace('/', `${group}/`);

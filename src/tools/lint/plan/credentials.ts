@@ -22,18 +22,24 @@ export interface Credential {
   /** The name under which a container gets it. */
   readonly name: string;
   /**
-   * Whether stored data depends on it: `surely`, `if-generated`, since nobody outside the
-   * application can know such a password, or `perhaps`.
+   * Whether stored data depends on the credential. `if-generated` means only if the chart generates
+   * it, because nobody outside the application can then know it.
    */
   readonly matters: 'surely' | 'if-generated' | 'perhaps';
 }
 
 const OF_ADMINISTRATOR = /admin|root|superuser/i;
-/** These belong to another system or to a connection, or are switches. */
+/**
+ * Matches the names of credentials on which stored data does not depend: they belong to another
+ * system or to a connection, or are only switches.
+ */
 const UNRELATED =
   /smtp|mail|ldap|proxy|s3|aws|oauth|oidc|csrf|xsrf|tls|ssl|cert|\.key$|(key|trust)store|htpasswd|empty|random|public/i;
 
-/** The application compares it with what its peers send, and does not store it. */
+/**
+ * Matches passwords that the application only compares with what its peers send, and does not
+ * store.
+ */
 const OF_PEERS = /basic.?auth/i;
 const SIGNING_KEY = /secret.?key|app.?key|salt|admin/i;
 
@@ -43,7 +49,10 @@ const OF_DATABASE = /(^|_)(db|database|postgres\w*|mysql|mongo\w*)(_|$)/i;
 
 const usesDatabase = ({ env = [] }: Container) => env.some(({ name }) => OF_DATABASE.test(name));
 
-/** By the identity of the user and the name under which it gets the credential. */
+/**
+ * Returns an application's credentials, keyed by the identity of the workload that uses each and
+ * the name under which it gets it.
+ */
 export function credentialsOf(application: Application): Map<string, Credential> {
   const workloads = [...application.workloads.values()];
   const stores = workloads.filter(({ disks }) => disks.length > 0);
@@ -59,7 +68,8 @@ export function credentialsOf(application: Application): Map<string, Credential>
   for (const user of [...stores, ...clients]) {
     const isStore = user.disks.length > 0;
     const store = isStore ? user : (mainStores.get(user.namespace) ?? user);
-    // A store that is no database may be unrelated to a client, whose data is then elsewhere.
+    // A client is assumed to keep its data in the store only if the client is a Job or the store is
+    // a database. Any other store may be unrelated to it.
     const isRelated = user.object.kind === 'Job' || store.pod.containers?.some(databaseOf);
     for (const container of allContainers(user)) {
       for (const found of sourcesOf(container, user, application)) {
@@ -126,7 +136,7 @@ function sourcesOf(container: Container, user: Workload, application: Applicatio
   return [...ofVariables, ...whole.flatMap(inSecret)];
 }
 
-/** In base64, by key. It also takes a Secret that was not decoded. */
+/** Returns a Secret's values in base64, by key. It also accepts a Secret that was not validated. */
 export function valuesOf({ data, stringData }: Secret): Map<string, string> {
   const textsOf = (values: Json | undefined) =>
     Object.entries(isJsonObject(values) ? values : {}).map(

@@ -100,7 +100,10 @@ export function directoriesOf(server: Server): Directory[] {
   return main ? [main, ...further, ...mountedInside(main, server)] : further;
 }
 
-/** A volume of the pod that is mounted inside the data directory takes a part of the files. */
+/**
+ * Finds temporary volumes that are mounted inside the data directory, and so hold a part of its
+ * files.
+ */
 function mountedInside(main: Directory, server: Server): Directory[] {
   return (server.container.volumeMounts ?? []).flatMap(({ name, mountPath, readOnly }) => {
     if (readOnly || !isBelow(mountPath, main.path) || name === main.volume) return [];
@@ -179,7 +182,10 @@ function certainPathOf(server: Server, settings: string): string | undefined {
 const STARTS_WITH_FILE = /conf|\.cnf|(?<!entrypoint)\.sh\b/;
 const SETTINGS_FOLDER = /conf|\.cnf|^\/etc\/my/;
 
-/** Whether a setting of another form, or one that the manifests lack, may choose a directory. */
+/**
+ * Whether the data directory may be chosen by a setting that cannot be read, because it has an
+ * unknown form or is not in the manifests.
+ */
 function mayBeRedirected(server: Server, settings: string, usual = ''): boolean {
   const { container, workload, application } = server;
   const { command = [], args = [], volumeMounts = [], workingDir } = container;
@@ -228,7 +234,10 @@ function usualVolumeOf(server: Server): Directory | undefined {
     .find(({ storage }) => ['hostPath', 'nfs', 'ephemeral'].includes(storage));
 }
 
-/** The name of a volume with scripts or settings may end in `-data` too. */
+/**
+ * Matches the names of volumes for scripts, settings and other files that are not data, even if the
+ * name ends in `-data`.
+ */
 const OTHER_FILES = /(^|[/._-])(init\w*|scripts?|conf\w*|etc|certs?|tls|logs?|te?mp|run)([/._-]|$)/;
 
 const mountPathsOf = ({ volumeMounts = [] }: Container, isWanted: (one: VolumeMount) => boolean) =>

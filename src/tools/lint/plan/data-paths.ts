@@ -46,7 +46,10 @@ export function placeOf({ volumeMounts = [] }: Container, path: string): Place |
   return { volume: name, path: `/${inner.join('/')}` };
 }
 
-/** By the name of the variable, the flag, or the key in a configuration file. */
+/**
+ * Returns the data paths that a container is configured with, by the name of the variable, flag or
+ * configuration key.
+ */
 export function dataPathsOf(container: Container, workload: Workload, application: Application) {
   const inTexts = textsOf(container, workload, application).flatMap((text) =>
     Array.from(text.matchAll(SETTING), ([, name = '', path = '']) => [name, path] as const),
@@ -91,7 +94,10 @@ export function comparablePathsOf(
   return paths;
 }
 
-/** The command line, which is the last text, overrides the files. These must agree. */
+/**
+ * Returns the option's value from the command line (the last of `texts`), or else from the
+ * configuration files. Undefined if the values conflict.
+ */
 export function valueOfOption(option: RegExp, texts: readonly string[]): string | undefined {
   const pattern = new RegExp(
     String.raw`(?<![\w.-])(?:--)?(?:${option.source})["']?[ \t]*[=: \t][ \t]*["']?(/[\w./-]*)(?![\w./$-])`,

@@ -24,7 +24,10 @@ export const nounOf = ({ kind }: KubernetesObject) => SHORT_KINDS[kind] ?? kind;
 export const destroyed = ({ effect }: Change, kind: string) =>
   [...effect.outcomes.values()].filter((one) => one.object.kind === kind && destroys(one));
 
-/** The deletion from which this one follows, or itself. */
+/**
+ * Returns the root deletion that causes this one through ownership, or `outcome` itself if there is
+ * none.
+ */
 export function originOf(outcome: Outcome, { effect }: Change): Outcome {
   const seen = new Set([outcome]);
   for (const { cause } of seen) {
@@ -34,7 +37,10 @@ export function originOf(outcome: Outcome, { effect }: Change): Outcome {
   return [...seen].at(-1) ?? outcome;
 }
 
-/** A script may have conditions that the manifests do not decide. */
+/**
+ * A deletion is only a warning if it is conditional, or if a script performs it, because the
+ * manifests do not show whether a script's conditions hold.
+ */
 export const severityOf = (outcome: Outcome, change: Change): Problem['severity'] =>
   originOf(outcome, change).cause?.is === 'script' || isConditional(outcome, change)
     ? 'warning'
@@ -94,7 +100,10 @@ export const isDeletedAsHook = (object: KubernetesObject) =>
   runsInUpgrade(object) &&
   deletionPoliciesOf(object).some((one) => /^(before-hook-creation|hook-succeeded)$/.test(one));
 
-/** Advice if the new manifest would overwrite the annotation that keeps it through a rollback. */
+/**
+ * Returns advice if the new manifest would overwrite the annotation that protects the object from
+ * deletion in a rollback.
+ */
 export function keepingObstacle(
   wanted: KubernetesObject,
   { deployer }: Change,
@@ -116,7 +125,8 @@ export function prevention(outcome: Outcome, change: Change): Pick<Problem, 'ste
     const fields = cause.rejection ? 'keep the immutable fields as they are, and ' : '';
     return { steps: [{ how: `To keep ${name}, ${fields}remove ${cause.setting}.` }] };
   }
-  // Helm 3 fails at a hook that exists, so it cannot be kept for a hook to use.
+  // Helm 3 fails if a hook's object already exists, so keeping an object that becomes a hook is not
+  // an option there.
   const isInTheWay = (hook: KubernetesObject) =>
     runsInUpgrade(hook) && !appliesHooks(change.renders.helmVersion ?? RECENT_HELM);
   const isHook = [object, outcome.object]

@@ -67,7 +67,10 @@ export const releaseObject = (renders: Renders): KubernetesObject => ({
   metadata: { name: renders.release ?? '', namespace: renders.namespace ?? 'default' },
 });
 
-/** The chart may look for something that only the real cluster has, so this is no error. */
+/**
+ * Reports that the upgrade could not be rendered. This is only a warning, because the chart may
+ * look up something that only the real cluster has.
+ */
 export function unrenderedUpgrade(renders: Renders): Problem[] {
   const { refusal } = renders;
   if (refusal === undefined) return [];

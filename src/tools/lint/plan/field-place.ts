@@ -28,7 +28,10 @@ export function fieldPlace(
   return candidates.toSorted((left, right) => right.fit - left.fit)[0]?.place;
 }
 
-/** How much of the object's name the document has. Negative if it is about another object. */
+/**
+ * Scores how well a document matches the object, by the length of the part of its name that the
+ * document has. Negative if the document describes another object.
+ */
 function fitOf(document: string, object: KubernetesObject): number {
   const kinds = Array.from(document.matchAll(/\bkind"?: *["']?(\w+)/g), ([, kind]) => kind);
   if (!kinds.includes(object.kind)) return -1;
@@ -41,7 +44,8 @@ function indexOfPath(lines: readonly string[], path: ValuePath): number {
   const search = (key: string, from: number) =>
     lines.findIndex((line, index) => index >= from && keysIn(line).includes(key));
   const { index, depth } = deepestBlock(lines, path);
-  // The rest may be in the flow style, and a patch may have other positions in its lists.
+  // The remaining keys are searched by name only, because they may be in flow style, and list
+  // positions in a patch may differ.
   const found = path
     .slice(depth)
     .filter((key) => typeof key === 'string')
@@ -60,7 +64,8 @@ function deepestBlock(lines: readonly string[], path: ValuePath) {
     const [, indent = '', dash = '', key] =
       /^( *)(-(?:\s+|$))?(?:["']?([\w./-]+)["']? ?:)?/.exec(line) ?? [];
     if (dash !== '') {
-      // An item is inside a key of the same column.
+      // A list item may have the same indentation as its parent key, so it counts as half a column
+      // deeper.
       const column = indent.length + 0.5;
       const position = Number(open.find((one) => one.column === column)?.key ?? -1) + 1;
       open = [...open.filter((one) => one.column < column), { column, key: position }];

@@ -67,7 +67,10 @@ export interface Solution {
 
 /** What a rule returns. It never contains the value of a Secret. */
 export interface Problem {
-  /** An error is what this upgrade breaks. A warning is a standing danger, or is not certain. */
+  /**
+   * `error` if this upgrade breaks something. `warning` for a risk that exists regardless of the
+   * upgrade, or that is not certain.
+   */
   readonly severity: 'error' | 'warning';
   readonly object: KubernetesObject;
   readonly message: string;
@@ -86,7 +89,10 @@ export interface Problem {
   readonly steps: readonly Step[];
   /** The commands of the steps resolve the problem. */
   readonly solved?: Solution;
-  /** The previous version has it too. Without this field, the rule is applied to that version. */
+  /**
+   * Whether the previous version has the same problem. If absent, the rule is applied to that
+   * version to find out.
+   */
   readonly isUnchanged?: boolean;
   /** The scenarios of `ordinal check` that show what really happens. */
   readonly scenarios?: readonly string[];

@@ -6,7 +6,10 @@ import { deleteCommand, kubectlNear } from './commands.ts';
 import type { Command } from './finding.ts';
 import { podsOf, type Workload } from './workload.ts';
 
-/** By the `NAMESPACE/NAME` of a PVC. It keeps the rules linear when many PVCs are renamed. */
+/**
+ * Caches each application's Jobs by the `NAMESPACE/NAME` of their PVCs, which keeps the rules
+ * linear when many PVCs are renamed.
+ */
 const INDEXES = new WeakMap<Application, Map<string, Workload[]>>();
 
 function indexOf(application: Application): Map<string, Workload[]> {
@@ -26,7 +29,10 @@ export function jobsOn(application: Application, namespace: string, claims: read
   return [...new Set(claims.flatMap((claim) => index.get(`${namespace}/${claim}`) ?? []))];
 }
 
-/** Removes the pods that the jobs have left. A generated name is not known. */
+/**
+ * The commands that remove the finished pods of the jobs. Jobs with a generated name are skipped,
+ * because that name is unknown.
+ */
 export function clearCommands(jobs: readonly Workload[]): Command[] {
   const named = jobs.map(({ object }) => object).filter((object) => nameOf(object) !== '');
   const commands = named.map((object) =>

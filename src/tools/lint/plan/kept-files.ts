@@ -19,7 +19,7 @@ export function keptVolumesOf({ workload, application }: Pods): string[] {
   const claims = workload.disks.map(({ volume }) => volume);
   if (!workload.pod.volumes?.some(({ hostPath, nfs }) => hostPath ?? nfs)) return claims;
   const server = serverIn(workload, application);
-  // The catalog does not say in which directory an application has its data.
+  // The catalog has no data directories for applications, so all their writable mounts count.
   const ofApplications = (workload.pod.containers ?? [])
     .filter((one) => entryOf(one)?.application === 'with-pvc')
     .flatMap(({ volumeMounts = [] }) => volumeMounts.filter(({ readOnly }) => !readOnly))
@@ -35,8 +35,8 @@ export function keptMountsOf(running: Running) {
 }
 
 /**
- * For each workload with a successor, its containers that have data, each with the one that takes
- * over. A PVC with a new name counts too, because the user will give it the old volume.
+ * For each workload with a successor, pairs its containers that have data with the containers that
+ * replace them. A renamed PVC counts as kept, because the user will reassign the old volume to it.
  */
 export function containerPairsOf(change: Change): readonly (readonly ContainerPair[])[] {
   const pairs = PAIRS.get(change) ?? findPairs(change);

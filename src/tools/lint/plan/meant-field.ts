@@ -29,7 +29,7 @@ export function meantField(model: string, path: ValuePath): string | undefined {
   const alike = namesOf(own).find((known) => isSpeltLike(name, known));
   if (alike !== undefined) return own.prefix + alike;
   if (EVERYWHERE.test(name)) return undefined;
-  // The nearest come first: above it, below it, and beside it.
+  // Searches the levels above, below and beside the field, nearest first.
   let levels = [own];
   for (let distance = 0; distance < DISTANCE_MAX; distance++) {
     levels = [...ancestors.slice(distance, distance + 1), ...levels.flatMap(childrenOf)];

@@ -75,7 +75,8 @@ function movesOf(old: View, next: View): MovedPath[] {
     ...common.flatMap(([name]) => movedSetting(name, old, next) ?? []),
     ...undecided.flatMap((mountPath) => movedMount(mountPath, old, next) ?? []),
   ];
-  // A variable whose value only one version shows may well keep that value.
+  // If a variable's value is known in only one version, it may be the same in the other, so the
+  // move is not certain.
   const isOpen = old.expressions === next.expressions && old.unknowns !== next.unknowns;
   return isOpen ? moves.map((move) => ({ ...move, isCertain: false })) : moves;
 }

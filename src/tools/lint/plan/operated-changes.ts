@@ -16,7 +16,10 @@ export interface OperatedChange extends OperatedStore {
   readonly next: KubernetesObject;
 }
 
-/** Manifests are compared with manifests, because a cluster's objects also have defaults. */
+/**
+ * Pairs the old and new manifests of each database's custom resource. Live objects are not used,
+ * because their defaults would look like changes.
+ */
 export function operatedChanges({ applied, after }: Change): OperatedChange[] {
   return [...after.objects].flatMap(([identity, next]) => {
     const old = applied.objects.get(identity);
@@ -25,7 +28,7 @@ export function operatedChanges({ applied, after }: Change): OperatedChange[] {
   });
 }
 
-/** What the rows with one of these conditions find. */
+/** Applies the catalog's field rules whose `when` is one of `conditions`. */
 export function fieldProblems(change: Change, conditions: readonly FieldRule['when'][]): Problem[] {
   return operatedChanges(change).flatMap((pair) =>
     (pair.operator?.changes ?? [])
@@ -69,7 +72,10 @@ function isSmaller(from: Json, to: Json | undefined): boolean {
   return old !== undefined && next !== undefined && compareQuantities(next, old) < 0;
 }
 
-/** Nothing has validated a custom resource. */
+/**
+ * Returns undefined for an invalid quantity, which can occur because custom resources are not
+ * validated.
+ */
 function tryQuantity(text: string) {
   try {
     return parseQuantity(text);

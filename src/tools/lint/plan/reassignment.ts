@@ -31,7 +31,8 @@ export function reassignment(move: Move): Pick<Problem, 'steps' | 'solved'> {
       const names = [`pvc/${from.claims[index]}`, '--to', to.claims[index] ?? ''];
       return { program: 'ordinal', args: ['reassign', ...names, ...flags, '-n', old.namespace] };
     });
-  // A rollback may delete the new set, and no annotation keeps the PVCs that it owns.
+  // The volume is retained if the new set owns its PVCs: a rollback may delete the set, and no
+  // annotation would then protect them.
   const retains = replacement.template !== undefined && next.deletesClaims;
   const flags = [...adoption(after, replacement), ...(retains ? ['--retain'] : [])];
   const clearing = clearCommands(jobsOn(before, old.namespace, disk.claims));

@@ -29,7 +29,7 @@ export function referencesOf(workload: Workload): Reference[] {
       ...sources.map(({ configMapRef }) => configMapRef),
     ],
     PersistentVolumeClaim: volumes.map((one) => ({ name: one.persistentVolumeClaim?.claimName })),
-    // Kubernetes creates the default one again.
+    // The `default` ServiceAccount counts as optional, because Kubernetes recreates it.
     ServiceAccount: [
       { name: pod.serviceAccountName, optional: pod.serviceAccountName === 'default' },
     ],

@@ -7,9 +7,12 @@ type Objects = readonly KubernetesObject[];
 
 /** All objects have their namespaces. */
 export interface Renders {
-  /** As an installation renders it. */
+  /** The objects of the new version, rendered as an installation. */
   readonly current: Objects;
-  /** Without it, only standing dangers are found. */
+  /**
+   * The objects of the previous version. If absent, no upgrade is judged, and only the risks of
+   * `current` itself are found.
+   */
   readonly previous?: Objects | undefined;
   /** The name of the Helm release. Absent for plain manifests. */
   readonly release?: string | undefined;
@@ -23,7 +26,10 @@ export interface Renders {
   readonly unreadValues?: Readonly<Record<'byPrevious' | 'byCurrent', readonly string[]>>;
   /** A second render of `current`, which shows the values that are generated. */
   readonly repeated?: Objects | undefined;
-  /** `current` as an upgrade renders it, when `lookup` finds `previous`, or else `current`. */
+  /**
+   * The new chart, rendered as an upgrade. Helm's `lookup` sees the objects of `previous`, or of
+   * `current` if there is no previous version.
+   */
   readonly upgraded?: Objects | undefined;
   /** Why `upgraded` could not be rendered. */
   readonly refusal?: string | undefined;

@@ -46,7 +46,7 @@ export const TRAITS: Readonly<Record<RuleName, Traits>> = {
   'secret-needs-lookup': { ...PLAIN, isCommon: true },
   'pvc-deleted-on-uninstall': { ...PLAIN, isCommon: true },
 
-  // `ordinal audit` reports these in this order.
+  // `ordinal audit` reports the following rules in this order.
   'data-not-on-pvc': STANDING,
   'mode-rejected': STANDING,
   'rolling-update-on-rwo': { ...STANDING, isCommon: true },

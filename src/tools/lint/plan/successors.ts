@@ -23,14 +23,18 @@ export function successionsOf({ before, after }: Change): Succession[] {
     .filter(([, { disks }]) => disks.length > 0)
     .map(([identity, old]) => ({ old, next: after.workloads.get(identity), isGuess: false }));
   const isFollower = ({ object }: Workload) => Number(FOLLOWER.test(nameOf(object)));
-  // Where two sets become one, it gets the data of the primary.
+  // Primaries are paired first, so that if two sets become one, the new set gets the primary's
+  // data.
   const gone = stateful.flatMap(({ old, next }) => (next ? [] : old));
   gone.sort((left, right) => isFollower(left) - isFollower(right));
   const added = [...after.workloads].flatMap(([id, one]) => (before.workloads.has(id) ? [] : one));
   return [...stateful.filter(({ next }) => next), ...pairUp(gone, added)];
 }
 
-/** Pairs by one trait after the other, so that a weak likeness never takes a better match. */
+/**
+ * Pairs removed workloads with added ones. The traits are tried from strongest to weakest, so that
+ * a weak likeness never takes a workload from a better match.
+ */
 function pairUp(gone: readonly Workload[], added: readonly Workload[]): Succession[] {
   const pairs = new Map<Workload, Succession>();
   const free = new Set(added);

@@ -11,10 +11,16 @@ export const objectsOf = ({ before, after }: Change) => [
   ...after.objects.values(),
 ];
 
-/** Hiding such a value in our own sentences would garble them, and give it away. */
+/**
+ * Whether the value looks like an ordinary word. Masking such a word in our own sentences would
+ * garble them, and reveal the value.
+ */
 export const isPlainWord = (value: string) => /^[a-z]{0,10}$/.test(value);
 
-/** A message may quote a field or an error of Helm. Commands have only names. */
+/**
+ * Masks secrets in the texts of findings, which may quote a field or an error of Helm. Commands
+ * need no masking, because they contain only names.
+ */
 export function withoutSecrets(findings: readonly Finding[], change: Change): Finding[] {
   const objects = objectsOf(change);
   const jobs = objects.filter(({ apiVersion, kind }) => `${apiVersion} ${kind}` === 'batch/v1 Job');

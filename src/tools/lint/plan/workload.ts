@@ -43,9 +43,9 @@ export function workloadOf(object: KubernetesObject): Workload | undefined {
   return podsOf(object);
 }
 
-/** Also takes a Job. */
+/** Describes the pods of a workload or a Job. */
 export function podsOf(object: KubernetesObject): Workload {
-  // The other kinds have a part of the fields of a set.
+  // The cast is safe, because the other kinds have a subset of a set's fields.
   const { spec } = object as AnySet;
   const template = object.kind === 'Pod' ? (object as Pod) : spec?.template;
   const pod: Partial<PodSpec> = template?.spec ?? {};

@@ -23,11 +23,11 @@ export interface ChartSource extends Capabilities {
   readonly chart: string;
   readonly release: string;
   readonly namespace: string;
-  /** Regular files, or URLs that helm reads itself. */
+  /** The values files: paths of regular files, or URLs that helm reads itself. */
   readonly values: readonly string[];
   readonly set: readonly string[];
   readonly setString?: readonly string[];
-  /** With absolute paths of regular files. */
+  /** The arguments of `--set-file`, with absolute paths of regular files. */
   readonly setFile?: readonly string[];
   /** The chart was pulled from a registry on this machine that has no TLS. */
   readonly usesPlainHttp?: boolean;

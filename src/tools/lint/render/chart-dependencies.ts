@@ -13,7 +13,10 @@ interface Dependency {
 }
 
 interface Build extends Tools {
-  /** The copies are below it at their full paths, so relative `file://` paths stay valid. */
+  /**
+   * The folder for the copies. Each is placed below it at its full path, so that relative `file://`
+   * paths stay valid.
+   */
   readonly root: string;
   readonly copied: Set<string>;
 }

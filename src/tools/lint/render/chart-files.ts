@@ -16,7 +16,7 @@ export interface ChartFiles {
 
 /** Helm's own limit for a chart that it unpacks. */
 const CHART_BYTES_MAX = 100 * 2 ** 20;
-/** Real charts nest three or four deep. */
+/** The maximum nesting of subcharts. Real charts nest three or four deep. */
 const DEPTH_MAX = 10;
 const WANTED = /^((Chart|values|requirements)\.yaml$|(templates|crds|charts)(\/|$))/;
 

@@ -15,7 +15,10 @@ export interface ServedKind {
   readonly namespaced: boolean;
 }
 
-/** Add-ons, which the embedded cluster has but a real one may lack. */
+/**
+ * Matches the API groups of Kubernetes itself. It excludes the add-ons that the embedded cluster
+ * has but a real one may lack.
+ */
 const OF_KUBERNETES = /^([a-z]*|(?!gateway\.|snapshot\.|metrics\.)[a-z.]+\.k8s\.io)$/;
 
 /** The minor version of Kubernetes from which a kind, or a whole API version, is served. */

@@ -18,7 +18,8 @@ export function readerOf(
 ): ApiReader {
   const served = [...servedKindsOf(source), ...installed.flatMap(kindsDefinedBy)];
   const objects = [...installed, ...basicNamespaces(source, installed)];
-  // `lookup` finds these kinds, but they are no capabilities, since the installation lacked them.
+  // The kinds of installed objects are added so that `lookup` finds them. They do not count as
+  // capabilities, because the installation was rendered without them.
   const kinds = [...served, ...objects.map(guessedKind)];
   const general = new Map<string, unknown>([
     ['/version', serverVersionOf(source)],
@@ -72,7 +73,10 @@ const aggregated = (groups: ReturnType<typeof groupsOf>, kinds: readonly ServedK
 
 const groupOf = (apiVersion = '') => apiVersion.split('/').at(-2) ?? '';
 
-/** Helm keeps its record in the namespace of the release, which therefore exists. */
+/**
+ * The namespaces that always exist. The release's namespace is among them, because Helm stores the
+ * release there.
+ */
 function basicNamespaces({ namespace }: ChartSource, installed: readonly KubernetesObject[]) {
   const own = installed.filter(({ kind }) => kind === 'Namespace').map(nameOf);
   return [...new Set(['default', 'kube-system', namespace])]

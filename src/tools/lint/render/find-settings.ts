@@ -47,7 +47,7 @@ function laboratoryOf(source: ChartSource, tools: Tools) {
   const render = (settings: readonly string[]) =>
     renderSource({ ...source, set: [...source.set, ...settings] }, tools).catch(
       (error: unknown) => {
-        // A wrong value may break the chart.
+        // A candidate value may make the render fail, which only rules out that candidate.
         if (error instanceof OrdinalError) return undefined;
         throw error;
       },
@@ -75,7 +75,10 @@ async function search(wanted: WantedChange, laboratory: ReturnType<typeof labora
   return undefined;
 }
 
-/** The values of a component are below its name, and those of the main one are at the top. */
+/**
+ * Scores how likely a value applies to the object. Charts put a component's values below its name,
+ * and those of the main component at the top level.
+ */
 function likelihood({ path }: ChartValue, { object }: WantedChange): number {
   const name = object.replaceAll('-', '');
   const parts = path.toLowerCase().replaceAll('-', '').split('.');

@@ -91,7 +91,10 @@ function inChart({ releases = [] }: LintResult, flags: ApplicationFlags): Finder
   };
 }
 
-/** A template may have several objects of a kind, whose names are usually computed in part. */
+/**
+ * Finds an object's line in a template. The template may have several objects of that kind, so the
+ * literal parts of their names are compared.
+ */
 function inTemplate(file: string, object: KubernetesObject): Place {
   const text = readSource(file);
   const starts = Array.from(text.matchAll(kindPattern(object)), ({ index }) => index);

@@ -51,7 +51,10 @@ function chartOf(source: ChartSource) {
 
 type Chart = ReturnType<typeof chartOf>;
 
-/** Helm installs `crds/` before it renders. */
+/**
+ * The render options for an installation. The cluster already has the CRDs, because Helm installs
+ * `crds/` before it renders.
+ */
 const installation = ({ source, definitions }: Chart) => ({
   read: readerOf(source, definitions),
   definitions,
@@ -82,7 +85,8 @@ export async function renderCharts(
   });
   const read = readerOf(next.source, present, rules.asStored);
   const definitions = [...installed.objects, ...previousCrds, ...next.definitions];
-  // Otherwise `now` would give the upgrade the same name, as it never does in a cluster.
+  // Waits a second, so that a name that is built from `now` differs in the upgrade, as it would in
+  // a real cluster.
   if (installed.objects.some(hasTimeInName)) await sleep(1000, undefined, { signal: tools.signal });
   const upgrading = renderRelease(next.source, { read, revision: 1, definitions }, tools).catch(
     asValue,

@@ -33,7 +33,8 @@ export async function withLookupServer<T>(
   { read, folder }: { read: ApiReader; folder: string },
   use: (server: LookupServer) => Promise<T>,
 ): Promise<T> {
-  // It serves Secrets, and helm sends no token without TLS. So the path is the token.
+  // The server exposes Secrets, but helm sends no bearer token without TLS. A random path prefix
+  // therefore serves as the token.
   const prefix = `/${randomUUID()}`;
   let userAgent = '';
   const server = createServer(({ method, url = '', headers }, response) => {

@@ -39,7 +39,8 @@ export function upgradeCommand(flags: WritingFlags, details: UpgradeDetails): st
   if (chart === undefined) return applyCommand(flags);
   const hasOwnValues = previousValuesOf(flags) !== undefined;
   const isHiding = hasUnprintedValues(flags, flags);
-  // Only values that the release already has can be reused.
+  // Hidden values cannot be printed, so the command must reuse them from the release. That works
+  // only if the release already has them.
   if (isHiding && (hasOwnValues || flags.reusesValues)) return undefined;
   const values = valueWords({ ...flags, values: flags.values?.map(csvField) }, flags);
   const words = [

@@ -127,7 +127,10 @@ function templatesIn(text: string, read: (part: string) => KubernetesObject[]) {
 
 export interface FolderCrd {
   readonly object: KubernetesObject;
-  /** Such as `charts/db/`. A subchart without templates has none, since nothing shows its use. */
+  /**
+   * The subchart's folder, such as `charts/db/`. It is empty for a subchart without templates,
+   * because nothing shows whether that is enabled.
+   */
   readonly subchart: string;
 }
 

@@ -57,7 +57,7 @@ export function renderError(source: ChartSource, outcome: ToolOutcome) {
       ? 'if the chart needs the API of an operator, name it with --api-versions'
       : undefined;
   const message = `helm cannot render the chart ${basename(source.chart)}: ${problem}`;
-  // The user's cluster may have the version or the API that the chart asks for.
+  // A missing version or API is not a fault of the chart, because the user's cluster may have it.
   return action === undefined ? buildError(message) : inputError(message, action);
 }
 

@@ -122,7 +122,7 @@ async function resolveCharts(chart: string, flags: ApplicationFlags, tools: Tool
     kubeVersion,
     apiVersions,
   } = flags;
-  // It refuses a malformed version before anything is downloaded.
+  // This call rejects a malformed Kubernetes version before anything is downloaded.
   servedKindsOf(flags);
   const settled = ({ values = [], set = [], setString = [], setFile = [] }: ValueFlags) => ({
     values: values.map((path) => settleValues(path, tools.folder)),
@@ -146,7 +146,8 @@ async function previousChart(chart: string, flags: ApplicationFlags, tools: Tool
   if (previous !== undefined) return { chart: previous, version, repo };
   if (version === undefined) return undefined;
   if (!isLocalChart({ chart, repo })) return { chart, version, repo };
-  // The author of a chart compares the working copy with a published version.
+  // With a local chart and `--repo`, the working copy is compared with a published version of the
+  // same name.
   if (repo !== undefined) return { chart: (await identityOf(chart, tools)).name, version, repo };
   throw inputError(
     `--previous-version needs a repository, but ${chart} is a local chart`,
@@ -166,7 +167,8 @@ async function resolveManifests(
   const objects = flags.kustomize
     ? await buildKustomization(paths[0] ?? '', options)
     : readManifestsBesideOptions(paths, flags);
-  // Any other kind could lead to a set: a custom resource, or the Deployment of an operator.
+  // Only core objects other than Pods certainly create no pods. Any other kind might, such as a
+  // custom resource or the Deployment of an operator.
   const isPassive = ({ apiVersion, kind }: KubernetesObject) =>
     apiVersion === 'v1' && kind !== 'Pod';
   const place = paths.join(', ');

@@ -39,7 +39,10 @@ function knownPaths(chart: ChartFiles): Path[] {
   ];
 }
 
-/** In doubt, a value counts as read. */
+/**
+ * Returns a test for whether the chart reads the value at a path. In case of doubt, the value
+ * counts as read.
+ */
 function readerOf(chart: ChartFiles): (path: Path) => boolean {
   const defaults = mappingIn(chart, 'values.yaml');
   const mentions = new Set([...mentionsIn(chart), ...switchesIn(chart)]);

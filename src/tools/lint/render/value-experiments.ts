@@ -19,7 +19,7 @@ export interface ChartValue {
 type Objects = readonly KubernetesObject[];
 
 export interface Experiment {
-  /** Each attempt is the arguments of one or more `--set`. */
+  /** The attempts to make with this value. Each is a list of `--set` arguments. */
   attemptsWith(value: ChartValue): string[][];
   isMade(rendered: Objects, unchanged: Objects): boolean;
 }
@@ -112,7 +112,7 @@ const recreateStrategy = (object: string): Experiment => ({
   },
   isMade(rendered) {
     const { type, rollingUpdate } = workloadIn(rendered, object)?.spec?.strategy ?? {};
-    // The API server refuses the two together.
+    // The API server rejects `Recreate` together with `rollingUpdate`.
     return type === 'Recreate' && !rollingUpdate;
   },
 });

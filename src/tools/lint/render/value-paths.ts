@@ -10,7 +10,10 @@ import type { ChartSource, Tools } from './application-source.ts';
 import { renderSource } from './render-source.ts';
 import { runHelm } from './run-helm.ts';
 
-/** A mark in place of a switch or a certificate would break the chart. */
+/**
+ * Matches the values that are not replaced by a marker, because a marker in place of a switch or a
+ * certificate would break the chart.
+ */
 const NOT_MARKED = /(^|\.)(use|create|enable|allow)[A-Z]\w*$|tls/i;
 /** Each attempt runs helm once. */
 const SINGLE_ATTEMPTS_MAX = 8;

@@ -142,7 +142,7 @@ function commandText({ program, args, outputFile }: Command, flags: WritingFlags
   const text = [program, ...words].map(word).join(' ');
   if (outputFile === undefined) return text;
   const saving = `${text} >${word(outputFile)}`;
-  // The file has a password.
+  // The file contains a password, so only the user may read it.
   return process.platform === 'win32' ? saving : `(umask 077 && ${saving})`;
 }
 
@@ -177,7 +177,10 @@ function checkStep(scenarios: readonly string[], flags: WritingFlags): WrittenSt
   return { how, commands: [ordinalCommand('check', ...words)] };
 }
 
-/** The repository has the values and the previous version. */
+/**
+ * The `ordinal check` command for an application of a repository. It needs no values or previous
+ * version, because those are read from the repository.
+ */
 function repositoryCheckStep(scenarios: readonly string[], flags: WritingFlags): WrittenStep {
   const words = [
     ...optionWords({ '--app': flags.app, '--since': flags.since }),

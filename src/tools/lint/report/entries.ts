@@ -11,11 +11,17 @@ const KEYS = ['rule', 'application', 'from', 'namespace', 'object', 'severity', 
 
 type Entry = Partial<Record<(typeof KEYS)[number], string | undefined>>;
 
-/** YAML would read anything else as a number, a boolean or markup. */
+/**
+ * Whether the text needs no quotes in YAML. Anything else might be read as a number, a boolean or
+ * markup.
+ */
 const isPlain = (text: string) =>
   /^[a-z][\w./-]*$/i.test(text) && !/^(y|n|yes|no|on|off|true|false|null)$/i.test(text);
 
-/** A terminal would change or obey these characters, so they could not be copied. */
+/**
+ * Quotes a text. Control and invisible characters are escaped, because a terminal would alter or
+ * interpret them, so they could not be copied.
+ */
 const quoted = (text: string) =>
   JSON.stringify(text).replaceAll(
     /[\u007f-\u009f\u200b-\u200f\u2028-\u202e\u2066-\u2069\ufeff]/g,

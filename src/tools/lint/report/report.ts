@@ -125,7 +125,10 @@ export function foldedUnexamined(report: LintReport): WrittenApplication[] {
 export interface View {
   /** Warnings that the upgrade does not change are only counted. */
   readonly folds?: boolean;
-  /** Each PVC that is deleted with its application is a finding of its own, as programs need it. */
+  /**
+   * Lists each PVC that is deleted with its application as a separate finding, for output that
+   * programs read.
+   */
   readonly listsEach?: boolean;
 }
 
@@ -135,8 +138,8 @@ const unfolded = ({ findings }: LintReport, { folds }: View) =>
 const isOfUninstall = ({ rule }: WrittenFinding) => rule === 'pvc-deleted-on-uninstall';
 
 /**
- * Most PVCs are deleted with their application, and a paragraph for each would bury the other
- * findings.
+ * The findings to show. Those about PVCs that are deleted with their application are merged into
+ * one, because they are so common that they would bury the others.
  */
 export function shownFindings(report: LintReport, view: View): WrittenFinding[] {
   const shown = unfolded(report, view);

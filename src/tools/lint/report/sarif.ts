@@ -63,7 +63,8 @@ export function sarifLog({ findings, gaps, properties, ...run }: Run): string {
           logicalLocations: [{ name: object, kind: 'resource' }],
         },
       ],
-      // GitHub reads only the second, which is the same wherever the object moves in its file.
+      // GitHub reads only `primaryLocationLineHash`. Its value stays the same when the object moves
+      // within its file.
       partialFingerprints: {
         'object/v1': identity,
         primaryLocationLineHash: `${hash}:${counts.get(identity)}`,

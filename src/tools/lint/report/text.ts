@@ -32,7 +32,10 @@ function findingLines(finding: WrittenFinding): string[] {
   ];
 }
 
-/** The commands are indented less than those of the upgrade, which a script may collect. */
+/**
+ * Formats the rollback steps. Their commands are indented less than the upgrade's, so that a script
+ * that collects the upgrade's commands skips them.
+ */
 const rollbackLines = (steps: readonly WrittenStep[]) => [
   ROLLBACK_TEXT,
   ...steps.flatMap(({ how, commands }) => [`  ← ${how}`, ...commands.map((one) => `    ${one}`)]),

@@ -16,7 +16,7 @@ import { pairApplications, SIDES, sidesOf, type Pair } from './pair-applications
 import type { Repository } from './read-repository.ts';
 import { displayName } from './render-revisions.ts';
 
-/** More names than these would hide the message. */
+/** The maximum number of names to list in an error, because more would bury the message. */
 const NAMES_MAX = 8;
 
 export async function sourcesOfApplication(
@@ -80,7 +80,7 @@ function chosenPair(name: string, pairs: readonly Pair[]): Pair {
   };
   if (!matching)
     throw inputError(`the repository has no application ${name}`, `it has ${listed(pairs)}`);
-  // A Kustomization often has the name of its HelmRelease.
+  // A Kustomization often has the same name as its HelmRelease, so the outermost match is used.
   const nodes = matching.flatMap(sidesOf);
   const outer = matching.filter(
     (pair) =>
@@ -97,7 +97,10 @@ function chosenPair(name: string, pairs: readonly Pair[]): Pair {
 const childrenOf = (parent: Node, deployment: Deployment) =>
   nodesOf(deployment).filter((node) => node.parent === parent);
 
-/** A Kustomization comes with its releases, and its only release with the Kustomization. */
+/**
+ * The applications that are installed together: a Kustomization with its releases, or a release
+ * with its parent if it is the only child.
+ */
 function partsOf(node: Node, deployment: Deployment): Node[] {
   const { parent, application } = node;
   if (!application.isRelease) {
@@ -122,11 +125,17 @@ const OWN_GROUPS: Record<ControllerName, RegExp> = {
   flux: /\bfluxcd(\.controlplane)?\.io$/,
 };
 
-/** Neither Flux nor Argo CD runs in the cluster of a check. */
+/**
+ * Whether the object is a Flux or Argo CD resource. Such objects are left out, because neither tool
+ * runs in the cluster of a check.
+ */
 const isOfDeployer = (object: KubernetesObject) =>
   Object.values(OWN_GROUPS).some((pattern) => pattern.test(groupOf(object)));
 
-/** Helm installs a release itself, unless it needs other objects or a post-renderer. */
+/**
+ * Returns the chart if Helm can install the release on its own. If the release needs other objects
+ * or a post-renderer, returns the rendered manifests instead.
+ */
 async function sourceOf(version: Version, leftOut: Set<string>): Promise<ApplicationSource> {
   const results = await Promise.all(version.parts.map(resultOf));
   const [release, ...others] = results.filter(isRelease);

@@ -48,7 +48,7 @@ export interface Application {
   readonly destination?: string | undefined;
   /** All files of the revision that it reads, or would read if they existed. */
   readonly inputs: readonly string[];
-  /** Files that matter to it only as far as they change its `settings`. */
+  /** Files that affect the application only if they change the result of `settings`. */
   readonly reads?: readonly string[] | undefined;
   /** What else it depends on, besides its declaration and its inputs. */
   readonly settings?: (() => Promise<unknown>) | undefined;
@@ -68,7 +68,10 @@ export interface Application {
   readonly targets?: (() => readonly string[]) | undefined;
   /** What its render gives to kustomize, if that is in this revision and can be read. */
   readonly kustomization?: Kustomization | undefined;
-  /** Before variables are substituted. Only applications that have it are searched for objects. */
+  /**
+   * Builds the objects without substituting variables. Only applications that have this function
+   * are searched for referenced objects.
+   */
   readonly build?: (() => Promise<Objects>) | undefined;
   /** `render` gives a `Release`. */
   readonly isRelease?: boolean | undefined;
@@ -87,7 +90,10 @@ export interface Reference {
 export interface Scope extends Revision {
   /** Renders nothing: it looks at the objects of the parents, and at the files as they are. */
   known(reference: Reference): KubernetesObject | undefined;
-  /** Renders the applications that may have the object. `isBuilt` stops before their variables. */
+  /**
+   * Finds an object by rendering the applications that may have it. With `isBuilt`, their variables
+   * are not substituted.
+   */
   find(
     reference: Reference,
     options?: { isBuilt?: boolean },
@@ -101,36 +107,53 @@ export interface DeclaredSource {
   readonly deployer: DeployerName;
   readonly group: string;
   readonly kind: DeclaringKind;
-  /** For a declaration in a file that names none. */
+  /** The default namespace for a declaration whose file specifies none. */
   readonly namespace: string;
-  /** The fields of `spec` of which a complete declaration has one, as a patch need not. */
+  /**
+   * A complete declaration has at least one of these `spec` fields, whereas a patch may have none.
+   */
   readonly fields: readonly string[];
-  /** The source names folders of a repository, so the tree is followed through it in each run. */
+  /**
+   * Its applications point to folders of a repository and may declare further applications, so they
+   * are rendered in every run.
+   */
   readonly isBranch: boolean;
   applications(declaration: KubernetesObject, scope: Scope): Application[] | Promise<Application[]>;
 }
 
-/** Applications that a file of the repository stands for, if no other application reads it. */
+/**
+ * A source of applications that are defined by a file, such as a chart or a helmfile, which no
+ * other application reads.
+ */
 export interface FileSource {
   matches(file: string, revision: Revision): boolean;
   /** What its applications read, as far as that is known without running a program. */
   inputs(file: string, revision: Revision): readonly string[];
   /** The source's applications may read any file, so it comes before the other sources. */
   readonly leadsAnywhere?: boolean;
-  /** Each may be for a cluster of its own, such as one for each environment. */
+  /**
+   * The installations that the file describes, such as one per environment. Each may be for a
+   * different cluster.
+   */
   variants(file: string, revision: Revision): Variant[] | Promise<Variant[]>;
 }
 
 export interface Variant {
   readonly name?: string | undefined;
   readonly applications: readonly Application[];
-  /** Nothing says that it is used, so it is left out if it cannot be rendered in any revision. */
+  /**
+   * Nothing shows that the variant is deployed, so it is left out if it cannot be rendered in any
+   * revision.
+   */
   readonly isGuess?: boolean | undefined;
 }
 
 export const isRelease = (rendered: Output | Release): rendered is Release => 'source' in rendered;
 
-/** The fields that all declared applications have. V8 is much slower if they are spread first. */
+/**
+ * The fields that all declared applications have. Spread them last in an object literal, because V8
+ * is much slower if they come first.
+ */
 export const declared = (declaration: KubernetesObject, deployer: DeployerName) => ({
   key: `${declaration.kind}/${namespaceOf(declaration)}/${nameOf(declaration)}`,
   name: `${namespaceOf(declaration)}/${nameOf(declaration)}`,

@@ -1,4 +1,5 @@
-// An application only seems to be missing from a revision in which its declaration cannot be read.
+// Detects applications that only seem to be missing from a revision, because their declaration
+// cannot be read there.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { buildError } from '../render/application-source.ts';
@@ -10,7 +11,10 @@ import { sourceOf } from './sources/declarations.ts';
 
 interface Blocker {
   readonly error: OrdinalError;
-  /** The file or the generator that stands for its applications. */
+  /**
+   * The node of the unreadable file or generator, which takes the place of the applications that it
+   * would declare.
+   */
   readonly node?: Node;
 }
 
@@ -54,7 +58,8 @@ function hasGarbled(file: string, declaration: KubernetesObject, { index }: Revi
       (words.has(source.kind) || words.has(source.group));
     if (!isAlike) return false;
     const [object] = orElse(() => objectsIn(document, file), []);
-    // A kustomization or a values file may have a declaration further inside.
+    // A document that is not an object counts only if it has a top-level `spec`, because a
+    // kustomization or a values file may embed a declaration further down.
     if (!object) return /^(?:\{.*)?"?spec"?:/m.test(document);
     const hasFields = source.fields.some((field) => at(object, 'spec', field));
     return !sourceOf(object) && hasFields && nameOf(object) === nameOf(declaration);

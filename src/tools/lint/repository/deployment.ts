@@ -18,13 +18,21 @@ import type { Revision } from './revision.ts';
 import { scopeOf } from './scope.ts';
 import { declaresByTemplates, isDeclaration, sourceOf, sourcesIn } from './sources/declarations.ts';
 
-/** Real trees are three or four deep. */
+/** The maximum depth of an application tree. Real trees are three or four deep. */
 const DEPTH_MAX = 16;
-/** The largest installations have a few thousand. */
+/**
+ * The maximum number of applications below one root. The largest installations have a few thousand.
+ */
 const APPLICATIONS_MAX = 50_000;
-/** A chart of Applications may use itself for a second level. More levels multiply quickly. */
+/**
+ * Limits the applications that a chart of Applications declares by using itself. A second level is
+ * legitimate, but more levels multiply quickly.
+ */
 const SELF_DECLARED_MAX = 100;
-/** Each run of Helm takes up to 200 MB for a large chart. */
+/**
+ * The maximum number of parallel renders, because each run of Helm takes up to 200 MB for a large
+ * chart.
+ */
 const PARALLEL_MAX = 8;
 
 export async function inParallel<T, R>(items: readonly T[], work: (item: T) => Promise<R>) {
@@ -91,7 +99,7 @@ export async function applicationsOf(
   }
 }
 
-/** The declarations in a file as it is. */
+/** The declarations that are written in a file, without rendering it. */
 export const declarationsIn = (file: string, revision: Revision) =>
   (sourcesIn(file, revision).length === 0 ? [] : revision.index.objectsIn(file))
     .filter(isDeclaration)
@@ -106,7 +114,10 @@ export const mayBeBranch = (application: Application, revision: Revision) =>
     application.inputs.some((file) => sourcesIn(file, revision).some((one) => one.isBranch)) ||
     declaresByTemplates(application.inputs, revision));
 
-/** Renders the applications and adds their children, and the same for all branches among these. */
+/**
+ * Renders the applications and adds their children. Repeats this for the children that may declare
+ * further applications.
+ */
 export async function expand(nodes: readonly Node[], deployment: Deployment): Promise<void> {
   const { revision } = deployment;
   const open = nodes.filter(({ isExpanded }) => !isExpanded);
@@ -169,7 +180,8 @@ async function assumedDeclarations(parent: Node, revision: Revision) {
 }
 
 /**
- * Argo CD reads no Applications in `default`, so the manifest must be applied to another namespace.
+ * Moves an Argo CD declaration from `default` to Argo CD's namespace. Argo CD reads no Applications
+ * in `default`, so the manifest must really be applied elsewhere.
  */
 function inItsNamespace(declaration: KubernetesObject): KubernetesObject {
   const source = sourceOf(declaration);

@@ -1,6 +1,6 @@
-// kustomize takes as long for a parent of hundreds of applications as the search for the roots
-// does, so the likely parent is built meanwhile. A wrong guess only costs time, because a build is
-// reused only for the same files.
+// Starts building the likely parent application while the roots are still being searched, because
+// for hundreds of applications both take about equally long. A wrong guess only costs time, because
+// a build is reused only for the same files.
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { Application, Scope } from './application.ts';
 import { declarationsIn, mayBeBranch } from './deployment.ts';
@@ -10,15 +10,22 @@ import { revisionsOf, type Clone, type Revision } from './revision.ts';
 import { sourceOf } from './sources/declarations.ts';
 import type { Workspace } from './workspace.ts';
 
-/** kustomize builds fewer files than these about as quickly as it starts. */
+/**
+ * The minimum number of files for an early build. kustomize builds fewer files in about the time
+ * that it takes to start.
+ */
 const FILES_MIN = 50;
-/** A parent is declared nearer to the top of the repository than most of its children. */
+/**
+ * How many declarations are tried, from the top of the repository down. A parent is usually
+ * declared nearer to the top than its children.
+ */
 const DECLARATIONS_MAX = 20;
 
 export async function startEarlyBuild(tree: FileTree, clone: Clone, workspace: Workspace) {
   const [revision] = revisionsOf([tree], clone, workspace);
   if (!revision) return undefined;
-  // Looking up a source would read the whole repository first.
+  // This scope resolves no references, because looking up a source would first read the whole
+  // repository.
   const scope: Scope = {
     ...revision,
     siblings: [],

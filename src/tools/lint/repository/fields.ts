@@ -100,7 +100,10 @@ export function once<V>(compute: () => V): () => V {
   return () => (result ??= { value: compute() }).value;
 }
 
-/** For what is read ahead of a render. The application that needs it reports the error. */
+/**
+ * Returns `fallback` if `compute` throws. It is for reads before a render, whose errors the render
+ * of the application reports later.
+ */
 export function orElse<T>(compute: () => T, fallback: T): T {
   try {
     return compute();

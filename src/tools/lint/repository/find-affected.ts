@@ -32,7 +32,7 @@ export interface Affected {
   readonly unread: readonly string[];
 }
 
-/** A HelmRelease or a ResourceSet in another folder may refer to these. */
+/** The kinds to which a HelmRelease or a ResourceSet in another folder may refer. */
 const REFERRED_KINDS =
   /^(ConfigMap|Secret|(Git|Helm|OCI)Repository|HelmChart|ResourceSetInputProvider)$/;
 
@@ -68,7 +68,8 @@ export async function findAffected(
       mayRefer(pair.current, names, deployments.current);
     const open = pairs.filter((pair) => sidesOf(pair).some(isOpen) && isNeeded(pair));
     if (open.length === 0) {
-      // Its patches may pass a changed object on to its children.
+      // A parent that failed to render counts as changed if it may refer to a changed object,
+      // because its patches may pass that object on to its children.
       for (const pair of pairs.filter(({ current }) => current?.isBranch && hasFailed(current))) {
         if (mayRefer(pair.current, names, deployments.current)) changed.add(pair);
       }
@@ -87,7 +88,10 @@ export async function findAffected(
   }
 }
 
-/** A root that ceases to declare itself is pruned, and may take all its applications along. */
+/**
+ * Returns the applications below a root that no longer declares itself. Such a root is pruned,
+ * which may delete all of them.
+ */
 function belowAbandonedRoots(pairs: readonly Pair[]): Pair[] {
   const declaresItself = (node: Node) =>
     objectsOf(node).some(
@@ -125,8 +129,9 @@ async function fingerprintOf(node: Node, { revision }: Deployment) {
 }
 
 /**
- * A folder that was deployed, or that will be, is no application by itself in the other revision.
- * Otherwise it would seem to keep the objects of an application that is switched off or archived.
+ * Drops the roots whose files belong to an application in the other revision. Such a folder was
+ * switched off, archived or is not deployed yet, and as an application of its own it would seem to
+ * keep that application's objects.
  */
 function dropLeftovers(previous: Deployment, current: Deployment, changed: readonly string[]) {
   const readersOf = (file: string, { readers }: Deployment) => readers.get(file) ?? [];
@@ -154,7 +159,10 @@ function dropLeftovers(previous: Deployment, current: Deployment, changed: reado
   }
 }
 
-/** Declarations that were read from raw files cannot be compared with rendered ones. */
+/**
+ * If a parent fails in only one revision, drops the children that were assumed from its raw files,
+ * because they cannot be compared with rendered ones.
+ */
 function dropAssumed(pairs: readonly Pair[]): void {
   for (const pair of pairs) {
     const [failed, ...others] = sidesOf(pair).filter(hasFailed);
@@ -182,7 +190,10 @@ function changedObjects(pair: Pair): string[] {
     );
 }
 
-/** Another Kustomization may already declare a release of the same name. */
+/**
+ * The names of the HelmReleases that the change adds, which are needed because another
+ * Kustomization may already declare a release of the same name.
+ */
 function newReleases({ previous, current }: Pair): string[] {
   const namesIn = (node: Node | undefined) =>
     (node ? objectsOf(node) : []).filter(({ kind }) => kind === 'HelmRelease').map(nameOf);
@@ -236,7 +247,11 @@ function mayRefer(node: Node | undefined, names: ReadonlySet<string>, { revision
 const isUndeclared = ({ application: { deployer }, isBranch }: Node) =>
   !isBranch && (deployer === 'kubectl' || deployer === 'helm');
 
-/** An application that cannot be rendered may lead to an unread file or to an undeclared folder. */
+/**
+ * Adds the changed files that no application reads. If there are any, or an undeclared folder has
+ * changed, applications that cannot be rendered count as affected, because they may be the ones
+ * that use them.
+ */
 function withUnread(
   { pairs, changed }: { pairs: readonly Pair[]; changed: Set<Pair> },
   deployments: Deployments,
@@ -253,7 +268,8 @@ function withUnread(
     .filter((file) => !rootFiles.has(file) && !all.some(({ readers }) => readers.has(file)));
   const parents = new Set(pairs.map(({ current }) => current?.parent));
   const isUnclaimed = unread.length > 0 || [...changed].flatMap(sidesOf).some(isUndeclared);
-  // A parent whose children are known can only patch in other manifests.
+  // If a parent's children are known, an unread file can matter to it only if the file is a
+  // manifest, which a patch could pull in.
   const hasManifest = unread.some((file) =>
     all.some(({ revision }) => revision.index.kindsIn(file).length > 0),
   );

@@ -92,7 +92,8 @@ async function declaredCandidate(file: string, deployment: Deployment): Promise<
     for (const declaration of declarationsIn(file, revision)) {
       all.push(...(await applicationsOf(declaration, { root, parent: undefined }, deployment)));
     }
-    // An application that manages this file brings the others, with its patches.
+    // If an application manages this very file, only that one is a root, because it deploys the
+    // others with its patches applied.
     const managing = all.filter(({ inputs }) => inputs.includes(file));
     return managing.length > 0 ? managing : all;
   });
@@ -162,7 +163,10 @@ function coverageOf(candidates: ReadonlyMap<string, Candidate>, deployment: Depl
   const [managed, plain, reached] = [new Set<string>(), new Set<string>(), new Set<string>()];
   const isIn = (path: string, folders: ReadonlySet<string>): boolean =>
     path !== '.' && (folders.has(posix.dirname(path)) || isIn(posix.dirname(path), folders));
-  /** A weak candidate is also switched off by a plain kustomization or a chart around it. */
+  /**
+   * Whether the file is already covered and so is not a root. A weak candidate is also covered if
+   * it lies inside a plain kustomization or a chart.
+   */
   const has = (file: string, isWeak: boolean) =>
     readers.has(file) || reached.has(file) || isIn(file, managed) || (isWeak && isIn(file, plain));
   const open = async (candidate: Candidate, { isWeak }: { isWeak: boolean }) => {
@@ -184,7 +188,8 @@ function coverageOf(candidates: ReadonlyMap<string, Candidate>, deployment: Depl
       ...root.nodes.values(),
     ])) {
       for (const one of application.folders ?? []) managed.add(one);
-      // The charts of its HelmReleases, which are no applications yet.
+      // Also marks the charts of its HelmReleases as reached, because those releases have not been
+      // expanded into applications yet.
       const inner = isExpanded
         ? []
         : application.inputs.flatMap((file) => candidates.get(file) ?? []);

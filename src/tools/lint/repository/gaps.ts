@@ -16,7 +16,10 @@ export const gapOf = (pair: Pair, revision: Revision) =>
     .map((find) => find(pair, revision))
     .find(Boolean);
 
-/** An application that reads all files below a folder is rendered without the submodules there. */
+/**
+ * Reports a change to a git submodule among the application's inputs. Submodules are not read, so
+ * the render lacks their files.
+ */
 export function submoduleGap(pair: Pair, { previous, current }: Deployments): string | undefined {
   if (!previous) return undefined;
   const [before, after] = [previous.revision.tree, current.revision.tree];
@@ -27,7 +30,10 @@ export function submoduleGap(pair: Pair, { previous, current }: Deployments): st
   return unread && `the change affects the git submodule ${unread}, which is not read`;
 }
 
-/** A source that was missing before comes from elsewhere, but a new name may be a mistake. */
+/**
+ * Reports a `sourceRef` that now names a source outside the repository, which may be a typo. A
+ * source that was already missing before is assumed to be defined elsewhere.
+ */
 function sourceGap({ previous, current }: Pair): string | undefined {
   const { missingSource, declaration } = current?.application ?? {};
   const [before, after] = [previous?.application.declaration, declaration].map((one) =>
@@ -37,7 +43,10 @@ function sourceGap({ previous, current }: Pair): string | undefined {
   return `it now follows ${missingSource}, which is not in the repository`;
 }
 
-/** That the same path exists here does not show what another repository has in it. */
+/**
+ * Reports a switch to another repository. That repository's content is unknown, even if the same
+ * path exists in this one.
+ */
 function repositoryGap({ previous, current }: Pair, { remotes }: Revision): string | undefined {
   const [before = [], after = []] = [previous, current].map(
     (node) => node?.application.repositories,
@@ -63,7 +72,10 @@ function digestGap({ previous, current }: Pair): string | undefined {
   return missing && `only the digest of its chart changes, and ${missing.digest} cannot be pulled`;
 }
 
-/** The versions in Chart.yaml are rendered, but a tool that finds such a lock does not use them. */
+/**
+ * Reports a lock file that does not match Chart.yaml. `lint` renders the versions in Chart.yaml,
+ * but a deployer that finds such a lock file does not use them.
+ */
 function lockGap({ current }: Pair, { tree }: Revision): string | undefined {
   const { inputs = [], declaration } = current?.application ?? {};
   const dependenciesIn = (file: string) =>

@@ -1,5 +1,6 @@
-// An application that the base cannot build still runs as it was in an earlier commit, so its
-// repair is compared with that. All other applications are still compared with the base.
+// If an application cannot be built in the base revision, the cluster still runs an earlier commit
+// of it. A change that repairs it is therefore compared with that commit. All other applications
+// are still compared with the base.
 import { repairedIn } from '../plan/repository/pairs.ts';
 import type { RenderedApplication, Revisions } from '../plan/repository/rendered-application.ts';
 import { findAffected } from './find-affected.ts';
@@ -38,7 +39,8 @@ interface Repair {
 }
 
 /**
- * Each attempt takes as long as a run of `lint`. Only commits that touch the application are tried.
+ * The maximum number of earlier commits to try, because each takes as long as a run of `lint`. Only
+ * commits that touch the application are tried.
  */
 const ATTEMPTS_MAX = 10;
 
@@ -47,7 +49,8 @@ export async function withLastBuilds(first: Comparison, past: Past): Promise<Rev
   let repairs = repairsIn(first);
   let history = repairs.length > 0 ? await historyOf(past.commit, past.git) : [];
   for (let attempt = 0; attempt < ATTEMPTS_MAX && repairs.length > 0; attempt++) {
-    // The repair itself usually touches the cause, wherever that is.
+    // The files of the repair are watched too, because they usually include the one that broke the
+    // build, even outside the application's folder.
     const watched = new Set([...first.changedFiles, ...repairs.flatMap(({ paths }) => [...paths])]);
     const index = history.findIndex(({ files }) => files.some((file) => watched.has(file)));
     const commit = history[index]?.parent;
@@ -57,7 +60,7 @@ export async function withLastBuilds(first: Comparison, past: Past): Promise<Rev
     const open = repairs.filter(({ id }) => stillBroken.some((one) => one.id === id));
     const built = new Set(repairs.filter((one) => !open.includes(one)).map(({ id }) => id));
     revisions = replaced(revisions, earlier.revisions, { ids: built, commit });
-    // A parent that is built again may show a child that is broken too.
+    // Once a parent can be built, it may reveal a child that is broken too.
     const left = new Set(repairedIn(revisions));
     const children = stillBroken.filter(
       ({ id }) => left.has(id) && !repairs.some((one) => one.id === id),
@@ -127,7 +130,8 @@ function replaced(
   const listed = ({ previous = [], current }: Revisions) => [...previous, ...current];
   const known = new Set(listed(earlier).map(({ id }) => id));
   const all = [...listed(revisions), ...listed(earlier)];
-  // An application that is not rendered there either has another name, or has never been deployed.
+  // An application that is missing in the earlier commit had another name there or was never
+  // deployed, so it is not replaced.
   const isLost = (id: string) => !known.has(id) && revisions.current.some((one) => one.id === id);
   const family = new Set([...ids].filter((id) => !isLost(id)));
   for (const id of family) for (const one of all) if (one.parent === id) family.add(one.id);

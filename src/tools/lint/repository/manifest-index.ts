@@ -47,7 +47,10 @@ function flatten(value: Json): KubernetesObject[] {
   return [object as unknown as KubernetesObject];
 }
 
-/** References have a `kind` too, but only objects have it at the start of a line. */
+/**
+ * Finds the kinds of a file's objects without parsing it. References have a `kind` too, but only
+ * objects have it at the start of a line.
+ */
 function kindsInText(text: string): string[] {
   const named = (pattern: RegExp) => Array.from(text.matchAll(pattern), ([, kind = '']) => kind);
   const outer = named(/^kind: *["']?(\w+)/gm);

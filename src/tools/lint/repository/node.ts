@@ -10,7 +10,10 @@ export interface Root {
   /** Names the installation, if the file describes several. */
   readonly variant?: string | undefined;
   readonly isGuess?: boolean | undefined;
-  /** The root's file declares its applications, which are otherwise plain ones. */
+  /**
+   * True if the root's file declares applications. False for a plain chart, kustomization or
+   * folder.
+   */
   readonly isDeclared: boolean;
   /** All applications below this root, by `key`. */
   readonly nodes: Map<string, Node>;

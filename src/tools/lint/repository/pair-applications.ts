@@ -69,7 +69,9 @@ function clustersOf({ previous, current }: Deployments): Map<Root, string> {
   return withMoves(new Map(lists.flat().map((root) => [root, nameOf(root)])), lists);
 }
 
-/** The folder of a cluster may be renamed. */
+/**
+ * Detects renamed cluster folders, by pairing the roots that have the most applications in common.
+ */
 function withMoves(names: Map<Root, string>, [before = [], after = []]: readonly Root[][]) {
   const only = (roots: readonly Root[], others: readonly Root[]) => {
     const known = new Set(others.map((root) => names.get(root)));

@@ -7,7 +7,10 @@ import { mappingAt, mappingsAt, textAt } from './fields.ts';
 import { isWithin } from './git/file-tree.ts';
 import type { Revision } from './revision.ts';
 
-/** A parent with more files than this has many applications, each in a folder of its own. */
+/**
+ * A parent with more files than this is assumed to have many applications, each in a folder of its
+ * own.
+ */
 const OWN_FILES_MAX = 60;
 
 const documentsOf = (text: string) => text.split(/^(?=---(?:\s|$))/m);

@@ -43,7 +43,8 @@ export async function renderPair(pair: Pair, revision: Revision, { isJudged = tr
     next &&
     old.source.release === next.source.release &&
     old.source.namespace === next.source.namespace;
-  // If that fails, each version alone shows which of them is at fault.
+  // If the upgrade cannot be rendered, each version is rendered alone to show which one is at
+  // fault.
   const upgrade = isUpgrade
     ? await renderUpgrade(old, next, revision).catch(() => undefined)
     : undefined;
@@ -61,7 +62,10 @@ export async function renderPair(pair: Pair, revision: Revision, { isJudged = tr
   };
 }
 
-/** What is wrong with the files matters more than a chart that is missing in both revisions. */
+/**
+ * Prefers the error of the partial render if that fails in only this revision, because a fault in
+ * the files matters more than a chart that both revisions lack.
+ */
 const orBroken = (whole?: Rendered, part?: Rendered, otherPart?: Rendered) =>
   whole?.failure && part?.failure && otherPart && !otherPart.failure
     ? { ...part, isBroken: true }
@@ -69,7 +73,10 @@ const orBroken = (whole?: Rendered, part?: Rendered, otherPart?: Rendered) =>
 
 type Parts = Record<(typeof SIDES)[number], Rendered | undefined>;
 
-/** A chart that cannot be downloaded does not hide the manifests beside it. */
+/**
+ * Renders both versions without downloads, so that a chart that cannot be downloaded does not hide
+ * the manifests beside it.
+ */
 async function partsOf(pair: Pair, error: OrdinalError, revision: Revision): Promise<Parts> {
   const gap = failed(error, revision).failure;
   const part = async (node: Pair['current']) =>

@@ -61,7 +61,8 @@ async function renderNeeded(choice: Choice, deployments: Deployments, pairOf: Pa
     await render([...users, ...providers].map((one) => pairOf.get(one)));
     around.push(...users);
   }
-  // A parent may patch the chosen ones, and the change may harm the others, so a failure counts.
+  // A related application that fails to render is judged too: a parent may patch the chosen
+  // applications, and the change may harm the others.
   for (const pair of around.flatMap((one) => pairOf.get(one) ?? [])) {
     if (results.get(pair)?.current?.failure !== undefined) chosen.add(pair);
   }
@@ -147,7 +148,8 @@ function addUnread(
         !pair[side] && other && deployment && blockerOf(other, deployment, changedFiles);
       if (!blocker) continue;
       result[side] = failed(blocker.error, deployment.revision);
-      // The applications of a file are reported in its place.
+      // The entry for the unreadable file is dropped, because its applications are reported
+      // instead.
       const ofFile = blocker.node?.application.key.startsWith('file ') && pairOf.get(blocker.node);
       if (ofFile && !ofFile[otherSide(side)]) results.delete(ofFile);
     }

@@ -29,7 +29,10 @@ export interface Revision extends RenderMode {
   readonly workspace: Workspace;
   /** The clone's remotes, as `repositoryName` gives them. */
   readonly remotes: readonly string[];
-  /** Whether the place is in `tree`. Any branch is, because the change will get there. */
+  /**
+   * Whether the place is in `tree`. Any branch of this repository counts, because the change is
+   * assumed to be merged into it.
+   */
   isHere(place: GitPlace): boolean;
   treeOf(place: GitPlace): Promise<FileTree>;
 }
@@ -48,7 +51,8 @@ export function revisionsOf(
   const indexes = trees.map((tree) => [tree, manifestIndex(tree, workspace)] as const);
   const exists = (path: string) =>
     path !== '.' && trees.some((tree) => tree.realPath(path) ?? tree.submoduleOf(path));
-  // A fork, a mirror or a copy has another URL than its manifests name, but it has their paths.
+  // The manifests of a fork, a mirror or a copy name another URL than its remote. Such a URL counts
+  // as this repository if the paths that it is used with exist here.
   const ownNames = once(() => {
     const proven = indexes
       .flatMap(([, index]) => namedPlaces(index))

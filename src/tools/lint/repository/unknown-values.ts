@@ -25,7 +25,10 @@ export function placeholderFor(name: string, identity: string, workspace: Worksp
 
 export const hasPlaceholder = (text: string) => text.search(PLACEHOLDER) >= 0;
 
-/** Encrypting a value anew changes its placeholder, but not what is known. */
+/**
+ * Summarizes a source of values. The digest ignores placeholders, because re-encrypting a value
+ * changes its placeholder but none of the readable values.
+ */
 export function valuesSourceOf(name: string, values: Json): ValuesSource {
   const text = jsonText(values);
   const known = digestOf(text.replaceAll(PLACEHOLDER, ''));

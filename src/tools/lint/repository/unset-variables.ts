@@ -15,7 +15,10 @@ import type { Sources } from '../render/resolve-sources.ts';
 
 const VARIABLE = /^\$\{\w+(?::?[-=]([\w.-]*))?\}$/;
 
-/** A variable gets its default or the value of the other version, or its field is left out. */
+/**
+ * Resolves the variables that make an object invalid. Each gets its default or the value from the
+ * other version, or else its field is dropped.
+ */
 export function withoutVariables(sources: Sources, onChange: (object: string) => void): Sources {
   const { current, previous } = sources;
   if (current.kind !== 'manifests' || previous?.kind === 'chart') return sources;

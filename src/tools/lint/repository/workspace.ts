@@ -64,7 +64,7 @@ export function keepInCache(file: string, content: Buffer | string): void {
     writeFileSync(partial, content, { mode: 0o600 });
     renameSync(partial, file);
   } catch {
-    // The next run does the work again.
+    // A failed write is harmless, because the next run only repeats the work.
     if (existsSync(partial)) rmSync(partial);
   }
 }

@@ -42,7 +42,7 @@ export function argoMethod(
   const marks = [wanted, stored].flatMap((one) => listIn(one, SYNC_OPTIONS));
   if (!marks.includes('Force=true')) return APPLY;
   const options = [...marks, ...syncOptionsOf(application)];
-  // Argo CD never replaces these, because their content would be deleted with them.
+  // Argo CD never replaces Namespaces and CRDs, because their content would be deleted with them.
   const isSpared = /^(Namespace|CustomResourceDefinition)$/.test(wanted.kind);
   if (options.includes('Replace=true')) {
     const setting = 'the sync options Force=true and Replace=true';
@@ -111,7 +111,8 @@ export function argoSync(cluster: ClusterModel, sync: Sync): void {
       isIgnoredByArgo(refusal.object, field, application);
     if (fields.length > 0 && fields.every(isIgnored)) cluster.overcome(refusal, IGNORED);
   }
-  // This policy is about the whole sync, so it also deletes a hook that has succeeded.
+  // `HookFailed` applies when the sync as a whole fails, so it also deletes hooks that have
+  // succeeded.
   if (refusals.length > 0) for (const hook of hooksOf('PreSync')) deleteBy('HookFailed', hook);
   [...hooksOf('Sync'), ...hooksOf('PostSync')].forEach(run);
   for (const hook of ['PreSync', 'Sync', 'PostSync'].flatMap(hooksOf))

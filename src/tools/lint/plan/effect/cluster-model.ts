@@ -14,7 +14,10 @@ import type { Cause, Outcome, Refusal } from './outcome.ts';
 
 export interface ClusterOptions {
   readonly rulesOf: RulesOf;
-  /** Refused requests count as done, which shows what happens once the user has got past them. */
+  /**
+   * Treats rejected requests as if they had succeeded, to show what happens once the user has
+   * worked around them.
+   */
   readonly passesRefusals: boolean;
   /**
    * The storage objects of both the cluster and the new version, because changes are applied in no
@@ -43,7 +46,9 @@ export class ClusterModel {
     return [...this.#objects.values()];
   }
 
-  /** A deployer stops where the real one would. */
+  /**
+   * Whether a request was rejected, so that the simulated deployer stops where the real one would.
+   */
   get hasFailed(): boolean {
     return this.refusals.length > 0 && !this.#options.passesRefusals;
   }
@@ -105,7 +110,8 @@ export class ClusterModel {
       this.outcomes.set(identity, {
         action: initial ? 'delete' : 'skip',
         object: initial ?? stored,
-        // The first deletion is the one that loses the content.
+        // If the object is deleted twice, the first cause is kept, because that deletion loses the
+        // content.
         cause: this.outcomes.get(identity)?.cause ?? next.cause,
       });
       for (const dependent of this.#goingWith(stored, orphans)) {
@@ -173,7 +179,8 @@ export class ClusterModel {
     for (const stored of leaving.flatMap((claim) => this.find(claim) ?? []))
       this.#own(stored, set, isOwned);
     if (policy?.whenScaled !== 'Delete') return;
-    // The PVCs of a template that is gone belong to no member.
+    // Only the new templates are used, because a scale-down does not delete the PVCs of a removed
+    // template.
     const replicas = { ...spec, replicas: (before as AnySet | undefined)?.spec?.replicas ?? 1 };
     const ordinals = (before as AnySet | undefined)?.spec?.ordinals;
     for (const claim of templateClaimsOf({ ...set, spec: { ...replicas, ordinals } } as AnySet)) {
@@ -201,7 +208,10 @@ export const withMetadata = (object: KubernetesObject, more: KubernetesObject['m
   metadata: { ...object.metadata, ...more },
 });
 
-/** An update keeps what others have added, such as a mark against deletion. */
+/**
+ * Keeps the annotations that others have added to the stored object, such as a protection against
+ * deletion, as a real update does.
+ */
 function withForeignAnnotations(
   versions: Record<'original' | 'wanted' | 'stored', KubernetesObject>,
 ): KubernetesObject {

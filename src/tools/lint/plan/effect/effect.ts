@@ -56,8 +56,9 @@ export function liveObjects(expected: readonly KubernetesObject[], renders: Rend
 }
 
 /**
- * With `passesRefusals`, the upgrade goes on where it is refused. The rules need that, because a
- * user who gets past a refusal must not be surprised by what comes after it.
+ * Computes the effects of the upgrade and of its rollback. With `passesRefusals`, the upgrade
+ * continues after a rejected request, so that the rules can also warn about what follows once the
+ * user has worked around it.
  */
 export function effectsOf(transition: Transition, { passesRefusals }: { passesRefusals: boolean }) {
   const { deployer, installed, from, to, rulesOf } = transition;
@@ -102,7 +103,8 @@ function effectIn(
     if (outcome.object.kind !== 'PersistentVolumeClaim' || !destroys(outcome)) continue;
     const volume = volumeOf(outcome.object, volumes);
     if (!volume) continue;
-    // The PVC may be deleted before or after a change of the reclaim policy.
+    // Both versions must retain the volume, because the PVC may be deleted before or after the
+    // reclaim policy changes.
     const versions = [volume, application.objects.get(identityOf(volume)) ?? volume];
     if (versions.every(isRetained)) outcomes.set(identity, { ...outcome, retained: volume });
   }

@@ -2,7 +2,7 @@
 
 export type HelmVersion = readonly [major: number, minor: number];
 
-/** Is assumed when the version of the program is not known. */
+/** The Helm version that is assumed if the real one is unknown. */
 export const RECENT_HELM: HelmVersion = [4, 2];
 
 /** Before version 4.2, a rollback fails at an object that has left the release but still exists. */

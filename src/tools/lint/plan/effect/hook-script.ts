@@ -35,7 +35,7 @@ export function runHookScript(
       const kinds = Object.keys(KINDS).filter((kind) =>
         words.some((one) => KINDS[kind]?.test(one)),
       );
-      // A variable may stand for any name or selector that the script has.
+      // If the command has a variable, it may refer to any name or selector in the script.
       const targets = /\$/.test(command.replaceAll(/(-n|--namespace)[= ]\S+/g, ''))
         ? everywhere
         : words;

@@ -37,7 +37,8 @@ export function fateUnderAnyTool(object: KubernetesObject): Fate {
   const [ofFlux, fate] = [fluxFate(object), argoFateOnPrune(object)];
   if (isHook(object) || ofFlux.is === 'kept') return KEPT;
   if (fate.is === 'deleted' && ofFlux.condition) return ofFlux;
-  // Charts have this annotation whoever deploys them.
+  // Helm's annotation does not prove that Helm deploys the object, because charts have it under any
+  // deployer.
   const condition =
     'unless that tool is Helm, the only one that heeds helm.sh/resource-policy then';
   return fate.is === 'deleted' && helmKeepsOnUpgrade(object) ? { ...fate, condition } : fate;
@@ -51,7 +52,8 @@ const methodOfAnyTool: MethodOf = (wanted, stored) => {
 export function applyWithAnyTool(cluster: ClusterModel, from: Application, to: Application): void {
   for (const [identity, wanted] of to.objects) {
     const original = from.objects.get(identity);
-    // The tool that a hook was written for recreates it when it is needed.
+    // An existing hook is not updated, because the tool that it was written for recreates it when
+    // needed.
     const isOfHook = isHook(wanted) || (original !== undefined && isHook(original));
     if (!isOfHook || !cluster.find(wanted))
       syncObject(cluster, { wanted, original }, methodOfAnyTool);

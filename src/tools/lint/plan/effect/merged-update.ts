@@ -105,7 +105,8 @@ export function updateOf(versions: Versions, rulesOf: RulesOf): Update | undefin
   if (!rules || versions.wanted.kind === 'CustomResourceDefinition') return undefined;
   const stored = isLive(versions.stored) ? versions.stored : storedObject(versions.stored, rules);
   const updated = mergedObject({ ...versions, stored });
-  // The manifest may name the volume that the PVC has. A rule warns that this is not known.
+  // A volume name that the manifest adds is assumed to be that of the bound volume. A separate rule
+  // warns that this is not known.
   if (namesBoundVolume(stored, updated)) volumeOf(updated).volumeName = BOUND_VOLUME;
   rules.applyDefaults(updated, CONTEXT);
   rules.prepareForUpdate(updated, stored, CONTEXT);
@@ -117,7 +118,10 @@ export interface Rejection {
   readonly changes: readonly FieldChange[];
 }
 
-/** Only what is wrong with the change, not what would also be wrong with a new object. */
+/**
+ * Returns why the API server rejects the update. Errors that would also apply to a new object are
+ * ignored.
+ */
 export function rejectionOf({ stored, updated, rules }: Update): Rejection | undefined {
   const ofUpdate = rules.validateUpdate(updated, stored, CONTEXT);
   if (ofUpdate.length === 0) return undefined;

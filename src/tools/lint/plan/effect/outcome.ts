@@ -19,7 +19,10 @@ export type Cause =
       /** As in `Fate`. */
       readonly condition?: string | undefined;
     }
-  /** The tool `by` deletes it and creates it anew. Without a rejection, it does so each time. */
+  /**
+   * The tool `by` deletes and recreates the object. If there is no `rejection`, it does so on every
+   * sync.
+   */
   | {
       readonly is: 'forced';
       readonly by: string;
@@ -49,7 +52,7 @@ export interface Outcome {
 
 export type Refusal = {
   readonly object: KubernetesObject;
-  /** A sentence on how the deployer gets past it by itself. */
+  /** A sentence on how the deployer works around the refusal by itself. */
   readonly sequel?: string;
 } & (
   | { readonly is: 'immutable'; readonly rejection: Rejection }

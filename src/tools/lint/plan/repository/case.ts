@@ -29,7 +29,10 @@ export interface Case {
 
 export type OwnerOf = (object: KubernetesObject) => Pair | undefined;
 
-/** Of several applications with an object, a changed one that still has it is preferred. */
+/**
+ * Returns a function that finds the application to which an object belongs. If there are several, a
+ * changed one that still has the object is preferred.
+ */
 export function ownerFinder(pairs: readonly Pair[]): OwnerOf {
   const owners = new Map<string, Pair>();
   for (const group of [pairs.filter((one) => !isJudged(one)), pairs.filter(isJudged)]) {
@@ -74,7 +77,8 @@ export function caseOf(finding: Finding, surroundings: Surroundings): Case | und
   const { change, ownerOf, removed } = surroundings;
   if (isOfDeployer(finding.object)) return undefined;
   const outcome = TRAITS[finding.rule].isAboutDeletion && change.effect.outcomeOf(finding.object);
-  // Keeping a Secret that is created anew does not keep its values.
+  // A Secret that is recreated counts as changed rather than deleted, because protecting it from
+  // deletion would not preserve its values.
   const isChanged = finding.rule === 'secret-regenerated' && outcome && outcome.action !== 'delete';
   const deletion =
     outcome && destroys(outcome) && !isChanged ? originOf(outcome, change) : undefined;

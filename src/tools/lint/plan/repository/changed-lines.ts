@@ -34,10 +34,13 @@ export function changedLines(
   });
 }
 
-/** Beyond this distance, a line counts as changed even if it occurs again. It keeps this linear. */
+/**
+ * How many lines ahead the diff looks for a match, which keeps it linear. A line that recurs
+ * further away counts as changed.
+ */
 const SEARCH_MAX = 200;
 
-/** After a difference, it goes on at the nearest pair of equal lines. */
+/** A simple line diff, which resumes at the nearest pair of equal lines after each difference. */
 function difference(old: readonly string[], next: readonly string[]): Omit<ChangedLine, 'file'>[] {
   const result: Omit<ChangedLine, 'file'>[] = [];
   let [from, to] = [0, 0];

@@ -13,7 +13,10 @@ const sourcesOf = (one: RenderedApplication | undefined) => one?.chart?.valuesSo
 const isOpaque = ({ known }: ValuesSource) => known === undefined;
 const namesOf = (sources: Sources) => listText([...new Set(sources.map(({ name }) => name))]);
 
-/** Values that merely become unreadable, or readable, may be the same as before. */
+/**
+ * Whether the readable values differ. Sources that are unreadable in either revision are ignored,
+ * because their values may be unchanged.
+ */
 export function changesKnownValues({ old, next }: Pair): boolean {
   const opaque = new Set(
     [old, next].flatMap(sourcesOf).flatMap((one) => (isOpaque(one) ? one.name : [])),
@@ -49,7 +52,8 @@ export const unreadValues: SettingCheck = ({ old, next }) => {
     };
   }
   const [gone, added] = [withOwnUnknowns(before, after), withOwnUnknowns(after, before)];
-  // With whole values unknown, the render does not show whether the release has data.
+  // A replaced single value matters only for a release with data. A wholly unknown source always
+  // matters, because the render then does not show whether the release has data.
   const replacesValue = gone.length > 0 && objectsWithData(old).length > 0;
   const changed = [
     ...gone.filter(isOpaque),

@@ -1,5 +1,5 @@
-// Turns an error into a warning where the repository does not decide it. What a cluster or a
-// deployer does belongs to the effect, and not here.
+// Lowers an error to a warning if the repository alone cannot show that it will occur. The
+// behaviour of clusters and deployers is modelled in `effect/`, not here.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { imageNameOf } from '../../../catalog/plan/image.ts';
 import { operatedStoreOf } from '../../../catalog/plan/operated-store.ts';
@@ -40,12 +40,13 @@ const onPlaceholder: Doubt = (found) => {
     unknown.filter((one) => standsIn(one, text)).map(({ name }) => name);
   const manifests = manifestsOf(found);
   if (fields.length > 0) {
-    // One known field is enough for a rejection.
+    // There is doubt only if all fields depend on unknown values, because one known field is enough
+    // for a rejection.
     const names = fields.map((field) => namesIn(textOfField(field, manifests)));
     return names.every((list) => list.length > 0) ? dependsOn(names.flat()) : undefined;
   }
   if (removal && removal.reason.is !== 'retargeted') {
-    // A new object may be the old one, if either name is unknown.
+    // If a name depends on an unknown value, an added object may in fact be the removed one.
     const added = objectsOfKind(change.after, removal.object.kind).filter(
       (one) => !change.before.objects.has(identityOf(one)),
     );
@@ -58,7 +59,10 @@ const onPlaceholder: Doubt = (found) => {
   return dependsOn(namesIn([finding.message, ...texts].join()));
 };
 
-/** Unknown values can set any field, but not one that the change itself sets. */
+/**
+ * Doubts a finding because unknown chart values could override any field, unless the change itself
+ * sets that field.
+ */
 const onValues: Doubt = (found) => {
   const { pair, removal } = found;
   const names = unknownOf(found).flatMap(({ name, placeholder }) => (placeholder ? [] : name));
@@ -68,7 +72,10 @@ const onValues: Doubt = (found) => {
   return isOfValues || lineWithValue(found) ? undefined : dependsOn(names);
 };
 
-/** Many applications define their own Namespace, which is deleted with them. */
+/**
+ * Doubts the deletion of a Namespace in which the application has no data. Many applications define
+ * their own Namespace, which is deleted with them.
+ */
 const ownNamespace: Doubt = ({ finding: { rule, object }, change, pair }) => {
   if (rule !== 'namespace-deleted') return undefined;
   const isInside = (one: KubernetesObject) => namespaceOf(one) === nameOf(object);
@@ -85,7 +92,10 @@ const ownNamespace: Doubt = ({ finding: { rule, object }, change, pair }) => {
   return isOwn && !hasData && !isUsed ? 'The application itself has no data there.' : undefined;
 };
 
-/** A Secret often makes way for an ExternalSecret or a SealedSecret of the same name. */
+/**
+ * Doubts the deletion of a Secret that an ExternalSecret, a SealedSecret or a similar resource of
+ * the same name replaces.
+ */
 const providedSecret: Doubt = ({ finding: { rule, object }, deletion, change }) => {
   if (rule !== 'secret-regenerated' || !deletion) return undefined;
   const provider = [...change.after.objects.values()].find(
@@ -98,7 +108,10 @@ const providedSecret: Doubt = ({ finding: { rule, object }, deletion, change }) 
   return provider && `That is harmless if ${labelOf(provider)} provides the same values.`;
 };
 
-/** One commit may remove an application and add an unrelated one with the same mount path. */
+/**
+ * Doubts that a workload succeeds the removed one, because a commit may remove one application and
+ * add an unrelated one with the same mount path.
+ */
 const unrelatedSuccessor: Doubt = ({ finding: { rule, object }, change, pair }) => {
   if (rule !== 'data-left-behind') return undefined;
   const { old, next } = successionsOf(change).find((one) => one.next?.object === object) ?? {};

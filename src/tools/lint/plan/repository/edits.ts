@@ -52,7 +52,10 @@ export function keepingMarkOf(application: RenderedApplication): string {
   return marks[engineOf(application)];
 }
 
-/** Empty, or a sentence that starts with a space. */
+/**
+ * Advises raising the chart's version if Flux would not deploy an edit otherwise. The result is
+ * empty or starts with a space.
+ */
 export function versionAdviceOf({ chart }: RenderedApplication): string {
   return chart?.versioned
     ? ` If you edit the chart for that, raise the version in ${chart.versioned.file} in the same commit, or Flux does not deploy the edit.`

@@ -19,13 +19,20 @@ export interface Outcome {
   readonly application: RenderedApplication;
   /** Why it was not examined. */
   readonly reason: string | undefined;
-  /** If the change may then delete its data: a digest of its previous version. */
+  /**
+   * A digest of the application's previous version. It is set only if the change may delete the
+   * data of an application that was not examined.
+   */
   readonly from: string | undefined;
   /** The entry that accepts that it was not examined. */
   readonly entry: Entry | undefined;
 }
 
-/** Accepting that an application is never examined does not accept the loss of its data. */
+/**
+ * Finds the entry that accepts an unexamined application. If the change may delete its data
+ * (`from`), a general entry is not enough: the entry must name that version, or accept the deletion
+ * of PVCs.
+ */
 export function entryForGap(
   application: RenderedApplication,
   from: string | undefined,

@@ -78,7 +78,10 @@ export function judgeApplications(revisions: Revisions, { rulesOf, accepted }: O
   };
 }
 
-/** Where two applications have an object, the manifest of a changed one counts. */
+/**
+ * Merges the objects of a cluster's applications. If two have the same object, the manifest of a
+ * changed application wins.
+ */
 function rendersOf(group: readonly Pair[], hasBase: boolean): Renders {
   const all = (listOf: (pair: Pair) => Renders['previous']) =>
     group.toReversed().flatMap((pair) => listOf(pair) ?? []);

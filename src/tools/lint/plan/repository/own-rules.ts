@@ -20,7 +20,8 @@ export const deletedWithApplication =
     return [...unretainedClaimsOf(after), ...sets, ...owningDatabasesOf(after)].flatMap(
       (object) => {
         const pair = ownerOf(object);
-        // The rule is also applied to the base alone, to find what is unchanged.
+        // Without `previous`, the old application is preferred, because the rule is also applied to
+        // the base alone to find unchanged findings.
         const application = renders.previous ? pair?.next : (pair?.old ?? pair?.next);
         return (application && problemOf(object, application)) ?? [];
       },

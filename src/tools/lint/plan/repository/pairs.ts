@@ -11,7 +11,7 @@ import { fieldPlace } from '../field-place.ts';
 import { invalidManifest } from '../invalid-manifest.ts';
 
 export interface Pair {
-  /** The latest version that there is. */
+  /** The new version of the application, or the old one if it is removed. */
   readonly application: RenderedApplication;
   /** Absent: the application is new. */
   readonly old: RenderedApplication | undefined;
@@ -44,7 +44,8 @@ export function pairsOf({ previous, current }: Revisions): Pair[] {
       one?.failure ?? (one && isChanged ? invalidObject(one, previous && other) : undefined);
     const former = failureOf(old, next);
     const failure =
-      // A broken base matters more than a chart that neither revision can get.
+      // If the base is broken, that is reported instead of a chart that neither revision can
+      // download.
       (old?.isBroken ? undefined : failureOf(next, old)) ??
       (former && (next ? inBase(former, old) : former)) ??
       (next ? undefined : hiddenBy(application, olds, news)) ??
@@ -52,7 +53,7 @@ export function pairsOf({ previous, current }: Revisions): Pair[] {
     if (isChanged && failure === undefined) return { application, old, next, isChanged };
     const same = isChanged ? old : application;
     const known = same?.failure === undefined ? same : undefined;
-    // Its parent may have changed all the same.
+    // The application counts as unchanged, but keeps its old parent, because that may have changed.
     const earlier = known && { ...known, parent: (old ?? known).parent };
     return { application, old: earlier, next: known, isChanged, ...(failure && { failure }) };
   });
@@ -63,7 +64,8 @@ export function pairsOf({ previous, current }: Revisions): Pair[] {
 
 function inBase(failure: string, old: RenderedApplication | undefined): string {
   const text = `In the base revision: ${failure.replace(/\.$/, '')}`;
-  // The history does not help where the base fails only for `lint`, as with a missing download.
+  // Earlier commits do not help if the base is deployable and only `lint` cannot render it, for
+  // example because a download failed.
   if (old?.cannotBeBuilt === false) return text;
   return `${text}. It was not compared with an earlier commit either. If the clone is shallow, fetch its history. Otherwise review the change by hand, and accept it`;
 }
@@ -84,7 +86,10 @@ export function repairedIn({ previous = [], current }: Revisions): string[] {
   return previous.filter((old) => !old.isContext && isRepaired(old)).map(({ id }) => id);
 }
 
-/** An invalid object that the change leaves alone hides nothing about the change. */
+/**
+ * Describes the first invalid object of the application. Unchanged objects are ignored, because
+ * they hide nothing about the change.
+ */
 function invalidObject(application: RenderedApplication, other?: RenderedApplication) {
   const { objects, chart } = application;
   const isUnchanged = (object: KubernetesObject) =>
@@ -99,7 +104,10 @@ function invalidObject(application: RenderedApplication, other?: RenderedApplica
   return place ? `${invalid.message} (${place.file}:${place.line})` : invalid.message;
 }
 
-/** An application only seems to be missing where one that declares it could not be rendered. */
+/**
+ * Returns a failure if an ancestor could not be rendered in the other revision, because the
+ * application then only seems to be missing there.
+ */
 function hiddenBy(application: RenderedApplication, own: ById, other: ById): string | undefined {
   const ancestors = new Set([application.parent]);
   for (const id of ancestors) {

@@ -55,7 +55,10 @@ function documentsIn({ path: file, text }: SourceFile): Document[] {
 
 const foldersOf = ({ file }: Place) => file.split('/').slice(0, -1);
 
-/** How many names of folders they share, as `base/wiki` and `prod/wiki` share one. */
+/**
+ * The number of folder names that two paths share. For example, `base/wiki` and `prod/wiki` share
+ * one.
+ */
 const nearness = (place: Place, other: Place | undefined) =>
   other ? foldersOf(place).filter((name) => foldersOf(other).includes(name)).length : 0;
 
@@ -135,14 +138,20 @@ function cluesOf(found: Case): [added: string[], removed: string[]] {
 const ownDocument = ({ finding, pair }: Case) =>
   documentOf(finding.object, pair.application) ?? documentOf(finding.object, pair.old);
 
-/** In the folder of the object, in one above it, or in an overlay that has the folder's name. */
+/**
+ * Whether `place` is related to the object at `own`: it is in the object's folder, in a folder
+ * above it, or in an overlay with that folder's name.
+ */
 function concerns(place: Place, own: Place): boolean {
   const [folders, ownFolders] = [foldersOf(place), foldersOf(own)];
   const name = ownFolders.findLast((one) => !/^(apps?|bases?|manifests|resources)$/.test(one));
   return folders.every((one, index) => one === ownFolders[index]) || folders.includes(name ?? '');
 }
 
-/** One application may have the folders of many programs, of which a commit changes several. */
+/**
+ * Finds the changed line that causes a finding. Changes near the object are preferred, because one
+ * application may contain many programs, and a commit may change several of them.
+ */
 function changedCause(found: Case): Place | undefined {
   const { pair, removal } = found;
   const own = ownDocument(found);
@@ -153,7 +162,8 @@ function changedCause(found: Case): Place | undefined {
   const [near] = changes
     .filter((one) => concerns(one, own))
     .toSorted((left, right) => nearness(right, own) - nearness(left, own));
-  // The kind, which is a clue for a removal, is also in the files of other objects.
+  // For a removal, the line is found by the object's kind, which also occurs in the files of other
+  // objects. It must therefore be near the object.
   const isTelling = withValue && (!removal || !near || concerns(withValue, own));
   if (isTelling) return withValue;
   const isInOneFile = changes.every(({ file }) => file === changes[0]?.file);
@@ -188,7 +198,8 @@ export function rootOf(removal: Removal): Removal {
 const firstOfParent = ({ parent }: Pair) => parent && changesOf(parent)[0];
 
 /**
- * Removing a folder does not change its generator, so the object's own place, `own`, is used then.
+ * Where to report the removal of an application. Deleting a folder removes a generated application
+ * without changing its generator, so the object's own place, `own`, is used then.
  */
 function endingPlace({ application, parent }: Pair, own: Place | undefined): Place | undefined {
   const declared = declarationPlace(application);

@@ -86,7 +86,10 @@ export class Removals {
     return way && this.#amongOthers({ object, pair, ...way }, old);
   }
 
-  /** Nothing orders the syncs of two applications, so the one that deletes may come first. */
+  /**
+   * Adjusts a removal for other applications that also have the object. Their syncs are not
+   * ordered, so the deleting one may come first.
+   */
   #amongOthers(removal: Removal, old: RenderedApplication): Removal | undefined {
     const { object, pair, reason } = removal;
     const others = (this.#holders.get(identityOf(object)) ?? []).filter((one) => one !== pair);
@@ -107,7 +110,7 @@ export class Removals {
 
   #endingOf(pair: Pair): Ending | undefined {
     if (!this.#endings.has(pair)) {
-      // An application may declare itself.
+      // This entry stops the recursion for an application that declares itself.
       this.#endings.set(pair, undefined);
       this.#endings.set(pair, pair.old && this.#findEnding(pair, pair.old));
     }
@@ -119,13 +122,14 @@ export class Removals {
     const { declaration, generator } = old;
     const ended = { reason: { is: 'ended' } } as const;
     if (!declaration) return next ? undefined : ended;
-    // A root that ceases to declare itself prunes itself.
+    // A root application that no longer has its own declaration among its objects prunes itself.
     const parent = old.parent === undefined && next ? pair : this.#pairs.get(old.parent ?? '');
     const written = [declaration, generator].find((one) => one && has(parent?.old?.objects, one));
     const through = parent && written && this.#removalOf(written, parent);
     if (through) return { reason: { is: 'ended', through }, condition: through.condition };
     if (written === declaration) return undefined;
-    // Its destination may have changed, and with that its `id`.
+    // The successor is also looked up by its declaration, because a changed destination changes the
+    // `id`.
     const alike = (object: KubernetesObject) =>
       this.#declared.get(identityOf(object))?.find((one) => one.parent === old.parent);
     const successor = next ?? alike(declaration);

@@ -2,7 +2,10 @@
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { Renders } from '../renders.ts';
 
-/** `helm` is a chart that nothing declares, and `kubectl` such a kustomization or folder. */
+/**
+ * The tool that deploys an application. `helm` stands for a chart that nothing declares, and
+ * `kubectl` for a kustomization or folder that nothing declares.
+ */
 export type DeployerName = 'argocd' | 'flux' | 'helmfile' | 'helm' | 'kubectl';
 /** The deployers that run in the cluster, and have kinds of their own. */
 export type ControllerName = Exclude<DeployerName, 'helmfile' | 'helm' | 'kubectl'>;
@@ -110,7 +113,7 @@ export interface RenderedApplication {
   readonly comparedWith?: string | undefined;
   /** Why a part could not be rendered. Both revisions lack that part, and the rest is judged. */
   readonly gap?: string | undefined;
-  /** Not even a part can be rendered, although one can in the other revision. */
+  /** Even a partial render fails, although it succeeds in the other revision. */
   readonly isBroken?: boolean | undefined;
   /** The releases, charts and namespaces that it names, which are known without a render. */
   readonly targets?: (() => readonly string[]) | undefined;
@@ -118,9 +121,15 @@ export interface RenderedApplication {
   readonly isContext?: boolean | undefined;
 }
 
-/** An application that only one list has is removed or new, so affected ones must be in both. */
+/**
+ * The applications of two revisions. One that is in only one list counts as removed or new, so
+ * every other affected application must be in both.
+ */
 export interface Revisions {
-  /** Without it, only standing dangers are found. */
+  /**
+   * The applications of the base revision. If absent, no upgrade is judged, and only the risks of
+   * `current` itself are found.
+   */
   readonly previous?: readonly RenderedApplication[] | undefined;
   readonly current: readonly RenderedApplication[];
 }

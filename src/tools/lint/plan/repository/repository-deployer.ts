@@ -37,7 +37,8 @@ export function repositoryDeployer(pairs: readonly Pair[], removals: Removals): 
     cluster.delete(object, { is: 'removed', text: removalText(removal), condition }, { orphans });
   };
   return {
-    // Only Helm's deletions and refusals do not name their tool.
+    // The name is used only for Helm's deletions and refusals, because those of the other tools
+    // name their tool themselves.
     name: 'Helm',
     keepingAnnotations: HELM_KEEP,
     keeps: helmKeepsOnUpgrade,
@@ -82,7 +83,10 @@ export function repositoryDeployer(pairs: readonly Pair[], removals: Removals): 
 
 const REINSTALLED = 'Flux then uninstalls the release, and installs it again.';
 
-/** An object is explained by its own deletion rather than by that of its Namespace. */
+/**
+ * Sorts Namespaces and CRDs last, so that an object is explained by its own deletion rather than by
+ * that of its Namespace.
+ */
 const rankOf = ({ object }: Removal) =>
   Number(/^(Namespace|CustomResourceDefinition)$/.test(object.kind));
 
@@ -120,7 +124,8 @@ function sync(cluster: ClusterModel, next: RenderedApplication, { from, own }: A
   const { declaration, deployer } = next;
   const to = applicationOf(next.objects);
   if (deployer === 'argocd') {
-    // An object of another Application differs in its tracking annotation.
+    // An object that comes from another Application is out of sync too, because its tracking
+    // annotation differs.
     const isOutOfSync = (one: KubernetesObject) =>
       !jsonEqual(one, own.objects.get(identityOf(one)));
     argoSync(cluster, { from, to, application: declaration, isOutOfSync });
@@ -161,7 +166,10 @@ function rejectedInUpgrade(
     .filter(({ is }) => is === 'immutable' || is === 'cannot-expand');
 }
 
-/** Helm uninstalls the failed revision, so the marks in the new manifests count. */
+/**
+ * The objects that Flux deletes if it uninstalls the release after a failed upgrade. Helm
+ * uninstalls the failed revision, so the annotations of the new manifests decide.
+ */
 function remediationOf(pair: Pair, next: RenderedApplication): Removal[] {
   if (!remediatesByUninstalling(next.declaration)) return [];
   return [...applicationOf(upgradedObjects(pair)).objects.values()]

@@ -39,8 +39,9 @@ const onCondition = (fate: Fate, condition: string | false): Fate =>
   fate.is === 'deleted' && condition ? { is: 'deleted', condition } : fate;
 
 /**
- * When the object leaves an application that stays. The application may see the new commit before
- * its own declaration is updated, so it prunes if either version does.
+ * What happens to an object that is removed from an application which itself remains. The
+ * application may see the new commit before its own declaration is updated, so it prunes if either
+ * version of the declaration does.
  */
 export function fateOnPrune(
   object: KubernetesObject,
@@ -68,7 +69,7 @@ export function fateOnPrune(
   }
 }
 
-/** When the application is deleted or uninstalled. */
+/** What happens to an object when its application is deleted or uninstalled. */
 export function fateOnDeletion(object: KubernetesObject, application: RenderedApplication): Fate {
   const { declaration } = application;
   switch (engineOf(application)) {

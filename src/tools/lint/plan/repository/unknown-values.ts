@@ -10,7 +10,10 @@ const DROPPED = new WeakMap<KubernetesObject, [path: string, value: string][]>()
 export const standsIn = ({ placeholder }: UnknownValue, text: string) =>
   placeholder !== undefined && placeholder !== '' && text.includes(placeholder);
 
-/** A placeholder is no number or quantity, so such a field is left out, and the rest is judged. */
+/**
+ * Removes the fields in which a placeholder stands where a number or quantity is required, so that
+ * the rest of the object can be judged.
+ */
 export function withoutUnreadableFields(application: RenderedApplication): RenderedApplication {
   const { unknown = [], objects, repeated, chart } = application;
   if (!unknown.some(({ placeholder }) => placeholder)) return application;
@@ -32,7 +35,8 @@ function repair(object: KubernetesObject, unknown: readonly UnknownValue[]): Kub
   const { apiVersion, kind } = object;
   const isReadable = (part: unknown) =>
     applicationOf([{ apiVersion, kind, metadata: {}, ...(part as object) }]).malformed.size === 0;
-  // `alone` puts a value where this one is, in an object that has nothing else.
+  // `alone` wraps a value in an otherwise empty object at the current path, so that the field can
+  // be decoded on its own.
   const visit = (value: unknown, path: string, alone: (value: unknown) => unknown): unknown => {
     if (Array.isArray(value)) {
       const items = value.map((item) => visit(item, path, (one) => alone([one])));

@@ -19,7 +19,8 @@ export function unseenLosses({ previous = [], current }: Revisions): (id: string
     if (!pair?.old) return false;
     const { old, next } = pair;
     if (removals.of(pair).some(({ object }) => nameOf(object) === id)) return true;
-    // The controller adds the finalizers to the Applications of a set, so the rules see none.
+    // The ApplicationSet controller adds the finalizers to its Applications at run time, so the
+    // rules cannot see that their objects would be deleted.
     const isSet = old.declaration?.kind === 'ApplicationSet';
     if (!next) return isSet;
     // The rules also cannot tell what a parent that is not rendered does to a child that leaves.

@@ -30,12 +30,15 @@ function otherBackend(old: Server, next: Server): Problem | undefined {
   };
 }
 
-/** Other rules compare the mounts, but do not know the setting. */
+/**
+ * Finds a backend whose configured directory changes. Other rules compare the mounts, but do not
+ * read this setting.
+ */
 function otherDirectory(old: Server, next: Server): Problem | undefined {
   const [from, to] = [old, next].map((one) => backendOf(one, 'directory'));
   if (!from || !to || from === to) return undefined;
   const [before, after] = [locate(from, old), locate(to, next)];
-  // leftOnNodes judges a directory with a `source`.
+  // A directory with a `source`, such as a host path, is judged by `leftOnNodes` instead.
   if (!outlivesPod(before) || before.source !== undefined) return undefined;
   if (before.volume === after.volume && before.inner === after.inner) return undefined;
   const disk = old.workload.disks.find(({ volume }) => volume === before.volume);

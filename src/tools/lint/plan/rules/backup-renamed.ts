@@ -13,7 +13,7 @@ import { groupKindOf } from '../object-names.ts';
 interface Source {
   readonly object: KubernetesObject;
   readonly claim: string;
-  /** What a restore needs to find its backups. */
+  /** The name of the series of backups, which a restore needs in order to find them. */
   readonly series: string;
 }
 

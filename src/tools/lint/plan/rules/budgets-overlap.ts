@@ -32,7 +32,8 @@ function overlap({ object }: Workload, budgets: readonly PodDisruptionBudget[]):
 
 function weakerThanQuorum({ object, replicas }: Workload, budget: PodDisruptionBudget): Problem[] {
   const asked = object.kind === 'OrdinalSet' ? (object as AnySet).spec?.minAvailable : undefined;
-  // A running set counts the members that it is removing, and gives its leader another budget.
+  // The set's own PDB is not judged, because the controller adjusts it at run time for members that
+  // are being removed, and gives the leader a separate PDB.
   const isOwn = budget.metadata.annotations?.['apps.ordinal.dev/made-for'] === nameOf(object);
   if (asked === undefined || isOwn) return [];
   const [quorum, kept] = [quorumSize(asked, replicas), Math.max(keptReady(budget, replicas), 0)];

@@ -46,7 +46,7 @@ const leftOnClaims: Rule = (change) =>
       ),
   );
 
-/** Undefined without a cluster. */
+/** Whether the cluster has one of the disk's PVCs. Undefined if no cluster was read. */
 const isInCluster = ({ namespace }: Workload, { claims }: Disk, { renders }: Change) =>
   renders.liveClaims && claims.some((claim) => renders.liveClaims?.has(`${namespace}/${claim}`));
 
@@ -159,7 +159,10 @@ function replaced(found: Case, replacement: Disk): Problem {
   };
 }
 
-/** The pod of such a hook would wait for a PVC that no longer exists. */
+/**
+ * Explains why reassigning is impossible if an upgrade hook mounts the old PVC: its pod would wait
+ * for a PVC that no longer exists.
+ */
 function hookObstacle({ old, disk, change }: Case): string | undefined {
   const hooks = jobsOn(change.after, old.namespace, disk.claims)
     .filter(({ object }) => hookEventsOf(object).some((event) => event.endsWith('-upgrade')))
@@ -170,7 +173,10 @@ function hookObstacle({ old, disk, change }: Case): string | undefined {
 
 const KIND = 'PersistentVolumeClaim';
 
-/** Advice wherever the manifest of the new PVC cannot be applied to a copy of the old one. */
+/**
+ * Advice for each field in which the new PVC's manifest could not be applied to a copy of the old
+ * PVC.
+ */
 function misfitsOf(claim: PersistentVolumeClaim, { old, disk, change }: Case): string[] {
   const source =
     disk.template ?? objectNear<PersistentVolumeClaim>(change.before, old, [KIND, disk.claims[0]]);

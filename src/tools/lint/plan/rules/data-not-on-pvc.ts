@@ -35,7 +35,10 @@ function lostWithPod(workload: Workload, application: Application): Problem | un
   return lost && lostDirectory(lost, server);
 }
 
-/** A PVC shows that the data was meant to stay, so this is not counted as an old warning. */
+/**
+ * Reports that the upgrade loses data which the previous version kept outside a PVC. The new PVC
+ * shows that the data is meant to last, so this does not count as an unchanged warning.
+ */
 const lostInUpgrade = (old: Problem, { object }: Workload, standing?: Problem): Problem => ({
   ...old,
   object,

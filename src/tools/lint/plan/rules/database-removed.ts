@@ -33,7 +33,8 @@ export const databaseRemoved: Rule = (change) => {
   if (workloads.length + resources.length === 0) return [];
   const clients = remainingClients(change);
   const hostsOf = hostFinder(change.before);
-  // A Service that stays with other pods, as when replicas are removed, still leads to the data.
+  // A Service that still selects a remaining workload with data still leads to that data, for
+  // example when only the replicas are removed.
   const staying = [...change.before.workloads].flatMap(([identity, one]) =>
     one.disks.length > 0 && change.after.workloads.has(identity) ? one : [],
   );

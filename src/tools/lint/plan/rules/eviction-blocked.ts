@@ -7,7 +7,7 @@ import { labelOf, listText } from '../object-names.ts';
 
 export const evictionBlocked: Rule = ({ after }) =>
   budgetedWorkloads(after).flatMap(([object, covered]): Problem[] => {
-    // The number of these pods is not in the manifests.
+    // The manifests do not show how many pods a DaemonSet has.
     if (covered.some((one) => one.object.kind === 'DaemonSet')) return [];
     const pods = covered.reduce((sum, { replicas }) => sum + replicas, 0);
     if (pods === 0 || keptReady(object, pods) < pods) return [];

@@ -20,7 +20,8 @@ export const filesDeleted: Rule = (change) =>
     if (!added) return [];
     return [
       {
-        // The manifests do not decide the conditions of a script.
+        // This is only a warning, because the manifests do not show whether the script's conditions
+        // hold.
         severity: 'warning',
         object: pair.next.workload.object,
         message: `A new script of container ${added.container} can delete ${added.path}, where the data is.`,

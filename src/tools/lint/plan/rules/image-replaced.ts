@@ -27,7 +27,7 @@ export const imageReplaced: Rule = (change) =>
 function problemOf(pair: ContainerPair): Problem | undefined {
   const [old, next] = [pair.old.container, pair.next.container];
   const database = databaseOf(old);
-  // The rule major-version reports another database.
+  // A change to a different database is reported by the rule `major-version`.
   if (!database || databaseOf(next) !== database || losesClaims(pair)) return undefined;
   const danger = otherFamily(pair, database) ?? otherLibc(pair, database);
   if (!danger) return undefined;
@@ -50,7 +50,8 @@ const losesClaims = ({ old, next }: ContainerPair) =>
 function otherFamily(pair: ContainerPair, database: Database): Danger | undefined {
   const { old, next } = pair;
   const [from, to] = [old, next].map(({ container }) => familyOf(container.image, database));
-  // An unknown image of the same name is probably a copy. Others mostly extend the official one.
+  // An image of unknown family with the same name is probably a copy. Other unknown images mostly
+  // extend the official one.
   const isCopy = imageNameOf(old.container) === imageNameOf(next.container);
   if (from === to || ((!from || !to) && isCopy) || (from ?? 'official') === (to ?? 'official'))
     return undefined;

@@ -12,9 +12,11 @@ import { allContainers, containersOn } from '../workload.ts';
 import { operatedVersions } from './operated-versions.ts';
 
 export const majorVersion: Rule = (change) => {
-  // A sidecar often has the image of the database too.
+  // Only one problem per workload is reported, because a sidecar often has the database's image
+  // too.
   const onDisks = containerPairsOf(change).flatMap((pairs) => pairs.flatMap(problemOf).slice(0, 1));
-  // Several workloads of an application use one database.
+  // Duplicate messages are dropped, because several workloads of an application may use one
+  // database.
   const said = new Set(onDisks.map(({ message }) => message));
   const elsewhere = containersIn(change, migratesDatabase)
     .flatMap(problemOf)

@@ -33,7 +33,7 @@ function problemOf(old: Workload, next: Workload, change: Change): Problem | und
   const [from, to] = [old.replicas, next.replicas];
   const specIn = ({ manifests }: Application) =>
     (manifests.get(identityOf(next.object)) as AnySet | undefined)?.spec;
-  // A cluster keeps its number if neither manifest has one.
+  // If neither manifest sets `replicas`, the cluster keeps its current value.
   const isLeftAlone = [change.applied, change.after].every(
     (one) => typeof specIn(one)?.replicas !== 'number',
   );

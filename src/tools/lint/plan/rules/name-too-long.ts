@@ -7,7 +7,8 @@ export const nameTooLong: Rule = ({ before, after }) =>
     const fault = nameLengthFault(object);
     if (fault === undefined) return [];
     return {
-      // Some hashes are shorter, so a set that is installed may have had pods.
+      // An installed set gets only a warning, because some revision hashes are short enough for it
+      // to have had pods.
       severity: before.workloads.has(identity) ? 'warning' : 'error',
       object,
       message: `The API server rejects its pods, because ${fault}.`,

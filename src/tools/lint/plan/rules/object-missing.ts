@@ -47,12 +47,15 @@ function isMissing(outcome: Outcome, change: Change): boolean {
     object.kind === 'PersistentVolumeClaim' ||
     originOf(outcome, change).object.kind === 'Namespace';
   if (action === 'delete') return !isReported;
-  // If the previous version lacked it in the same way, it comes from somewhere else.
+  // If the previous version did not create the object either, it must come from somewhere else.
   const wasSkipped = change.applied.objects.has(identityOf(object)) && !change.renders.live;
   return action === 'skip' && !wasSkipped;
 }
 
-/** An operator or a script may create an object whose name it has. */
+/**
+ * Returns the texts of a script or a custom resource. If they mention an object's name, the script
+ * or the operator may create that object.
+ */
 function namesMadeBy(object: KubernetesObject): string[] {
   if (runsScript(object)) {
     return allContainers(podsOf(object)).flatMap(({ command = [], args = [], env = [] }) => [

@@ -10,7 +10,8 @@ import { identityOf, labelOf, listText } from '../object-names.ts';
 export const pvcDeletedOnRollback: Rule = (change) => {
   const { effect, deployer, renders } = change;
   if (renders.release === undefined) return [];
-  // The remedy for a foreign object protects it.
+  // Objects that the deployer refuses to adopt are skipped, because the remedy for that refusal
+  // already protects them.
   const adopted = new Set(effect.refusals.map(({ object }) => effect.outcomeOf(object)));
   const survivors = [...effect.outcomes.values()].filter(
     (one) => one.object.kind === 'PersistentVolumeClaim' && /^(update|leave)$/.test(one.action),
@@ -31,7 +32,10 @@ export const pvcDeletedOnRollback: Rule = (change) => {
   return [...ofSurvivors, ...ofNewMembers(change)];
 };
 
-/** The rollback of a scale-up is a scale-down. */
+/**
+ * Finds the PVCs of new members that `whenScaled: Delete` removes, because rolling back a scale-up
+ * is a scale-down.
+ */
 function ofNewMembers({ effect, rollback, after }: Change): Problem[] {
   const bySet = new Map<string, string[]>();
   for (const { object, action } of effect.outcomes.values()) {

@@ -35,7 +35,10 @@ export const pvcDeleted: Rule = (change) => {
 const usersOf = (claim: KubernetesObject, { users }: Change['before']) =>
   users.get(`${namespaceOf(claim)}/${nameOf(claim)}`) ?? [];
 
-/** An installation does not create these, but the pods that mount them show that they exist. */
+/**
+ * Finds PVCs that are upgrade hooks, which Helm deletes and recreates. The simulated installation
+ * does not create them, but the pods that mount them show that they exist.
+ */
 function recreatedHooks({ before, after, effect, renders }: Change): Outcome[] {
   return objectsOfKind(after, KIND)
     .filter((claim) => !renders.live && isDeletedAsHook(claim))

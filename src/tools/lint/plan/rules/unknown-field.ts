@@ -29,7 +29,8 @@ const OF_STORAGE =
 const OF_TOOLS = /^sops$|(^|\.)\$/;
 
 export const unknownField: Rule = ({ after, applied, deployer, renders }) => {
-  // `ordinal plan` asks the cluster, which knows its own version.
+  // The rule is skipped for `ordinal plan`, whose dry run asks the real API server, which knows its
+  // own fields.
   if (renders.live) return [];
   return [...after.manifests].flatMap(([identity, object]) => {
     const mistakes = slipsIn(object);

@@ -77,7 +77,8 @@ function rejectedGrowth(object: KubernetesObject, { size, obstacle }: Growth): P
 function immutableChange(object: KubernetesObject, rejection: Rejection, change: Change): Problem {
   const fields = rejectedFields(object, rejection);
   const message = `Kubernetes rejects this upgrade, because it changes what is immutable: ${fieldsText(object, fields)}.`;
-  // Something else may have removed a finished hook.
+  // A hook Job gets only a warning, because something else may already have removed the finished
+  // Job.
   const severity = isHook(object) && object.kind === 'Job' ? 'warning' : 'error';
   return { severity, object, message, fields, ...wayThrough(object, fields, change) };
 }
@@ -97,7 +98,10 @@ function replacedByScript(wanted: KubernetesObject, outcome: Outcome, { rulesOf 
   } satisfies Problem;
 }
 
-/** The server has added rollingUpdate as a default, and no manifest's change removes it. */
+/**
+ * Explains a strategy change that is rejected because of `rollingUpdate`. The API server added that
+ * field as a default, so applying the new manifest does not remove it.
+ */
 function leftoverStrategy(object: KubernetesObject, { updated }: Update, { after }: Change) {
   if (object.kind !== 'Deployment' && object.kind !== 'StatefulSet') return undefined;
   const field = object.kind === 'Deployment' ? 'strategy' : 'updateStrategy';
@@ -119,7 +123,10 @@ function leftoverStrategy(object: KubernetesObject, { updated }: Update, { after
   } satisfies Problem;
 }
 
-/** A cluster gives its default class to a PVC that names none. */
+/**
+ * Warns if a PVC that named no StorageClass now names one. The cluster gave the PVC its default
+ * class, which may be a different one.
+ */
 function namedClass(object: KubernetesObject, { stored }: Update, { live }: Change) {
   if (object.kind !== 'PersistentVolumeClaim' || live.has(identityOf(object))) return undefined;
   const classOf = (claim: PersistentVolumeClaim) => claim.spec?.storageClassName;

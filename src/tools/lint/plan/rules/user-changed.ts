@@ -40,7 +40,7 @@ function problemOf({ old, next }: ContainerPair): Problem | undefined {
   const hasGroup = hasPvc(next) && next.workload.pod.securityContext?.fsGroup !== undefined;
   const mustOwn = database?.files?.mustOwn === true;
   const [, named] = /\bchown\s+(?:-\S+\s+)*["']?([^\s:"']+)/.exec(scriptsOnFiles(old)) ?? [];
-  // A chart that starts to name the user mostly names the one that its image has always had.
+  // A chart that newly sets `runAsUser` usually sets the user that its image has always had.
   const isLikelySame =
     named === undefined ? hasGroup || settingOf(old, 'runAsNonRoot') : named === String(user);
   if (owner === undefined && isLikelySame) return undefined;
@@ -66,7 +66,10 @@ function problemOf({ old, next }: ContainerPair): Problem | undefined {
   };
 }
 
-/** Without runAsUser, only the image knows its user, so this is never certain. */
+/**
+ * Warns if `runAsUser` is removed. The image then decides the user, which the manifests do not
+ * show, so the finding is never certain.
+ */
 function leftToImage({ old, next }: ContainerPair): Problem | undefined {
   const owner = settingOf(old, 'runAsUser');
   const usual = ownerOfFiles(next.container.image, databaseOf(next.container), undefined);
@@ -84,7 +87,10 @@ function leftToImage({ old, next }: ContainerPair): Problem | undefined {
 
 const writesFiles = (running: Running) => keptMountsOf(running).some(({ readOnly }) => !readOnly);
 
-/** Only root may do that. A container without runAsUser may be root. */
+/**
+ * Whether the container runs `chown` and may be root, which `chown` requires. Without `runAsUser`
+ * it may be root.
+ */
 const changesOwner = (running: Running) =>
   !settingOf(running, 'runAsUser') &&
   textsOf(running.container, running.workload, running.application).some((text) =>

@@ -15,7 +15,10 @@ export interface TreeEntry {
 export interface FileTree {
   /** By their real paths. */
   readonly entries: ReadonlyMap<string, TreeEntry>;
-  /** Without symbolic links. Undefined if it does not exist in the repository. */
+  /**
+   * Resolves the symbolic links in a path. Undefined if the result does not exist in the
+   * repository.
+   */
   realPath(path: string): string | undefined;
   isFile(path: string): boolean;
   isFolder(path: string): boolean;
@@ -36,7 +39,10 @@ export interface FileTree {
 
 /** Linux's limit for nested symbolic links. */
 const LINKS_MAX = 40;
-/** Links between folders can multiply a few files without end. */
+/**
+ * The maximum number of listed files, because links between folders can multiply a few files
+ * endlessly.
+ */
 const LISTED_MAX = 500_000;
 
 export const isWithin = (path: string, folder: string) =>

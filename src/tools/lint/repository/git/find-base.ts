@@ -48,7 +48,8 @@ function defaultBranch(lines: readonly string[], environment: NodeJS.ProcessEnv)
   const refs = new Map(lines.map((line) => line.split(' ') as [string, string | undefined]));
   const named = (branch: string) =>
     [`refs/remotes/origin/${branch}`, `refs/heads/${branch}`].find((ref) => refs.has(ref));
-  // Another branch in its place could hide the changes of the pull request.
+  // If CI names a target branch, there is no fallback, because comparing with another branch could
+  // hide the changes of the pull request.
   const target = TARGET_VARIABLES.map((name) => environment[name]).find(Boolean);
   if (target !== undefined) return named(target);
   const [only, ...others] = refs.keys();

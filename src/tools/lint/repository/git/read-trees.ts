@@ -7,11 +7,14 @@ import { inputError } from '../../render/application-source.ts';
 import { fileTree, type FileTree, type TreeEntry } from './file-tree.ts';
 import { gitEnvironment, runGit, type Git } from './run-git.ts';
 
-/** The largest manifests, which are CRDs, have a few MiB. */
+/** The size limit of a file. The largest manifests, which are CRDs, have a few MiB. */
 const FILE_MIB_MAX = 32;
 /** One run of git also reads the neighbours of a file, up to this size. */
 const BATCH_BYTES_MAX = 8 * 2 ** 20;
-/** Small files, such as kustomizations, are needed many times, and many of them are alike. */
+/**
+ * Files up to this size are cached. Small files, such as kustomizations, are needed many times, and
+ * many of them are identical.
+ */
 const KEPT_BYTES_MAX = 16 * 2 ** 10;
 const EXECUTABLE = '100755';
 const TYPES: Readonly<Record<string, TreeEntry['type']>> = { 120000: 'link', 160000: 'submodule' };

@@ -9,7 +9,10 @@ import type { FileTree } from './file-tree.ts';
 import { commitTree } from './read-trees.ts';
 import { commitOf, runGit } from './run-git.ts';
 
-/** Other forms would read a folder of this machine, or start one of git's helper programs. */
+/**
+ * Matches the URLs that may be fetched. Other forms would read a folder of this machine, or start
+ * one of git's helper programs.
+ */
 const NETWORK_URL = /^((https?|ssh|git):\/\/\w|\w[\w.-]*@\w[\w.-]*:)/;
 /** The variables that a git hook sets for the user's repository. */
 const OF_ONE_REPOSITORY = /^GIT_(DIR|WORK_TREE|INDEX_FILE|COMMON_DIR|OBJECT_DIRECTORY|PREFIX)$/;

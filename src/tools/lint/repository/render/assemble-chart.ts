@@ -28,9 +28,12 @@ export interface AssembledChart {
 
 type ChartFiles = Map<string, Buffer>;
 
-/** Real charts nest three or four deep. */
+/** The maximum nesting of subcharts. Real charts nest three or four deep. */
 const DEPTH_MAX = 10;
-/** Templates see these only through `.Files`. */
+/**
+ * Matches YAML and Markdown files that are not part of the chart's structure. Templates can see
+ * them only through `.Files`.
+ */
 const BESIDE_CHART = /^(?!templates\/|charts\/|crds\/)(.*\/)?([^/]+\.ya?ml|[^/]+\.md(\.gotmpl)?)$/;
 const OF_CHART = /^(Chart|values|requirements)\.yaml$/;
 
@@ -105,7 +108,10 @@ export async function assembleChart(
 
 const isSchema = (path: string) => posix.basename(path) === 'values.schema.json';
 
-/** Helm would download the target of a `$ref`, or read it from the disk. */
+/**
+ * Whether the schema refers to nothing outside itself. Helm would download the target of an
+ * external `$ref`, or read it from the disk.
+ */
 function isClosed(schema: Buffer): boolean {
   const leadsOutside = (name: string, value: unknown) =>
     typeof value === 'string' &&
@@ -186,7 +192,7 @@ function unpacked(archive: Buffer, name: string, depth: number): ChartFiles {
   if ([...files.keys()].some((path) => posix.normalize(path) !== path || path.startsWith('../'))) {
     throw inputError(`the archive of the chart ${name} has a path that leads out of its folder`);
   }
-  // Helm applies it only to folders.
+  // Helm applies `.helmignore` only to folders, so it must not take effect on an unpacked archive.
   files.delete('.helmignore');
   return withSubcharts(files, depth);
 }

@@ -35,12 +35,15 @@ interface Step {
   readonly revision: Revision;
   /** Builds a folder that has the configurations of plugins. */
   readonly build: (kustomization: Kustomization, parents: Step['parents']) => Promise<string>;
-  /** Empty, or it ends with a slash. */
+  /** The path of this kustomization's folder in the copy. It is empty or ends with a slash. */
   readonly prefix: string;
   readonly parents: readonly Kustomization[];
 }
 
-/** Kustomizations that include each other several times can multiply without end. */
+/**
+ * Limits the size of a copy, because kustomizations that include each other several times can
+ * multiply endlessly.
+ */
 const FILES_MAX = 20_000;
 const DEPTH_MAX = 40;
 const JOINED_MIN = 50;
@@ -114,7 +117,10 @@ export async function copyKustomization(kustomization: Kustomization, step: Step
   for (const fill of pending) await fill();
 }
 
-/** One file is much quicker than hundreds, but an error cannot name the original. */
+/**
+ * Joins many resource files into one. kustomize reads one file much faster than hundreds, but its
+ * errors then cannot name the original file.
+ */
 function joined(content: JsonObject, { tree, folder }: Kustomization): JsonObject {
   const resources = textsAt(content, 'resources');
   const isFile = (reference: string) => tree.isFile(pathFrom(folder, reference));
@@ -180,7 +186,8 @@ function usablePlugin(
   const annotations = jsonText((configuration as JsonObject)['metadata']);
   const isBuiltIn = textAt(configuration, 'apiVersion') === 'builtin' && !/List$|^Helm/.test(kind);
   if (isBuiltIn && !annotations.includes('/function')) return [mapPaths(configuration, replace)];
-  // It only decrypts Secrets, which are then as unknown as those that only the cluster has.
+  // These plugins only decrypt Secrets, so they are skipped. The Secrets are then unknown, like
+  // those that only the cluster has.
   if (/^(ksops|SopsSecretGenerator)$/.test(kind)) return [];
   if (!step.revision.workspace.allowExec) {
     if (step.revision.isPartial) return [];

@@ -17,7 +17,10 @@ export interface ReleaseSettings extends Partial<
   readonly values: readonly string[];
 }
 
-/** Many charts refuse to render a ServiceMonitor that their values ask for without these. */
+/**
+ * The APIs that are assumed to be installed. Without them, many charts refuse to render a
+ * ServiceMonitor that their values enable.
+ */
 const USUAL_APIS = ['ServiceMonitor', 'PodMonitor', 'PrometheusRule'].map(
   (kind) => `monitoring.coreos.com/v1/${kind}`,
 );

@@ -29,7 +29,10 @@ export interface HelmfileTemplate {
 }
 
 const HELMFILE_SECONDS_MAX = 60;
-/** A template that reads more files than this, one after the other, does not end. */
+/**
+ * The maximum number of files that a template may read in turn. One that reads more is assumed to
+ * be in an endless loop.
+ */
 const READS_MAX = 20;
 const FORBIDDEN = /(?<![\w.$])(exec|envExec|tpl|readDir\w*|isFile|isDir|getHostByName)\b/;
 
@@ -151,7 +154,10 @@ function inTurn<T>(workspace: Workspace, work: () => Promise<T>): Promise<T> {
   return result;
 }
 
-/** A command that a template runs may need any file. */
+/**
+ * Copies the whole revision into a folder, because a command that a template runs may need any
+ * file.
+ */
 function copyOf({ tree, workspace }: Revision): string {
   const files = [...tree.entries.keys()].filter((file) => tree.isFile(file));
   return shared(

@@ -31,7 +31,7 @@ const OTHER_FIELDS = `apiVersion kind metadata namePrefix nameSuffix namespace c
   commonAnnotations patchesStrategicMerge images imageTags replicas vars sortOptions helmGlobals
   helmCharts generatorOptions buildMetadata`.split(/\s+/);
 
-/** Go ignores the case of names in JSON. */
+/** Folds the case of a field name, because Go's JSON decoder matches names case-insensitively. */
 const folded = (name: string) => name.toUpperCase().toLowerCase();
 const FIELDS = new Map(
   [RESOURCE_FIELDS, OBJECT_FIELDS, PLUGIN_FIELDS, OTHER_FIELDS]
@@ -53,7 +53,10 @@ export const kustomizationFileIn = (tree: FileTree, folder: string) =>
 
 const CONTENTS = new WeakMap<Buffer, ReturnType<typeof contentOf>>();
 
-/** Flux rewrites the kustomization that it starts from, and `dropsUnknown` fields as it does so. */
+/**
+ * Reads the kustomization in a folder. `dropsUnknown` ignores unknown fields, as Flux does when it
+ * rewrites the top-level kustomization.
+ */
 export function readKustomization(
   tree: FileTree,
   folder: string,
@@ -165,7 +168,7 @@ const valuesFilesOf = (chart: JsonObject) => [
 
 const INPUTS = new WeakMap<Revision['tree'], Map<string, readonly string[]>>();
 
-/** All files that building a folder reads. A broken kustomization has those up to its fault. */
+/** All files that building a folder reads. A broken kustomization contributes only its own file. */
 export function folderInputs(folder: string, revision: Revision): readonly string[] {
   const { tree } = revision;
   const known = cached(INPUTS, tree, () => new Map<string, readonly string[]>());

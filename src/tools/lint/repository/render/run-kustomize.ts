@@ -36,7 +36,9 @@ export async function buildKustomization(
   );
 }
 
-/** Only a kustomize that knows the annotation removes it. */
+/**
+ * Removes the `HELM_GENERATED` annotation, which older versions of kustomize leave on the object.
+ */
 function unmarked(object: KubernetesObject): KubernetesObject {
   const { annotations: all, ...metadata } = object.metadata;
   const { [HELM_GENERATED]: mark, ...annotations } = all ?? {};
@@ -117,7 +119,10 @@ async function copyOf(
 const sharedText = (key: string, workspace: Workspace, build: () => Promise<string>) =>
   shared(workspace, `kustomize ${key}`, build);
 
-/** The current folder stays, because version managers choose the program by it. */
+/**
+ * The options for running kustomize. The working directory is left unchanged, because version
+ * managers choose the program by it.
+ */
 function optionsOf(variables: NodeJS.ProcessEnv, workspace: Workspace) {
   // With fewer garbage collections, a large build takes a tenth less time for a few more MB.
   const environment = { ...variables, KUBECONFIG: devNull, GOGC: '300' };
@@ -128,7 +133,8 @@ function optionsOf(variables: NodeJS.ProcessEnv, workspace: Workspace) {
 async function run(copy: KustomizationCopy, name: string, workspace: Workspace): Promise<string> {
   const cwd = writeFolder(copy.files, workspace);
   for (const program of copy.programs) chmodSync(join(cwd, program), 0o700);
-  // Older versions take the value of a variable in an env file from the environment.
+  // Without plugins, the user's environment is withheld, because older versions of kustomize fill
+  // the variables of an env file from it.
   const variables = copy.hasPlugins ? workspace.environment : programEnvironment(workspace);
   const options = optionsOf(variables, workspace);
   const args = [...(copy.hasPlugins ? ['--enable-alpha-plugins', '--enable-exec'] : []), cwd];

@@ -8,7 +8,10 @@ import { matchesGlob } from '../globs.ts';
 /** Undefined for a variable that is not set. `hasDefault` says that the text has a fallback. */
 export type Variables = (name: string, hasDefault: boolean) => string | undefined;
 
-/** Longer values are certificates and the like, from which nobody trims a pattern. */
+/**
+ * The longest value from which a pattern can be trimmed. Longer values are certificates and the
+ * like, which nobody trims.
+ */
 const TRIMMED_LENGTH_MAX = 1000;
 const QUOTED_LENGTH_MAX = 40;
 
@@ -111,10 +114,13 @@ function trimmed(operator: string, value: string, pattern: string): string {
 
 /** What Go's YAML library writes only between double quotes. */
 const SPECIAL = /[^\n -~\u00a0-\ud7ff\ue000-\ufffd]| \n|\n.* $/;
-/** What it writes between single quotes. */
+/** Matches the texts that Go's YAML library writes between single quotes. */
 const NOT_PLAIN = /^([,[\]{}#&*!|>'"%@` ]|[-?:] |---|\.\.\.)|: | #|[: ]$/;
 
-/** How a scalar is read depends on its place. */
+/**
+ * Parsers for a scalar by its position, because YAML reads a key, a value and a list item
+ * differently.
+ */
 const READERS = {
   key: (yaml: string) => Object.keys(mappingAt(parseYaml(`${yaml}: 0`).value))[0],
   value: (yaml: string) => at(parseYaml(`key: ${yaml}`).value, 'key'),
@@ -124,7 +130,7 @@ const READERS = {
 function substituteScalar(text: string, variables: Variables, place: keyof typeof READERS): Json {
   if (!text.includes('$')) return text;
   const isSpecial = SPECIAL.test(text);
-  // In a block, no character has a meaning.
+  // A multi-line text is written as a block scalar, in which no character is special.
   if (!isSpecial && text.includes('\n')) return substituteText(text, variables);
   const simple = NOT_PLAIN.test(text) ? `'${text.replaceAll("'", "''")}'` : text;
   const written = isSpecial ? jsonText(text) : simple;
@@ -133,7 +139,7 @@ function substituteScalar(text: string, variables: Variables, place: keyof typeo
   try {
     return READERS[place](result) ?? null;
   } catch {
-    // The result may have a password.
+    // The error quotes the text before substitution, because the result may contain a password.
     throw inputError(`${excerpt(text)} is no valid YAML after its variables are substituted`);
   }
 }

@@ -58,8 +58,9 @@ async function applications(set: KubernetesObject, scope: Scope): Promise<Applic
       found.push({ ...application, declaration, inputs, branches, settings, generator: set });
     }
   }
-  // It has no declaration, so it is named only for a changed file that nothing else declares. If
-  // the other Applications only stand in for unknown ones, it also changes with them.
+  // Each gap becomes an unreadable application for the Applications that could not be generated. It
+  // has no declaration, so it is reported only for a changed file that nothing else declares. If
+  // the generated Applications are for an assumed cluster, it also changes whenever they do.
   const { key, name, deployer } = declared(set, 'argocd');
   const ids = () => found.flatMap(({ inputs }) => inputs.map((one) => scope.tree.idOf(one)));
   const ofStandIns = () => Promise.resolve(assumesCluster ? [spec, ids()] : undefined);
@@ -67,7 +68,8 @@ async function applications(set: KubernetesObject, scope: Scope): Promise<Applic
     unreadable({ key, name, deployer, mayDeclare: true, settings: ofStandIns }, inputError(reason)),
   );
   const last = new Map(found.map((one) => [one.key, one]));
-  // Clusters of the same name may be those of several installations of Argo CD.
+  // Duplicate names are an error only if nothing is unknown, because clusters of the same name may
+  // belong to different Argo CD installations.
   const repeated = found.filter((one) => gaps.size === 0 && last.get(one.key) !== one);
   const repeatedKeys = new Set(repeated.map((one) => one.key));
   const checked = found.map((one) => {
@@ -83,8 +85,9 @@ async function applications(set: KubernetesObject, scope: Scope): Promise<Applic
 }
 
 /**
- * A set that cannot generate its Applications changes with the files that its template names
- * without a parameter. They are not its inputs, so that they are still judged by themselves.
+ * Represents an ApplicationSet that cannot generate its Applications. It counts as changed when a
+ * file changes that its template names literally. Those files are not its inputs, so that they are
+ * still judged on their own.
  */
 function withoutApplications(set: KubernetesObject, scope: Scope, error: unknown): Application {
   const template = { ...set, spec: mappingAt(set, 'spec', 'template', 'spec') };

@@ -112,7 +112,7 @@ function planOf(source: ArgoSource): ReturnType<SourceTool['plan']> {
     const ofPlugin = complete.fields['plugin'] ? scope.tree.filesUnder(place.path) : [];
     return { ...planned, inputs: [...own, ...planned.inputs, ...ofPlugin] };
   } catch {
-    // The render fails for the same reason.
+    // The error is ignored here, because the render fails for the same reason and reports it.
     return { inputs: [...own, ...scope.tree.filesUnder(place.path)] };
   }
 }

@@ -24,7 +24,10 @@ export const argoDirectory: SourceTool = {
 
 const isSubmodule = (path: string, tree: FileTree) => tree.entries.get(path)?.type === 'submodule';
 
-/** A submodule stands for the manifests that it may have. */
+/**
+ * The manifest files of a directory source. A submodule is listed in place of the manifests that it
+ * may contain.
+ */
 function filesOf({ fields }: ArgoSource, tree: FileTree): string[] {
   const { path } = placeOf(fields);
   const isRecursive = at(fields, 'directory', 'recurse') === true;

@@ -17,7 +17,8 @@ export function withEnvironment(text: string, { fields, application }: ArgoSourc
     ['ARGOCD_APP_SOURCE_REPO_URL', textAt(fields, 'repoURL')],
     ['ARGOCD_APP_SOURCE_TARGET_REVISION', textAt(fields, 'targetRevision')],
   ]);
-  // The commit does not exist yet. Outside Argo CD's own namespace, the name gets a prefix.
+  // The revision is unknown, because the commit does not exist yet. The name is unknown outside
+  // Argo CD's own namespace, where it gets a prefix.
   const isUnknown = (name: string) =>
     /^ARGOCD_APP_REVISION(_SHORT(_8)?)?$/.test(name) ||
     (name === 'ARGOCD_APP_NAME' && namespaceOf(application) !== 'argocd');

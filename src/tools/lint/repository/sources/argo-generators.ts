@@ -14,7 +14,7 @@ import type { Fill } from './argo-templates.ts';
 export interface Generated {
   /** Without `goTemplate` they are not nested, and have names such as `cluster.address`. */
   readonly parameters: JsonObject;
-  /** From which the parameters were read. */
+  /** The files from which the parameters were read. */
   readonly files: readonly string[];
 }
 
@@ -34,7 +34,7 @@ export interface GeneratorContext {
 
 type Generator = (fields: JsonObject, context: GeneratorContext) => Promise<Generated[]>;
 
-/** Far more than one Argo CD can manage. */
+/** The maximum number of generated Applications, which is far more than one Argo CD can manage. */
 const APPLICATIONS_MAX = 20_000;
 
 const GENERATORS: Readonly<Record<string, Generator>> = { list, git, matrix, merge, clusters };
@@ -63,7 +63,10 @@ export async function generate(generator: JsonObject, context: GeneratorContext)
     .filter(({ parameters }) => selects(generator['selector'], flattened(parameters)));
 }
 
-/** Unlike in Kubernetes, its values need not be valid for labels. */
+/**
+ * Evaluates a generator's selector. Unlike in Kubernetes, its values need not be valid label
+ * values.
+ */
 function selects(selector: Json | undefined, labels: Record<string, string>): boolean {
   const isMet = (expression: JsonObject) => {
     const value = at(labels, textAt(expression, 'key') ?? '');
@@ -92,7 +95,10 @@ function flattened(value: Json, prefix = ''): Record<string, string> {
   return Object.fromEntries(inner.flatMap((one) => Object.entries(one)));
 }
 
-/** As Go prints it, for which each number of a file is a float: a million is `1e+06`. */
+/**
+ * Formats a value as Go prints it. Go reads every number in a file as a float, so a million is
+ * `1e+06`.
+ */
 function printed(value: Exclude<Json, object>): string {
   if (value === null) return '<nil>';
   if (typeof value === 'string' || typeof value === 'boolean') return String(value);
@@ -204,8 +210,8 @@ function pathParameters(
 }
 
 /**
- * Fails only if nothing is unknown, because the repository's clusters may belong to several Argo CD
- * instances.
+ * Throws for a problem that Argo CD rejects. It does not throw if anything is unknown, because the
+ * repository's clusters may then belong to several Argo CD instances.
  */
 function refuse(problem: string, { gaps }: GeneratorContext): void {
   if (gaps.size === 0) throw buildError(`${problem}, which Argo CD refuses`);

@@ -11,7 +11,10 @@ import { manifestsIn } from './argo-manifests.ts';
 import { placeOf, type ArgoSource, type SourceTool } from './argo-source.ts';
 import { readFileParameter, readValueFiles, valuesInputs } from './argo-values-files.ts';
 
-/** Without a tree, the chart is not in this revision. Its values may be. */
+/**
+ * Renders a Helm source. `tree` is undefined if the chart is not in this revision, although its
+ * values files may be.
+ */
 export const argoHelm: SourceTool<FileTree | undefined> = {
   plan(source, tree) {
     const { fields } = source;

@@ -26,7 +26,7 @@ export const argoKustomize: SourceTool = {
   },
   render(source, tree) {
     const { fields, scope } = source;
-    // The charts of the kustomization see these.
+    // The kustomization's `helmCharts` are rendered with the source's Kubernetes version and APIs.
     const workspace = {
       ...scope.workspace,
       kubeVersion: textAt(fields, 'kustomize', 'kubeVersion') ?? scope.workspace.kubeVersion,
@@ -121,7 +121,10 @@ function withLabels(content: JsonObject, options: JsonObject, expand: Expand): J
   };
 }
 
-/** A star keeps that part of the entry. The order counts, because one may rename to another. */
+/**
+ * Merges image overrides into the kustomization. `*` keeps that part of the existing entry. The
+ * order of the entries matters, because one may rename an image to the name of another.
+ */
 function withImages(content: JsonObject, texts: readonly string[]): JsonObject {
   if (texts.length === 0) return {};
   const old = new Map(mappingsAt(content, 'images').map((one) => [textAt(one, 'name') ?? '', one]));

@@ -37,12 +37,15 @@ function beginsWithObject(text: string, file: string): boolean {
       if (document !== undefined) return hasKind(document);
     }
   } catch {
-    // Argo CD takes it for a file of another program.
+    // Argo CD assumes that an unparsable file belongs to another program, and skips it.
   }
   return false;
 }
 
-/** Argo CD reads the annotations to add its own, which it does to all objects but CRDs. */
+/**
+ * Throws if an annotation is not a string. Argo CD rejects that when it adds its own annotation,
+ * which it does to all objects except CRDs.
+ */
 export function checkAnnotations(object: KubernetesObject): void {
   const [name] =
     Object.entries(mappingAt(object, 'metadata', 'annotations')).find(

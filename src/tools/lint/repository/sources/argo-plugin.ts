@@ -18,7 +18,7 @@ const BUILD =
   /^(kustomize build|kubectl kustomize)( (\.\/?|--[\w-]+(=\w+)?|LoadRestrictionsNone))*$/;
 const FILL =
   /^argocd-vault-plugin generate( -| (-s|-c|--secret-name|--config-path)[ =][\w./:${}"-]+| --verbose[\w-]*)+$/;
-/** Any other preparation may change the files. */
+/** Matches the `init` commands that are known to leave the files unchanged. */
 const HARMLESS_INIT = /^(|true|echo [^;&|>`(\n]*|helm dep\w* (build|up\w*)( \|\| true)?)$/;
 
 interface Definition {
@@ -89,7 +89,8 @@ export function withUnknownSecrets(
   const setting = (name: string) =>
     textAt(object.metadata, 'annotations', `avp.kubernetes.io/${name}`);
   if (setting('ignore') === 'true') return object;
-  // With a path for the whole object, a key alone refers to a secret.
+  // If an annotation gives the secret's path for the whole object, a bare `<key>` is a reference
+  // too.
   const references = setting('path') === undefined ? /<path:[^<>\n]+>/g : /<[^<>\n]+>/g;
   const replace = (text: string) =>
     text.replaceAll(references, (reference) => {

@@ -85,8 +85,9 @@ function withSlugs(code: string, functions: Record<string, string>): string {
 }
 
 /**
- * Helm has an option of its own for missing keys: `.a` gives nothing, and `.a.b` fails. In Argo CD
- * both give nothing, as `(.a).b` does in Helm, or both fail with `missingkey=error`.
+ * Rewrites field accesses so that Helm treats missing keys as Argo CD does. In Helm, a missing `.a`
+ * gives nothing, but `.a.b` fails. In Argo CD both give nothing, as `(.a).b` does in Helm, or both
+ * fail with `missingkey=error`.
  */
 function withFields(code: string, isStrict: boolean): string {
   return code.replaceAll(

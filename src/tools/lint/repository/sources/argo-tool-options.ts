@@ -16,7 +16,7 @@ const TOOLS = ['kustomize', 'helm', 'directory', 'plugin'];
 /** Options that only modify other options. */
 const MODIFIERS = /^(force|label|commonAnnotationsEnvsubst$)/;
 
-/** Go cannot tell these from a field that is absent. */
+/** Whether the value is a Go zero value, which Argo CD cannot tell from an absent field. */
 export const isZero = (value: Json): boolean =>
   isJsonObject(value)
     ? Object.values(value).every(isZero)
@@ -41,7 +41,7 @@ export function withoutEmptyOptions(fields: JsonObject): JsonObject {
   );
 }
 
-/** Argo CD Image Updater writes these. */
+/** The files that override a source's parameters. Argo CD Image Updater writes them. */
 export const overrideFiles = ({ fields, application }: ArgoSource) =>
   ['.argocd-source.yaml', `.argocd-source-${nameOf(application)}.yaml`].map((name) =>
     pathFrom(placeOf(fields).path, name),

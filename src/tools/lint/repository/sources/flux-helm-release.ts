@@ -91,7 +91,8 @@ function releaseNameOf(declaration: KubernetesObject): string {
 }
 
 async function postRendered(all: readonly KubernetesObject[], spec: JsonObject, scope: Scope) {
-  // kustomize refuses an object twice, and a chart may have one as a hook too.
+  // Hooks are also skipped if an object occurs twice, as a normal object and as a hook, because
+  // kustomize rejects duplicates.
   const skipsHooks =
     spec['postRenderStrategy'] === 'nohooks' || new Set(all.map(identityOf)).size < all.length;
   const isSkipped = (object: KubernetesObject) => skipsHooks && hookEventsOf(object).length > 0;
@@ -105,8 +106,9 @@ async function postRendered(all: readonly KubernetesObject[], spec: JsonObject, 
 }
 
 /**
- * The objects have namespaces by now, which a patch that is found by its name need not have. One
- * without an object gets no target, so that kustomize refuses it as it does for Flux.
+ * Adds a target to each patch that identifies its object by name only, because our objects already
+ * have namespaces and the patch may not. A patch that matches no object gets no target, so that
+ * kustomize rejects it as it does under Flux.
  */
 function withTargets(patch: JsonObject, objects: readonly KubernetesObject[]): JsonObject[] {
   if ('target' in patch) return [patch];
@@ -118,7 +120,8 @@ function withTargets(patch: JsonObject, objects: readonly KubernetesObject[]): J
         name: textAt(one, 'metadata', 'name') ?? '',
       };
       const hasObject = objects.some((it) => it.kind === target.kind && nameOf(it) === target.name);
-      // The tests of a chart are Pods, and are not among the objects.
+      // A patch for a missing Pod is tolerated, because it may be for one of the chart's tests,
+      // which are not among the objects.
       const needsTarget = hasObject ? !textAt(one, 'metadata', 'namespace') : target.kind === 'Pod';
       return { patch: jsonText(one), ...(needsTarget && { target }) };
     });

@@ -86,7 +86,10 @@ function applicationOf(declaration: KubernetesObject, scope: Scope): Application
   };
 }
 
-/** The kustomization that Flux generates has their manifests, if the source checks them out. */
+/**
+ * The submodules below a folder without a kustomization. The kustomization that Flux generates
+ * includes their manifests, if the source checks them out.
+ */
 const submodulesIn = (path: string, tree: FileTree) =>
   kustomizationFileIn(tree, path) === undefined
     ? tree.filesUnder(path).filter((one) => tree.submoduleOf(one))
@@ -98,7 +101,7 @@ function planOf(path: string, read: (tree: FileTree) => Kustomization, scope: Sc
     const kustomization = read(scope.tree);
     return { inputs: [own, ...kustomizationInputs(kustomization, scope)], kustomization };
   } catch {
-    // The render fails for the same reason.
+    // The error is ignored here, because the render fails for the same reason and reports it.
     return { inputs: [own] };
   }
 }
@@ -148,7 +151,10 @@ function kustomizationAt(tree: FileTree, path: string, ignore: string | undefine
 
 const HAS_RULES = new WeakMap<FileTree, boolean>();
 
-/** This runs for each file of each application, and few repositories have rules. */
+/**
+ * Whether Flux's ignore rules exclude a file. It runs for each file of each application, so it
+ * first checks whether the repository has any `.sourceignore`, which few do.
+ */
 function isLeftOut(file: string, tree: FileTree, ignore: string | undefined): boolean {
   const names = file.split('/');
   const hasRules = cached(HAS_RULES, tree, () =>

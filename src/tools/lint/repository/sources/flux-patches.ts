@@ -20,7 +20,10 @@ export function kustomizeFields(spec: Json | undefined): { patches: JsonObject[]
   };
 }
 
-/** An entry changes an earlier one of its name, in which a tag or a digest replaces both. */
+/**
+ * Merges image entries by name. A new tag or digest replaces both the tag and the digest of the
+ * earlier entry.
+ */
 export function mergedImages(own: readonly Json[], added: readonly Json[]): Json[] {
   const images = [...own];
   for (const image of added) {

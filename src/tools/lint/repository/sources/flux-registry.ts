@@ -36,7 +36,10 @@ export async function locateInRegistry(
   return { place: isPulled ? byDigest : byVersion, pin: { version, digest, isPulled } };
 }
 
-/** Helm cannot list tags. But if the latest in the range passes the filter, Flux takes it too. */
+/**
+ * Throws unless the latest version in the range passes `semverFilter`. Helm cannot list tags, so
+ * only in that case is it known which version Flux takes.
+ */
 async function checkFilter(place: RemoteChart, filter: string, workspace: Workspace) {
   const chart = await assembleChart(place, workspace, { checksValues: false });
   const latest = textAt(readMapping('Chart.yaml', chart.text('Chart.yaml') ?? ''), 'version') ?? '';

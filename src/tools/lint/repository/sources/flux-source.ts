@@ -70,7 +70,10 @@ export interface SourcePlace {
   tree(): Promise<FileTree>;
 }
 
-/** The installation of Flux creates the source of its own repository, which may be in no file. */
+/**
+ * Resolves a reference to a Flux source. A source that no file defines may still be this
+ * repository, because installing Flux creates that source.
+ */
 export function sourcePlace(reference: Reference, path: string, scope: Scope): SourcePlace {
   const source = scope.known(reference);
   const ref = (...fields: string[]) =>
@@ -87,7 +90,7 @@ export function sourcePlace(reference: Reference, path: string, scope: Scope): S
     return failing(notFound(reference));
   }
   const isGit = reference.kind === 'GitRepository';
-  // An artifact with the same paths is built from this repository.
+  // An artifact is assumed to be built from this repository if its path exists here.
   if (!isGit && !isInstalled && !hasPath) {
     return failing(
       inputError(`the files of the ${reference.kind} ${reference.name} cannot be read`),

@@ -43,8 +43,8 @@ export async function valuesOf(declaration: KubernetesObject, scope: Scope) {
     if (path !== undefined) {
       const value =
         text ?? placeholderFor(`${key} in ${where}`, `${where} ${key}`, scope.workspace);
-      // As in Flux, a mapping that only `inline` has is shared. Only there does a setting override
-      // inline values.
+      // As in Flux, the merge shares the mappings that only `inline` has, instead of copying them.
+      // Only inside those can a `targetPath` setting override inline values.
       values = merged(values, inline);
       const isKeptIn = mark(values, path, `the value of targetPath ${settings.length}`);
       settings.push({ ...settingOf(path, value, entry['literal'] === true), isKeptIn });
@@ -76,8 +76,9 @@ function settingOf(path: string, value: string, isLiteral: boolean) {
 }
 
 /**
- * Helm applies a setting last, but Flux lets later values replace it. So a marker takes its place,
- * and the result says whether that is still there. A path into a list is left to Helm.
+ * Puts a marker at a setting's path, and returns a test for whether later values have left it
+ * there. Helm applies `--set` last, whereas Flux lets later values replace the setting. A path into
+ * a list is left to Helm.
  */
 function mark(values: JsonObject, path: string, marker: string): Setting['isKeptIn'] {
   if (path.includes('[')) return () => true;
@@ -85,7 +86,8 @@ function mark(values: JsonObject, path: string, marker: string): Setting['isKept
   let parent = values;
   for (const name of names.slice(0, -1)) {
     const inner = at(parent, name) ?? {};
-    // Helm refuses this as Flux does.
+    // The setting is passed on to Helm, which rejects a path through a non-mapping just as Flux
+    // does.
     if (!isJsonObject(inner)) return () => true;
     Object.assign(parent, { [name]: inner });
     parent = inner;

@@ -26,8 +26,9 @@ const isSwitchedOff = ({ metadata }: KubernetesObject) =>
 const STRICT = new WeakMap<Scope['tree'], boolean>();
 
 /**
- * Since Flux 2.9, whose kustomize-controller is 1.9, a variable that is not set is an error unless
- * a feature gate is off. Without a sign of that in the repository, it is empty as it was before.
+ * Whether an unset variable is an error. That is the default since Flux 2.9 (kustomize-controller
+ * 1.9), unless a feature gate is off. If the repository shows neither the version nor the gate, the
+ * variable is empty, as in older versions.
  */
 function isStrict({ tree, index }: Scope): boolean {
   const texts = [...tree.entries.keys()].filter(isManifestName).map((file) => index.readText(file));
@@ -85,7 +86,8 @@ export async function substitutionOf(
   }
   const placeholder = (name: string) =>
     placeholderFor(`the variable ${name}`, name, scope.workspace);
-  // Another Kustomization would have substituted these.
+  // Variables inside the values are resolved here, because the Kustomization that deploys their
+  // ConfigMap or Secret would have substituted them.
   for (const [name, value] of values) {
     values.set(
       name,
@@ -96,7 +98,8 @@ export async function substitutionOf(
     values.set(name, textAt(value) ?? '');
   }
   const variables: Variables = (name, hasDefault) => {
-    // A default is there because the variable is usually not set.
+    // A variable with a default is assumed to be unset, because that is usually why it has a
+    // default.
     if (values.has(name) || hasDefault) return values.get(name)?.replaceAll('\n', '');
     if (hasExternal) return placeholder(name);
     if (!STRICT.has(scope.tree)) STRICT.set(scope.tree, isStrict(scope));

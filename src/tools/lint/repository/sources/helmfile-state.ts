@@ -82,7 +82,8 @@ async function withFile(first: HelmfileState, file: string, layering: Layering) 
       .then((one) => withPart(before, one, layering))
       .catch(() => before);
     const content = await read(part, early).catch((error: unknown) => {
-      // Since version 1, only the fields of releases are templates in such a file.
+      // Since helmfile 1, a file without `.gotmpl` is plain YAML in which only the fields of
+      // releases are templates.
       if (file.endsWith('.gotmpl') || !part.includes('.Release.') || part.includes('{{`'))
         throw error;
       return readMapping(file, part);

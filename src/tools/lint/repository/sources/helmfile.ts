@@ -55,7 +55,10 @@ export const helmfile: FileSource = {
   },
 };
 
-/** With these, helmfile or a program changes what Helm renders. */
+/**
+ * The release fields that are not supported, because they make helmfile or another program change
+ * Helm's output.
+ */
 const UNSUPPORTED = [
   'postRenderer',
   'jsonPatches',

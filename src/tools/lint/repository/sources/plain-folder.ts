@@ -8,7 +8,7 @@ import type { Revision } from '../revision.ts';
 import { decrypted } from '../unknown-values.ts';
 import { isDeclaration } from './declarations.ts';
 
-/** One of them shows that a folder has an application that may keep data. */
+/** The kinds that show that a folder has an application which may keep data. */
 const KINDS = ['PersistentVolumeClaim', 'StatefulSet', 'OrdinalSet', 'Deployment', 'Cluster'];
 
 const hasApplication = (file: string, { index }: Revision) =>
@@ -47,7 +47,8 @@ export const plainFolder: FileSource = {
       inputs: files,
       render: () => Promise.resolve().then(render),
     };
-    // Templates of other tools look like manifests.
+    // A folder without a recognizable application is only a guess, because the templates of other
+    // tools look like manifests.
     return [
       { applications: [application], isGuess: !files.some((one) => hasApplication(one, revision)) },
     ];

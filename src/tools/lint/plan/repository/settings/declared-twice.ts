@@ -27,7 +27,8 @@ export function declaredTwice(pairs: readonly Pair[]): SettingCheck {
     const message = `${twice} The two overwrite each other`;
     const { objects } = applicationOf(next.objects);
     const { workloads } = applicationOf(present.objects);
-    // The new source arrives together with the new setting for pruning.
+    // The new declaration replaces both the source and the pruning setting, so its setting decides
+    // what is deleted.
     const overwritten = { ...present, declaration: next.declaration };
     const lost = [...objectsWithData(present), ...present.objects.filter(isOfDeployer)]
       .filter((one) => workloads.get(identityOf(one))?.deletesClaims !== false)

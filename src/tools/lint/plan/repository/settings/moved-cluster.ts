@@ -8,7 +8,8 @@ import { titleOf } from '../tools.ts';
 import { standsIn } from '../unknown-values.ts';
 
 export function movedCluster(pairs: readonly Pair[]): SettingCheck {
-  // Where the cluster is a part of the `id`, the application seems to be removed and added.
+  // If the cluster is part of the `id`, a moved application appears as one removal and one
+  // addition.
   const removed = new Map(
     pairs.flatMap(({ old, next }) => (old && !next ? [[titleOf(old), old] as const] : [])),
   );
@@ -55,15 +56,15 @@ function mayBeSame(...both: [RenderedApplication, RenderedApplication]): boolean
   const named = both.flatMap(({ destination }) => destination ?? []);
   switch (both[0].deployer) {
     case 'argocd':
-      // A name in place of a URL.
+      // One version may refer to the same cluster by name and the other by URL.
       return named.filter((one) => !one.includes('://')).length === 1;
     case 'flux':
-      // Two Secrets may have credentials for one cluster.
+      // Two different Secrets may hold credentials for the same cluster.
       return named.length === 2;
     case 'helmfile':
     case 'helm':
     case 'kubectl':
-      // The current context may be any.
+      // A version that names no context uses the current one, which may be the other version's.
       return named.length === 1;
   }
 }

@@ -7,7 +7,10 @@ import type { RenderedApplication } from '../rendered-application.ts';
 import { engineOf, fateOnUninstall } from '../tools.ts';
 import { objectsWithData } from './setting-check.ts';
 
-/** The new manifests of these objects, in an application of Flux. */
+/**
+ * Returns the new manifests of the objects that the change protects from deletion, in an
+ * application that Flux deploys.
+ */
 export function newlyKept(old: RenderedApplication, next: RenderedApplication): KubernetesObject[] {
   const [before, after] = [applicationOf(old.objects), applicationOf(next.objects)];
   const isKept = (object: KubernetesObject) =>

@@ -1,4 +1,5 @@
-// Argo CD still tracks what an Application did not prune. Flux forgets it, and never deletes it.
+// Finds Argo CD Applications for which a change switches automatic pruning on. Argo CD still tracks
+// the objects that it did not prune earlier, whereas Flux forgets them and never deletes them.
 import type { KubernetesObject } from '../../../../../core/api/meta/object.ts';
 import { argoFateOnPrune } from '../../../../owners/plan/deployers.ts';
 import { prunesAutomatically } from '../../effect/argo-cd.ts';
@@ -13,7 +14,9 @@ function prunesUnasked(application: KubernetesObject | undefined): boolean {
   return prunesAutomatically(application) && fate.is === 'deleted' && !fate.condition;
 }
 
-/** Two revisions do not show whether the Application once had data, so each one is reported. */
+/**
+ * Every such Application is reported, because two revisions do not show whether it once had data.
+ */
 export const pruningSwitchedOn: SettingCheck = (pair) => {
   const { old, next } = pair;
   if (!old || !next?.declaration) return undefined;

@@ -47,7 +47,10 @@ function newlyOrphaning({ old, next, parent }: Pair): KubernetesObject[] {
   return isHeldBack && next?.declaration ? [next.declaration] : [];
 }
 
-/** A parent holds a change back only if that is in the declaration. */
+/**
+ * Returns the suspended application or parent that holds the change back. A suspended parent holds
+ * back only changes to the child's declaration.
+ */
 function suspendedAbove(pair: Pair): Pair | undefined {
   const { old, next, parent } = pair;
   if (isSuspended(next?.declaration)) return pair;

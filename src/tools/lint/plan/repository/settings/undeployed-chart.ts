@@ -32,7 +32,10 @@ export const undeployedChart: SettingCheck = (pair) => {
   };
 };
 
-/** A mark that comes from the values of the release is deployed with the old chart, too. */
+/**
+ * Whether the change adds a deletion protection to the chart's own files. One that comes from the
+ * release's values is deployed even with the old chart.
+ */
 const writesMark = (pair: Pair, chartFile: string) =>
   changesOf(pair).some(
     ({ file, text }) =>
