@@ -7,7 +7,10 @@ import type { Client } from '../../core/client/client.ts';
 import { createClient } from '../../core/client/create-client.ts';
 import type { TransportRequest } from '../../core/client/transport.ts';
 
-/** The requests that clean up after a time-out must not each wait that long again. */
+/**
+ * The shorter time limit of requests after a time-out, so that the cleanup does not wait the full
+ * time for each request.
+ */
 const AFTER_SILENCE_MS = 2000;
 
 export interface Patience {

@@ -21,7 +21,7 @@ import { classesAt } from './survey.ts';
 
 /** After a pass this short, little data is left for the final pass. */
 const SHORT_PASS_MS = 500;
-/** A member may write faster than can be copied. */
+/** Limits the passes, because a member may write faster than its data can be copied. */
 const EARLY_PASSES_MAX = 6;
 const LAST_PASSES_MAX = 5;
 
@@ -55,7 +55,8 @@ export class Carrier {
   }
 
   async open(sites: Record<Side, Site>, view: View, { from, ordinals }: Transfer): Promise<void> {
-    // The helper pods of a copy that lacks a PVC still have the other volumes.
+    // An earlier copy that lacked a PVC is closed first, because its helper pods still have the
+    // other volumes mounted.
     if (this.#copies.length > 0) await this.close();
     const to = otherSide(from);
     this.from = from;
@@ -106,7 +107,8 @@ export class Carrier {
     }
     const isRecorded = to === 'home' || annotationOf(target, COPIED_FROM) === uidOf(source);
     if (reason.is !== 'empty' && isRecorded) return reason;
-    // The marks allow a move to overwrite the data, so a late write must have no effect.
+    // These annotations allow a move to overwrite the data. The patch has preconditions, so that a
+    // delayed request cannot mark a PVC that has changed since.
     const { uid, resourceVersion } = target.metadata;
     const annotations = {
       [UNEXAMINED]: null,
@@ -120,7 +122,10 @@ export class Carrier {
     return reason;
   }
 
-  /** No member is stopped before pods for its copy have been seen to run. */
+  /**
+   * Starts trial helper pods, so that no member is stopped before it is known that the pods for its
+   * copy can run.
+   */
   async tryOut(sites: Record<Side, Site>, view: View, { from, ordinals }: Transfer): Promise<void> {
     const orders = ordinals.map((ordinal) => copyOrderOf(routeOf(sites, view, from), ordinal));
     for (const order of orders)

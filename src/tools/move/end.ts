@@ -1,5 +1,6 @@
-// When all members are on one side, that set becomes as it was before the move. The other one stays
-// without members, and so do its PVCs. Each part can be repeated, and the record is removed last.
+// Ends a move once all members are in one cluster. That cluster's set gets its original spec back.
+// The other set remains without members, and its PVCs are kept. Each step is idempotent, and the
+// record is removed last.
 import { nameOf, namespacedName, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
 import {
@@ -33,8 +34,8 @@ export async function end(sites: Readonly<Record<Side, Site>>, view: View): Prom
   const { home, away, record } = view;
   const left = record.atHome > 0 ? 'away' : 'home';
   const { set: empty } = view[left];
-  // The scheduling gate replaces the placeholders. The set's ordinals start after its last member
-  // again, so that the old manifest cannot tie the PVCs that stay here to new pods.
+  // The scheduling gate replaces the placeholders. `ordinals.start` is moved past the last member
+  // again, so that applying the old manifest cannot attach the remaining PVCs to new pods.
   if (!hasMovedGate(empty.spec?.template.spec)) {
     const shape = patchTo(empty, shapeOf(empty.kind, record.own, []));
     const spec = { ...shape, ...gatePatch(empty, true) };
@@ -65,7 +66,8 @@ export async function endAtHome(site: Site, home: SideView, record: MoveRecord):
   const { set } = home;
   await release(site, home, record);
   const restored = await changeSet(site, set, { spec: patchTo(set, record.own) });
-  // A write that changes a field takes it over, so the managers need a write of their own.
+  // The field managers are restored in a separate write, because a write that changes a field also
+  // takes over its ownership.
   const managedFields = ownersAfterMove(restored, restored, record.heldOwners ?? []);
   await changeSet(site, restored, { annotations: { [MOVE]: null, [MOVER]: null }, managedFields });
 }
@@ -99,7 +101,8 @@ async function markClaims(
   for (const claim of claims) {
     if (!names.has(nameOf(claim)) || (annotationOf(claim, COPY_OF) ?? null) === copyOf) continue;
     const name = namespacedName(claim);
-    // The mark allows a move to overwrite the data, so a late write must have no effect.
+    // The annotation decides whether a move may overwrite the data. The patch has preconditions, so
+    // that a delayed request cannot alter a PVC that has changed since.
     const { uid, resourceVersion } = claim.metadata;
     const source = sources.find((one) => nameOf(one) === name.name);
     const origin = source && originMark(source, claim.spec?.volumeName ?? '');

@@ -158,7 +158,8 @@ async function openCopy(
       },
       async pass(isLast) {
         assert(pass !== undefined, 'a copy is allowed before its first pass');
-        // By the first pass, the helpers of all members that move together have their nodes.
+        // The member labels can be dropped now, because by the first pass the helpers of all
+        // members that move together have been scheduled.
         await (labelsDropped ??= receiver.dropMemberLabels());
         const result = await pass(isLast);
         warnOfOwners(result, { claims, isRoot: receiver.isRoot }, options);
@@ -249,7 +250,10 @@ function connect(
   return async (isLast) => await silence.during(Promise.race([pass(isLast), broken]));
 }
 
-/** The streams of a copy can go silent while both API servers still answer. */
+/**
+ * Fails a copy whose streams pass no data for too long, which can happen while both API servers
+ * still answer.
+ */
 function watchSilence(what: string, work: Work) {
   const timeoutMs = timeoutOf(work);
   let timer: { cancel(): void } | undefined;

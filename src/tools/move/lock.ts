@@ -15,7 +15,10 @@ import { formatMicroTime } from '../../core/base/pure/time.ts';
 import type { Site } from './site.ts';
 
 const RENEWAL_MS = 500;
-/** Short: a member may be down until the next command has taken over from a killed one. */
+/**
+ * The duration of the Lease. It is short because a member may be down until the next command takes
+ * over from a killed one.
+ */
 const DURATION_SECONDS = 3;
 const POLL_MS = 250;
 
@@ -48,7 +51,7 @@ export async function lock(site: Site, set: SetName, options: LockOptions) {
   let seen = await read();
   const { renewTime } = seen?.spec ?? {};
   const untilMs = steadyMs(clock) + DURATION_SECONDS * 1000;
-  // One more renewal may have been on its way when its command was killed.
+  // One more renewal is tolerated, because it may have been in flight when its command was killed.
   const times = new Set([renewTime]);
   while (seen && seen.spec?.holderIdentity !== mover && steadyMs(clock) < untilMs) {
     await sleep(clock, POLL_MS, signal);

@@ -67,12 +67,18 @@ export type Arrival = Extract<Situation, { type: 'arrived' }> & {
 
 const RETRY_MS = 1000;
 const HOOK_RETRY_MS = 5000;
-/** As in the controller: after this time the member may lead again. */
+/**
+ * How long a hand-over stays valid, as in the controller. After that the member may be the leader
+ * again.
+ */
 const HANDED_OVER_MS = 60_000;
 const COPY_FAILURES_MAX = 3;
 /** How long a failing command waits for a stopped member to restart in its original cluster. */
 const GIVING_UP_MS = 15_000;
-/** These do not write to a set, so no resourceVersion stops a command that has been replaced. */
+/**
+ * The steps that do not write to a set. No `resourceVersion` check stops a superseded command from
+ * performing them.
+ */
 const UNCONDITIONAL_STEPS = new Set<Step['type']>([
   'delete-pod',
   'create-placeholder',
@@ -130,7 +136,7 @@ class Mover {
         if (situation.type === 'under-way') return void (await this.#advance(situation, true));
         const wasReversed = this.#taken.size > 0 && !this.#endsOppositeMove;
         if (situation.type === 'not-begun' && wasReversed) throw reversedMove(situation.set);
-        // The next record is of another move.
+        // No move is under way, so the state is reset: any later record belongs to another move.
         this.#taken.clear();
         this.#isFenced = false;
         return await this.#withoutRecord(situation);
@@ -255,7 +261,8 @@ class Mover {
     if (step.type === 'shape' || step.type === 'delete-pod') {
       if (step.side !== carrier.from) {
         carrier.drop();
-        // kube-scheduler takes five minutes to retry a member that its helper pod has repelled.
+        // Waits until the helper pods are gone. If anti-affinity to a helper made the member
+        // unschedulable, kube-scheduler would take five minutes to retry.
         if (hasRequiredAntiAffinity(view[step.side].set)) await carrier.close();
       } else carrier.doubt();
     }
@@ -290,7 +297,8 @@ class Mover {
     } catch (error) {
       if (!isForbidden(error) && !isInvalid(error)) throw error;
       this.#refusedPlaceholders.push(ordinal);
-      // A quota may still count the pod that has just stopped. It is tried again after the stop.
+      // A quota may still count the pod that has just stopped, so the placeholder is retried later
+      // without a warning.
       if (view.record.stopped) return;
       const advice = `do not apply or scale the set in ${sites[side].name} until the move is over`;
       this.#options.warn(
@@ -307,7 +315,8 @@ class Mover {
     const { set } = view[step.side];
     if (step.type === 'keep-claims') await this.#keepClaims(site, step.claims);
     else await site.client.resource(podDisruptionBudgets).create(drainHold(set));
-    // If another command has ended the move while this one was suspended, nobody else cleans up.
+    // If another command ended the move while this one was suspended, this command must remove what
+    // it has just created, because nobody else will.
     const now = await situationOf(this.#request);
     if (now.type === 'under-way' && !now.record.isEnding) return;
     await releaseHolds(site, await readSide(site, set), view.record);

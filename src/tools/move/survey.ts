@@ -100,8 +100,9 @@ export async function surveyOf({ from, to, name }: Route, set: AnySet): Promise<
 }
 
 /**
- * Our clusters always serve the API, and need a link for it. Any other cluster that has it
- * installed is linked.
+ * Whether exported Services reach the other cluster. Ordinal's clusters always serve the
+ * Multi-Cluster Services API, but it works only over a link. Any other cluster that has the API
+ * installed is assumed to be linked.
  */
 async function areLinked(...sites: readonly [Site, Site]): Promise<boolean> {
   if (!(await Promise.all(sites.map(({ client }) => isOrdinalCluster(client)))).includes(true))

@@ -10,7 +10,10 @@ import { newJobName } from '../../core/volume-copy/leased-job.ts';
 import type { Work } from '../../core/volume-copy/work.ts';
 import type { CopyEnd } from './pod-operations.ts';
 
-/** The move brings the ServiceAccount along. */
+/**
+ * Matches the error about a missing ServiceAccount, which is ignored because the move copies the
+ * ServiceAccount.
+ */
 const LACKS_ACCOUNT = /serviceaccount ".*" not found/;
 
 /** Throws OrdinalError `ORD_MOVE_REFUSED` with the server's reason. */
@@ -28,7 +31,8 @@ export async function checkTarget(
     return new OrdinalError('ORD_MOVE_REFUSED', message, { action, cause });
   };
   const name = member.template.spec?.priorityClassName;
-  // A dry run would find this too, but it needs the namespace, which may not exist yet.
+  // The PriorityClass is checked directly, because a dry run needs the namespace, which may not
+  // exist yet.
   if (name) {
     await client
       .resource(priorityClasses)
@@ -52,7 +56,10 @@ export async function checkTarget(
   }
 }
 
-/** The volumes of claim templates are not in the pod template, although containers mount them. */
+/**
+ * Adds the volumes of the claim templates, which containers mount but the pod template does not
+ * list.
+ */
 function withVolumes({ metadata, spec }: PodTemplateSpec): PodTemplateSpec {
   const { containers = [], initContainers = [], volumes = [] } = spec ?? {};
   const mounted = [...containers, ...initContainers]

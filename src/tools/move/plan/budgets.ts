@@ -72,7 +72,7 @@ export function countsFor({ set, record, pods, budgets }: Counted, labels: Label
       ...counts,
     ];
   }
-  // As in a rolling update.
+  // Without a PDB for all members, one member may be down at a time, as in a rolling update.
   const oneByOne = { rule: 'a move of one member at a time', needed: names.size - 1, ...own };
   const isCovered = budgetsFor(set, budgets, set.spec?.template.metadata?.labels).length > 0;
   return isCovered ? counts : [oneByOne, ...counts];

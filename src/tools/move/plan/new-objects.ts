@@ -73,14 +73,18 @@ export function effectiveSizeOf({ spec, status }: PersistentVolumeClaim): string
 /** On a PVC that a move writes: the UID of the PVC in the other cluster whose data it gets. */
 export const COPIED_FROM = 'ordinal.dev/copied-from';
 
-/** Why `target` may get the data of `source`. Undefined: only if it is seen to be empty. */
+/**
+ * Returns why `target` may be overwritten with the data of `source`. If undefined, it may be
+ * overwritten only after it was found to be empty.
+ */
 export function reasonToOverwrite(
   target: PersistentVolumeClaim,
   { source, original }: { source: PersistentVolumeClaim; original: AnySet },
 ): LossReason | undefined {
   if (isUnexamined(target)) return undefined;
   if (annotationOf(target, COPY_OF) === uidOf(original)) return { is: 'own-copy', of: 'the move' };
-  // The moves of earlier versions have not recorded which PVC a member has left.
+  // Moves by earlier versions of Ordinal did not record the source PVC, so a missing annotation
+  // counts as a match.
   const isLeftBehind = (annotationOf(source, COPIED_FROM) ?? uidOf(target)) === uidOf(target);
   return isLeftBehind ? { is: 'stored', at: 'the side where the member ran last' } : undefined;
 }
@@ -99,7 +103,7 @@ export function claimFor(
   const spec = template?.spec ?? withClass({ spec: own }, classes).spec;
   const asked = template?.spec?.resources?.requests?.['storage'] ?? room;
   const storage = compareQuantities(parseQuantity(asked), parseQuantity(room)) > 0 ? asked : room;
-  // The data come from the move alone.
+  // The data source is dropped, because the PVC gets its data from the move.
   const { dataSource: _none, dataSourceRef: _neither, ...plain } = spec ?? {};
   const marks = {
     ...annotations,

@@ -151,7 +151,10 @@ function placeholderInTheWay(view: View): Step | undefined {
   return undefined;
 }
 
-/** For a move that an earlier version began, and for placeholders that were refused or deleted. */
+/**
+ * Creates missing placeholders for members that have already moved. They are missing if an earlier
+ * version of Ordinal began the move, or if they were rejected or deleted.
+ */
 function holdLeft(view: View, progress: Progress): Step | undefined {
   if (view.record.stopped) return undefined;
   return holdNames(view, { from: 'home', ordinals: runningAt(view.record, 'away') }, progress);
@@ -194,7 +197,10 @@ function untilGone(view: View, side: Side, pod: Pod): Step {
   return untilObserved(view[side]) ?? { type: 'delete-pod', side, pod };
 }
 
-/** Members that have joined at home are not asked to do so again. */
+/**
+ * Tells the target set which members have already joined in the original cluster, so that their
+ * `join` hook does not run again.
+ */
 function tellJoined({ home, away }: View, starting: readonly number[]): Step | undefined {
   if (!away.set.spec?.hooks?.join) return undefined;
   const has = ({ status }: AnySet, ordinal: number) =>

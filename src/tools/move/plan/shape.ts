@@ -15,12 +15,13 @@ import {
 const RETAIN = { whenDeleted: 'Retain', whenScaled: 'Retain' };
 
 /**
- * The fields of a set that runs only these consecutive members. A StatefulSet has only them. For an
- * OrdinalSet the others are offline, so they neither leave nor join. It cannot judge the quorum or
- * leader candidates alone, so the move does that, and its updates are paused. Applying the old
- * manifest resets `replicas`, but not `ordinals.start`. An empty StatefulSet therefore starts at
- * its first member if placeholders hold the names (`areNamesHeld`), so that nothing is created.
- * Otherwise it starts after its last member, so that no member runs twice.
+ * Returns the spec fields with which a set runs only the consecutive members in `running`. A
+ * StatefulSet is scaled to exactly those. In an OrdinalSet the other members are offline, so they
+ * neither leave nor join. The OrdinalSet cannot judge the quorum or leader candidates alone, so the
+ * move does that, and its updates are paused. Applying the old manifest resets `replicas`, but not
+ * `ordinals.start`. An empty StatefulSet therefore starts at its first member if placeholders hold
+ * the names (`areNamesHeld`), so that nothing is created. Otherwise it starts after its last
+ * member, so that no member runs twice.
  */
 export function shapeOf(
   kind: string,

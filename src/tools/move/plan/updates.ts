@@ -8,10 +8,10 @@ import { HELD_FIELDS, membersAt, runningAt } from '../../../core/api/ordinal/mov
 import type { Side, SpecHashes } from '../../../core/api/ordinal/move-record.ts';
 import type { SideView, Step, View } from './view.ts';
 
-/** These decide which program runs on a volume. */
+/** The spec fields that decide which program runs on a volume. */
 const POD_FIELDS = ['template', 'overrides'];
 
-/** Servers differ in the order of keys. */
+/** A JSON replacer that sorts keys, because API servers return them in different orders. */
 const sortedKeys = (_key: string, value: unknown) =>
   isJsonObject(value)
     ? Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)))
@@ -70,7 +70,10 @@ export function followUpdates(view: View, goal: Side): Step | undefined {
   return noteChanges(view, changes) ?? (goal === 'away' ? toTarget : toHome)(view, changes);
 }
 
-/** The record keeps the old hash only of a field whose change has yet to reach the other side. */
+/**
+ * Updates the spec hashes in the record. A field keeps its old hash only until its change has
+ * reached the other side.
+ */
 function noteChanges({ record }: View, { now, ahead, onBoth }: Changes): Step | undefined {
   const kept = (side: Side, fields: readonly string[]): SpecHashes => {
     const all = {
@@ -81,7 +84,8 @@ function noteChanges({ record }: View, { now, ahead, onBoth }: Changes): Step | 
       Object.entries(all).filter(([, hash]) => hash !== undefined),
     ) as SpecHashes;
   };
-  // While the target has no members, users adapt its set, and no data depends on that.
+  // Changes to the target set are not tracked while it has no members, because users may still
+  // adapt it and no data depends on it.
   const hasMembers = membersAt(record, 'away').length > 0;
   const specs = {
     home: kept('home', ahead.home),

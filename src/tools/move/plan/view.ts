@@ -6,7 +6,7 @@ import type { HeldFields, MoveRecord, Side } from '../../../core/api/ordinal/mov
 
 /** One cluster's objects in the set's namespace. */
 export interface SideView {
-  /** Read before the pods. */
+  /** The set, which is read before its pods. */
   readonly set: AnySet;
   /** While members are stopped, only their pods are listed. */
   readonly pods: readonly Pod[];

@@ -4,7 +4,10 @@ import { claimNamesOf, membersAt, otherSide } from '../../../core/api/ordinal/mo
 import { podNameOf, type Side } from '../../../core/api/ordinal/move-record.ts';
 import type { Transfer, View } from './view.ts';
 
-/** An earlier copy, if there is one, is all that is left, so the member still gets it. */
+/**
+ * Warns about PVCs that were deleted before their final copy. The member still gets an earlier copy
+ * if there is one, because nothing else is left.
+ */
 export function warnOfDeletedClaims(view: View, { from, ordinals }: Transfer): string | undefined {
   const has = (side: Side, name: string) => view[side].claims.some((one) => nameOf(one) === name);
   // A member that never ran may never have had a PVC.
