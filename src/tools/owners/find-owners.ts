@@ -16,7 +16,10 @@ import { discoverKinds } from '../../core/client/served-kinds.ts';
 import { ownerMarksOf, type OwnerMark } from './plan/owner-marks.ts';
 import type { Owner } from './plan/suspension.ts';
 
-/** An operator's object may belong to another one, and that one to Flux. */
+/**
+ * How many levels of owners are followed. An operator's custom resource may be owned by another,
+ * and that by Flux.
+ */
 const DEPTH_MAX = 4;
 const USUAL_NAMESPACES: Readonly<Record<string, string>> = {
   'Argo CD': 'argocd',
@@ -63,7 +66,7 @@ export async function findOwners(
   };
 }
 
-/** A workload owns its pods. */
+/** Describes a workload as the Owner of its pods. */
 export function asOwner(live: KubernetesObject): Owner {
   const [group = '', version = ''] = live.apiVersion.split('/');
   const { kind } = live;
@@ -148,8 +151,9 @@ interface Deployer {
 }
 
 /**
- * Marks are copied with their objects, and can be forged, so the owner's own list decides.
- * Undefined if it has none: a chart may write to any namespace.
+ * Whether the owner deploys to the namespace, according to its own spec and status. An object's
+ * labels and annotations are not trusted, because they can be copied or forged. Undefined if the
+ * owner lists no resources, because a chart may write to any namespace.
  */
 function deploysTo(owner: KubernetesObject, namespace: string): boolean | undefined {
   const { spec, status } = owner as Deployer;

@@ -9,7 +9,10 @@ import { FIELD_MANAGER, isSuspendedFor, resumeCommands, resumePatch } from './pl
 import { suspendCommands, suspendPatch, type Owner, type Purpose } from './plan/suspension.ts';
 import { isSuspended, otherPurposesOf, scaleDownHarm } from './plan/suspension.ts';
 
-/** An owner's controller writes its status often, but not all the time. */
+/**
+ * How often a conflicting patch is retried. An owner's controller writes its status often, but not
+ * constantly.
+ */
 const CONFLICTS_MAX = 10;
 
 export interface Suspension {
@@ -76,7 +79,10 @@ export async function resumeOwners(client: Client, { purpose, owners, report }: 
   }
 }
 
-/** Another command may add or remove its own record at the same time, which changes the patch. */
+/**
+ * Patches an owner, and recomputes the patch after a conflict, because another command may add or
+ * remove its own annotation at the same time.
+ */
 async function patch(
   client: Client,
   owner: Owner,

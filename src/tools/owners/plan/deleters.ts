@@ -85,7 +85,10 @@ export function takesClaimsAlong(object: KubernetesObject): boolean | undefined 
   return operator && deletesClaims(operator, object);
 }
 
-/** The objects with which the PVC is deleted: its set, its database, its owners, and theirs. */
+/**
+ * The objects whose deletion also deletes the PVC: its set, its database, its owners, and their
+ * owners.
+ */
 function holdersOf({ claim, set, operators }: HeldClaim, find: FindObject) {
   const databases = operators.flatMap(({ object }) => object ?? []);
   const holders = new Set([
@@ -105,7 +108,8 @@ function holdersOf({ claim, set, operators }: HeldClaim, find: FindObject) {
       else if (!isSpared) holders.add(owner);
     }
   }
-  // A PVC that a controller created only inherits the deployers' labels and annotations.
+  // A PVC that a controller created does not count as deployed, because it only inherited the
+  // deployer's labels and annotations.
   const isCreated = (one: KubernetesObject) =>
     one === claim && (set !== undefined || databases.length > 0);
   return { deployed: [...holders].filter((one) => !isCreated(one)), labels };

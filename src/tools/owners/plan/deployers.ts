@@ -52,7 +52,8 @@ export const isIgnoredByFlux = (object: KubernetesObject, group: string) =>
 export function fluxFate(object: KubernetesObject, declaration?: Declaration): Fate {
   const group = markGroupOf(declaration);
   if (hasFluxMark(object, `${group}/prune`, 'disabled')) return KEPT;
-  // Flux reads the marks in the cluster, and does not apply a manifest that it is told to ignore.
+  // The deletion is conditional: Flux reads the live object's annotations, and never applies a
+  // manifest that is marked as ignored, so the live object may lack that mark.
   const condition = 'if Flux created it, and the mark to ignore it was not also set in the cluster';
   return isIgnoredByFlux(object, group) ? { is: 'deleted', condition } : DELETED;
 }

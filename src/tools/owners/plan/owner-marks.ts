@@ -17,7 +17,10 @@ export interface OwnerMark {
 }
 
 const ARGO_CD = { tool: 'Argo CD', group: 'argoproj.io', kind: 'Application' };
-/** Anybody who can edit the object can write its marks, and they end up in printed commands. */
+/**
+ * Matches a valid owner name. Anybody who can edit an object can write its labels and annotations,
+ * and the names from them end up in printed commands.
+ */
 const NAME = /^[a-z0-9][a-z0-9.-]{0,252}$/;
 
 export function ownerMarksOf(object: KubernetesObject): OwnerMark[] {

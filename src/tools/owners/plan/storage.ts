@@ -50,7 +50,8 @@ export function expansionObstacle(
   );
   if (known.some((one) => one.allowVolumeExpansion === true)) return undefined;
   if (known[0]) {
-    // The PVC may be older than today's default.
+    // Without a class name the result is uncertain, because the default class may have changed
+    // since the PVC was created.
     const which = name === undefined ? 'The default storage class' : 'Its storage class';
     const reason = `${which} ${nameOf(known[0])} does not set allowVolumeExpansion to true.`;
     return { isCertain: name !== undefined, reason };

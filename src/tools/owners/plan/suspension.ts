@@ -36,7 +36,10 @@ const annotation = (key: string, value: string): Switch => ({
 });
 const NO_REPLICAS = inSpec('replicas', 0);
 
-/** By group and kind. A HorizontalPodAutoscaler needs none: it leaves zero replicas alone. */
+/**
+ * The field or annotation that suspends each owner, by group and kind. A HorizontalPodAutoscaler
+ * needs none, because it leaves a workload with zero replicas alone.
+ */
 const SWITCHES: Readonly<Record<string, Switch>> = {
   'kustomize.toolkit.fluxcd.io/Kustomization': inSpec('suspend'),
   'helm.toolkit.fluxcd.io/HelmRelease': inSpec('suspend'),
@@ -66,7 +69,10 @@ export const FIELD_MANAGER = 'flux-client-side-apply';
 const SUSPENDED_FOR = 'suspended-for.ordinal.dev/';
 const NAME_LENGTH_MAX = 63;
 
-/** Why an owner is suspended. One owner may have many PVCs, each with a command of its own. */
+/**
+ * Why an owner is suspended. One owner may be suspended by several commands at once, each for
+ * different PVCs.
+ */
 export interface Purpose {
   readonly command: 'restore' | 'reassign';
   readonly namespace: string;
@@ -135,7 +141,10 @@ const removalOf = (keys: readonly string[]) => Object.fromEntries(keys.map((key)
 export const isSuspendedByOrdinal = (owner: Owner) =>
   isSuspended(owner) && recordsOf(owner).length > 0;
 
-/** Only a number of replicas is taken from the record, which others can edit. */
+/**
+ * The value that resumes the owner. Only a valid replica count is taken from the annotation,
+ * because others can edit it.
+ */
 function earlierValue(owner: Owner): Json {
   if (switchOf(owner) !== NO_REPLICAS) return null;
   const recorded = isSuspended(owner) ? annotationsOf(owner)[recordsOf(owner)[0] ?? ''] : undefined;
