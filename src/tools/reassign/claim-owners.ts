@@ -53,7 +53,8 @@ export async function suspendClaimOwners(
     const message = `${active.map(({ title }) => title).join(' and ')} ${danger}`;
     throw new OrdinalError('ORD_OWNER', message, { action });
   }
-  // Its own record keeps a restore that has suspended the same owner from resuming it.
+  // Owners that Ordinal has already suspended get this command's annotation too, so that a restore
+  // that suspended them does not resume them.
   const recorded = await suspendOwners(client, {
     purpose: { command: 'reassign', namespace, claims: [from] },
     owners: [...active, ...known.filter(isSuspendedByOrdinal)],

@@ -54,14 +54,15 @@ export async function reassignVolume(request: Request, options: ReassignOptions)
   const { client, clock, timeoutMs, onStep } = options;
   const deadlineMs = steadyMs(clock) + timeoutMs;
   let volumeName = request.volume;
-  // An owner can do no harm if the PVC gets its old name back.
+  // Owners need no check if the PVC keeps its name, because they can then do no harm.
   let areOwnersChecked = request.from === request.to;
   for (;;) {
     const snapshot = await readSnapshot(client, request, volumeName);
     volumeName = snapshot.volume && nameOf(snapshot.volume);
     const step = nextStep(snapshot, request);
     const marked = markedClaim(snapshot);
-    // An owner would undo a scale-down, so the user hears of it before hearing of a running pod.
+    // Owners are reported before running pods, because an owner would undo the scale-down that the
+    // user does to stop those pods.
     if (
       !areOwnersChecked &&
       marked &&

@@ -65,7 +65,10 @@ interface Progress {
 const PROGRESS = 'apps.ordinal.dev/reassignment';
 /** On the new PVC. It shows a repeated command that its work is done. */
 const ORIGIN = 'apps.ordinal.dev/reassigned-from';
-/** These describe the old binding or the old owner. */
+/**
+ * Matches the annotations that are not copied to the new PVC, because they describe the old binding
+ * or the old owner.
+ */
 const OF_OLD_CLAIM = /^((pv|volume|kubectl)\.kubernetes\.io|meta\.helm\.sh)\/|provisioner$/;
 const MANAGED_BY = 'app.kubernetes.io/managed-by';
 
