@@ -177,13 +177,17 @@ test('a set that is restored without its Helm release names the release', async 
 });
 
 /** A backup of a cluster that had these objects, each as `apiVersion`, `kind` and the rest. */
-function foreignBackup(objects: readonly string[]): string {
+function foreignBackup(objects: readonly string[], volumes: Record<string, string> = {}): string {
   const folder = join(mkdtempSync(join(to, 'foreign-')), '20260101T000000.000Z-all');
   const yaml = objects.map((one) =>
     one.replace(/(\S+) (\S+) (.*)/, '---\n{apiVersion: $1, kind: $2, $3}\n'),
   );
-  const files = Object.entries({ 'backup.yaml': 'format: 1\n', 'objects.yaml': yaml.join('') });
-  mkdirSync(folder);
+  const files = Object.entries({
+    'backup.yaml': 'format: 1\n',
+    'objects.yaml': yaml.join(''),
+    ...volumes,
+  });
+  mkdirSync(join(folder, 'volumes', 'default'), { recursive: true });
   for (const [name, text] of files) {
     writeFileSync(join(folder, name), text);
     appendFileSync(join(folder, 'SHA256SUMS'), `${sha256(text)}  ${name}\n`);
@@ -240,6 +244,19 @@ test('a restore fits the classes to this cluster, and omits old machines and wha
     [{ excludeNamespace: ['adon'] }, 'no namespace adon'],
   ] as const)
     await expect(restore(open, { from, ...wrong })).rejects.toThrow(message);
+});
+
+test('a dry run shows the class of a PVC even if the restore has yet to create that class', async () => {
+  const from = foreignBackup(
+    [
+      'storage.k8s.io/v1 StorageClass metadata: {name: later, uid: a}, provisioner: ordinal.dev/local',
+      'v1 PersistentVolumeClaim metadata: {namespace: default, name: data, uid: b}, spec: {storageClassName: later}',
+    ],
+    { 'volumes/default/data.tar.gz.000000': 'a dry run does not read this' },
+  );
+  const open = openCluster({ kubeconfig: cluster.kubeconfig });
+  const { objects } = await previewRestore(open, { from, storageClass: 'later=later' });
+  expect(objects.at(-1)?.remark).toBe('with its data, in storage class "later"');
 });
 
 test('a running Job is restored suspended, a finished one is not, and both are named', async () => {

@@ -1,12 +1,18 @@
 // `ordinal restore --dry-run`: what a restore would do with each object. It changes nothing.
-import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import type { PersistentVolumeClaim, StorageClass } from '../../../core/api/generated/types.ts';
 import {
   keyOf,
   nameOf,
   namespaceOf,
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
-import { isNotFound, StatusError } from '../../../core/api/meta/status-error.ts';
+import {
+  ignoring,
+  isHidden,
+  isNotFound,
+  StatusError,
+} from '../../../core/api/meta/status-error.ts';
+import { storageClasses } from '../../../core/api/resources.ts';
 import { findMatchingVolume } from '../../../core/api/storage/match-volume.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
@@ -93,6 +99,7 @@ async function previewMissing(
   const { claims } = await missingMembers(cluster, { backup, wanted: isCopy ? [] : all });
   for (const claim of conflicts.keys()) if (claims.has(keyOf(claim))) conflicts.delete(claim);
   const kinds = new KindFinder(cluster.client);
+  const newClasses = await newClassesOf(cluster, all);
   const planned: PlannedObject[] = [];
   for (const wanted of all) {
     work.signal.throwIfAborted();
@@ -103,7 +110,7 @@ async function previewMissing(
     const kind = await kinds.find(object).catch(() => undefined);
     const verdict: Verdict = conflicts.has(object)
       ? { action: 'conflict', remark: 'it exists, so the whole restore would be refused' }
-      : await verdictOn(cluster, wanted, kind);
+      : await verdictOn(cluster, { ...wanted, newClasses }, kind);
     const isClusterScoped = kind ? !kind.namespaced : namespaceOf(object) === '';
     planned.push({ object, isClusterScoped, ...verdict });
   }
@@ -111,9 +118,28 @@ async function previewMissing(
   return [...namespaces, ...withHeldBack(planned)];
 }
 
+async function newClassesOf({ client }: OpenCluster, all: readonly Wanted[]) {
+  const stored = all
+    .filter(
+      ({ object, skipped }) => !skipped && groupKindOf(object) === 'storage.k8s.io/StorageClass',
+    )
+    .map(({ object }) => object as StorageClass);
+  if (stored.length === 0) return [];
+  const live = await client.resource(storageClasses).list().catch(ignoring(isHidden));
+  return stored.filter((one) => !live?.items.some((other) => nameOf(other) === nameOf(one)));
+}
+
 async function verdictOn(
   { client }: OpenCluster,
-  { object, volume, earlier, skipped, obstacle, caveat }: Wanted,
+  {
+    object,
+    volume,
+    earlier,
+    skipped,
+    obstacle,
+    caveat,
+    newClasses = [],
+  }: Wanted & { newClasses?: StorageClass[] },
   kind: ServedKind | undefined,
 ): Promise<Verdict> {
   if (skipped) return { action: 'skip', remark: skipped.reason };
@@ -136,7 +162,7 @@ async function verdictOn(
     }
     if (earlier) return { action: 'create', remark: 'with its rollout in progress' };
     if (!volume || !isClaim(object)) return { action: 'create', remark: caveat ?? '' };
-    return await verdictOnData(client, object).catch((refusal: unknown) => {
+    return await verdictOnData(client, object, newClasses).catch((refusal: unknown) => {
       if (!(refusal instanceof OrdinalError) || refusal.code !== 'ORD_RESTORE') throw refusal;
       return { action: 'refuse', remark: refusal.message };
     });
@@ -144,8 +170,12 @@ async function verdictOn(
 }
 
 /** Only a pod can see whether a volume is empty, and a dry run binds none. */
-async function verdictOnData(client: Client, claim: PersistentVolumeClaim): Promise<Verdict> {
-  const { spec } = await bindingOf(client, claim, workOf({}));
+async function verdictOnData(
+  client: Client,
+  claim: PersistentVolumeClaim,
+  newClasses: readonly StorageClass[],
+): Promise<Verdict> {
+  const { spec } = await bindingOf(client, claim, { ...workOf({}), newClasses });
   const { storageClassName: name, volumeName } = spec;
   if (volumeName)
     return {

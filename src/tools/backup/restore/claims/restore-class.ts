@@ -2,6 +2,7 @@
 import type {
   PersistentVolume,
   PersistentVolumeClaim,
+  StorageClass,
 } from '../../../../core/api/generated/types.ts';
 import { matches, selectorFromObject } from '../../../../core/api/meta/labels.ts';
 import {
@@ -48,12 +49,13 @@ export interface Binding {
 /**
  * A PVC gets its own volume if that is free. Otherwise its spec stays as it is if its class
  * provisions volumes, or if it names no volume and a matching one is available. Failing that, it
- * gets a new volume, of the default class if its own cannot provide one.
+ * gets a new volume, of the default class if its own cannot provide one. A dry run passes the
+ * classes that the restore would have created by then as `newClasses`.
  */
 export async function bindingOf(
   client: Client,
   claim: PersistentVolumeClaim,
-  { warn }: Work,
+  { warn, newClasses = [] }: Work & { readonly newClasses?: readonly StorageClass[] },
 ): Promise<Binding> {
   const { spec = {} } = claim;
   const { storageClassName: name, selector: _selector, ...rest } = spec;
@@ -63,7 +65,10 @@ export async function bindingOf(
     return { own, spec: { ...spec, storageClassName: classOf(own), volumeName: nameOf(own) } };
   }
   if (name === undefined && !named) return { spec };
-  const isDynamic = (await provisions(client, name ?? '')) ?? true;
+  const newClass = newClasses.find((one) => nameOf(one) === name);
+  const isDynamic = newClass
+    ? newClass.provisioner !== NO_PROVISIONER
+    : ((await provisions(client, name ?? '')) ?? true);
   // A user who cannot see the volumes may have asked an administrator to prepare one.
   if (!volumes && named && !isDynamic) return { spec: { ...spec, volumeName: named } };
   const mayBind = volumes
