@@ -1,5 +1,5 @@
 // The files that can really be got out of the backups in a location.
-import { rmSync, readdirSync, mkdtempSync } from 'node:fs';
+import { rmSync, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { OrdinalError } from '../../src/core/base/errors.ts';
@@ -29,11 +29,14 @@ function unlessRefused(error: unknown): undefined {
 
 async function filesOf(source: FileSource): Promise<CountedFiles> {
   const links: string[] = [];
+  // `PVC`, or `NAMESPACE/PVC` in a backup of several namespaces.
+  const roots = new Set<string>();
   const decoded = (bytes: string) => Buffer.from(bytes, 'latin1').toString();
   // This reads all of the backup. An extraction refuses the links that lead out of a volume.
   await (
     await openFiles(source, workOf({}))
   ).visit([], ({ type, path, root, linkName }) => {
+    if (path !== root) roots.add(decoded(root));
     if (type === 'symlink')
       links.push(countedFile(decoded(path.slice(root.length + 1)), decoded(linkName)));
     return undefined;
@@ -41,7 +44,7 @@ async function filesOf(source: FileSource): Promise<CountedFiles> {
   const folder = mkdtempSync(join(tmpdir(), 'ordinal-ledger-'));
   try {
     await extractFiles(source, folder, workOf({})).catch(unlessRefused);
-    return [...links, ...readdirSync(folder).flatMap((claim) => filesIn(join(folder, claim)))];
+    return [...links, ...[...roots].flatMap((root) => filesIn(join(folder, root)))];
   } finally {
     rmSync(folder, { recursive: true });
   }
