@@ -16,6 +16,7 @@
 #   cluster.sh run DIR NODE COMMAND...    run a command on a node, or on `control`
 #   cluster.sh volumes DIR                print where this machine can read the provisioned volumes
 #   cluster.sh argo-cd DIR                start Argo CD (see ../argo-cd.sh); its repositories must be below DIR
+#   cluster.sh addon-drivers DIR          start the CSI drivers that refuse a second mount, or a read-only one
 #   cluster.sh forward DIR PORT           let pods reach an API server on this machine's 127.0.0.1:PORT; prints its URL
 #
 # DIR must not exist yet and must not be below /run or /var. The logs are in DIR/log.
@@ -188,6 +189,15 @@ argo-cd() {
   grep -qx ready "$log" || fail "Argo CD did not start: $(cat "$log")"
 }
 
+addon-drivers() {
+  local node log
+  for node in $(nodes); do
+    log=$dir/log/$node-addon-drivers.log
+    [ -e "$log" ] || run "$node" setsid --fork node "$dir/csi-node-plugin.mjs" "$dir" "$node" addons >"$log" 2>&1 </dev/null
+  done
+  for node in $(nodes); do retry kubectl wait --for='jsonpath={.spec.drivers[2].name}' "csinode/$node"; done
+}
+
 stop-apiserver() {
   [ ! -e "$dir/pid/apiserver.stopped" ] || return 0
   touch "$dir/pid/apiserver.stopped"
@@ -209,7 +219,7 @@ case $verb in
   cut | heal | stop-kubelet | start-kubelet) [ -n "${1:-}" ] && [ -d "$dir/nodes/$1" ] || fail "$verb needs one of: $(nodes | xargs)" ;;
 esac
 case $verb in
-  up | down | load | image | run | forward | argo-cd | stop-apiserver) "$verb" "$@" ;;
+  up | down | load | image | run | forward | argo-cd | addon-drivers | stop-apiserver) "$verb" "$@" ;;
   volumes) echo "/proc/$(init_of control)/root$dir/volumes" ;;
   cut) run control ip link set "$1" nomaster ;;
   heal) run control ip link set "$1" master lan ;;

@@ -1,5 +1,6 @@
-// The node plugin of the cloud disk driver: csi-node-plugin DIR NODE. It bind-mounts disks for the
-// kubelet, which applies fsGroup itself, and reports how full they are.
+// The node plugin of the cloud disk driver, or of the two drivers of the profile `addons`:
+// csi-node-plugin DIR NODE [addons]. It bind-mounts disks for the kubelet, which applies fsGroup
+// itself, and reports how full they are.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, rmdirSync, statfsSync } from 'node:fs';
 import {
@@ -12,9 +13,9 @@ import {
 } from '../../../src/cluster/node/csi/csi-messages.ts';
 import { handler, serveGrpc } from '../../../src/cluster/node/csi/testing/grpc-server.ts';
 import { integer, message, parts, text } from '../../../src/cluster/node/grpc/message-codec.ts';
-import { CLOUD_DRIVER, Disks } from './disks.ts';
+import { CLOUD_DRIVER, Disks, EXCLUSIVE_DRIVER, ONE_MODE_DRIVER } from './disks.ts';
 
-const [directory = '', nodeId = ''] = process.argv.slice(2);
+const [directory = '', nodeId = '', which] = process.argv.slice(2);
 const disks = new Disks(directory);
 
 const GET_VOLUME_STATS_CAPABILITY = 2;
@@ -37,36 +38,53 @@ function usageOf(path: string) {
   ];
 }
 
-const endpoint = '/run/csi.sock';
-await serveGrpc(endpoint, [
-  handler(NODE_GET_INFO, () => ({ nodeId })),
-  handler(NODE_GET_CAPABILITIES, () => ({
-    capabilities: [{ rpc: { type: GET_VOLUME_STATS_CAPABILITY } }],
-  })),
-  handler(NODE_GET_VOLUME_STATS, ({ volumePath = '' }) => ({ usage: usageOf(volumePath) })),
-  handler(NODE_PUBLISH_VOLUME, ({ volumeId = '', targetPath = '', readonly }) => {
-    if (isMounted(targetPath)) return {};
-    mkdirSync(targetPath, { recursive: true });
-    const options = readonly ? 'bind,ro' : 'bind';
-    execFileSync('mount', ['-o', options, disks.mountPath(volumeId), targetPath]);
-    return {};
-  }),
-  handler(NODE_UNPUBLISH_VOLUME, ({ targetPath = '' }) => {
-    if (!isMounted(targetPath)) return {};
-    execFileSync('umount', [targetPath]);
-    rmdirSync(targetPath);
-    return {};
-  }),
-]);
+/** The driver's objection to one more mount of a volume. `modes` has `ro` or `rw` for each present one. */
+function refusalOf(driver: string, modes: readonly string[], mode: string): string | undefined {
+  if (driver === EXCLUSIVE_DRIVER && modes.length > 0) return 'device already mounted';
+  if (driver === ONE_MODE_DRIVER && modes.some((one) => one !== mode))
+    return "can't mount, would change RO state";
+  return undefined;
+}
 
-const registry = '/var/lib/kubelet/plugins_registry';
-mkdirSync(registry, { recursive: true });
-await serveGrpc(`${registry}/${CLOUD_DRIVER}-reg.sock`, [
-  handler(GET_INFO, () => ({
-    type: 'CSIPlugin',
-    name: CLOUD_DRIVER,
-    endpoint,
-    supportedVersions: ['1.0.0'],
-  })),
-  handler(NOTIFY_REGISTRATION_STATUS, () => ({})),
-]);
+async function serveDriver(name: string): Promise<void> {
+  const mounts = new Map<string, { volumeId: string; mode: string }>();
+  const endpoint = `/run/${name}.sock`;
+  await serveGrpc(endpoint, [
+    handler(NODE_GET_INFO, () => ({ nodeId })),
+    handler(NODE_GET_CAPABILITIES, () => ({
+      capabilities: [{ rpc: { type: GET_VOLUME_STATS_CAPABILITY } }],
+    })),
+    handler(NODE_GET_VOLUME_STATS, ({ volumePath = '' }) => ({ usage: usageOf(volumePath) })),
+    handler(NODE_PUBLISH_VOLUME, ({ volumeId = '', targetPath = '', readonly }) => {
+      if (isMounted(targetPath)) return {};
+      const mode = readonly ? 'ro' : 'rw';
+      const modes = [...mounts.values()].flatMap((one) =>
+        one.volumeId === volumeId ? one.mode : [],
+      );
+      const refusal = refusalOf(name, modes, mode);
+      if (refusal) throw new Error(refusal);
+      mkdirSync(targetPath, { recursive: true });
+      const options = readonly ? 'bind,ro' : 'bind';
+      execFileSync('mount', ['-o', options, disks.mountPath(volumeId), targetPath]);
+      mounts.set(targetPath, { volumeId, mode });
+      return {};
+    }),
+    handler(NODE_UNPUBLISH_VOLUME, ({ targetPath = '' }) => {
+      if (!isMounted(targetPath)) return {};
+      execFileSync('umount', [targetPath]);
+      mounts.delete(targetPath);
+      rmdirSync(targetPath);
+      return {};
+    }),
+  ]);
+
+  const registry = '/var/lib/kubelet/plugins_registry';
+  mkdirSync(registry, { recursive: true });
+  await serveGrpc(`${registry}/${name}-reg.sock`, [
+    handler(GET_INFO, () => ({ type: 'CSIPlugin', name, endpoint, supportedVersions: ['1.0.0'] })),
+    handler(NOTIFY_REGISTRATION_STATUS, () => ({})),
+  ]);
+}
+
+for (const name of which === 'addons' ? [EXCLUSIVE_DRIVER, ONE_MODE_DRIVER] : [CLOUD_DRIVER])
+  await serveDriver(name);

@@ -8,6 +8,11 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 
 export const CLOUD_DRIVER = 'disk.csi.cloud.test';
+/** Like OpenEBS LVM, it mounts a volume for only one pod. */
+export const EXCLUSIVE_DRIVER = 'exclusive.csi.cloud.test';
+/** Like Hetzner's, it mounts the device for each pod, which Linux does in only one mode at a time. */
+export const ONE_MODE_DRIVER = 'one-mode.csi.cloud.test';
+export const CSI_DRIVERS = [CLOUD_DRIVER, EXCLUSIVE_DRIVER, ONE_MODE_DRIVER];
 
 /** The smallest file system that mkfs.xfs can create, plus its log. */
 const SIZE_MIN_BYTES = 24 * 1024 * 1024;

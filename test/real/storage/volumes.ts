@@ -16,12 +16,12 @@ import {
   volumeSnapshots,
 } from '../../../src/core/api/snapshot/snapshot-resources.ts';
 import { errorMessage } from '../../../src/core/base/errors.ts';
-import { CLOUD_DRIVER } from './disks.ts';
+import { CLOUD_DRIVER, CSI_DRIVERS } from './disks.ts';
 import { bytesOf, mergePatch, objectName, RETRY, type StorageContext } from './storage-context.ts';
 
 export const LOCAL_PROVISIONER = 'cloud.test/local';
 export const SHARED_PROVISIONER = 'cloud.test/shared';
-const PROVISIONERS = [CLOUD_DRIVER, LOCAL_PROVISIONER, SHARED_PROVISIONER];
+const PROVISIONERS = [...CSI_DRIVERS, LOCAL_PROVISIONER, SHARED_PROVISIONER];
 
 const PROVISIONER = 'volume.kubernetes.io/storage-provisioner';
 const PROVISIONED_BY = 'pv.kubernetes.io/provisioned-by';
@@ -103,8 +103,8 @@ function volumeSource(
   { provisioner }: StorageClass,
   { disk, path, node }: { disk: string; path: string; node: string },
 ): PersistentVolume['spec'] {
-  if (provisioner === CLOUD_DRIVER) {
-    return { csi: { driver: CLOUD_DRIVER, volumeHandle: disk, fsType: 'xfs' } };
+  if (CSI_DRIVERS.includes(provisioner)) {
+    return { csi: { driver: provisioner, volumeHandle: disk, fsType: 'xfs' } };
   }
   const requirement =
     provisioner === LOCAL_PROVISIONER
