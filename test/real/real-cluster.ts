@@ -12,12 +12,16 @@ import { prepareCluster } from '../scenarios/profiles.ts';
 const SCRIPT = fileURLToPath(new URL('cluster.sh', import.meta.url));
 const SYSTEM = 'ordinal-system';
 
-/** Opens the running cluster of a directory. run.mjs starts and stops that. */
-export async function openRealCluster(directory: string): Promise<Cluster> {
-  const script = async (verb: string, ...args: readonly string[]) => {
+const scriptFor =
+  (directory: string) =>
+  async (verb: string, ...args: readonly string[]) => {
     const argv = [SCRIPT, verb, directory, ...args];
     return outputOf(argv, await runCommand(argv, { timeoutMs: 900_000 })).trim();
   };
+
+/** Opens the running cluster of a directory. run.mjs starts and stops that. */
+export async function openRealCluster(directory: string, nodeCount = NODE_COUNT): Promise<Cluster> {
+  const script = scriptFor(directory);
   const api = new Api(join(directory, 'kubeconfig'));
   const loadImage = oncePerKey(async (name) => script('load', await imageArchive(name)));
   const install = ['install', '--image', 'localhost/ordinal:test', '--with', 'mongodb,cassandra'];
@@ -28,7 +32,7 @@ export async function openRealCluster(directory: string): Promise<Cluster> {
     kind: 'real',
     api,
     context: 'real',
-    nodes: Array.from({ length: NODE_COUNT }, (_, index) => `node-${index + 1}`),
+    nodes: Array.from({ length: nodeCount }, (_, index) => `node-${index + 1}`),
     shellImage: 'localhost/busybox:1',
     localClass: 'local',
     loadImages: async (names) => void (await Promise.all(names.map(loadImage))),
@@ -52,6 +56,8 @@ export async function openRealCluster(directory: string): Promise<Cluster> {
       await until('the kubelet is back', () => probe().catch(() => false), SLOWLY);
     },
     startArgoCd: () => script('argo-cd').then(() => directory),
+    startAddonDrivers: async () => void (await script('addon-drivers')),
+    startSecond: () => startSmallCluster(`${directory}-second`),
     controllerLog: () =>
       api.kubectl(['logs', '-n', SYSTEM, '-l', 'app.kubernetes.io/name', '--tail=300']),
     stop: () => Promise.resolve(),
@@ -62,6 +68,15 @@ export async function openRealCluster(directory: string): Promise<Cluster> {
   if ((await api.kubectl(['get', 'crd', '-o=name'])).includes('ordinal.dev'))
     await api.ordinal(['uninstall', '--crds']);
   return cluster;
+}
+
+async function startSmallCluster(directory: string): Promise<Cluster> {
+  const script = scriptFor(directory);
+  await script('up', '--nodes', '1');
+  return {
+    ...(await openRealCluster(directory, 1)),
+    stop: async () => void (await script('down')),
+  };
 }
 
 const SLOWLY = { seconds: 180, everyMs: 1000 };

@@ -1,5 +1,6 @@
 // `npm run test:real`: runs the scenarios of test/scenarios. It fails if the cluster cannot start.
 import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
@@ -8,7 +9,8 @@ const USAGE = `Usage: npm run test:real -- [options]
   --cluster real|embedded   where the scenarios run (default: real)
   --scenario NAME,...       run only these scenarios; advice, sequence and operators name groups
                             (default: all but the group operators)
-  --profile NAME,...        run only in these profiles: plain, hardened, placed, meshed, production
+  --profile NAME,...        run only in these profiles: plain, hardened, placed, meshed, production,
+                            addons
   --slice NUMBER            run each scenario in one profile, and one of those that run alone
   --use DIR                 use the cluster of \`cluster.sh up DIR --nodes 4\`, and leave it running`;
 
@@ -55,5 +57,7 @@ if (ownsCluster && run('test/real/cluster.sh', ['up', directory, '--nodes', '4']
 }
 const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--config', 'test/real/vitest.config.ts'];
 const tested = run(process.execPath, vitest, { SCENARIO_OPTIONS: JSON.stringify(options) });
+// An interrupted scenario has not stopped its second cluster.
+if (existsSync(`${directory}-second`)) run('test/real/cluster.sh', ['down', `${directory}-second`]);
 const stopped = ownsCluster ? run('test/real/cluster.sh', ['down', directory]) : 0;
 process.exit(tested || stopped);

@@ -24,6 +24,11 @@ test('consecutive slices cover the whole suite', () => {
   }
 });
 
+test('the scenarios with addons run alone, because those have cluster-wide objects', () => {
+  const runs = selectRuns({ cluster: 'real', profiles: ['addons'] });
+  expect(runs.filter(({ scenario }) => !scenario.runsAlone)).toEqual([]);
+});
+
 test('a selection that would run nothing is refused', () => {
   expect(() => selectRuns({ cluster: 'real', scenarios: ['typo'] })).toThrow('typo is none of');
   expect(() => selectRuns({ cluster: 'embedded', scenarios: ['postgresql'] })).toThrow('matches');

@@ -20,7 +20,7 @@ import { mongodbScenario } from './mongodb.ts';
 import { namespaceVerificationScenarios } from './namespace-verification.ts';
 import { operatorGuideScenarios } from './operator-guides.ts';
 import { postgresqlScenario } from './postgresql.ts';
-import { PROFILES } from './profiles.ts';
+import { NAMED_PROFILES, PROFILES } from './profiles.ts';
 import { recoveryScenarios } from './recoveries.ts';
 import { refusedChownScenarios } from './refused-chown.ts';
 import { retainedCopiesScenario } from './retained-copies.ts';
@@ -30,6 +30,7 @@ import { cassandraSequences } from './sequences/cassandra.ts';
 import { etcdRestoreSequences, etcdSequences } from './sequences/etcd.ts';
 import { mongodbSequences } from './sequences/mongodb.ts';
 import type { Run } from './suite.ts';
+import { threeNightsScenario } from './three-nights.ts';
 import { twoClusterScenarios } from './two-clusters.ts';
 import { unhealthyBackupScenarios } from './unhealthy-backups.ts';
 import { updateScenarios } from './updates.ts';
@@ -62,6 +63,7 @@ const written: readonly Scenario[] = [
   ...changeOfMindScenarios,
   ...busyVolumeScenarios,
   clusterScheduleScenario,
+  threeNightsScenario,
   ...handWrittenScenarios,
   ...refusedChownScenarios,
   ...scaleDownDeletesScenarios,
@@ -118,7 +120,7 @@ export function selectRuns(selection: Selection): Run[] {
     'sequence',
     'operators',
     ...PROFILES,
-    'production',
+    ...NAMED_PROFILES,
   ];
   const names = [...(selection.scenarios ?? []), ...(selection.profiles ?? [])];
   const unknown = names.find((name) => !known.includes(name));

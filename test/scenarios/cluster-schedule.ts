@@ -2,33 +2,9 @@
 import { expect } from 'vitest';
 import { budget } from './audit.ts';
 import { TIMEOUT } from './backups.ts';
-import { resticStorage } from './restic-storage.ts';
-import type { Scenario, Stage } from './scenario.ts';
+import { applySchedule } from './printed-schedule.ts';
+import type { Scenario } from './scenario.ts';
 import { TestSet } from './test-set.ts';
-
-/** The schedule lives in a namespace of its own, which tenants cannot read. */
-async function applySchedule({ cluster, location }: Stage, home: string): Promise<string> {
-  const { api } = cluster;
-  const { variables: stringData, inPods } = await resticStorage(cluster);
-  await api.kubectl(['create', 'namespace', home]);
-  await api.apply(
-    [{ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'restic' }, stringData }],
-    '-n',
-    home,
-  );
-  const options =
-    '--all-namespaces --image=localhost/ordinal:test --restic-secret=restic --allow-downtime --without-isolation --pod-security=restricted';
-  const printed = await api.ordinal([
-    'integration',
-    'backup',
-    inPods(location),
-    '-n',
-    home,
-    ...options.split(' '),
-  ]);
-  await api.apply(printed.replaceAll('  concurrencyPolicy:', '  suspend: true\n$&'));
-  return printed;
-}
 
 export const clusterScheduleScenario: Scenario = {
   name: 'cluster-schedule',
@@ -41,17 +17,13 @@ export const clusterScheduleScenario: Scenario = {
   timeoutMs: 1_800_000,
   async run(stage) {
     const { cluster, db, namespace, location } = stage;
-    const [{ api }, home] = [cluster, `${namespace.name}-home`];
-    const run = async (cronJob: string) => {
-      await api.kubectl(['create', 'job', 'now', `--from=cronjob/cluster-${cronJob}`, '-n', home]);
-      return await namespace.jobResult('now', home);
-    };
+    const { api } = cluster;
     const unprotected = async () => {
       const { stdout } = await api.tryOrdinal(['audit', '--all-namespaces', '--output=json']);
       const { findings } = JSON.parse(stdout) as { findings: { rule: string }[] };
       return JSON.stringify(findings.filter(({ rule }) => rule === 'no-backup'));
     };
-    const printed = await applySchedule(stage, home);
+    const { home, run, remove } = await applySchedule(stage, ['--pod-security=restricted']);
     try {
       // Both are younger than the schedule. The second has no snapshots, and may not be stopped.
       await db.start(1);
@@ -94,8 +66,7 @@ export const clusterScheduleScenario: Scenario = {
       }
       expect(await api.kubectl(['get', 'secrets', '-n', home, '-o=name'])).toBe('');
     } finally {
-      await api.kubectl(['delete', '-f', '-', '--wait=false', '--ignore-not-found'], printed);
-      await api.kubectl(['delete', 'namespace', home, '--wait=false', '--ignore-not-found']);
+      await remove();
     }
   },
 };

@@ -83,6 +83,10 @@ export interface Cluster {
   restartKubelet?(node: string): Promise<void>;
   /** Starts Argo CD, and returns a directory that it can read. Only the real cluster has it. */
   startArgoCd?(): Promise<string>;
+  /** Starts the CSI drivers of the profile `addons`. Only the real cluster has them. */
+  startAddonDrivers?(): Promise<void>;
+  /** Starts another real cluster, which has one node. */
+  startSecond?(): Promise<Cluster>;
   controllerLog(): Promise<string>;
   stop(): Promise<void>;
 }

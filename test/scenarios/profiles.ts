@@ -4,8 +4,9 @@ import { until } from '../e2e/until.ts';
 import type { Cluster } from './cluster.ts';
 
 export const PROFILES = ['plain', 'hardened', 'placed', 'meshed'] as const;
-/** `production` is hardened and placed at once. */
-export type Profile = (typeof PROFILES)[number] | 'production';
+/** For scenarios that name them. `production` is hardened and placed; addons.ts has the other. */
+export const NAMED_PROFILES = ['production', 'addons'] as const;
+export type Profile = (typeof PROFILES | typeof NAMED_PROFILES)[number];
 
 const isHardened = (profile: Profile) => profile === 'hardened' || profile === 'production';
 const isPlaced = (profile: Profile) => profile === 'placed' || profile === 'production';
@@ -23,16 +24,23 @@ export const onNode = (node: string | undefined) => ({
   nodeSelector: { 'kubernetes.io/hostname': node },
 });
 
+/** The mutation of an admission policy that adds a first container, which never exits. */
+export function sidecarMutation(image: string) {
+  const sidecar = `Object.spec.containers{name: "${SIDECAR}", image: "${image}",
+    command: ["sh", "-c", "trap exit TERM; sleep 86400 & wait"]}`;
+  const expression = `[JSONPatch{op: "add", path: "/spec/containers/0", value: ${sidecar}}]`;
+  return { patchType: 'JSONPatch', jsonPatch: { expression } };
+}
+
 /** Creates what the profiles share: the tainted nodes, the PriorityClass and the injector. */
 export async function prepareCluster({ api, kind, nodes, shellImage }: Cluster): Promise<void> {
   const pool = nodes.slice(1);
-  await api.kubectl(['label', 'node', '--overwrite', ...pool, POOL_LABEL]);
-  await api.kubectl(['taint', 'node', '--overwrite', ...pool, `${POOL_LABEL}:NoSchedule`]);
+  if (pool.length > 0) {
+    await api.kubectl(['label', 'node', '--overwrite', ...pool, POOL_LABEL]);
+    await api.kubectl(['taint', 'node', '--overwrite', ...pool, `${POOL_LABEL}:NoSchedule`]);
+  }
   const apiVersion = `admissionregistration.k8s.io/${kind === 'real' ? 'v1beta1' : 'v1'}`;
   const metadata = { name: 'mesh' };
-  const sidecar = `Object.spec.containers{name: "${SIDECAR}", image: "${shellImage}",
-    command: ["sh", "-c", "trap exit TERM; sleep 86400 & wait"]}`;
-  const expression = `[JSONPatch{op: "add", path: "/spec/containers/0", value: ${sidecar}}]`;
   // The policy has no label to opt out with, because each mesh has a different one.
   const policy = {
     reinvocationPolicy: 'Never',
@@ -42,7 +50,7 @@ export async function prepareCluster({ api, kind, nodes, shellImage }: Cluster):
         { apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['pods'] },
       ],
     },
-    mutations: [{ patchType: 'JSONPatch', jsonPatch: { expression } }],
+    mutations: [sidecarMutation(shellImage)],
   };
   const priority = { metadata: { name: 'database' }, value: 1000 };
   await api.apply([
@@ -76,7 +84,8 @@ export async function createNamespace(
       .resource(pods)
       .create({ ...probe, spec: { containers } }, { dryRun: true })
       .then(({ spec }) => spec?.containers[0]?.name, String);
-    if (!isHardened(profile)) return admitted === (profile === 'meshed' ? SIDECAR : 'probe');
+    if (profile === 'meshed' || profile === 'addons') return admitted === SIDECAR;
+    if (!isHardened(profile)) return admitted === 'probe';
     const quota = await client.resource(resourceQuotas).get({ namespace, name: 'quota' });
     return admitted?.includes('PodSecurity') && quota.status?.used !== undefined;
   };

@@ -49,8 +49,10 @@ export interface Stage {
   readonly directory: string;
   /** Where its backups go: that directory, or a restic location. */
   readonly location: string;
-  /** Creates another namespace with the same profile. */
-  readonly otherNamespace: () => Promise<TestNamespace>;
+  /** Creates another namespace with the same profile. Its name ends with `other` by default. */
+  readonly otherNamespace: (ending?: string) => Promise<TestNamespace>;
+  /** Starts an empty real cluster. It gets the profile's addons, but not their storage drivers. */
+  readonly secondCluster: () => Promise<Cluster>;
   /** Creates the same namespace in a second cluster, which is always an embedded one. */
   readonly peerNamespace: () => Promise<TestNamespace>;
   /**

@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { installAddons } from './addons.ts';
 import type { Cluster } from './cluster.ts';
 import { startEmbeddedCluster } from './embedded-cluster.ts';
 import type { Profile } from './profiles.ts';
@@ -110,9 +111,21 @@ async function perform({ scenario, profile }: Run, clusters: Clusters, rendezvou
     await namespace.create();
     return namespace;
   };
+  const used = [clusters.main!, ...(scenario.needsPeer ? [clusters.peer!] : [])];
+  const cleanUps: (() => Promise<void>)[] = [];
+  const hasAddons = profile === 'addons';
+  const secondCluster = async () => {
+    const second = await clusters.main?.startSecond?.();
+    if (!second) throw new Error('the scenario must declare needsRealCluster');
+    used.push(second);
+    cleanUps.push(() => second.stop());
+    if (hasAddons) cleanUps.push(await installAddons(second, { withDrivers: false }));
+    return second;
+  };
   try {
+    if (hasAddons) cleanUps.push(await installAddons(clusters.main!, { withDrivers: true }));
     const namespace = await create(clusters.main, name);
-    const storage = scenario.usesRestic && (await resticStorage(namespace.cluster));
+    const storage = scenario.usesRestic && (await resticStorage(namespace.cluster, profile));
     const location = storage ? storage.locationOf(name) : directory;
     const stage: Stage = {
       cluster: namespace.cluster,
@@ -120,12 +133,12 @@ async function perform({ scenario, profile }: Run, clusters: Clusters, rendezvou
       db: new TestSet(namespace),
       directory,
       location,
-      otherNamespace: () => create(clusters.main, `${name}-other`),
+      otherNamespace: (ending = 'other') => create(clusters.main, `${name}-${ending}`),
+      secondCluster,
       peerNamespace: () => create(clusters.peer, name),
       together: (step, action) => rendezvous.meet(step, action),
       afterwards: (cleanUp) => rendezvous.afterAllRuns(cleanUp),
     };
-    const used = [namespace.cluster, ...(scenario.needsPeer ? [clusters.peer!] : [])];
     await withLedger({ name, clusters: used, location, changing: scenario.changing }, () =>
       scenario.run(stage),
     );
@@ -136,5 +149,6 @@ async function perform({ scenario, profile }: Run, clusters: Clusters, rendezvou
   } finally {
     rmSync(directory, { recursive: true, force: true });
     await Promise.all(created.map((namespace) => namespace.delete()));
+    for (const cleanUp of cleanUps.toReversed()) await cleanUp();
   }
 }

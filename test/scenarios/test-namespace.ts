@@ -163,18 +163,17 @@ export class TestNamespace {
     return until(what, look, { seconds: WAIT_SECONDS, everyMs });
   }
 
-  /** `succeeded/failed` and the log of a Job, which is then deleted. */
-  async jobResult(job: string, namespace = this.name): Promise<string> {
+  /** `succeeded/failed` and the log of a Job, which is then deleted. By default it may have two steps. */
+  async jobResult(job: string, namespace = this.name, seconds = 2 * WAIT_SECONDS): Promise<string> {
     const kubectl = (...args: string[]) => this.cluster.api.kubectl(['-n', namespace, ...args]);
     const look = async () => {
       const path = 'jsonpath={.status.succeeded}/{.status.failed}';
       const counts = await kubectl('get', 'job', job, '-o', path);
       return counts !== '/' && counts;
     };
-    // A Job of the schedule has two steps.
     const outcome = await counted(`the Job ${job}`, () =>
       until(`the Job ${job} has a result`, look, {
-        seconds: 2 * WAIT_SECONDS,
+        seconds,
         everyMs: 2000,
       }),
     );
