@@ -2,11 +2,11 @@
 import { isControlledBy, limitRanges, markPod, ordinalSets, type OrdinalSet } from 'ordinalset';
 import { persistentVolumeClaims, resourceQuotas, services, variantToKeep } from 'ordinalset';
 import { primaryOf, wasInitiated, type Facts, type Step } from './facts.ts';
-import { isHealthy, replicaSetIdIn } from './member-report.ts';
+import { replicaSetIdIn } from './member-report.ts';
 import { claimName, FCV, HEALTHY_GATE, namespaceOf, ROLE_LABEL } from './names.ts';
 import { buildService, buildSet } from './objects.ts';
 import type { Context, Sessions } from './observe.ts';
-import { ordinalsToKeep } from './plan.ts';
+import { isMemberReady, ordinalsToKeep } from './plan.ts';
 import type { PodStage } from './pod-stage.ts';
 import { latestVariantFor, podsOf } from './pod-template.ts';
 import type { RunCommand } from './session.ts';
@@ -22,7 +22,7 @@ export async function markPods(facts: Facts, { client }: Context): Promise<void>
     if (!hasResponded && !primary) continue;
     await markPod(client, pod, {
       labels: { [ROLE_LABEL]: ordinal === primary?.ordinal ? 'primary' : undefined },
-      gates: hasResponded ? { [HEALTHY_GATE]: isHealthy(facts.reports.get(ordinal)?.state) } : {},
+      gates: hasResponded ? { [HEALTHY_GATE]: isMemberReady(facts, ordinal) } : {},
     });
   }
 }

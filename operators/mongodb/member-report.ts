@@ -25,9 +25,20 @@ export interface OpTime {
   readonly t?: number;
 }
 
+interface Peer {
+  readonly name: string;
+  readonly stateStr: string;
+  readonly self?: boolean;
+  /** In seconds. For `self`, it counts from the start of mongod. */
+  readonly uptime?: number;
+  /** When the last heartbeat to it was answered or has failed. */
+  readonly lastHeartbeat?: Opaque;
+}
+
 interface Status {
+  readonly date?: Opaque;
   readonly term: number;
-  readonly members: readonly { name: string; stateStr: string; self?: boolean }[];
+  readonly members: readonly Peer[];
 }
 
 export interface MemberReport {
@@ -38,7 +49,9 @@ export interface MemberReport {
   readonly isCommitted?: boolean | undefined;
   readonly term?: number | undefined;
   /** The states of all members, as this member sees them. */
-  readonly peers?: Status['members'] | undefined;
+  readonly peers?: readonly Peer[] | undefined;
+  /** The time of the report, by the clock of this member. */
+  readonly date?: Opaque | undefined;
   readonly lastWrite?: OpTime | undefined;
   /** The version of mongod and the feature compatibility version, if the member has all data. */
   readonly version?: string;
@@ -56,6 +69,14 @@ export const replicaSetIdIn = ({ config }: MemberReport) =>
 
 /** A timestamp has the seconds in its upper 32 bits and a counter in the lower. */
 export const secondsOf = ({ ts }: OpTime) => ts.bytes.readUInt32LE(4);
+
+/** False if what `report` says of the host is older than `uptimeSeconds`, or is not good. */
+export function hasReached({ peers, date }: MemberReport, host: string, uptimeSeconds: number) {
+  const peer = peers?.find(({ name }) => name === host);
+  if (!date || !peer?.lastHeartbeat) return true;
+  const ageMs = date.bytes.readBigInt64LE() - peer.lastHeartbeat.bytes.readBigInt64LE();
+  return isHealthy(peer.stateStr) && ageMs < uptimeSeconds * 1000;
+}
 
 export function compareOpTimes(a: OpTime, b: OpTime): number {
   const byTerm = (a.t ?? 0) - (b.t ?? 0);
@@ -79,6 +100,7 @@ export async function readReport(run: RunCommand): Promise<MemberReport> {
     isCommitted: commitmentStatus,
     term: status?.term,
     peers: status?.members,
+    date: status?.date,
     lastWrite: canReadOplog ? await findInOplog(run, { sort: { $natural: -1 } }) : undefined,
     // A member that does not tell its versions is alive nevertheless. Its PVC has the last FCV.
     ...(['PRIMARY', 'SECONDARY'].includes(state) && (await readVersions(run).catch(() => ({})))),

@@ -8,9 +8,9 @@ import { startingOrdinals, type Facts } from './facts.ts';
 import { readReport, type MemberReport } from './member-report.ts';
 import { newMember } from './membership.ts';
 import { mongodbs, type MongoDB } from './mongodb-kind.ts';
-import { hostOf, OWNER_LABEL } from './names.ts';
+import { HEALTHY_GATE, hostOf, OWNER_LABEL } from './names.ts';
 import { divergenceOf } from './observe.ts';
-import { ordinalsToKeep, plan } from './plan.ts';
+import { isMemberReady, ordinalsToKeep, plan } from './plan.ts';
 import type { RunCommand } from './session.ts';
 import { blockedOrdinals, identifyMembers } from './volumes.ts';
 
@@ -257,5 +257,29 @@ describe('volumes', () => {
     expect(reasonWith(usedBy('earlier/pvc'))).toBe('RestoreBlocked');
     expect(reasonWith(usedBy('earlier/original-pvc'))).toBe('Waiting');
     expect(reasonWith(restored)).toBe('Waiting');
+  });
+});
+
+describe('the readiness of a restarted member', () => {
+  const dateOf = (ms: number) => new Opaque(9, Buffer.from(BigInt64Array.of(BigInt(ms)).buffer));
+  const REACHED = { observer: 0, stateStr: 'SECONDARY', ageMs: 1000, uptime: 4, gate: 'False' };
+
+  test.each([
+    ['all have reached it', {}, true],
+    ['the primary still waits for its old address', { ageMs: 9000 }, false],
+    ['a secondary still waits for its old address', { observer: 2, ageMs: 9000 }, false],
+    ['the primary sees it as down', { stateStr: DOWN }, false],
+    ['a member has not reached it in a minute', { stateStr: DOWN, uptime: 60 }, true],
+    ['it was ready before', { stateStr: DOWN, gate: 'True' }, true],
+  ])('%s', (_, difference, expected) => {
+    const { observer, stateStr, ageMs, uptime, gate } = { ...REACHED, ...difference };
+    const facts = factsOf({});
+    const name = hostOf(facts.mongodb, 1);
+    const seen = { name, stateStr, lastHeartbeat: dateOf(100_000 - ageMs) };
+    const reports = new Map(facts.reports)
+      .set(1, { state: 'SECONDARY', peers: [{ name, stateStr: 'SECONDARY', self: true, uptime }] })
+      .set(observer, { ...facts.reports.get(observer)!, date: dateOf(100_000), peers: [seen] });
+    const pod = { status: { conditions: [{ type: HEALTHY_GATE, status: gate }] } } as Pod;
+    expect(isMemberReady({ ...facts, reports, pods: new Map([[1, pod]]) }, 1)).toBe(expected);
   });
 });

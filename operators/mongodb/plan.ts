@@ -2,9 +2,9 @@
 import { findCondition, isPodUpToDate, needsAction, ordinalsOf } from 'ordinalset';
 import { configuredOrdinals, describeProblems, failingOrdinals, primaryOf } from './facts.ts';
 import type { Facts, Primary, Step } from './facts.ts';
-import { isHealthy } from './member-report.ts';
+import { hasReached, isHealthy } from './member-report.ts';
 import { nextChange, type Change } from './membership.ts';
-import { desiredOrdinals, keyfileSecretName, podName } from './names.ts';
+import { desiredOrdinals, HEALTHY_GATE, keyfileSecretName, podName } from './names.ts';
 import { planWithoutPrimary } from './plan-without-primary.ts';
 import { incompatibleVersion, planFcv } from './versions.ts';
 import { discardCommand, foreignVolumes, replicaSetConflict, restoreObstacle } from './volumes.ts';
@@ -12,6 +12,21 @@ import { discardCommand, foreignVolumes, replicaSetConflict, restoreObstacle } f
 const STEP_DOWN = { replSetStepDown: 60, secondaryCatchUpPeriodSecs: 10 };
 /** mongod may exit during a rollback, and finish it after the next start. */
 const CRASHES_BEFORE_ADVICE = 3;
+/** A DNS cache of 30 seconds and two heartbeat timeouts fit into this. */
+const REACH_SECONDS_MAX = 60;
+
+/**
+ * A new pod has a new address. A heartbeat to the old one can hang for ten seconds, and an election
+ * would wait just as long. So the pod becomes ready only when the other members have reached it.
+ */
+export function isMemberReady({ pods, reports }: Facts, ordinal: number): boolean {
+  const report = reports.get(ordinal);
+  if (!isHealthy(report?.state)) return false;
+  const { name = '', uptime = Infinity } = report?.peers?.find(({ self }) => self) ?? {};
+  const gate = findCondition(pods.get(ordinal)?.status?.conditions, HEALTHY_GATE);
+  if (gate?.status === 'True' || uptime >= REACH_SECONDS_MAX) return true;
+  return [...reports.values()].every((other) => hasReached(other, name, uptime));
+}
 
 /** A member keeps its pod and its PVC until a majority knows that it has left the replica set. */
 export function ordinalsToKeep(facts: Facts): number[] {
