@@ -34,6 +34,11 @@ export const runsContainer = (pod: Pod, container: string) =>
   pod.status?.containerStatuses?.some(({ name, state }) => name === container && state?.running) ===
   true;
 
+const mountsDirectory = ({ spec }: Pod, { container, directory }: TlsMembers) =>
+  spec?.containers
+    .find(({ name }) => name === container)
+    ?.volumeMounts?.some(({ mountPath }) => directory.startsWith(mountPath)) === true;
+
 /** Describes each member that has not loaded `material` yet. */
 export async function reloadMembers(
   material: KeyMaterial,
@@ -43,6 +48,7 @@ export async function reloadMembers(
   const { container, directory } = members;
   const [label, revision] = [`tls.ordinal.dev/${members.secretName}`, revisionOf(material)];
   const reload = async (pod: Pod) => {
+    if (!mountsDirectory(pod, members)) throw new Error('it has to restart to get the files');
     // A change of the pod makes the kubelet refresh its volumes at once.
     await markPod(context.client, pod, { labels: { [label]: `awaits-${revision}` } });
     if (!runsContainer(pod, container)) throw new Error('it is not running');
