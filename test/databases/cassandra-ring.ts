@@ -33,6 +33,8 @@ const SPEC = {
   },
   jvmOptions: ['ring_delay_ms=8000', 'gossip_settle_min_wait_ms=1000', 'superuser_setup_delay_ms=0']
     .concat('broadcast_interval_ms=2000', 'gossip_settle_poll_success_required=1')
+    // These save CPU time in each start and each login.
+    .concat('memtable_row_overhead_computation_step=1000', 'auth_bcrypt_gensalt_log2_rounds=4')
     .map((option) => `-Dcassandra.${option}`),
 };
 
